@@ -1,4 +1,6 @@
-// Judges a history of gets and puts by a model below linearizability, each key by itself.
+// Judges a history of gets and puts by a consistency model below linearizability, such as `sequential`, `regular`,
+// `eventual` or a session guarantee. The model that the system claims is called its "promise". This file splits the
+// history by key and combines the results, and judge-key.ts judges each key.
 import { History, toArray } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import { isWeaker, weakerModels, type WeakerModel } from "../common/consistency.js";
@@ -18,13 +20,20 @@ const isRegister = (model: AnyModel): boolean => model.register || model === kv;
 const keysOf = ({ operations }: WeakerInput): readonly KeySequence[] =>
   keysIn(operations instanceof History ? operations : inOrderOfCall(toArray(operations)));
 
-/** Judges a history. Its final reads must also agree, and see every acknowledged write. A prefix gets no search. */
+/**
+ * Judges a history by `promise`. The final reads must also agree, and see every acknowledged write.
+ * `isPrefix` says that the run is still going on. Then there is no search, and final reads are not judged.
+ */
 export function checkWeaker(input: WeakerInput, model: AnyModel, promise: string | undefined, isPrefix = false) {
-  const known = ["linearizable", ...(isRegister(model) ? weakerModels : [])].join(", ");
+  const applicable = ["linearizable", ...(isRegister(model) ? weakerModels : [])].join(", ");
   if (!isWeaker(promise) || !isRegister(model))
-    return unknownFor("not-applicable", `${promise} does not apply to the model ${model.name}, which takes ${known}`);
+    return unknownFor(
+      "not-applicable",
+      `${promise} does not apply to the model ${model.name}, which takes ${applicable}`,
+    );
   const refused = refusedOperation(input.operations, model);
   if (refused !== null) return unknownFor("malformed", refused.message);
+
   const keys = keysOf(input);
   const [judged] = judgeKeys(input, model, keys, [promise], isPrefix);
   const result = judged ?? unknownFor("budget", `${promise} ran out of time`);
@@ -32,16 +41,17 @@ export function checkWeaker(input: WeakerInput, model: AnyModel, promise: string
   return isPrefix ? result : withModelsThatHold(observed, input, model);
 }
 
-/** Adds to a violated result the models whose own check is valid. A linearizable key satisfies all of them. */
+/** Adds `stillHolds` to a violated result: the weaker models that hold. A linearizable key satisfies all of them. */
 export function withModelsThatHold<Judged extends CheckerResult>(result: Judged, input: WeakerInput, model: AnyModel) {
   if (result.valid !== false || !isRegister(model)) return result;
+
   const proved = new Set(result.keys?.flatMap(({ key, linearization }) => (linearization ? canonical(key) : [])));
-  const others = keysOf(input).filter(({ key }) => !proved.has(canonical(key)));
-  const results = judgeKeys(input, model, others, weakerModels, false);
-  return { ...result, stillHolds: weakerModels.filter((_, at) => results[at]?.valid === true) };
+  const unprovedKeys = keysOf(input).filter(({ key }) => !proved.has(canonical(key)));
+  const results = judgeKeys(input, model, unprovedKeys, weakerModels, false);
+  return { ...result, stillHolds: weakerModels.filter((_, index) => results[index]?.valid === true) };
 }
 
-/** The result of each promise, or none if the budget ran out. */
+/** Returns one result for each promise, or an empty list if the budget ran out. */
 function judgeKeys(
   input: WeakerInput,
   model: AnyModel,
@@ -55,19 +65,24 @@ function judgeKeys(
       const judge = new KeyJudge(check, key, rowsOf(key.operations, input.initial, scratch));
       return promises.map((promise) => judge.judge(promise));
     });
+
   const byKey = withinBudget(() => keys.map(judgeKey));
-  return (byKey === null ? [] : promises).map((promise, at) => {
-    const found = byKey?.flatMap((results) => results[at] ?? []) ?? [];
+  if (byKey === null) return [];
+
+  return promises.map((promise, index) => {
+    const found = byKey.flatMap((results) => results[index] ?? []);
     const lack = promise === "eventual" ? "no key has a final read" : "no process made two operations that it orders";
     if (found.length === 0)
       return unknownFor("nothing-to-judge", `nothing could have contradicted ${promise}: ${lack}`);
-    // A run does not wait for replicas after another violation.
+
+    // A run does not wait for the replicas after another violation, so a missed convergence counts only by itself.
     const certain = found.flatMap(({ violations, isBoundByTime }) => (isBoundByTime ? [] : violations));
     if (certain.length > 0) return resultOf(checkerName, certain);
-    const late = found.flatMap((one) => one.violations);
-    const unknown = found.flatMap((one) => one.unknown);
+
+    const late = found.flatMap((result) => result.violations);
+    const unknown = found.flatMap((result) => result.unknown);
     const message = `Each key by itself satisfies the model ${promise}.`;
-    const warnings = [...new Set(found.flatMap((one) => one.warnings ?? []))];
+    const warnings = [...new Set(found.flatMap((result) => result.warnings ?? []))];
     return {
       ...resultOf(checkerName, late, undefined, unknown),
       ...(warnings.length > 0 && { warnings }),

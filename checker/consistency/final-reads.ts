@@ -1,4 +1,8 @@
-// Finds the reads that must show that the replicas of a key have converged.
+// Finds the final reads of a key, which must show that its replicas have converged.
+//
+// A final read begins after the last acknowledged write has ended, and the history marks it with the phase
+// "final-read". Final reads that differ are a violation only if the replicas had enough time. A run of Minos notes that
+// in a runner event. For a history from another tool, the marks or the quiet time before the reads decide.
 import type { Operation, Sequence } from "../../history/index.js";
 import { unhealedFault } from "../common/events.js";
 import type { Recorded } from "../common/judge-input.js";
@@ -11,33 +15,61 @@ export type WeakerInput = Sequences &
 /** Maelstrom lets the nodes converge for this long before its final reads. */
 export const recoveryNs = 10e9;
 
+export interface FinalReads {
+  /** Of the last final reads through each node, one for each value. Several reads mean that the replicas differ. */
+  readonly finals: readonly Operation[];
+  /** Whether the time to converge was over. */
+  readonly isOverdue: boolean;
+}
+
 /**
- * Returns a function for a key whose last acknowledged write ended at `writtenNs`. It gives a read of each value that
- * the last final reads of the nodes show, and whether the time to converge is over. A run notes that, and also if it
- * requires no convergence. With `guesses`, the last reads in a file are taken for final if it marks none.
+ * Finds the final reads of a key whose last acknowledged write ended at `writtenNs`.
+ * With `mayGuess`, the reads after that write count as final in a file that marks none.
  */
-export function finalReadsIn({ events, others, isUnsettled, onlyLeaderServes }: WeakerInput) {
+export type FinalReadFinder = (operations: Sequence<Operation>, writtenNs: number, mayGuess: boolean) => FinalReads;
+
+/** Reads the events of the history once, and returns the finder for all of its keys. */
+export function finalReadsIn({ events, others, isUnsettled, onlyLeaderServes }: WeakerInput): FinalReadFinder {
   const notes = others.filter((event) => event.type === "runner");
   const noted = notes.map(({ detail }) => fieldOf(detail, "convergence")).findLast((one) => one !== undefined);
   const isOfRun = others.some(({ type }) => type === "phase");
   const isHealed = unhealedFault(notes) === null;
-  const readerOf = ({ node, process }: Operation) => (onlyLeaderServes ? 0 : (node ?? (isOfRun ? 0 : process)));
+
+  /** The replica that answered a read. Without nodes, each process of a file counts as a replica. */
+  const replicaOf = ({ node, process }: Operation): string | number => {
+    if (onlyLeaderServes) return 0;
+    return node ?? (isOfRun ? 0 : process);
+  };
   const isMarked = ({ callEvent }: Operation) => Reflect.get(Object(events.at(callEvent)), "phase") === "final-read";
-  return (operations: Sequence<Operation>, writtenNs: number, guesses: boolean) => {
-    const late: Operation[] = [];
-    for (let at = operations.length - 1, one; at >= 0 && (one = operations.at(at)) && one.callNs > writtenNs; at--)
-      if (noted !== "off" && isUnsettled !== true) late.push(one);
-    const gets = late.filter((one) => one.function === "get").reverse();
-    const quietNs = guesses && !isOfRun ? Math.max(writtenNs, notes.at(-1)?.time ?? 0) + recoveryNs : Infinity;
-    const marked = gets.filter((one) => one.callNs >= quietNs || isMarked(one));
-    const all = marked.length > 0 || quietNs === Infinity ? marked : gets;
-    const lastNs = new Map(all.map((one) => [readerOf(one), one.callNs]));
-    const last = all.filter((one) => one.outcome === "ok" && (one.returnNs ?? 0) >= (lastNs.get(readerOf(one)) ?? 0));
-    const byValue = new Map(last.map((one) => [canonical(one.output), one]));
+
+  return (operations, writtenNs, mayGuess) => {
+    const mustConverge = noted !== "off" && isUnsettled !== true;
+    const gets = mustConverge ? getsAfter(operations, writtenNs) : [];
+    const quietNs = mayGuess && !isOfRun ? Math.max(writtenNs, notes.at(-1)?.time ?? 0) + recoveryNs : Infinity;
+    const marked = gets.filter((read) => read.callNs >= quietNs || isMarked(read));
+    const candidates = marked.length > 0 || quietNs === Infinity ? marked : gets;
+
+    const lastCallNs = new Map(candidates.map((read) => [replicaOf(read), read.callNs]));
+    const isLast = (read: Operation) => (read.returnNs ?? 0) >= (lastCallNs.get(replicaOf(read)) ?? 0);
+    const lastReads = candidates.filter((read) => read.outcome === "ok" && isLast(read));
+    const byValue = new Map(lastReads.map((read) => [canonical(read.output), read]));
+
     // An indeterminate write may take effect between two reads. A run rules that out by reading again.
-    const isPending = ({ outcome, input }: Operation) => outcome === "info" && byValue.has(canonical(input));
-    const mayChange = byValue.size > 1 && [...operations].some((one) => one.function !== "get" && isPending(one));
+    const isPendingWrite = ({ function: name, outcome, input }: Operation) =>
+      name !== "get" && outcome === "info" && byValue.has(canonical(input));
+    const mayChange = byValue.size > 1 && [...operations].some(isPendingWrite);
     const isOverdue = isOfRun ? noted === "missed" : marked.length > 0 && isHealed && !mayChange;
     return { finals: [...byValue.values()], isOverdue };
   };
+}
+
+/** The gets that were called after `timeNs`. `operations` and the result are in order of call. */
+function getsAfter(operations: Sequence<Operation>, timeNs: number): readonly Operation[] {
+  const gets: Operation[] = [];
+  for (let index = operations.length - 1; index >= 0; index--) {
+    const operation = operations.at(index);
+    if (operation === undefined || operation.callNs <= timeNs) break;
+    if (operation.function === "get") gets.push(operation);
+  }
+  return gets.reverse();
 }

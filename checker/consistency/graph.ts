@@ -1,62 +1,88 @@
-// Finds short cycles in an order between writes.
+// Topological sorting and short cycles, for the graphs that say which write must precede which. A cycle proves that no
+// order exists. The user has to read that cycle, so a short one is preferred.
 import { addTo } from "../common/values.js";
 
-/** Nodes are numbers from -1 on. */
+/** A directed edge. Nodes are integers of at least -1. */
 export interface Edge {
   readonly from: number;
   readonly to: number;
 }
 
-/** How many starts are tried for a short cycle. */
-const starts = 64;
+/** Once a cycle is known, the search for a shorter one ends after this many start nodes. */
+const maxStartNodes = 64;
 
-/** Finds a cycle, or null. `first` precedes every node, so any edge to it is a cycle. */
+/**
+ * Returns a short cycle, or null if there is none. The node `first` precedes all others, so an edge to it is a cycle.
+ */
 export function cycleIn<Link extends Edge>(edges: readonly Link[], first: number): readonly Link[] | null {
   const loop = edges.find(({ from, to }) => to === first || from === to);
   if (loop !== undefined) return [loop];
+
   const tails = Int32Array.from(edges, ({ from }) => from + 1);
   const heads = Int32Array.from(edges, ({ to }) => to + 1);
   // A node without incoming or outgoing edges is on no cycle.
-  const ahead = peel(tails, heads);
-  const behind = peel(heads, tails);
-  const next = new Map<number, Link[]>();
-  for (const [at, edge] of edges.entries()) if (ahead.isLeft(at) && behind.isLeft(at)) addTo(next, edge.from, edge);
+  const forwards = peel(tails, heads);
+  const backwards = peel(heads, tails);
+
+  const edgesFrom = new Map<number, Link[]>();
+  for (const [index, edge] of edges.entries())
+    if (forwards.isLeft(index) && backwards.isLeft(index)) addTo(edgesFrom, edge.from, edge);
+
   let best = null as readonly Link[] | null;
   let tried = 0;
-  for (const node of next.keys()) {
-    best = cycleThrough(node, next, best?.length ?? Infinity) ?? best;
-    if (++tried >= starts && best !== null) break;
+  for (const node of edgesFrom.keys()) {
+    best = cycleThrough(node, edgesFrom, best?.length ?? Infinity) ?? best;
+    if (++tried >= maxStartNodes && best !== null) break;
   }
   return best;
 }
 
-/** Repeatedly removes nodes without incoming edges. Returns their order, and which edges are left. Nodes count from 0. */
-export function peel(tails: Int32Array, heads: Int32Array) {
-  const size = 1 + tails.reduce((most, tail, at) => Math.max(most, tail, heads[at] ?? 0), 0);
+export interface TopologicalOrder {
+  /** The nodes that no cycle leads to, in topological order. */
+  readonly order: readonly number[];
+  /** Whether the edge with this index is left over, because its tail is on a cycle or behind one. */
+  readonly isLeft: (edge: number) => boolean;
+}
+
+/**
+ * Kahn's topological sort, which repeatedly removes ("peels") the nodes without incoming edges.
+ * Edge i leads from `tails[i]` to `heads[i]`, and nodes count from 0.
+ */
+export function peel(tails: Int32Array, heads: Int32Array): TopologicalOrder {
+  const size = 1 + tails.reduce((most, tail, edge) => Math.max(most, tail, heads[edge] ?? 0), 0);
   const incoming = new Int32Array(size);
   const lastEdge = new Int32Array(size).fill(-1);
   const order = [] as number[];
-  heads.forEach((head) => (incoming[head] = (incoming[head] ?? 0) + 1));
-  /** By edge: the previous one with the same tail. */
-  const before = tails.map((tail, at) => {
+
+  for (const head of heads) incoming[head] = (incoming[head] ?? 0) + 1;
+  // The edges that leave a node form a linked list, which starts at `lastEdge` and continues in `previousEdge`.
+  const previousEdge = tails.map((tail, edge) => {
     const previous = lastEdge[tail] ?? -1;
-    lastEdge[tail] = at;
+    lastEdge[tail] = edge;
     return previous;
   });
+
   incoming.forEach((count, node) => count === 0 && order.push(node));
-  for (const node of order)
-    for (let at = lastEdge[node] ?? -1; at !== -1; at = before[at] ?? -1) {
-      const head = heads[at] ?? 0;
-      if ((incoming[head] = (incoming[head] ?? 0) - 1) === 0) order.push(head);
+  for (const node of order) {
+    for (let edge = lastEdge[node] ?? -1; edge !== -1; edge = previousEdge[edge] ?? -1) {
+      const head = heads[edge] ?? 0;
+      const remaining = (incoming[head] ?? 0) - 1;
+      incoming[head] = remaining;
+      if (remaining === 0) order.push(head);
     }
+  }
   return { order, isLeft: (edge: number): boolean => (incoming[tails[edge] ?? 0] ?? 0) > 0 };
 }
 
-/** By breadth first: the shortest cycle through this node that is shorter than the bound. */
-function cycleThrough<Link extends Edge>(start: number, next: ReadonlyMap<number, readonly Link[]>, bound: number) {
+/** A breadth-first search for the shortest cycle through `start` that has fewer than `bound` edges. */
+function cycleThrough<Link extends Edge>(
+  start: number,
+  edgesFrom: ReadonlyMap<number, readonly Link[]>,
+  bound: number,
+) {
   const reachedBy = new Map<number, Link>();
   for (let length = 1, frontier = [start]; length < bound && frontier.length > 0; length++) {
-    const edges = frontier.flatMap((node) => next.get(node) ?? []);
+    const edges = frontier.flatMap((node) => edgesFrom.get(node) ?? []);
     const cycle = edges.filter(({ to }) => to === start).slice(0, 1);
     // The list grows during the loop, until it is back at the start.
     for (const { from } of cycle) {
@@ -64,7 +90,13 @@ function cycleThrough<Link extends Edge>(start: number, next: ReadonlyMap<number
       if (before !== undefined) cycle.push(before);
     }
     if (cycle.length > 0) return cycle.reverse();
-    frontier = edges.filter((edge) => !reachedBy.has(edge.to) && reachedBy.set(edge.to, edge)).map(({ to }) => to);
+
+    frontier = [];
+    for (const edge of edges) {
+      if (reachedBy.has(edge.to)) continue;
+      reachedBy.set(edge.to, edge);
+      frontier.push(edge.to);
+    }
   }
   return null;
 }

@@ -1,6 +1,9 @@
-// Finds the weaker models that one key still satisfies, with any of its answers. It tries sequential consistency
-// first, then the four session guarantees. The result covers only this key, because sequential consistency does
-// not compose.
+// Finds the weaker models that one key still satisfies. It tries sequential consistency first, and then the four
+// session guarantees (see write-order.ts). Every kind of answer counts, including that of a cas. The result covers only
+// this key, because a history whose keys are each sequentially consistent need not be so as a whole.
+//
+// A "witness" is a set of operations that break a model by themselves. A "position" is an index into the key's list of
+// operations.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import type { WeakerModel } from "../common/consistency.js";
@@ -14,73 +17,81 @@ import { judgeBlocks } from "./sequential-register.js";
 import { initialWrite, readSessions, withProofs, type Sessions } from "./sessions.js";
 import { orderWrites, uncertain } from "./write-order.js";
 
-/** A longer witness is not listed. */
+/** A witness with more operations than this is too long to read, and is left out. */
 const maxWitness = 200;
 const searchConfigurations = 50_000;
 
 /** Guarantees about writes come first, because reads are judged against the order of writes. */
 export const guarantees = ["monotonic writes", "writes follow reads", "monotonic reads", "read your writes"] as const;
+
+/** The name of a guarantee as a consistency model, such as `read-your-writes`. */
 export const modelOf = (guarantee: SessionGuarantee) => guarantee.replaceAll(" ", "-") as WeakerModel;
 
 /**
  * Judges all operations on one key against the weaker models.
- * Only registers get the session guarantees. `given` is the normalised register, if available.
+ * Only registers get the session guarantees. A caller that has already normalised the register passes `normalised`.
  */
 export function judgeWeaker(
   model: AnyModel,
   operations: readonly Operation[],
   initial: JsonValue,
   timeMs: number,
-  given: NormalisedRegister | Contradiction | null = null,
+  normalised: NormalisedRegister | Contradiction | null = null,
 ): WeakerModels {
   const indicesOf = (positions: readonly number[]): readonly number[] =>
-    positions.length > maxWitness ? [] : positions.flatMap((at) => operations[at]?.index ?? []);
-  const alike = (holds: boolean, witness: readonly number[]): WeakerModels =>
-    finding(
+    positions.length > maxWitness ? [] : positions.flatMap((position) => operations[position]?.index ?? []);
+  const sameForAll = (holds: boolean, witness: readonly number[]): WeakerModels =>
+    summarise(
       { holds, witness },
       guarantees.map((guarantee) => ({ guarantee, holds, given: [], witness })),
     );
+
   const judged = model.register ? casRegister : model;
-  const stands = (order: readonly number[]): boolean =>
+  const isVerified = (order: readonly number[]): boolean =>
     judged.open((opened) => isSequentialOrder(opened, opened.initial(initial), operations, order));
   const search = (): SequentialFinding => {
     const budget = new Budget({ timeMs, configurations: searchConfigurations });
     const holds = withinBudget(() => {
       const order = judged.open((opened) => searchSequential(opened, opened.initial(initial), operations, budget));
-      return order !== null && (stands(order) || null);
+      if (order === null) return false;
+      return isVerified(order) ? true : null;
     });
     // The only witness is the whole history, which would not help.
     return { holds: holds ?? "unknown", witness: [] };
   };
-  if (!model.register) return finding(search(), []);
-  const normal = given ?? normaliseRegister(operations, initial);
+
+  if (!model.register) return summarise(search(), []);
+  const normal = normalised ?? normaliseRegister(operations, initial);
   const reading = "values" in normal ? readSessions(normal, operations) : { witness: normal.operations };
-  if ("witness" in reading) return alike(false, indicesOf(reading.witness));
+  if ("witness" in reading) return sameForAll(false, indicesOf(reading.witness));
+
+  // A contradiction counts only if it follows from what is known. An order may rest on a guess, because it is verified.
   const { known, guess } = reading;
   const certain = judgeBlocks(known);
   const guessed = guess === known || guess === null || "witness" in certain ? certain : judgeBlocks(guess);
-  if ("order" in guessed && stands(guessed.order)) return alike(true, []);
+  if ("order" in guessed && isVerified(guessed.order)) return sameForAll(true, []);
   const sequential = "witness" in certain ? { holds: false, witness: indicesOf(certain.witness) } : search();
-  if (sequential.holds === true) return alike(true, []);
+  if (sequential.holds === true) return sameForAll(true, []);
+
   const found = judgeGuarantees(known, guess).map((answer) => ({ ...answer, witness: indicesOf(answer.witness) }));
-  return finding(sequential, found);
+  return summarise(sequential, found);
 }
 
-/** Accepts each guarantee that can hold with those accepted before. Witnesses are positions. */
+/** Accepts each guarantee that can hold together with those accepted before. The witnesses hold positions. */
 export function judgeGuarantees(known: Sessions, guess: Sessions | null): readonly GuaranteeFinding[] {
-  const taken: SessionGuarantee[] = [];
+  const accepted: SessionGuarantee[] = [];
   return guarantees.map((guarantee): GuaranteeFinding => {
-    const wanted = [...taken, guarantee].map(modelOf);
+    const wanted = [...accepted, guarantee].map(modelOf);
     const { witness, by } = contradictionIn(known, wanted);
-    const given = taken.filter((one) => by.includes(modelOf(one)));
+    const given = accepted.filter((earlier) => by.includes(modelOf(earlier)));
     if (by.length > 0) return { guarantee, holds: false, given, witness };
     const holds = guess === known || (guess !== null && contradictionIn(guess, wanted).by.length === 0);
-    if (holds) taken.push(guarantee);
+    if (holds) accepted.push(guarantee);
     return { guarantee, holds: holds || "unknown", given, witness };
   });
 }
 
-/** A successful cas is a read followed by a write. */
+/** Looks for a cycle that rules out the `wanted` models. A successful cas counts as a read followed by a write. */
 function contradictionIn({ sessions, provedBy }: Sessions, wanted: readonly WeakerModel[]) {
   const rows = sessions.flatMap((steps, process) =>
     steps.flatMap(({ at, sees, writes }) => [
@@ -93,25 +104,27 @@ function contradictionIn({ sessions, provedBy }: Sessions, wanted: readonly Weak
   const isWrite = (row: number) => rows[row]?.writes === true;
   const processOf = (row: number) => rows[row]?.process;
   const { cycle, by } = orderWrites({ source, isWrite, processOf }, wanted);
+
   const positions = cycle.flatMap((row) => rows[row] ?? []).flatMap(({ at, write }) => [at, write]);
   return { by, witness: withProofs(positions, provedBy) };
 }
 
-function finding(sequential: SequentialFinding, found: readonly GuaranteeFinding[]): WeakerModels {
+function summarise(sequential: SequentialFinding, found: readonly GuaranteeFinding[]): WeakerModels {
   return { strongest: strongestOf(sequential, found), sequential, guarantees: found };
 }
 
 function strongestOf(sequential: SequentialFinding, found: readonly GuaranteeFinding[]): string {
   if (sequential.holds === true) return "sequential consistency";
-  const kept = found.filter(({ holds }) => holds === true).map(({ guarantee }) => guarantee);
-  if (kept.length === guarantees.length) return "all four session guarantees";
-  const open = sequential.holds === "unknown" || found.some(({ holds }) => holds === "unknown");
-  if (kept.length === 0) return open ? "not known" : "none of the models that were looked at";
-  const last = kept.at(-1) ?? "";
-  return kept.length === 1 ? last : `${kept.slice(0, -1).join(", ")} and ${last}`;
+  const holding = found.filter(({ holds }) => holds === true).map(({ guarantee }) => guarantee);
+  if (holding.length === guarantees.length) return "all four session guarantees";
+
+  const isUndecided = sequential.holds === "unknown" || found.some(({ holds }) => holds === "unknown");
+  if (holding.length === 0) return isUndecided ? "not known" : "none of the models that were looked at";
+  const last = holding.at(-1) ?? "";
+  return holding.length === 1 ? last : `${holding.slice(0, -1).join(", ")} and ${last}`;
 }
 
-/** Verifies a claimed sequential order, of positions, from the operations alone. */
+/** Whether `order`, a list of positions, keeps the order of each process and explains every answer. */
 export function isSequentialOrder<State>(
   model: Model<State>,
   initial: State,
@@ -121,18 +134,22 @@ export function isSequentialOrder<State>(
   const placed = new Set<number>();
   const latest = new Map<number, { readonly at: number; readonly callNs: number }>();
   let state = initial;
-  for (const at of order) {
-    const operation = operations[at];
-    if (operation === undefined || operation.outcome === "fail" || placed.has(at)) return false;
-    placed.add(at);
+
+  for (const position of order) {
+    const operation = operations[position];
+    if (operation === undefined || operation.outcome === "fail" || placed.has(position)) return false;
+    placed.add(position);
+
     // A session's operations do not overlap, so calls give their order. Positions break ties.
     const { process, callNs } = operation;
     const before = latest.get(process);
-    if (before !== undefined && (before.callNs > callNs || (before.callNs === callNs && before.at > at))) return false;
-    latest.set(process, { at, callNs });
+    if (before !== undefined && (before.callNs > callNs || (before.callNs === callNs && before.at > position)))
+      return false;
+    latest.set(process, { at: position, callNs });
+
     const after = model.step(state, operation);
     if (after === "illegal") return false;
     state = after.state;
   }
-  return operations.every(({ outcome }, at) => outcome !== "ok" || placed.has(at));
+  return operations.every(({ outcome }, position) => outcome !== "ok" || placed.has(position));
 }

@@ -1,46 +1,66 @@
-// Judges each read of one key by itself. The key is in columns, so a million operations need no objects.
+// Turns one key into a table with a row for each operation, and judges each read by itself. The table is stored in
+// columns of numbers (see engines/register/columns.ts), so a million operations need no objects.
 import { countWhile } from "../../common/index.js";
 import { type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { WeakerModel } from "../common/consistency.js";
 import type { Scratch } from "../common/scratch.js";
 import { canonical } from "../common/values.js";
-import { ColumnFiller, readKind, writeKind } from "../engines/register/columns.js";
+import { ColumnFiller, readKind, writeKind, type RegisterColumns } from "../engines/register/columns.js";
 import { previousIn, statusIn } from "../engines/register/fields.js";
 import { initialWrite } from "./sessions.js";
-import { uncertain } from "./write-order.js";
+import { uncertain, type Accesses } from "./write-order.js";
 
-/** Stands for the write of a value that has none. */
-const none = -3;
+/** The source of a read whose value was never written. */
+const noWrite = -3;
 
-export type Rows = ReturnType<typeof rowsOf>;
+export interface Rows extends RegisterColumns, Required<Accesses> {
+  readonly hasCas: boolean;
+  /** Whether the rows hold every answer, and only one write fits each read. If so, no search is needed. */
+  readonly isExact: boolean;
+}
 
-/** Takes validated operations in order of call. `isExact`: the rows hold every answer, and each read has one source. */
-export function rowsOf(operations: Sequence<Operation>, initial: JsonValue, scratch: Scratch) {
+/** Builds the table from validated operations in order of call. */
+export function rowsOf(operations: Sequence<Operation>, initial: JsonValue, scratch: Scratch): Rows {
   const filler = new ColumnFiller(operations.length, initial, scratch);
   const processes = [] as number[];
   let hasCas = false;
   let hasAnswers = false;
-  for (const one of operations) {
-    // A delete that found nothing may have written nothing, so its process does not order it.
-    const isVoid = one.function === "delete" && statusIn(one.output) === "not-found";
-    const position = processes.push(isVoid ? processes.length + 0.5 : one.process) - 1;
-    if (one.outcome === "fail") continue;
-    const isPut = one.function === "put" || one.function === "delete";
-    hasCas ||= one.function === "cas";
-    hasAnswers ||= isPut && one.output !== null;
-    const isPlain = !isPut || (one.function === "put" && one.output === null);
+
+  for (const operation of operations) {
+    // A delete that found nothing may have written nothing. A fractional process number puts it in a session of its
+    // own.
+    const isVoid = operation.function === "delete" && statusIn(operation.output) === "not-found";
+    const position = processes.push(isVoid ? processes.length + 0.5 : operation.process) - 1;
+    if (operation.outcome === "fail") continue;
+
+    const isPut = operation.function === "put" || operation.function === "delete";
+    hasCas ||= operation.function === "cas";
+    hasAnswers ||= isPut && operation.output !== null;
+    const isPlain = !isPut || (operation.function === "put" && operation.output === null);
     // The columns would take a put that replaces an equal value for a read.
-    const output = isPlain || canonical(previousIn(one.output) ?? null) === canonical(one.input) ? null : one.output;
-    filler.add(isPlain ? one : { ...one, function: "put", output }, position);
+    const output =
+      isPlain || canonical(previousIn(operation.output) ?? null) === canonical(operation.input)
+        ? null
+        : operation.output;
+    filler.add(isPlain ? operation : { ...operation, function: "put", output }, position);
   }
+
   const columns = filler.columns();
   const { kind, value, position } = columns;
   const isWrite = (row: number): boolean => (kind[row] ?? readKind) >= writeKind;
-  const writers = new Int32Array(columns.values.size).fill(none).fill(initialWrite, 0, 1);
-  value.forEach((one, row) => isWrite(row) && (writers[one] = writers[one] === none ? row : uncertain));
-  const source = value.map((one, at) => (isWrite(at) ? at : kind[at] === readKind ? (writers[one] ?? 0) : uncertain));
+  // For each value, the row of its only write, or else `noWrite` or `uncertain`. The value 0 is the initial one.
+  const writers = new Int32Array(columns.values.size).fill(noWrite).fill(initialWrite, 0, 1);
+  value.forEach((written, row) => {
+    if (isWrite(row)) writers[written] = writers[written] === noWrite ? row : uncertain;
+  });
+  const source = value.map((seen, row) => {
+    if (isWrite(row)) return row;
+    return kind[row] === readKind ? (writers[seen] ?? 0) : uncertain;
+  });
+
   const isExact = !hasCas && !hasAnswers && !source.includes(uncertain);
-  const replacedBy = (old: number, row: number) => (columns.return[row] === Infinity ? none : (writers[old] ?? none));
+  const replacedBy = (old: number, row: number) =>
+    columns.return[row] === Infinity ? noWrite : (writers[old] ?? noWrite);
   const replaced = isExact ? new Int32Array() : columns.expected.map(replacedBy);
   const processOf = (row: number) => processes[position[row] ?? 0];
   return { ...columns, source, replaced, isWrite, hasCas, isExact, processOf };
@@ -57,28 +77,36 @@ export function rowsOf(operations: Sequence<Operation>, initial: JsonValue, scra
 export function wrongRead(rows: Rows, promise: WeakerModel): readonly number[] {
   const { count, kind, value, call, source, isWrite } = rows;
   if (promise !== "regular" && promise !== "eventual") {
-    if (source.includes(none)) return [source.indexOf(none)];
+    if (source.includes(noWrite)) return [source.indexOf(noWrite)];
     return promise === "read-your-writes" ? readOfReplacedOwnWrite(rows) : [];
   }
+
   const endNs = (row: number): number => (row < count ? (rows.return[row] ?? 0) : Infinity);
   /** By row: the acknowledged write from there on that ends first, or `count`. */
   const firstToEnd = new Int32Array(count + 1).fill(count);
-  for (let row = promise === "regular" ? count - 1 : -1, first = count; row >= 0; row--)
-    firstToEnd[row] = first = isWrite(row) && endNs(row) < endNs(first) ? row : first;
+  if (promise === "regular") {
+    let first = count;
+    for (let row = count - 1; row >= 0; row--) {
+      if (isWrite(row) && endNs(row) < endNs(first)) first = row;
+      firstToEnd[row] = first;
+    }
+  }
+
   /** By value: the first write that has certainly replaced all of its writes so far, or `count`. */
-  const replacedBy = new Int32Array(rows.values.size).fill(none).fill(firstToEnd[0] ?? count, 0, 1);
+  const replacedBy = new Int32Array(rows.values.size).fill(noWrite).fill(firstToEnd[0] ?? count, 0, 1);
   for (let row = 0; row < count; row++) {
-    const own = value[row] ?? 0;
+    const rowValue = value[row] ?? 0;
     const untilNs = endNs(row);
-    const known = replacedBy[own] ?? none;
-    const hasBegun = (other: number) => (call[other] ?? Infinity) <= untilNs;
+    const known = replacedBy[rowValue] ?? noWrite;
+    const hasBegun = (otherRow: number) => (call[otherRow] ?? Infinity) <= untilNs;
     if (isWrite(row)) {
       const next = firstToEnd[countWhile(count, hasBegun)] ?? count;
-      if (known === none || endNs(next) > endNs(known)) replacedBy[own] = next;
-    } else if (kind[row] === readKind && (known === none || endNs(known) < (call[row] ?? 0))) {
+      if (known === noWrite || endNs(next) > endNs(known)) replacedBy[rowValue] = next;
+    } else if (kind[row] === readKind && (known === noWrite || endNs(known) < (call[row] ?? 0))) {
+      // No earlier write explains this read. Look for a write of its value that began during the read.
       let later = Math.max(row + 1, source[row] ?? 0);
-      while (hasBegun(later) && !(isWrite(later) && value[later] === own)) later += 1;
-      if (!hasBegun(later)) return known === none ? [row] : [row, known];
+      while (hasBegun(later) && !(isWrite(later) && value[later] === rowValue)) later += 1;
+      if (!hasBegun(later)) return known === noWrite ? [row] : [row, known];
     }
   }
   return [];

@@ -1,19 +1,26 @@
-// Sequential consistency (Lamport, 1979) of one register: one order must keep each session's order
-// and explain every answer. This needs no search if each read's writer is certain. The operations
-// on a value are contiguous, and a cas links two values. So chains of values form blocks with a
-// fixed inner order, and the sessions order the blocks. These are the chains of the no-search
-// engine, without times.
+// Decides sequential consistency (Lamport, 1979) of one register: one order of all operations must keep the order of
+// each session and explain every answer.
+//
+// No search is needed if the write that each read saw is known. A write and its readers must be adjacent in the order,
+// and a cas must directly follow the readers of the value that it replaces. So a put and the chain of cas behind it
+// form a "block" with a fixed inner order:
+//
+//   put 1, get 1, cas 1→2, get 2, cas 2→3
+//
+// Each session orders the blocks that it visits, and a topological sort of the blocks gives the answer.
+// engines/no-search/chains.ts uses the same chains, but orders them by real time.
 import { cycleIn, peel } from "./graph.js";
 import { initialWrite, withProofs, type Sessions } from "./sessions.js";
 
-/** An order of all operations, or operations that have no such order by themselves. Both are positions. */
+/** Either an order of all operations, or some operations that have no such order. Both lists hold positions. */
 export type BlocksAnswer = { readonly order: readonly number[] } | { readonly witness: readonly number[] };
 
 /** Orders the blocks or finds a contradiction. Ignores steps that neither read nor write. */
 export function judgeBlocks({ sessions, provedBy }: Sessions): BlocksAnswer {
   const contradiction = (witness: readonly number[]): BlocksAnswer => ({ witness: withProofs(witness, provedBy) });
   const writes = sessions.flat().filter((step) => step.writes);
-  /** By write: the cas that took its value away. */
+
+  /** For each write, the cas that replaced its value. Two such cas contradict each other. */
   const nextCas = new Map<number, number>();
   for (const { at, sees } of writes) {
     if (sees === null) continue;
@@ -21,38 +28,56 @@ export function judgeBlocks({ sessions, provedBy }: Sessions): BlocksAnswer {
     if (rival !== undefined) return contradiction([rival, at, sees]);
     nextCas.set(sees, at);
   }
+
   const chainFrom = (first: number): readonly number[] => {
     const chain = new Set([first]);
     for (const write of chain) chain.add(nextCas.get(write) ?? write);
     return [...chain];
   };
+
   // Block 0 is that of the initial value. Depth 0 is a block's first write, 1 its readers, 2 the next cas, and so on.
-  const chains = [initialWrite, ...writes.flatMap(({ at, sees }) => (sees === null ? at : []))].map(chainFrom);
-  const places = new Map(chains.flatMap((chain, block) => chain.map((write, at) => [write, { block, depth: 2 * at }])));
+  const puts = writes.filter(({ sees }) => sees === null).map(({ at }) => at);
+  const chains = [initialWrite, ...puts].map(chainFrom);
+  const slots = new Map<number, { readonly block: number; readonly depth: number }>();
+  for (const [block, chain] of chains.entries()) {
+    for (const [link, write] of chain.entries()) slots.set(write, { block, depth: 2 * link });
+  }
   // A write that no chain reaches is in a cycle of cas.
-  const lost = writes.find(({ at }) => !places.has(at));
-  if (lost !== undefined) return contradiction(chainFrom(lost.at));
+  const unreached = writes.find(({ at }) => !slots.has(at));
+  if (unreached !== undefined) return contradiction(chainFrom(unreached.at));
+
   const placed = sessions.map((steps) =>
     steps.flatMap(({ at, sees, writes: isWrite }) => {
-      const place = places.get(isWrite ? at : (sees ?? NaN));
-      return place === undefined ? [] : { at, block: place.block, depth: place.depth + (isWrite ? 0 : 1) };
+      const slot = slots.get(isWrite ? at : (sees ?? NaN));
+      return slot === undefined ? [] : { at, block: slot.block, depth: slot.depth + (isWrite ? 0 : 1) };
     }),
   );
+
   /** The writes of a block between two depths, and the write just before them. */
-  const between = (block: number, one: number, other: number): readonly number[] =>
-    (chains[block] ?? []).filter((_, at) => 2 * at >= Math.min(one, other) - 2 && 2 * at <= Math.max(one, other));
-  const pairs = placed.flatMap((steps) => steps.slice(1).map((later, at) => ({ earlier: steps[at] ?? later, later })));
+  const writesBetween = (block: number, depth: number, otherDepth: number): readonly number[] =>
+    (chains[block] ?? []).filter(
+      (_, link) => 2 * link >= Math.min(depth, otherDepth) - 2 && 2 * link <= Math.max(depth, otherDepth),
+    );
+  const pairs = placed.flatMap((steps) =>
+    steps.slice(1).map((later, index) => ({ earlier: steps[index] ?? later, later })),
+  );
   // A step back inside a block is a cycle by itself.
   const edges = pairs
     .filter(({ earlier, later }) => earlier.block !== later.block || earlier.depth > later.depth)
     .map(({ earlier, later }) => ({ from: earlier.block, to: later.block, earlier, later }));
-  const witness = cycleIn(edges, 0)?.flatMap(({ from, to, earlier, later }, place, cycle) => {
+
+  // Within each block on the cycle, the witness needs the cas that link where the cycle enters to where it leaves.
+  const witness = cycleIn(edges, 0)?.flatMap(({ from, to, earlier, later }, index, cycle) => {
     const isToInitial = to === 0 && from !== 0;
-    const entered = isToInitial ? earlier.depth : (cycle.at(place - 1)?.later.depth ?? 0);
-    const links = [...between(from, earlier.depth, entered), ...(isToInitial ? between(0, 0, later.depth) : [])];
+    const entered = isToInitial ? earlier.depth : (cycle.at(index - 1)?.later.depth ?? 0);
+    const links = [
+      ...writesBetween(from, earlier.depth, entered),
+      ...(isToInitial ? writesBetween(0, 0, later.depth) : []),
+    ];
     return [earlier.at, later.at, ...links];
   });
   if (witness !== undefined) return contradiction(witness);
+
   const { order } = peel(
     Int32Array.from(edges, ({ from }) => from),
     Int32Array.from(edges, ({ to }) => to),

@@ -1,12 +1,12 @@
-// Searches for a sequentially consistent order (Lamport, 1979) for any model. Sessions are queues,
-// and the head of any queue may come next. A read is taken as soon as it is legal, because waiting
-// gains nothing.
+// A depth-first search for a sequentially consistent order (Lamport, 1979) under any model. The operations of each
+// process form a queue, and the head of any queue may come next. A read is taken as soon as it is legal, because it
+// changes nothing and so waiting gains nothing.
 import type { Operation } from "../../history/index.js";
 import type { Budget } from "../common/budget.js";
 import type { Model } from "../common/model.js";
 import { grouped } from "../common/values.js";
 
-/** An order of positions, or null when there is none. Throws BudgetExhausted. */
+/** Returns an order as indices into `operations`, or null if there is none. Throws BudgetExhausted. */
 export function searchSequential<State>(
   model: Model<State>,
   initial: State,
@@ -17,22 +17,24 @@ export function searchSequential<State>(
   const required = operations.filter(({ outcome }) => outcome === "ok").length;
   const seen = new Set<string>();
   const stack: Point<State>[] = [{ heads: queues.map(() => 0), state: initial, answered: 0, last: null }];
+
   for (let point = stack.pop(); point !== undefined; point = stack.pop()) {
     budget.spend(1);
     if (point.answered === required) return orderOf(point);
     const key = `${point.heads.join()} ${model.identify(point.state)}`;
     if (seen.has(key)) continue;
     seen.add(key);
+
     const choices: { readonly point: Point<State>; readonly call: number }[] = [];
     for (const [session, queue] of queues.entries()) {
-      const at = queue[point.heads[session] ?? 0] ?? -1;
-      const operation = operations[at];
+      const position = queue[point.heads[session] ?? 0] ?? -1;
+      const operation = operations[position];
       if (operation === undefined) continue;
       const after = model.step(point.state, operation);
       if (after === "illegal") continue;
       const heads = point.heads.with(session, (point.heads[session] ?? 0) + 1);
       const answered = point.answered + (operation.outcome === "ok" ? 1 : 0);
-      const next: Point<State> = { heads, state: after.state, answered, last: { at, before: point } };
+      const next: Point<State> = { heads, state: after.state, answered, last: { at: position, before: point } };
       if (model.isRead(operation)) {
         choices.length = 0;
         choices.push({ point: next, call: 0 });
@@ -40,6 +42,7 @@ export function searchSequential<State>(
       }
       choices.push({ point: next, call: operation.callNs });
     }
+
     // Try the earliest call first, because most histories are nearly in order.
     choices.sort((one, other) => other.call - one.call);
     for (const choice of choices) stack.push(choice.point);
@@ -47,11 +50,14 @@ export function searchSequential<State>(
   return null;
 }
 
+/** A node of the search tree. */
 interface Point<State> {
+  /** For each queue, how many of its operations were taken. */
   readonly heads: readonly number[];
   readonly state: State;
   /** How many answered operations were taken. */
   readonly answered: number;
+  /** The position of the operation that was taken last, and the node before it. Null at the root. */
   readonly last: { readonly at: number; readonly before: Point<State> } | null;
 }
 
@@ -65,6 +71,8 @@ function orderOf(point: Point<unknown>): readonly number[] {
 function queuesOf<State>(model: Model<State>, operations: readonly Operation[]): readonly (readonly number[])[] {
   // The sort is stable, so simultaneous calls keep their order.
   const inOrder = [...operations.entries()].sort(([, one], [, other]) => one.callNs - other.callNs);
-  const kept = inOrder.filter(([, one]) => one.outcome === "ok" || (one.outcome === "info" && !model.isRead(one)));
-  return [...grouped(kept, ([, { process }]) => process).values()].map((queue) => queue.map(([at]) => at));
+  const kept = inOrder.filter(
+    ([, operation]) => operation.outcome === "ok" || (operation.outcome === "info" && !model.isRead(operation)),
+  );
+  return [...grouped(kept, ([, { process }]) => process).values()].map((queue) => queue.map(([position]) => position));
 }

@@ -1,5 +1,7 @@
-// Groups one key's operations into sessions, one per process. The weaker models ignore real time
-// between sessions.
+// Groups the operations on one register into sessions, one for each process, and finds the write that each operation
+// saw. The weaker models need no more than that, because they ignore real time between sessions.
+//
+// Values are the numbers that engines/register/normalise.ts gives them, and 0 is the initial value.
 import type { Operation } from "../../history/index.js";
 import { addTo, grouped } from "../common/values.js";
 import {
@@ -9,22 +11,23 @@ import {
   type RegisterOperation,
 } from "../engines/register/normalise.js";
 
-/** The virtual write of the initial value. */
+/** Stands for the write of the initial value, where the position of a write is expected. */
 export const initialWrite = -1;
 
 /** An operation that happened. Operations are identified by their position in the input. */
 export interface Step {
+  /** The position of this operation. */
   readonly at: number;
-  /** It wrote the value, so that others may have seen it. */
+  /** Whether the operation wrote a value. */
   readonly writes: boolean;
-  /** The write whose value it saw; null when it saw none, or when it is left open which. */
+  /** The position of the write whose value the operation saw. Null if it saw none, or if several writes fit. */
   readonly sees: number | null;
 }
 
 export interface Sessions {
-  /** By process, in the order of that process. */
+  /** The steps of each process, in order of call. */
   readonly sessions: readonly (readonly Step[])[];
-  /** Maps each unknown write that happened to an operation that saw its value. */
+  /** Maps each indeterminate write that must have happened to an operation that saw its value. */
   readonly provedBy: ReadonlyMap<number, number>;
 }
 
@@ -40,7 +43,7 @@ export type Reading =
    */
   | { readonly witness: readonly number[] };
 
-/** The most writes that guessing examines. */
+/** Guessing gives up after it has examined this many candidate writes, because it can take quadratic time. */
 const maxGuessing = 5_000_000;
 
 /**
@@ -49,73 +52,87 @@ const maxGuessing = 5_000_000;
  * happened even if it is indeterminate. Otherwise the guess is the last write called before the
  * answer.
  */
-export function readSessions({ operations }: NormalisedRegister, given: readonly Operation[]): Reading {
+export function readSessions({ operations }: NormalisedRegister, originals: readonly Operation[]): Reading {
   const writers = grouped(operations.filter(isWrite), ({ value }) => value);
   const happened = new Set<RegisterOperation>();
   const known = new Map<RegisterOperation, number>();
   const provedBy = new Map<number, number>();
-  const open: RegisterOperation[] = [];
+  const ambiguous: RegisterOperation[] = [];
+
   const waiting = operations.filter(({ required }) => required);
-  for (let one = waiting.pop(); one !== undefined; one = waiting.pop()) {
-    if (happened.has(one)) continue;
-    happened.add(one);
-    const value = seenBy(one);
+  for (let operation = waiting.pop(); operation !== undefined; operation = waiting.pop()) {
+    if (happened.has(operation)) continue;
+    happened.add(operation);
+
+    const value = seenBy(operation);
     if (value === null) continue;
     if (value === "something") {
-      open.push(one);
+      ambiguous.push(operation);
       continue;
     }
+
     const candidates = writers.get(value) ?? [];
-    const [only] = candidates;
-    if (candidates.length > 1 || (value === 0 && only !== undefined)) open.push(one);
-    else if (only === undefined && value !== 0) return { witness: withProofs([one.position], provedBy) };
+    const [writer] = candidates;
+    if (candidates.length > 1 || (value === 0 && writer !== undefined)) ambiguous.push(operation);
+    else if (writer === undefined && value !== 0) return { witness: withProofs([operation.position], provedBy) };
     else {
-      known.set(one, only?.position ?? initialWrite);
-      if (only === undefined || only.required || provedBy.has(only.position)) continue;
-      provedBy.set(only.position, one.position);
-      waiting.push(only);
+      known.set(operation, writer?.position ?? initialWrite);
+      if (writer === undefined || writer.required || provedBy.has(writer.position)) continue;
+      provedBy.set(writer.position, operation.position);
+      waiting.push(writer);
     }
   }
-  const certain: Sessions = { sessions: bySession(happened, given, (one) => known.get(one) ?? null), provedBy };
-  if (open.length === 0) return { known: certain, guess: certain };
-  const guessed = guess(open, happened, writers);
+
+  const certain: Sessions = {
+    sessions: bySession(happened, originals, (operation) => known.get(operation) ?? null),
+    provedBy,
+  };
+  if (ambiguous.length === 0) return { known: certain, guess: certain };
+
+  const guessed = guessWriters(ambiguous, happened, writers);
   if (guessed === null) return { known: certain, guess: null };
-  const sees = (one: RegisterOperation) => known.get(one) ?? guessed.get(one) ?? null;
-  return { known: certain, guess: { sessions: bySession(happened, given, sees), provedBy } };
+  const sees = (operation: RegisterOperation) => known.get(operation) ?? guessed.get(operation) ?? null;
+  return { known: certain, guess: { sessions: bySession(happened, originals, sees), provedBy } };
 }
 
 type Writers = ReadonlyMap<number, readonly RegisterOperation[]>;
 
-/** Guesses a write for each ambiguous operation, and adds it to `happened`. Null on failure. */
-function guess(
-  open: RegisterOperation[],
+/**
+ * Guesses the write that each ambiguous operation saw, and adds that write to `happened`.
+ * Returns null if no write fits an operation, or if there are too many candidates.
+ */
+function guessWriters(
+  ambiguous: RegisterOperation[],
   happened: Set<RegisterOperation>,
   writers: Writers,
 ): Map<RegisterOperation, number> | null {
   const guessed = new Map<RegisterOperation, number>();
   const answered = [...writers.values()].flat().filter(({ required }) => required);
   let examined = 0;
+
   // The list grows during the loop.
-  for (const one of open) {
-    const value = seenBy(one);
-    const not = value === "something" ? one.value : null;
+  for (const operation of ambiguous) {
+    const value = seenBy(operation);
+    const excluded = value === "something" ? operation.value : null;
     const candidates = value === "something" ? answered : (writers.get(value ?? 0) ?? []);
     examined += candidates.length;
     if (examined > maxGuessing) return null;
-    const others = candidates.filter((write) => write !== one && write.value !== not);
-    const begun = others.filter(({ call }) => call <= one.return);
-    // The last one that was called before the answer, or else any.
+
+    const others = candidates.filter((write) => write !== operation && write.value !== excluded);
+    const begun = others.filter(({ call }) => call <= operation.return);
+    // Take the last write that was called before the answer, or else any. The operation itself stands for "no write".
     const source = begun.reduce(
       (last, next) => (next.call > last.call ? next : last),
-      begun[0] ?? others.at(-1) ?? one,
+      begun[0] ?? others.at(-1) ?? operation,
     );
-    const canBeInitial = not === null ? value === 0 : not !== 0;
-    if (source === one && !canBeInitial) return null;
-    guessed.set(one, source === one ? initialWrite : source.position);
+
+    const canBeInitial = excluded === null ? value === 0 : excluded !== 0;
+    if (source === operation && !canBeInitial) return null;
+    guessed.set(operation, source === operation ? initialWrite : source.position);
     if (happened.has(source)) continue;
     // An unknown cas that happened needs a writer of its own expected value.
     happened.add(source);
-    if (source.kind === "cas") open.push(source);
+    if (source.kind === "cas") ambiguous.push(source);
   }
   return guessed;
 }
@@ -125,30 +142,30 @@ export function withProofs(witness: Iterable<number>, provedBy: Sessions["proved
   const all = new Set(witness);
   all.delete(initialWrite);
   // The set grows during the loop, because a proof may need a proof. Each chain ends at an answer.
-  for (const at of all) {
-    const proof = provedBy.get(at);
+  for (const position of all) {
+    const proof = provedBy.get(position);
     if (proof !== undefined) all.add(proof);
   }
   return [...all].sort((one, other) => one - other);
 }
 
-/** The value that an operation saw. `something` if it only excludes a value. */
+/** The value that an operation saw. A failed cas that does not tell the value saw `something`. */
 function seenBy(operation: RegisterOperation): number | "something" | null {
   return operation.kind === "not" ? "something" : observedValue(operation);
 }
 
 function bySession(
   happened: ReadonlySet<RegisterOperation>,
-  given: readonly Operation[],
+  originals: readonly Operation[],
   sees: (operation: RegisterOperation) => number | null,
 ): readonly (readonly Step[])[] {
   const sessions = new Map<number, Step[]>();
-  // They were collected backwards, so reversing nearly sorts a recorded history.
+  // The operations were collected from last to first, so after reversing the sort has little to do.
   const inOrder = [...happened].reverse();
   inOrder.sort((one, other) => one.call - other.call || one.position - other.position);
-  for (const one of inOrder) {
-    const process = given[one.position]?.process ?? -1;
-    addTo(sessions, process, { at: one.position, writes: isWrite(one), sees: sees(one) });
+  for (const operation of inOrder) {
+    const process = originals[operation.position]?.process ?? -1;
+    addTo(sessions, process, { at: operation.position, writes: isWrite(operation), sees: sees(operation) });
   }
   return [...sessions.values()];
 }

@@ -20,88 +20,120 @@ import { initialWrite } from "./sessions.js";
 /** The source of a read whose value has several writes. Such a read orders nothing. */
 export const uncertain = -2;
 
-/** Reads and writes by row, in the order of each process. */
+/** The reads and writes of one key as a table. The rows of each process are in order of call. */
 export interface Accesses {
   /** The row of the write whose value a row wrote or read. */
   readonly source: Int32Array;
-  /** The row of the write whose value a cas has replaced, or a put that answers `{previous}`. Negative if not known. */
+  /** The row of the write that a cas replaced, or that a put named as `previous`. Negative if it is not known. */
   readonly replaced?: Int32Array;
   readonly isWrite: (row: number) => boolean;
   readonly processOf: (row: number) => number | undefined;
 }
 
-/**
- * Takes linear time. `cycle` has the rows that no order of the writes explains, and is empty if there is an order.
- * `pairs` counts the rows that follow one which the model compares them with. `final.write`, which a final read
- * returned, must stand after all acknowledged writes. `by` has the models that the cycle needs.
- */
+/** A final read, which shows the write that must stand last in the order. All numbers are rows. */
+export interface FinalRead {
+  readonly read: number;
+  /** The write whose value the read returned. */
+  readonly write: number;
+  /** All acknowledged writes, which must precede `write`. */
+  readonly acknowledged: Int32Array;
+}
+
+export interface WriteOrderResult {
+  /** The rows that no order of the writes explains. Empty if there is an order. */
+  readonly cycle: readonly number[];
+  /** How often a model compared a row with an earlier one of its session. With 0, nothing could have broken it. */
+  readonly pairs: number;
+  /** The models that contribute an edge to the cycle. */
+  readonly by: readonly WeakerModel[];
+}
+
+/** Decides whether one order of the writes satisfies all `models` and the final read. Takes linear time. */
 export function orderWrites(
   { source, replaced, isWrite, processOf }: Accesses,
   models: readonly WeakerModel[],
-  final?: { readonly read: number; readonly write: number; readonly acknowledged: Int32Array },
-) {
+  final?: FinalRead,
+): WriteOrderResult {
   const count = source.length;
   const sourceOf = (row: number): number => source[row] ?? uncertain;
-  // The rows `earlier` and `later` show that the write `from` stands before the write `to`, by the model at `label`.
-  const column = (): Int32Array => new Int32Array(count * (3 * models.length + 1));
-  const from = column();
-  const to = column();
-  const earlier = column();
-  const later = column();
-  const labels = column();
-  let size = 0;
+
+  // The edges are stored in columns. An edge says that the write `from` precedes the write `to`. The rows `earlier`
+  // and `later` are the evidence, and its label is the index of the model that demands it.
+  const edgeColumn = (): Int32Array => new Int32Array(count * (3 * models.length + 1));
+  const from = edgeColumn();
+  const to = edgeColumn();
+  const earlier = edgeColumn();
+  const later = edgeColumn();
+  const labels = edgeColumn();
+  let edgeCount = 0;
   let pairs = 0;
   let label = 0;
-  const add = (tail: number, head: number, one: number, other: number): void => {
+  const addEdge = (tail: number, head: number, earlierRow: number, laterRow: number): void => {
     if (tail === initialWrite || tail === head) return;
     // Nothing stands before the initial value, so such an edge is a cycle.
-    [from[size], to[size]] = [tail, head === initialWrite ? tail : head];
-    [earlier[size], later[size], labels[size++]] = [one, other, label];
+    from[edgeCount] = tail;
+    to[edgeCount] = head === initialWrite ? tail : head;
+    earlier[edgeCount] = earlierRow;
+    later[edgeCount] = laterRow;
+    labels[edgeCount] = label;
+    edgeCount += 1;
   };
+
   for (const model of models) {
-    /** By process: its last row that orders later ones, and the writes that a read of its own write must see. */
-    const sessions = new Map<number | undefined, { last: number; readonly own: number[] }>();
-    const linksKinds = model === "read-your-writes" || model === "writes-follow-reads";
+    // For each process: its last row that orders later ones, and the writes that a read of its own write must see.
+    const sessions = new Map<number | undefined, { last: number; readonly ownWrites: number[] }>();
+    const linksReadsAndWrites = model === "read-your-writes" || model === "writes-follow-reads";
     const beginsWithWrite = model === "read-your-writes" || model === "monotonic-writes";
+
     for (let row = 0; row < count; row++) {
       const write = sourceOf(row);
-      const orders = model === "sequential" || isWrite(row) === beginsWithWrite;
-      if (write > row && processOf(write) === processOf(row)) add(write, initialWrite, row, write);
-      const old =
+      const ordersLaterRows = model === "sequential" || isWrite(row) === beginsWithWrite;
+      // A read of a later write of the same session breaks every model.
+      if (write > row && processOf(write) === processOf(row)) addEdge(write, initialWrite, row, write);
+      const replacedWrite =
         model === "sequential" || model === "writes-follow-reads" ? (replaced?.[row] ?? uncertain) : uncertain;
-      if (old >= 0) add(old, row, old, row);
-      if (write === uncertain || !(orders || linksKinds)) continue;
-      const session = getOrCreate(sessions, processOf(row), () => ({ last: -1, own: [] }));
-      const { last, own } = session;
-      if (orders) session.last = row;
-      if (linksKinds && orders) {
+      if (replacedWrite >= 0) addEdge(replacedWrite, row, replacedWrite, row);
+      if (write === uncertain || !(ordersLaterRows || linksReadsAndWrites)) continue;
+
+      const session = getOrCreate(sessions, processOf(row), () => ({ last: -1, ownWrites: [] }));
+      const { last, ownWrites } = session;
+      if (ordersLaterRows) session.last = row;
+      if (linksReadsAndWrites && ordersLaterRows) {
         // The node `count + row` stands for this row and those before it, which saves an edge for each pair.
-        add(write, count + row, row, row);
-        if (last !== -1) add(count + last, count + row, last, row);
-        if (isWrite(row)) own.push(row);
+        addEdge(write, count + row, row, row);
+        if (last !== -1) addEdge(count + last, count + row, last, row);
+        if (isWrite(row)) ownWrites.push(row);
       } else if (last !== -1) {
         pairs += 1;
-        if (!linksKinds) add(sourceOf(last), write, last, row);
-        else if (isWrite(row) || write < 0 || processOf(write) !== processOf(row)) add(count + last, write, last, row);
-        else for (const one of own.splice(0, own.length, write)) add(one, write, one, row);
+        if (!linksReadsAndWrites) addEdge(sourceOf(last), write, last, row);
+        else if (isWrite(row) || write < 0 || processOf(write) !== processOf(row))
+          addEdge(count + last, write, last, row);
+        else
+          for (const ownWrite of ownWrites.splice(0, ownWrites.length, write)) addEdge(ownWrite, write, ownWrite, row);
       }
     }
     label += 1;
   }
-  final?.acknowledged.forEach((write) => add(write, final.write, write, final.read));
-  const { isLeft } = peel(from.subarray(0, size), to.subarray(0, size));
+  final?.acknowledged.forEach((write) => addEdge(write, final.write, write, final.read));
+
+  const { isLeft } = peel(from.subarray(0, edgeCount), to.subarray(0, edgeCount));
   const edges = [] as (Edge & { at: number })[];
-  for (let at = 0; at < size; at++) if (isLeft(at)) edges.push({ from: from[at] ?? 0, to: to[at] ?? 0, at });
-  const ring = cycleIn(edges, initialWrite)?.map(({ at }) => at) ?? [];
-  const joints = ring.map((at, place) => {
-    const next = ring[(place + 1) % ring.length] ?? at;
-    const end = later[at] ?? 0;
+  for (let edge = 0; edge < edgeCount; edge++)
+    if (isLeft(edge)) edges.push({ from: from[edge] ?? 0, to: to[edge] ?? 0, at: edge });
+  const cycleEdges = cycleIn(edges, initialWrite)?.map(({ at }) => at) ?? [];
+
+  // A joint is where one edge of the cycle meets the next. It "goes on" if both belong to one model and one session.
+  const joints = cycleEdges.map((edge, index) => {
+    const next = cycleEdges[(index + 1) % cycleEdges.length] ?? edge;
+    const end = later[edge] ?? 0;
     const start = earlier[next] ?? 0;
-    return { end, start, goesOn: labels[at] === labels[next] && processOf(end) === processOf(start) && end <= start };
+    return { end, start, goesOn: labels[edge] === labels[next] && processOf(end) === processOf(start) && end <= start };
   });
-  // The ends of a stretch in one session are enough. If it is the whole cycle, it needs a step between them.
-  const ends = joints.filter(({ goesOn }) => !goesOn);
+  // Of a stretch within one session, only the ends are reported. If the stretch is the whole cycle, one joint between
+  // the ends is needed too.
+  const reported = joints.filter(({ goesOn }) => !goesOn);
   const inside = joints.find(({ goesOn }) => goesOn);
-  const cycle = [...ends, ...(inside && ends.length === 1 ? [inside] : [])].flatMap(({ end, start }) => [end, start]);
-  return { cycle, pairs, by: models.filter((_, one) => ring.some((at) => labels[at] === one)) };
+  if (inside && reported.length === 1) reported.push(inside);
+  const cycle = reported.flatMap(({ end, start }) => [end, start]);
+  return { cycle, pairs, by: models.filter((_, index) => cycleEdges.some((edge) => labels[edge] === index)) };
 }

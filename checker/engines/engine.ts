@@ -1,4 +1,15 @@
 // Chooses the engine for a key, and defines the answer of all engines.
+//
+// Deciding linearizability is NP-complete in general, but most histories have a structure that allows something faster.
+// So the cheapest engine that applies goes first, and a search runs only if that one cannot decide. For a register:
+//
+// 1. no-search/ decides if no value that is read was written twice.
+// 2. register/overwritten.ts looks for a read of a value that was certainly gone.
+// 3. register/greedy.ts tries to build a linearization in one pass.
+// 4. register/sweep.ts searches sets of configurations.
+//
+// Sets, counters and queues go to direct/, and all other models to general-search/.
+// A "position" is an index into the list of operations that an engine was given.
 import { toArray, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { BudgetExhausted, withinBudget, type Budget } from "../common/budget.js";
 import { selected } from "../common/keys.js";
@@ -30,7 +41,7 @@ import { searchWingGong } from "./general-search/wing-gong.js";
 export type EngineName = "no-search" | "configuration-sets" | "wing-gong";
 
 export type EngineAnswer =
-  /** `order` is a linearization, as positions in the input. It may be in scratch memory. */
+  /** `order` is a linearization, as positions. The array may be in scratch memory (common/scratch.ts). */
   | { readonly valid: true; readonly order: readonly number[] | Int32Array }
   /**
    * `stuck` is the position of the operation whose return no configuration survives.
@@ -85,66 +96,75 @@ export function judgeOperations(
   model: AnyModel,
   initial: JsonValue,
   budget: Budget,
-  asked: EngineName | null = null,
+  requested: EngineName | null = null,
   onEngine: (engine: EngineName) => void = () => {},
   prepared: Prepared | null = null,
 ): Judgement {
-  const engine = asked ?? firstEngine(model);
+  const engine = requested ?? firstEngine(model);
   const { collection } = model;
   onEngine(engine);
+
   // A direct check needs no budget, so it also judges the keys after one that used up the time.
   if (engine === "no-search" && collection !== undefined)
-    return judgeCollection(operations, model, collection, initial, budget, asked, onEngine);
+    return judgeCollection(operations, model, collection, initial, budget, requested, onEngine);
+
   budget.poll();
   if (engine === "no-search" && model.appends === true) {
-    const answer = answerForStrings(toArray(operations), initial, budget, asked);
+    const answer = answerForStrings(toArray(operations), initial, budget, requested);
     if (answer !== null) return { engine, answer };
     onEngine("wing-gong");
-    return { engine: "wing-gong", answer: judgeGenerally(toArray(operations), model, initial, budget) };
+    return { engine: "wing-gong", answer: judgeByGeneralSearch(toArray(operations), model, initial, budget) };
   }
+
   if (engine === "wing-gong") {
-    const answer = judgeGenerally(toArray(operations), model, initial, budget);
+    const answer = judgeByGeneralSearch(toArray(operations), model, initial, budget);
     if (collection === undefined || answer.valid) return { engine, answer };
     // A direct check may tell what is wrong.
     const direct = withinBudget(() => judgeDirectly(collection, operations, initial, elementJudge(budget)));
     return { engine, answer: direct?.kind === "violation" ? { ...answer, found: direct.found } : answer };
   }
+
   if (!model.register) throw new EngineDoesNotApply(`${engine} judges registers only, not model "${model.name}"`);
-  if (prepared !== null) return judgeColumns(prepared.columns, prepared.scratch, budget, engine, asked, onEngine);
+  if (prepared !== null) return judgeColumns(prepared.columns, prepared.scratch, budget, engine, requested, onEngine);
   return withScratch(bytesPerOperation * operations.length, (scratch) => {
     const columns = columnsOf(operations, initial, scratch, budget);
-    const judged = judgeColumns(columns, scratch, budget, engine, asked, onEngine);
+    const judged = judgeColumns(columns, scratch, budget, engine, requested, onEngine);
     const { answer } = judged;
     return answer.valid ? { ...judged, answer: { valid: true, order: answer.order.slice() } } : judged;
   });
 }
 
-/** A history up to one of these sizes gets the whole budget for its search. */
+/**
+ * If a direct check is undecided, the general search follows. It gets the whole budget only for a history with at most
+ * so many operations, or so many indeterminate ones. `operationsIfChosen` applies if the user has set the budget.
+ */
 const searchedInFull = { operations: 300, unknown: 16, operationsIfChosen: 10_000 };
-/** A longer search among so many unknown operations hardly ever ends. */
+/** The budget for a larger history, where a search that does not end soon hardly ever ends. */
 const shortSearch = { configurations: 1_000_000, timeMs: 3_000 };
 
+/** Judges a set, counter or queue directly, and by a search if that is undecided. Throws PartlyProved if both fail. */
 function judgeCollection(
   operations: Sequence<Operation>,
   model: AnyModel,
   collection: Collection,
   initial: JsonValue,
   budget: Budget,
-  asked: EngineName | null,
+  requested: EngineName | null,
   onEngine: (engine: EngineName) => void,
 ): Judgement {
   const direct = judgeDirectly(collection, operations, initial, elementJudge(budget));
   if (direct.kind === "linearizable") return { engine: "no-search", answer: { valid: true, order: direct.order } };
   if (direct.kind === "violation")
     return { engine: "no-search", answer: { valid: false, stuck: null, found: direct.found } };
-  if (asked !== null) throw new EngineDoesNotApply(`no-search proves only that ${direct.proved}`);
+  if (requested !== null) throw new EngineDoesNotApply(`no-search proves only that ${direct.proved}`);
+
   const unknown = selected(operations, (name, outcome) => outcome === "info" && name !== "get").length;
   const max = budget.isChosen ? searchedInFull.operationsIfChosen : searchedInFull.operations;
   const isSmall = operations.length <= max || unknown <= searchedInFull.unknown;
   const allowed = isSmall ? budget : budget.part(shortSearch);
   onEngine("wing-gong");
   try {
-    return { engine: "wing-gong", answer: judgeGenerally(toArray(operations), model, initial, allowed) };
+    return { engine: "wing-gong", answer: judgeByGeneralSearch(toArray(operations), model, initial, allowed) };
   } catch (error) {
     // A time limit that the user has set must not turn a violation into a valid result.
     if (!(error instanceof BudgetExhausted) || (budget.isChosen && budget.leftMs === 0)) throw error;
@@ -163,52 +183,57 @@ const elementJudge =
       return answer.valid ? { order: Array.from(answer.order) } : answer;
     });
 
+/** Judges a register by the four steps at the top of this file. */
 function judgeColumns(
   columns: RegisterColumns | Contradiction,
   scratch: Scratch,
   budget: Budget,
   engine: EngineName,
-  asked: EngineName | null,
+  requested: EngineName | null,
   onEngine: (engine: EngineName) => void,
 ): Judgement {
   if ("operations" in columns) return { engine, answer: { valid: false, stuck: columns.operations[0] ?? null } };
+
   if (engine === "no-search") {
     const found = judgeWithoutSearch(columns, scratch, budget);
     if (found.kind === "linearizable") return { engine, answer: { valid: true, order: found.order } };
     if (found.kind === "violation") return { engine, answer: { valid: false, stuck: null, conflict: found.conflict } };
-    if (asked === "no-search") throw new EngineDoesNotApply(`no-search cannot judge it: ${found.reason}`);
+    if (requested === "no-search") throw new EngineDoesNotApply(`no-search cannot judge it: ${found.reason}`);
+
     const timeline = timelineOf(columns, scratch);
-    const gone = findOverwritten(columns, timeline, scratch);
-    if (gone !== -1) return { engine, answer: { valid: false, stuck: columns.position[gone] ?? null } };
+    const overwrittenRow = findOverwritten(columns, timeline, scratch);
+    if (overwrittenRow !== -1)
+      return { engine, answer: { valid: false, stuck: columns.position[overwrittenRow] ?? null } };
+
     onEngine("configuration-sets");
     const order = linearizeGreedily(columns, timeline, scratch, budget);
     if (order !== null) return { engine: "configuration-sets", answer: { valid: true, order } };
   } else onEngine("configuration-sets");
-  return { engine: "configuration-sets", answer: judgeBySets(columns, budget) };
+  return { engine: "configuration-sets", answer: judgeByConfigurationSets(columns, budget) };
 }
 
-/** Returns null if the key needs a search. */
+/** Judges strings with appends without a search. Returns null if the key needs one. */
 function answerForStrings(
   operations: readonly Operation[],
   initial: JsonValue,
   budget: Budget,
-  asked: EngineName | null,
+  requested: EngineName | null,
 ): EngineAnswer | null {
   return withScratch(bytesPerOperation * operations.length, (scratch) => {
     const found = judgeAppendedStrings(operations, initial, scratch, budget);
     if (found.kind === "linearizable") return { valid: true, order: found.order.slice() };
     if (found.kind === "violation") return { valid: false, stuck: found.stuck };
-    if (asked === "no-search") throw new EngineDoesNotApply(`no-search cannot judge it: ${found.reason}`);
+    if (requested === "no-search") throw new EngineDoesNotApply(`no-search cannot judge it: ${found.reason}`);
     return null;
   });
 }
 
-function judgeBySets(columns: RegisterColumns, budget: Budget): EngineAnswer {
+function judgeByConfigurationSets(columns: RegisterColumns, budget: Budget): EngineAnswer {
   const tight = tighten({ operations: objectsOf(columns), values: { length: columns.values.size } });
   return "values" in tight ? searchRegister(tight, budget) : { valid: false, stuck: tight.operations.at(-1) ?? null };
 }
 
-function judgeGenerally(
+function judgeByGeneralSearch(
   operations: readonly Operation[],
   model: AnyModel,
   initial: JsonValue,
@@ -225,10 +250,11 @@ function judgeGenerally(
       positions.push(position);
       kept.push(operation);
     }
+
     const answer = searchWingGong(opened, opened.initial(initial), kept, budget);
     if (kept.length === operations.length) return answer;
-    const given = (position: number): number => positions[position] ?? -1;
-    if (answer.valid) return { valid: true, order: Array.from(answer.order, given) };
-    return { ...answer, stuck: answer.stuck === null ? null : given(answer.stuck) };
+    const originalPosition = (position: number): number => positions[position] ?? -1;
+    if (answer.valid) return { valid: true, order: Array.from(answer.order, originalPosition) };
+    return { ...answer, stuck: answer.stuck === null ? null : originalPosition(answer.stuck) };
   });
 }

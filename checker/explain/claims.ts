@@ -1,6 +1,9 @@
-// The facts that a sentence can state. A sentence about operations consists only of claims, so
-// `checker/testing/true-claims.ts` can check each one independently. Add a test there for each new
-// claim.
+// A claim is one fact about a history, as data. The message of a violation is a list of claims, which
+// describe-claims.ts puts into words. For example, the claims "answer" and "replaced" give a sentence of the form
+// "get returned 1, but put 2 had replaced 1 before the get began".
+//
+// Because a message consists only of claims, `checker/testing/true-claims.ts` can check that each part of it is true.
+// Add a test there for each new claim.
 import type { JsonValue, Operation } from "../../history/index.js";
 
 /**
@@ -14,9 +17,9 @@ export type Claim =
   | { readonly says: "no order"; readonly operations: readonly number[] }
   /** Like "no order", but there was no time to find a smaller core. */
   | { readonly says: "no linearization"; readonly operations: readonly number[] }
-  /** They would be consistent if this failed operation had taken effect. */
+  /** The operations of the preceding "no order" would be consistent if this failed operation had taken effect. */
   | { readonly says: "unless denied"; readonly operation: number }
-  /** They would be consistent if operations could take effect twice. */
+  /** The operations of the preceding "no order" would be consistent if operations could take effect twice. */
   | { readonly says: "unless again" }
   /** No state at all gives this answer. */
   | { readonly says: "contradicts itself"; readonly operation: number }
@@ -24,9 +27,9 @@ export type Claim =
   | { readonly says: "from nowhere"; readonly value: JsonValue; readonly seenBy: number }
   /** Like "from nowhere", except for this operation, which had begun by then and failed. */
   | { readonly says: "denied"; readonly value: JsonValue; readonly seenBy: number; readonly operation: number }
-  /** It was recorded as failed, with an error that names a time-out. */
+  /** The operation was recorded as failed, with an error that names a time-out. */
   | { readonly says: "time-out"; readonly operation: number }
-  /** It was sent this often, at least twice. */
+  /** The operation was sent `attempts` times, which is at least twice. */
   | { readonly says: "sent again"; readonly operation: number; readonly attempts: number }
   /** The operation saw a value that only it can have caused, after `since` if that is given. */
   | {
@@ -44,7 +47,8 @@ export type Claim =
   /** Nothing can have replaced the value between `since` (or the start) and the answer. */
   | { readonly says: "still there"; readonly value: JsonValue; readonly since: number | null; readonly seenBy: number }
   /**
-   * Both replaced a value that was written once. `shownBy` saw the effect of an unknown `other`.
+   * `one` and `other` both replaced a value that was written once.
+   * If `other` is indeterminate, `shownBy` is the operation that saw its effect.
    */
   | {
       readonly says: "same replaced";
@@ -62,9 +66,9 @@ export type Claim =
   | { readonly says: "gone"; readonly operation: number; readonly since: number; readonly shownBy: number }
   /** No operation that began after this one saw the value. */
   | { readonly says: "not seen again"; readonly value: JsonValue; readonly after: number }
-  /** It is indeterminate, and it alone can have written the value. */
+  /** The operation is indeterminate, and it alone can have written the value. */
   | { readonly says: "never acknowledged"; readonly operation: number; readonly value: JsonValue }
-  /** It writes the value and may have done so again after `since`: it was resent or is unknown. */
+  /** The operation writes the value, and may have done so again after `since`, being resent or indeterminate. */
   | {
       readonly says: "may have come again";
       readonly operation: number;
@@ -117,7 +121,7 @@ export type Claim =
       readonly taken: number;
       readonly put: number;
     }
-  /** The list that it returned holds this element twice. */
+  /** The list that the operation returned holds this element twice. */
   | { readonly says: "holds twice"; readonly operation: number; readonly value: JsonValue }
   /** The returned list lacks an element that `since` had added or shown before the call. */
   | { readonly says: "lacks"; readonly operation: number; readonly value: JsonValue; readonly since: number }
@@ -138,7 +142,7 @@ export type Claim =
       readonly holds: JsonValue;
       readonly lacks: JsonValue;
     }
-  /** The read holds the element of the add `later`. It lacks that of `since`, which ended before any add of the other began. */
+  /** The read holds the element of the add `later`, but not that of the add `since`, which had ended before. */
   | { readonly says: "skips"; readonly operation: number; readonly since: number; readonly later: number }
   /** The counter moves one way. The answer is behind that of `since` plus the sum `added` wholly between them. */
   | { readonly says: "behind"; readonly operation: number; readonly since: number; readonly added: number }
@@ -157,12 +161,16 @@ export type Claim =
       readonly count: number;
       readonly unknown: number;
     }
-  /** It found nothing. Answered dequeues leave `count` copies inside, and fewer that are indeterminate (`unknown`) had begun. */
+  /**
+   * The dequeue found nothing, although the answered operations leave `count` messages in the queue.
+   * Only `unknown` indeterminate dequeues had begun, which is fewer.
+   */
   | { readonly says: "copies left"; readonly operation: number; readonly count: number; readonly unknown: number }
   /** The same process had seen more of a grow-only value before. */
   | { readonly says: "less than before"; readonly operation: number; readonly before: number }
   /**
-   * The decided log lacks `lacking` of these acknowledged writes. Some may be indistinguishable.
+   * The log that the system decided lacks `lacking` of the acknowledged writes in `among`.
+   * Writes with equal arguments cannot be told apart, so `among` may be longer.
    */
   | {
       readonly says: "log lacks writes";
@@ -177,10 +185,13 @@ export type Claim =
   /** The log explains all writes and comparisons. Reads are not in the log. */
   | { readonly says: "log agrees" };
 
+/** Matches "timeout", "timed out", "time_out", "deadline" and the like. */
+const timeoutPattern = /time[- _]?d?[- _]?out|deadline/i;
+
 /** The claims for a value that was seen, but that only a failed operation would have written. */
 export function denial(value: JsonValue, seenBy: number, { index, outcome, error }: Operation): readonly Claim[] {
   const denied: Claim = { says: "denied", value, seenBy, operation: index };
   // Clients that give up do not know what became of the operation.
-  const gaveUp = outcome === "fail" && error !== null && /time[- _]?d?[- _]?out|deadline/i.test(error);
+  const gaveUp = outcome === "fail" && error !== null && timeoutPattern.test(error);
   return gaveUp ? [denied, { says: "time-out", operation: index }] : [denied];
 }

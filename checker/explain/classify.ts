@@ -1,9 +1,14 @@
-// Classifies a violation and finds the facts that show it. docs/verdict.md defines the classes.
+// Gives a register's violation its class, such as "stale read" or "lost write", and finds the claims (claims.ts) that
+// show it. docs/verdict.md defines the classes.
 //
-// Classes describe what the system did, but a history shows only answers, so some cases are
-// ambiguous. A class needs claims that are true of the history in any case. Without them, the class
-// is "wrong answer". Writes and comparisons weigh more than reads, because the system itself orders
-// them.
+// Classes describe what the system did, but a history shows only answers, so some cases are ambiguous. The classifier
+// tries a list of rules, from the most specific to the most general, on a few suspect operations. A rule applies only
+// if its claims are true whatever happened inside the system. If none applies, the class is "wrong answer", or "stale
+// read" for a read that would have been right earlier. Writes and comparisons (cas) weigh more than reads, because the
+// system itself orders them.
+//
+// Values are the numbers of engines/register/normalise.ts, where 0 is the initial value. A `required` operation is one
+// that was answered.
 import { itemAt, type JsonValue, type Operation } from "../../history/index.js";
 import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
 import { canonical, fieldOf } from "../common/values.js";
@@ -14,12 +19,13 @@ import type { ExplainInput } from "./explain-register.js";
 import { valueAfter, wouldWrite, type RegisterFacts } from "./register-facts.js";
 
 export interface Evidence extends Pick<ExplainInput, "operations" | "attemptsOf" | "leaderChangesNs" | "settledNs"> {
+  /** Facts about the operations in which the violation was found. */
   readonly facts: RegisterFacts;
   /** Facts about all operations on the key. `facts` may omit the reads. */
   readonly allFacts: RegisterFacts;
   /** The answered operation whose return made the history inconsistent. */
   readonly witness: RegisterOperation;
-  /** Positions in `operations`. */
+  /** The few operations that contradict each other (see minimise.ts), as positions in `operations`. */
   readonly core: readonly number[];
   /** The canonical JSON of each value, by number. */
   readonly values: readonly string[];
@@ -37,8 +43,9 @@ export interface Classified {
 }
 
 export function classify(evidence: Evidence): Classified {
-  const found = new Finder(evidence).find();
+  const found = new Classifier(evidence).find();
   if (found !== null) return found;
+
   const { facts, witness, core, operations, wasRightEarlier } = evidence;
   const members = core.flatMap((position) => operations[position]?.index ?? []);
   const answer = operations[witness.position]?.index ?? -1;
@@ -53,11 +60,11 @@ export function classify(evidence: Evidence): Classified {
 }
 
 /** The longest chain of comparisons that is followed backwards. */
-const chainLength = 64;
+const maxChainLength = 64;
 /** How many recent operations outside the core are tried as the one that replaced a value. */
-const triedOutside = 30;
+const maxTriedOutsideCore = 30;
 
-class Finder {
+class Classifier {
   readonly #evidence: Evidence;
   readonly #facts: RegisterFacts;
   readonly #core: ReadonlySet<number>;
@@ -72,92 +79,105 @@ class Finder {
     this.#evidence = evidence;
     this.#facts = evidence.facts;
     this.#core = new Set(evidence.core);
+
     const chain = [evidence.witness];
-    for (let at = evidence.witness; chain.length < chainLength;) {
-      const seen = observedValue(at);
-      const writer = seen === null ? null : this.#facts.onlyWriterOf(seen, this.#until(at));
+    for (let current = evidence.witness; chain.length < maxChainLength;) {
+      const seen = observedValue(current);
+      const writer = seen === null ? null : this.#facts.onlyWriterOf(seen, this.#readDeadline(current));
       if (writer === null || writer.kind !== "cas" || chain.includes(writer)) break;
-      if (this.#facts.doneBy(writer) < at.call) break;
+      if (this.#facts.doneBy(writer) < current.call) break;
       chain.push(writer);
-      at = writer;
+      current = writer;
     }
+
     const others = evidence.facts.normal.filter(
-      (one) => one.required && this.#core.has(one.position) && !chain.includes(one),
+      (operation) => operation.required && this.#core.has(operation.position) && !chain.includes(operation),
     );
     this.#suspects = [...chain, ...others.toSorted((left, right) => right.return - left.return)];
   }
 
   find(): Classified | null {
-    const rules: readonly ((one: RegisterOperation) => Classified | null)[] = [
-      (one) => this.#unexplained(one),
-      (one) => this.#ownEffect(one),
-      (one) => this.#again(one),
-      (one) => this.#fork(one),
-      (one) => this.#replaced(one, true),
-      (one) => this.#replaced(one, false),
-      (one) => this.#stillThere(one),
+    const rules: readonly ((suspect: RegisterOperation) => Classified | null)[] = [
+      (suspect) => this.#unexplained(suspect),
+      (suspect) => this.#ownEffect(suspect),
+      (suspect) => this.#repeatedPut(suspect),
+      (suspect) => this.#fork(suspect),
+      (suspect) => this.#replaced(suspect, true),
+      (suspect) => this.#replaced(suspect, false),
+      (suspect) => this.#stillThere(suspect),
     ];
+
     for (const rule of rules)
-      for (const one of this.#suspects) {
-        const found = rule(one);
+      for (const suspect of this.#suspects) {
+        const found = rule(suspect);
         if (found !== null) return found;
       }
     return null;
   }
 
   /** The latest time at which the operation can have read the value. */
-  #until(one: RegisterOperation): number {
-    return Math.min(one.return, this.#facts.doneBy(one));
+  #readDeadline(suspect: RegisterOperation): number {
+    return Math.min(suspect.return, this.#facts.doneBy(suspect));
   }
 
-  #at({ position }: RegisterOperation): Operation {
+  #original({ position }: RegisterOperation): Operation {
     return itemAt(this.#evidence.operations, position);
   }
 
-  #index(one: RegisterOperation): number {
-    return this.#at(one).index;
+  #index(suspect: RegisterOperation): number {
+    return this.#original(suspect).index;
   }
 
   #value(number: number): JsonValue {
     return JSON.parse(this.#evidence.values[number] ?? "null") as JsonValue;
   }
 
-  #found(name: ViolationClass, one: RegisterOperation, more: readonly Claim[]): Classified {
+  /** Builds the result of a rule. An indeterminate suspect has no answer, so the witness takes the blame for it. */
+  #classified(name: ViolationClass, suspect: RegisterOperation, more: readonly Claim[]): Classified {
     const { witness } = this.#evidence;
-    if (one.required)
-      return { class: name, culprit: one, claims: [{ says: "answer", operation: this.#index(one) }, ...more] };
+    if (suspect.required)
+      return { class: name, culprit: suspect, claims: [{ says: "answer", operation: this.#index(suspect) }, ...more] };
     const seenBy = this.#index(witness);
     const value = this.#value(observedValue(witness) ?? 0);
-    const cameOf: Claim = { says: "came of", value, seenBy, operation: this.#index(one) };
+    const cameOf: Claim = { says: "came of", value, seenBy, operation: this.#index(suspect) };
     return { class: name, culprit: witness, claims: [{ says: "answer", operation: seenBy }, cameOf, ...more] };
   }
 
   /** Finds a value that was seen before any other possible writer began. */
-  #unexplained(one: RegisterOperation): Classified | null {
-    const seen = observedValue(one);
-    if (seen === null || !one.required || this.#facts.canBeLeft(seen, one.return, one)) return null;
+  #unexplained(suspect: RegisterOperation): Classified | null {
+    const seen = observedValue(suspect);
+    if (seen === null || !suspect.required || this.#facts.canBeLeft(seen, suspect.return, suspect)) return null;
+
     const { operations, values, attemptsOf } = this.#evidence;
     const text = values[seen];
     const value = this.#value(seen);
-    const operation = this.#index(one);
-    const canBeThere = (expected: number): boolean => this.#facts.canBeLeft(expected, one.return, one);
-    const mayBeOwn = wouldWrite(this.#at(one)) === text && this.#canWrite(this.#at(one), canBeThere);
-    if (mayBeOwn || this.#facts.canBeLeft(seen, one.return))
-      return this.#found("resurrected write", one, [{ says: "saw itself", value, operation }]);
+    const operation = this.#index(suspect);
+    const canBeThere = (expected: number): boolean => this.#facts.canBeLeft(expected, suspect.return, suspect);
+    const mayBeOwn =
+      wouldWrite(this.#original(suspect)) === text && this.#canWrite(this.#original(suspect), canBeThere);
+    if (mayBeOwn || this.#facts.canBeLeft(seen, suspect.return))
+      return this.#classified("resurrected write", suspect, [{ says: "saw itself", value, operation }]);
     const denied = operations.find(
-      (other) =>
-        other.index !== operation && wouldWrite(other) === text && saysItDidNot(other) && other.callNs <= one.return,
+      (writer) =>
+        writer.index !== operation &&
+        wouldWrite(writer) === text &&
+        reportsNoEffect(writer) &&
+        writer.callNs <= suspect.return,
     );
     if (denied === undefined)
-      return this.#found("value from nowhere", one, [{ says: "from nowhere", value, seenBy: operation }]);
-    const but = denial(value, operation, denied);
+      return this.#classified("value from nowhere", suspect, [{ says: "from nowhere", value, seenBy: operation }]);
+
+    const denialClaims = denial(value, operation, denied);
     // With retries, an earlier attempt had the effect and a later attempt gave the answer.
     const attempts = attemptsOf(denied) ?? 1;
     const isRepeated = denied.outcome === "ok" && attempts > 1;
     const claims: readonly Claim[] = isRepeated
-      ? [...but, { says: "sent again", operation: denied.index, attempts }]
-      : but;
-    return { ...this.#found(isRepeated ? "resurrected write" : "read of a failed write", one, claims), denied };
+      ? [...denialClaims, { says: "sent again", operation: denied.index, attempts }]
+      : denialClaims;
+    return {
+      ...this.#classified(isRepeated ? "resurrected write" : "read of a failed write", suspect, claims),
+      denied,
+    };
   }
 
   /** A comparison writes only where it finds what it expects. */
@@ -168,40 +188,47 @@ class Finder {
   }
 
   /** Finds an operation that saw its own effect, and so took effect twice. */
-  #ownEffect(one: RegisterOperation): Classified | null {
-    const seen = observedValue(one);
-    if (seen === null || !one.required || !this.#facts.comesOfItself(one, seen, one.return)) return null;
-    const claim: Claim = { says: "saw itself", value: this.#value(seen), operation: this.#index(one) };
-    return this.#found("resurrected write", one, [claim]);
+  #ownEffect(suspect: RegisterOperation): Classified | null {
+    const seen = observedValue(suspect);
+    if (seen === null || !suspect.required || !this.#facts.comesOfItself(suspect, seen, suspect.return)) return null;
+    const claim: Claim = { says: "saw itself", value: this.#value(seen), operation: this.#index(suspect) };
+    return this.#classified("resurrected write", suspect, [claim]);
   }
 
   /** Finds a put that reports its own value as previous, after that value was replaced. */
-  #again(one: RegisterOperation): Classified | null {
-    const seen = observedValue(one);
-    if (seen === null || isWrite(one) || this.#at(one).function !== "put") return null;
-    const by = this.#before(one, seen, false).find((other) => !this.#facts.canFollow(seen, other, one.return, one));
+  #repeatedPut(suspect: RegisterOperation): Classified | null {
+    const seen = observedValue(suspect);
+    if (seen === null || isWrite(suspect) || this.#original(suspect).function !== "put") return null;
+    const by = this.#finishedBefore(suspect, seen, false).find(
+      (other) => !this.#facts.canFollow(seen, other, suspect.return, suspect),
+    );
     if (by === undefined) return null;
+
     const value = this.#value(seen);
-    const operation = this.#index(one);
+    const operation = this.#index(suspect);
     const since = this.#index(by);
-    return this.#found("resurrected write", one, [{ says: "saw itself", value, operation, since }]);
+    return this.#classified("resurrected write", suspect, [{ says: "saw itself", value, operation, since }]);
   }
 
   /** Finds two concurrent operations that both replaced a value that was written once. */
-  #fork(one: RegisterOperation): Classified | null {
-    const seen = observedValue(one);
-    if (seen === null || !isWrite(one)) return null;
-    const rivals = this.#facts.observersOf(seen).filter((other) => {
-      if (other === one || !isWrite(other) || other.return < one.call || one.return < other.call) return false;
-      const both = Math.max(this.#until(one), this.#until(other));
-      if (both === Infinity) return false;
+  #fork(suspect: RegisterOperation): Classified | null {
+    const seen = observedValue(suspect);
+    if (seen === null || !isWrite(suspect)) return null;
+
+    const rivals = this.#facts.observersOf(seen).filter((rival) => {
+      if (rival === suspect || !isWrite(rival) || rival.return < suspect.call || suspect.return < rival.call)
+        return false;
+      const laterDeadline = Math.max(this.#readDeadline(suspect), this.#readDeadline(rival));
+      if (laterDeadline === Infinity) return false;
       return seen === 0
-        ? this.#facts.writersOf(seen, both).length === 0
-        : this.#facts.onlyWriterOf(seen, both) !== null;
+        ? this.#facts.writersOf(seen, laterDeadline).length === 0
+        : this.#facts.onlyWriterOf(seen, laterDeadline) !== null;
     });
+
     const rival = rivals.find(({ position }) => this.#core.has(position)) ?? rivals[0];
     if (rival === undefined) return null;
-    const [culprit, other] = one.required || !rival.required ? [one, rival] : [rival, one];
+
+    const [culprit, other] = suspect.required || !rival.required ? [suspect, rival] : [rival, suspect];
     const shownBy = this.#facts.effectOf(other)?.shownBy ?? other;
     const claim: Claim = {
       says: "same replaced",
@@ -210,103 +237,123 @@ class Finder {
       other: this.#index(other),
       shownBy: other.required ? null : this.#index(shownBy),
     };
-    const isCas = this.#facts.isConditional(one) && this.#facts.isConditional(rival);
-    return this.#found(isCas ? "forked CAS" : "lost write", culprit, [claim]);
+    const isCas = this.#facts.isConditional(suspect) && this.#facts.isConditional(rival);
+    return this.#classified(isCas ? "forked CAS" : "lost write", culprit, [claim]);
   }
 
-  /** Finds a value that was gone before the call. `strictly`: a write replaced that very value. */
-  #replaced(one: RegisterOperation, strictly: boolean): Classified | null {
-    const seen = observedValue(one);
+  /**
+   * Finds a value that was gone before the suspect was called. With `strictly`, a write must have replaced that very
+   * value. Without it, any operation that wrote or saw another value is proof enough.
+   */
+  #replaced(suspect: RegisterOperation, strictly: boolean): Classified | null {
+    const seen = observedValue(suspect);
     if (seen === null) return null;
-    const until = this.#until(one);
-    for (const by of this.#before(one, seen, strictly)) {
-      if (this.#facts.canFollow(seen, by, until)) continue;
+
+    const until = this.#readDeadline(suspect);
+    for (const replacer of this.#finishedBefore(suspect, seen, strictly)) {
+      if (this.#facts.canFollow(seen, replacer, until)) continue;
       const wasThere = strictly
-        ? this.#facts.writersOf(seen, until).every((writer) => writer === one || this.#facts.isBefore(writer, by))
-        : this.#facts.canBeLeft(seen, by.return, one);
+        ? this.#facts
+            .writersOf(seen, until)
+            .every((writer) => writer === suspect || this.#facts.isBefore(writer, replacer))
+        : this.#facts.canBeLeft(seen, replacer.return, suspect);
       if (!wasThere) continue;
+
       const says = strictly ? "replaced" : "left behind";
-      const claim: Claim = { says, value: this.#value(seen), by: this.#index(by), before: this.#index(one) };
-      return this.#blame(one, seen, by, claim);
+      const claim: Claim = { says, value: this.#value(seen), by: this.#index(replacer), before: this.#index(suspect) };
+      return this.#blame(suspect, seen, replacer, claim);
     }
     return null;
   }
 
   /** Finished operations that wrote or saw another value. Core members and recent ones first. */
-  #before(one: RegisterOperation, seen: number, writesOnly: boolean): readonly RegisterOperation[] {
-    const others = this.#facts.normal.filter((other) => {
-      if (!other.required || other.return >= one.call) return false;
-      return isWrite(other) ? other.value !== seen : !writesOnly && (observedValue(other) ?? seen) !== seen;
+  #finishedBefore(suspect: RegisterOperation, seen: number, writesOnly: boolean): readonly RegisterOperation[] {
+    const others = this.#facts.normal.filter((earlier) => {
+      if (!earlier.required || earlier.return >= suspect.call) return false;
+      return isWrite(earlier) ? earlier.value !== seen : !writesOnly && (observedValue(earlier) ?? seen) !== seen;
     });
     others.sort((left, right) => Number(isWrite(right)) - Number(isWrite(left)) || right.return - left.return);
     const inCore = others.filter(({ position }) => this.#core.has(position));
-    return [...inCore, ...others.filter(({ position }) => !this.#core.has(position)).slice(0, triedOutside)];
+    return [...inCore, ...others.filter(({ position }) => !this.#core.has(position)).slice(0, maxTriedOutsideCore)];
   }
 
   /** Decides why a replaced value was seen: a stale or dirty read, or a lost or repeated write. */
-  #blame(one: RegisterOperation, seen: number, by: RegisterOperation, replaced: Claim): Classified {
-    const newer = valueAfter(by) ?? 0;
-    const missing = isWrite(by) ? by : this.#facts.onlyWriterOf(newer, by.return);
-    const isReadOnly = this.#facts.isReadOnly(one);
-    if (missing === null) return this.#found(isReadOnly ? "stale read" : "wrong answer", one, [replaced]);
-    const later = isReadOnly ? seenLater(one, seen, this.#evidence) : null;
-    if (later?.shows === "another value") return this.#found("stale read", one, [replaced]);
-    const notAgain = later === null || later.by === null ? [] : this.#notAgain(newer, one);
+  #blame(suspect: RegisterOperation, seen: number, replacer: RegisterOperation, replaced: Claim): Classified {
+    const newer = valueAfter(replacer) ?? 0;
+    const missing = isWrite(replacer) ? replacer : this.#facts.onlyWriterOf(newer, replacer.return);
+    const isReadOnly = this.#facts.isReadOnly(suspect);
+    if (missing === null) return this.#classified(isReadOnly ? "stale read" : "wrong answer", suspect, [replaced]);
+
+    const later = isReadOnly ? seenLater(suspect, seen, this.#evidence) : null;
+    if (later?.shows === "another value") return this.#classified("stale read", suspect, [replaced]);
+
+    const notAgain = later === null || later.by === null ? [] : this.#notSeenAgain(newer, suspect);
     if (!missing.required) {
       const operation = this.#index(missing);
       const never: Claim = { says: "never acknowledged", operation, value: this.#value(newer) };
-      return this.#found("dirty read", one, [replaced, ...notAgain, never]);
+      return this.#classified("dirty read", suspect, [replaced, ...notAgain, never]);
     }
-    const shownBy = later === null ? one : later.shows === "the state" ? later.by : null;
-    if (shownBy === null || this.#facts.canFollow(seen, by, this.#until(shownBy))) {
+
+    const shownBy = later === null ? suspect : later.shows === "the state" ? later.by : null;
+    if (shownBy === null || this.#facts.canFollow(seen, replacer, this.#readDeadline(shownBy))) {
       const { settledNs } = this.#evidence;
       const isSettled = settledNs !== null && (later?.by?.call ?? -Infinity) >= settledNs;
-      return this.#found(isSettled && notAgain.length > 0 ? "lost write" : "stale read", one, [replaced, ...notAgain]);
+      return this.#classified(isSettled && notAgain.length > 0 ? "lost write" : "stale read", suspect, [
+        replaced,
+        ...notAgain,
+      ]);
     }
+
     const value = this.#value(seen);
-    const too: readonly Claim[] = shownBy === one ? [] : [{ says: "seen too", value, operation: this.#index(shownBy) }];
-    const suspect = repeatedWrite(one, seen, this.#evidence);
-    const since = this.#index(by);
+    const seenToo: readonly Claim[] =
+      shownBy === suspect ? [] : [{ says: "seen too", value, operation: this.#index(shownBy) }];
+    const repeated = repeatedWrite(suspect, seen, this.#evidence);
+    const since = this.#index(replacer);
     if (
-      suspect !== null &&
-      this.#canWrite(suspect, (expected) => this.#facts.canFollow(expected, by, this.#until(one)))
+      repeated !== null &&
+      this.#canWrite(repeated, (expected) => this.#facts.canFollow(expected, replacer, this.#readDeadline(suspect)))
     ) {
-      const attempts = this.#evidence.attemptsOf(suspect);
-      const again: Claim = { says: "may have come again", operation: suspect.index, value, attempts, since };
-      return this.#found("resurrected write", one, [replaced, ...too, again]);
+      const attempts = this.#evidence.attemptsOf(repeated);
+      const again: Claim = { says: "may have come again", operation: repeated.index, value, attempts, since };
+      return this.#classified("resurrected write", suspect, [replaced, ...seenToo, again]);
     }
+
     const gone: Claim = { says: "gone", operation: this.#index(missing), since, shownBy: this.#index(shownBy) };
-    return this.#found("lost write", one, [replaced, ...too, gone]);
+    return this.#classified("lost write", suspect, [replaced, ...seenToo, gone]);
   }
 
-  #notAgain(value: number, after: RegisterOperation): readonly Claim[] {
+  /** The claim that no later operation saw the value, or no claim if one did. */
+  #notSeenAgain(value: number, after: RegisterOperation): readonly Claim[] {
     const again = this.#evidence.allFacts
       .observersOf(value)
-      .some((other) => other.required && other.call >= after.call);
+      .some((observer) => observer.required && observer.call >= after.call);
     return again ? [] : [{ says: "not seen again", value: this.#value(value), after: this.#index(after) }];
   }
 
   /** Finds a cas that failed although its expected value was current throughout. */
-  #stillThere(one: RegisterOperation): Classified | null {
-    if (one.kind !== "not") return null;
-    const { value } = one;
-    const canLeave = (since: RegisterOperation | null): boolean => this.#facts.canLeave(value, since, one.return);
+  #stillThere(suspect: RegisterOperation): Classified | null {
+    if (suspect.kind !== "not") return null;
+
+    const { value } = suspect;
+    const canLeave = (since: RegisterOperation | null): boolean => this.#facts.canLeave(value, since, suspect.return);
     const since = this.#facts.normal
-      .filter((other) => other.required && other.return < one.call && valueAfter(other) === value)
+      .filter((earlier) => earlier.required && earlier.return < suspect.call && valueAfter(earlier) === value)
       .toSorted((left, right) => right.return - left.return)
-      .find((other) => !canLeave(other));
+      .find((earlier) => !canLeave(earlier));
     if (since === undefined && (value !== 0 || canLeave(null))) return null;
+
     const claim: Claim = {
       says: "still there",
       value: this.#value(value),
       since: since === undefined ? null : this.#index(since),
-      seenBy: this.#index(one),
+      seenBy: this.#index(suspect),
     };
-    return this.#found(since === undefined ? "wrong answer" : "stale read", one, [claim]);
+    return this.#classified(since === undefined ? "wrong answer" : "stale read", suspect, [claim]);
   }
 }
 
-function saysItDidNot({ outcome, output }: Operation): boolean {
+/** Whether an operation failed, or answered with a status such as "mismatch". */
+function reportsNoEffect({ outcome, output }: Operation): boolean {
   const status = fieldOf(output, "status");
   return outcome === "fail" || (outcome === "ok" && status !== undefined && status !== "ok");
 }

@@ -1,20 +1,23 @@
-// Decides whether a small set of register operations is inconsistent, whatever the others did.
+// Decides whether a small set of register operations is a "core": inconsistent, whatever the other operations did.
 //
-// Operations outside the core may happen any number of times, either within their intervals or at
-// any time. This only weakens the history, so an inconsistent core proves the history inconsistent.
-// "Any time" is weakest. Such a core is self-contained, because it includes the writes of the
-// values that it reads.
+// The writes outside the core are its context. They may happen any number of times, either within their own intervals
+// ("own-window") or at any time ("any-time"). Both rules only allow more orders, so an inconsistent core proves the
+// whole history inconsistent. A core under "any-time" is self-contained: it must include the writes of the values that
+// it reads, because otherwise the context could supply them.
 //
-// A sequence of intervals respects real time iff none ends before the latest call so far. So a
-// partial order needs only the placed operations, the value and that call, where earlier is better.
-// A repeatable write matters only through the few disjoint intervals in which its kind may happen.
+// The search places one operation after the other. Such a sequence respects real time iff no operation returns before
+// the latest call among those placed so far. So a configuration of the search consists only of the placed operations,
+// the register's value and that latest call, of which an earlier one is always better. Writes of the context that make
+// the same change are merged, and only the union of their intervals matters.
 import { countWhile } from "../../common/index.js";
 import { itemAt } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import { addTo } from "../common/values.js";
 import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
 
-/** A write outside the core. `moments` alternates the starts and ends of its closed intervals. */
+/**
+ * A change that writes outside the core can make. `moments` lists the start and end of each interval that allows it.
+ */
 interface ContextMove {
   readonly isCas: boolean;
   readonly expected: number;
@@ -24,9 +27,11 @@ interface ContextMove {
 
 export type CoreContext = "own-window" | "any-time";
 
-/** The writes of a key, found by the value that they write. */
+/** All operations of a key, with an index of the writes by value. It supplies the context of a core. */
 export class Surroundings {
-  /** A linked list of the writes of each value. -1 ends a list. */
+  /**
+   * The writes of each value form a linked list: `#first` is indexed by value, `#next` by operation, and -1 ends it.
+   */
   readonly #first: Int32Array;
   readonly #next: Int32Array;
 
@@ -35,18 +40,18 @@ export class Surroundings {
     for (const { value } of operations) if (value > greatest) greatest = value;
     this.#first = new Int32Array(greatest + 1).fill(-1);
     this.#next = new Int32Array(operations.length);
-    for (let place = operations.length - 1; place >= 0; place--) {
-      const operation = operations[place];
+    for (let index = operations.length - 1; index >= 0; index--) {
+      const operation = operations[index];
       if (operation === undefined || !isWrite(operation)) continue;
-      this.#next[place] = this.#first[operation.value] ?? -1;
-      this.#first[operation.value] = place;
+      this.#next[index] = this.#first[operation.value] ?? -1;
+      this.#first[operation.value] = index;
     }
   }
 
   writersOf(value: number): readonly RegisterOperation[] {
     const writers: RegisterOperation[] = [];
-    for (let place = this.#first[value] ?? -1; place !== -1; place = this.#next[place] ?? -1) {
-      const operation = this.operations[place];
+    for (let index = this.#first[value] ?? -1; index !== -1; index = this.#next[index] ?? -1) {
+      const operation = this.operations[index];
       if (operation !== undefined) writers.push(operation);
     }
     return writers;
@@ -55,18 +60,22 @@ export class Surroundings {
   /** The writes outside the core that can lead to a value that the core needs. */
   movesAround(core: readonly RegisterOperation[], context: CoreContext): readonly ContextMove[] {
     const inside = new Set(core);
-    const everything = core.some(({ kind }) => kind === "not");
-    const needed = new Set(everything ? this.#first.keys() : core.flatMap((one) => observedValue(one) ?? []));
-    const kinds = new Map<string, RegisterOperation[]>();
+    const needsAllValues = core.some(({ kind }) => kind === "not");
+    const needed = new Set(
+      needsAllValues ? this.#first.keys() : core.flatMap((operation) => observedValue(operation) ?? []),
+    );
+
+    const byTransition = new Map<string, RegisterOperation[]>();
     // The set grows during the loop, so the expected values of comparisons are visited too.
     for (const value of needed) {
-      for (const one of this.writersOf(value)) {
-        if (inside.has(one)) continue;
-        if (one.kind === "cas") needed.add(one.expected);
-        addTo(kinds, `${one.expected}>${one.value}`, one);
+      for (const write of this.writersOf(value)) {
+        if (inside.has(write)) continue;
+        if (write.kind === "cas") needed.add(write.expected);
+        addTo(byTransition, `${write.expected}>${write.value}`, write);
       }
     }
-    return [...kinds.values()].map((same) => {
+
+    return [...byTransition.values()].map((same) => {
       const { kind, expected, value } = itemAt(same, 0);
       const moments = context === "any-time" ? [-Infinity, Infinity] : union(same);
       return { isCas: kind === "cas", expected, value, moments };
@@ -74,6 +83,7 @@ export class Surroundings {
   }
 }
 
+/** Merges the intervals of the operations into disjoint ones: `[start, end, start, end, …]`. */
 function union(operations: readonly RegisterOperation[]): readonly number[] {
   const sorted = operations.toSorted((one, other) => one.call - other.call);
   const ends: number[] = [];
@@ -87,8 +97,8 @@ function union(operations: readonly RegisterOperation[]): readonly number[] {
 
 /** The earliest of these moments that is not before `time`; Infinity when there is none. */
 function firstMoment(moments: readonly number[], time: number): number {
-  const over = countWhile(moments.length >> 1, (place) => (moments[2 * place + 1] ?? Infinity) < time);
-  const start = moments[2 * over];
+  const endedIntervals = countWhile(moments.length >> 1, (interval) => (moments[2 * interval + 1] ?? Infinity) < time);
+  const start = moments[2 * endedIntervals];
   return start === undefined ? Infinity : Math.max(start, time);
 }
 
@@ -103,20 +113,24 @@ export function isInconsistentCore(
   return withinBudget(() => new Placement(core, surroundings.movesAround(core, context), budget).explains()) === false;
 }
 
-/** The placed operations: answered ones before `from` or in `ahead`, and unknown ones in `used`. */
-interface Label {
+/** A state of the search. */
+interface Configuration {
+  /** All answered operations before this index are placed. */
   readonly from: number;
+  /** The answered operations after `from` that are placed too, in ascending order. */
   readonly ahead: readonly number[];
+  /** The indeterminate operations that are placed, in ascending order. */
   readonly used: readonly number[];
   readonly value: number;
   readonly latestCall: number;
 }
 
+/** A depth-first search for an order of the core that explains all of its answers. */
 class Placement {
-  readonly #due: readonly RegisterOperation[];
-  readonly #free: readonly RegisterOperation[];
-  readonly #best = new Map<string, number>();
-  readonly #stack: Label[] = [];
+  readonly #required: readonly RegisterOperation[];
+  readonly #indeterminate: readonly RegisterOperation[];
+  readonly #earliestCall = new Map<string, number>();
+  readonly #stack: Configuration[] = [];
 
   constructor(
     core: readonly RegisterOperation[],
@@ -124,82 +138,90 @@ class Placement {
     private readonly budget: Budget,
   ) {
     const inOrder = core.toSorted((one, other) => one.call - other.call);
-    this.#due = inOrder.filter(({ required }) => required);
-    this.#free = inOrder.filter(({ required }) => !required);
+    this.#required = inOrder.filter(({ required }) => required);
+    this.#indeterminate = inOrder.filter(({ required }) => !required);
   }
 
   /** Can every answered operation be placed? Throws BudgetExhausted. */
   explains(): boolean {
-    this.#meet({ from: 0, ahead: [], used: [], value: 0, latestCall: -Infinity });
-    for (let label = this.#stack.pop(); label !== undefined; label = this.#stack.pop()) {
-      if (label.from === this.#due.length) return true;
-      this.#extend(label);
+    this.#visit({ from: 0, ahead: [], used: [], value: 0, latestCall: -Infinity });
+    for (let configuration = this.#stack.pop(); configuration !== undefined; configuration = this.#stack.pop()) {
+      if (configuration.from === this.#required.length) return true;
+      this.#extend(configuration);
     }
     return false;
   }
 
-  #meet(label: Label): void {
+  #visit(configuration: Configuration): void {
     this.budget.spend(1);
-    const key = `${label.value}|${label.from}|${label.ahead.join()}|${label.used.join()}`;
-    const known = this.#best.get(key);
-    if (known !== undefined && known <= label.latestCall) return;
-    this.#best.set(key, label.latestCall);
-    this.#stack.push(label);
+    const key = `${configuration.value}|${configuration.from}|${configuration.ahead.join()}|${configuration.used.join()}`;
+    const known = this.#earliestCall.get(key);
+    if (known !== undefined && known <= configuration.latestCall) return;
+    this.#earliestCall.set(key, configuration.latestCall);
+    this.#stack.push(configuration);
   }
 
-  #extend(label: Label): void {
-    const { value, latestCall } = label;
+  #extend(configuration: Configuration): void {
+    const { value, latestCall } = configuration;
+    // The next operation must be called before the deadline, which is the first return among those not yet placed.
     const waiting: number[] = [];
     let deadline = Infinity;
-    for (let at = label.from; at < this.#due.length; at++) {
-      const operation = this.#due[at];
+    for (let index = configuration.from; index < this.#required.length; index++) {
+      const operation = this.#required[index];
       if (operation === undefined || operation.call > deadline) break;
-      if (label.ahead.includes(at)) continue;
+      if (configuration.ahead.includes(index)) continue;
       deadline = Math.min(deadline, operation.return);
-      waiting.push(at);
+      waiting.push(index);
     }
     if (latestCall > deadline) return;
+
     const candidates = waiting.flatMap((at) => {
-      const operation = this.#due[at];
+      const operation = this.#required[at];
       const after = operation === undefined || operation.call > deadline ? null : valueAfter(value, operation);
       return operation === undefined || after === null ? [] : [{ at, operation, after }];
     });
-    // Placing such a read is always safe, so no alternative is needed.
-    const free = candidates.find(
+
+    // A read that fits and does not move the latest call costs nothing, so no alternative needs to be tried.
+    const safeRead = candidates.find(
       ({ operation }) => (operation.kind === "read" || operation.kind === "not") && operation.call <= latestCall,
     );
-    if (free !== undefined) {
-      this.#place(label, free.at, value, latestCall);
+    if (safeRead !== undefined) {
+      this.#place(configuration, safeRead.at, value, latestCall);
       return;
     }
+
     for (const { at, operation, after } of candidates)
-      this.#place(label, at, after, Math.max(latestCall, operation.call));
-    for (const [at, operation] of this.#free.entries()) {
+      this.#place(configuration, at, after, Math.max(latestCall, operation.call));
+
+    for (const [index, operation] of this.#indeterminate.entries()) {
       if (operation.call > deadline) break;
-      const after = label.used.includes(at) ? null : valueAfter(value, operation);
+      const after = configuration.used.includes(index) ? null : valueAfter(value, operation);
       if (after === null || after === value) continue;
-      const used = [...label.used, at].sort((one, other) => one - other);
-      this.#meet({ ...label, used, value: after, latestCall: Math.max(latestCall, operation.call) });
+      const used = [...configuration.used, index].sort((one, other) => one - other);
+      this.#visit({ ...configuration, used, value: after, latestCall: Math.max(latestCall, operation.call) });
     }
+
     for (const move of this.moves) {
       this.budget.spend(1);
       if (move.value === value || (move.isCas && move.expected !== value)) continue;
       const moment = firstMoment(move.moments, latestCall);
-      if (moment <= deadline && moment !== Infinity) this.#meet({ ...label, value: move.value, latestCall: moment });
+      if (moment <= deadline && moment !== Infinity)
+        this.#visit({ ...configuration, value: move.value, latestCall: moment });
     }
   }
 
-  #place(label: Label, at: number, value: number, latestCall: number): void {
-    let { from } = label;
-    const ahead = [...label.ahead, at].sort((one, other) => one - other);
+  #place(configuration: Configuration, index: number, value: number, latestCall: number): void {
+    let { from } = configuration;
+    const ahead = [...configuration.ahead, index].sort((one, other) => one - other);
     while (ahead[0] === from) {
       ahead.shift();
       from += 1;
     }
-    this.#meet({ ...label, from, ahead, value, latestCall });
+    this.#visit({ ...configuration, from, ahead, value, latestCall });
   }
 }
 
+/** The register's value after the operation, or null if the operation is impossible at this value. */
 function valueAfter(value: number, operation: RegisterOperation): number | null {
   switch (operation.kind) {
     case "read":

@@ -1,4 +1,6 @@
-// Describes claims. Every sentence about operations is written here.
+// Puts claims (claims.ts) into words. Each claim gives one clause, and the clauses of a violation are joined into its
+// message. The first claim is usually an answer, such as "get by process 3 returned 7 at 1.203 s". So most other
+// clauses begin with the comma or colon that continues such a sentence.
 import { countWhile, plural } from "../../common/index.js";
 import { drainPlaceOf, History, itemAt, Picked } from "../../history/index.js";
 import type { Operation, Sequence } from "../../history/index.js";
@@ -6,59 +8,61 @@ import { fieldOf, show } from "../common/values.js";
 import type { Claim } from "./claims.js";
 import { withMoments, type Clock, type Moments } from "./moments.js";
 
-/** For these, null is a value. For any other function, also a user's own, it means no input. */
-const valued: readonly string[] = ["put", "append", "add", "remove", "contains", "enqueue", "echo"];
+/** For these functions, an input of null is a value. For any other, including a user's own, it means no input. */
+const functionsWithInput: readonly string[] = ["put", "append", "add", "remove", "contains", "enqueue", "echo"];
 
-/** `put 9`, `cas 1→2`, `get`. */
-function named({ function: name, input }: Operation): string {
+/** The function and its input, such as `put 9`, `cas 1→2` or `get`. */
+function describeCall({ function: name, input }: Operation): string {
   if (name === "cas") return `cas ${show(fieldOf(input, "expected") ?? null)}→${show(fieldOf(input, "new") ?? null)}`;
   if (name === "dequeue" && drainPlaceOf(input) !== null) return "dequeue of a drain";
-  return input === null && !valued.includes(name) ? name : `${name} ${show(input)}`;
+  return input === null && !functionsWithInput.includes(name) ? name : `${name} ${show(input)}`;
 }
 
-/** `put 9 by process 1 (n2)`. */
+/** Names an operation as the subject of a sentence, such as `put 9 by process 1 (n2)`. */
 export function subject(operation: Operation): string {
   const { function: name, input, node } = operation;
   const process = (name === "dequeue" ? drainPlaceOf(input)?.client : undefined) ?? operation.process;
-  return `${named(operation)} by process ${process}${node === null ? "" : ` (${node})`}`;
+  return `${describeCall(operation)} by process ${process}${node === null ? "" : ` (${node})`}`;
 }
 
 /** What an answer said: `returned 7`, `answered "mismatch", having seen 5`, `was answered`. */
-function describeAnswer({ function: name, output }: Operation, at: string): string {
+function describeAnswer({ function: name, output }: Operation, moment: string): string {
   const previous = fieldOf(output, "previous");
-  if (previous !== undefined) return `said${at} that it replaced ${show(previous)}`;
+  if (previous !== undefined) return `said${moment} that it replaced ${show(previous)}`;
+
   const status = fieldOf(output, "status");
   if (status !== undefined) {
     const observed = fieldOf(output, "observed");
     const saw = observed === undefined || status === "ok" ? "" : `, having seen ${show(observed)}`;
-    return `answered ${show(status)}${saw}${at}`;
+    return `answered ${show(status)}${saw}${moment}`;
   }
-  if (output !== null || name === "get" || name === "dequeue") return `returned ${show(output)}${at}`;
-  return `was answered${at}`;
+
+  if (output !== null || name === "get" || name === "dequeue") return `returned ${show(output)}${moment}`;
+  return `was answered${moment}`;
 }
 
-const longestReason = 100;
+const maxErrorLength = 100;
 
 /** The error that a client recorded, in one line. */
-function reason(error: string | null): string {
-  return error === null ? "" : ` (${error.replaceAll(/\s+/g, " ").slice(0, longestReason)})`;
+function errorSuffix(error: string | null): string {
+  return error === null ? "" : ` (${error.replaceAll(/\s+/g, " ").slice(0, maxErrorLength)})`;
 }
 
-/** `get by process 3 returned 7 at 1.203 s`. Only of operations that were answered. */
-function answered(operation: Operation, moments: Moments): string {
+/** Describes an answered operation, such as `get by process 3 returned 7 at 1.203 s`. */
+function describeAnswered(operation: Operation, moments: Moments): string {
   return `${subject(operation)} ${describeAnswer(operation, ` ${moments.at(operation, "return")}`)}`;
 }
 
 /** Describes answered operations for one sentence, with enough digits to distinguish times. */
 export function answers(...operations: readonly Operation[]): readonly string[] {
-  return withMoments((moments) => operations.map((operation) => answered(operation, moments)));
+  return withMoments((moments) => operations.map((operation) => describeAnswered(operation, moments)));
 }
 
 /** What an operation did and when, for a list. */
 export function line(operation: Operation, moments: Moments): string {
   const span = moments.span(operation);
   const { outcome, error } = operation;
-  if (outcome === "fail") return `${subject(operation)} failed${reason(error)}, ${span}`;
+  if (outcome === "fail") return `${subject(operation)} failed${errorSuffix(error)}, ${span}`;
   if (outcome === "info") return `${subject(operation)}, indeterminate, ${span}`;
   return `${subject(operation)} ${describeAnswer(operation, "")}, ${span}`;
 }
@@ -76,23 +80,30 @@ export function describeClaims(claims: readonly Claim[], operations: Sequence<Op
   }, clock);
 }
 
-/** Finds an operation by its index. Only an array may be out of order. */
-export function finderIn(operations: Sequence<Operation>): Pick<Map<number, Operation>, "get"> {
-  if (Array.isArray(operations)) return new Map(operations.map((one: Operation) => [one.index, one]));
-  // In a packed history, an index is a place.
-  if (operations instanceof Picked && operations.all instanceof History) return { get: (at) => operations.all.at(at) };
-  const indexAt = (place: number): number => itemAt(operations, place).index;
-  return { get: (index) => operations.at(countWhile(operations.length, (place) => indexAt(place) < index)) };
+/** Finds an operation by its `Operation.index`. */
+export type OperationFinder = Pick<Map<number, Operation>, "get">;
+
+/** An array may be in any order. Any other sequence must be sorted by index, because it gets a binary search. */
+export function finderIn(operations: Sequence<Operation>): OperationFinder {
+  if (Array.isArray(operations)) return new Map(operations.map((operation: Operation) => [operation.index, operation]));
+  // In a packed history, the index of an operation is its position.
+  if (operations instanceof Picked && operations.all instanceof History)
+    return { get: (index) => operations.all.at(index) };
+  const indexAt = (position: number): number => itemAt(operations, position).index;
+  return { get: (index) => operations.at(countWhile(operations.length, (position) => indexAt(position) < index)) };
 }
 
+/** Writes the clauses of one message. Its private methods take an `Operation.index` and return a phrase. */
 class ClaimWriter {
+  /** The operations that the message has mentioned so far. */
   readonly named = new Set<number>();
 
   constructor(
-    readonly operations: ReturnType<typeof finderIn>,
+    readonly operations: OperationFinder,
     readonly moments: Moments,
   ) {}
 
+  /** Looks up an operation, and notes that the message mentions it. */
   at(index: number): Operation {
     const operation = this.operations.get(index);
     if (operation?.index !== index)
@@ -106,7 +117,7 @@ class ClaimWriter {
   }
 
   #answer(index: number): string {
-    return answered(this.at(index), this.moments);
+    return describeAnswered(this.at(index), this.moments);
   }
 
   #began(index: number): string {
@@ -123,7 +134,7 @@ class ClaimWriter {
       case "no linearization":
         return `The ${claim.operations.length} operations on this key have no linearization; there was no time to find out which of them contradict each other`;
       case "unless denied":
-        return `, unless ${this.#subject(claim.operation)} took effect, which failed ${this.moments.at(this.at(claim.operation), "return")}${reason(this.at(claim.operation).error)}`;
+        return `, unless ${this.#subject(claim.operation)} took effect, which ${this.#failure(claim.operation)}`;
       case "unless again":
         return ", unless one of them took effect more than once";
       case "contradicts itself":
@@ -139,11 +150,11 @@ class ClaimWriter {
       case "saw itself":
         return `, but ${this.#sinceWhen(claim.since)}${show(claim.value)} can only have come of that operation itself: ${this.#twice(claim.operation)}`;
       case "came of":
-        return `, which only ${this.#unknown(claim.operation)} can have led to`;
+        return `, which only ${this.#indeterminate(claim.operation)} can have led to`;
       case "replaced":
-        return `, but ${this.#subject(claim.by)} had replaced ${show(claim.value)} ${this.#over(claim.by)}, ${this.#began(claim.before)}`;
+        return `, but ${this.#subject(claim.by)} had replaced ${show(claim.value)} ${this.#byReturn(claim.by)}, ${this.#began(claim.before)}`;
       case "left behind":
-        return `, but ${this.#had(claim.by)} ${this.#over(claim.by)}, ${this.#began(claim.before)}, and nothing since then can have led to ${show(claim.value)}`;
+        return `, but ${this.#hadEnded(claim.by)} ${this.#byReturn(claim.by)}, ${this.#began(claim.before)}, and nothing since then can have led to ${show(claim.value)}`;
       case "still there":
         return claim.since === null
           ? `, but ${show(claim.value)} was there at first, and nothing can have taken it away`
@@ -152,8 +163,10 @@ class ClaimWriter {
         return `, and ${this.#rival(claim.other, claim.shownBy)}: both replaced the same ${show(claim.value)}`;
       case "seen too":
         return `, and ${this.#answer(claim.operation)}`;
-      case "gone":
-        return `: the acknowledged ${this.named.has(claim.operation) ? "write" : this.#subject(claim.operation)} is gone`;
+      case "gone": {
+        const write = this.named.has(claim.operation) ? "write" : this.#subject(claim.operation);
+        return `: the acknowledged ${write} is gone`;
+      }
       case "not seen again":
         return `; ${show(claim.value)} was not seen again`;
       case "never acknowledged":
@@ -162,14 +175,18 @@ class ClaimWriter {
         return `: ${this.#subject(claim.operation)}, begun ${this.moments.at(this.at(claim.operation), "call")}, may have taken effect again, because ${whyAgain(this.at(claim.operation), claim.attempts)}`;
       case "held twice":
         return `, ${this.#holders(claim)}: the lock was held twice`;
-      case "no process held it":
-        return `, though no process can have held the lock: ${counted(claim.released, "release")} had been answered by then, and ${counted(claim.acquired, "acquire")} begun${claim.heldAtFirst ? " after the one who held it at first" : ""}`;
+      case "no process held it": {
+        const afterFirst = claim.heldAtFirst ? " after the one who held it at first" : "";
+        return `, though no process can have held the lock: ${counted(claim.released, "release")} had been answered by then, and ${counted(claim.acquired, "acquire")} begun${afterFirst}`;
+      }
       case "left in":
         return `, but ${this.#answer(claim.since)}, ${this.#began(claim.operation)}, and no dequeue that may have taken ${show(claim.value)} had begun by then`;
       case "never delivered":
         return `, but ${this.#answer(claim.since)}, and no dequeue returned that message${otherLosses(claim)}`;
-      case "taken again":
-        return `, ${this.#takers(claim)}, though it was put in ${claim.put === 1 ? "once" : `${claim.put} times`} at most`;
+      case "taken again": {
+        const howOften = claim.put === 1 ? "once" : `${claim.put} times`;
+        return `, ${this.#takers(claim)}, though it was put in ${howOften} at most`;
+      }
       case "holds twice":
         return `, which holds ${show(claim.value)} twice`;
       case "lacks":
@@ -187,11 +204,16 @@ class ClaimWriter {
       case "forked reads":
         return `, which holds ${show(claim.holds)} but not ${show(claim.lacks)}, while ${this.#subject(claim.other)} ${this.moments.at(this.at(claim.other), "return")} holds ${show(claim.lacks)} but not ${show(claim.holds)}`;
       case "skips":
-        return `, which holds ${show(this.at(claim.later).input)} but not ${show(this.at(claim.since).input)}, though ${this.#before(claim)}`;
-      case "behind":
-        return `, but ${this.#answer(claim.since)}, ${claim.added === 0 ? "" : `and the additions that began after that and were acknowledged by then add ${claim.added}, `}${this.#began(claim.operation)}`;
+        return `, which holds ${show(this.at(claim.later).input)} but not ${show(this.at(claim.since).input)}, though ${this.#answeredBeforeCall(claim)}`;
+      case "behind": {
+        const additions =
+          claim.added === 0
+            ? ""
+            : `and the additions that began after that and were acknowledged by then add ${claim.added}, `;
+        return `, but ${this.#answer(claim.since)}, ${additions}${this.#began(claim.operation)}`;
+      }
       case "overtook":
-        return `, but ${this.#before(claim)}`;
+        return `, but ${this.#answeredBeforeCall(claim)}`;
       case "out later":
         return `, and ${show(this.at(claim.operation).output)} came out only afterwards: ${this.#answer(claim.operation)}`;
       case "never out":
@@ -201,9 +223,11 @@ class ClaimWriter {
       case "less than before":
         return `, though ${this.#answer(claim.before)}: the same process had seen more`;
       case "log lacks writes":
-        return this.#missing(claim);
-      case "log lacks":
-        return `. The log that the group decided lacks an acknowledged write${claim.operation === null ? "" : `: ${this.#answer(claim.operation)}`}`;
+        return this.#missingWrites(claim);
+      case "log lacks": {
+        const write = claim.operation === null ? "" : `: ${this.#answer(claim.operation)}`;
+        return `. The log that the group decided lacks an acknowledged write${write}`;
+      }
       case "log repeats":
         return ". More answers fit the log that the group decided if a repeated request takes effect again";
       case "log agrees":
@@ -211,32 +235,37 @@ class ClaimWriter {
     }
   }
 
-  #before({ since, later }: { readonly since: number; readonly later: number }): string {
+  #answeredBeforeCall({ since, later }: { readonly since: number; readonly later: number }): string {
     return `${this.#answer(since)}, before ${this.#subject(later)} began ${this.moments.at(this.at(later), "call")}`;
   }
 
-  #over(index: number): string {
+  #byReturn(index: number): string {
     return this.moments.by(this.at(index), "return");
   }
 
-  #unknown(index: number): string {
+  #indeterminate(index: number): string {
     return `${this.#subject(index)}, which is indeterminate,`;
   }
 
   #denial(index: number): string {
     const operation = this.at(index);
     if (operation.outcome !== "fail") return this.#answer(index);
-    return `${this.#subject(index)} failed ${this.moments.at(operation, "return")}${reason(operation.error)}`;
+    return `${this.#subject(index)} ${this.#failure(index)}`;
   }
 
-  #had(index: number): string {
+  #failure(index: number): string {
+    const operation = this.at(index);
+    return `failed ${this.moments.at(operation, "return")}${errorSuffix(operation.error)}`;
+  }
+
+  #hadEnded(index: number): string {
     const operation = this.at(index);
     if (operation.function !== "get") return `${this.#subject(index)} was over`;
     return `${this.#subject(index)} had returned ${show(operation.output)}`;
   }
 
   #sinceWhen(index: number | undefined): string {
-    return index === undefined ? "" : `${this.#had(index)} ${this.#over(index)}, and since then `;
+    return index === undefined ? "" : `${this.#hadEnded(index)} ${this.#byReturn(index)}, and since then `;
   }
 
   #twice(index: number): string {
@@ -244,7 +273,7 @@ class ClaimWriter {
     return status === "ok" ? "it took effect more than once" : "it took effect all the same";
   }
 
-  #missing({ key, lacking, among }: Extract<Claim, { readonly says: "log lacks writes" }>): string {
+  #missingWrites({ key, lacking, among }: Extract<Claim, { readonly says: "log lacks writes" }>): string {
     const writes = lacking === 1 ? "an acknowledged write" : `${lacking} acknowledged writes`;
     const which = among.length === lacking ? "the first of them" : `among ${among.length}, the first of which`;
     const [first = -1] = among;
@@ -267,11 +296,12 @@ class ClaimWriter {
 
   #rival(index: number, shownBy: number | null): string {
     const operation = this.at(index);
-    if (shownBy !== null) return `${this.#unknown(index)} took effect too, because ${this.#answer(shownBy)}`;
+    if (shownBy !== null) return `${this.#indeterminate(index)} took effect too, because ${this.#answer(shownBy)}`;
     return `so did ${this.#subject(index)} ${this.moments.at(operation, "return")}`;
   }
 }
 
+/** Gives "no release", "1 release" or "2 releases". */
 function counted(count: number, name: string): string {
   return `${count === 0 ? "no" : count} ${name}${count < 2 ? "" : "s"}`;
 }

@@ -1,4 +1,6 @@
-// Describes a violation's claims and operations.
+// Builds violations from claims (claims.ts). Checkers first state a violation as data, and this file adds the message
+// and the legend, which describes each operation in one line. The claims stay in the violation, so that `byClock` can
+// write the message again for a history that has no times.
 import { find, filter, type Operation, type Sequence } from "../../history/index.js";
 import { violationAt, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
 import type { Found } from "../engines/direct/answer.js";
@@ -22,46 +24,56 @@ export function describeViolation(
   const core = new Set(violation.operations);
   const { explanation } = violation;
   const described = { ...violation, message, related: named.filter((index) => !core.has(index)) };
+
   if (explanation === undefined) return described;
   const legend = legendOf(new Set(explanation.legend.map(({ operation }) => operation)), operations, clock);
   return { ...described, explanation: { ...explanation, legend } };
 }
 
-/** A violation in which the last operation of `core` has a wrong answer. `named` includes all that `why` names. */
+/**
+ * Builds a violation in which the last operation of `core` has a wrong answer. `kind` goes into the fingerprint.
+ * `named` must include every operation that `reasons` mention.
+ */
 export function wrongAnswer(
   name: ViolationClass,
   kind: readonly [checker: string, shape: string],
   core: readonly Operation[],
-  why: readonly Claim[],
+  reasons: readonly Claim[],
   named: Sequence<Operation> = core,
 ): Violation {
   const answer = core.slice(-1).map(({ index }): Claim => ({ says: "answer", operation: index }));
-  return describeViolation({ ...violationAt(name, kind, core, ""), claims: [...answer, ...why] }, named);
+  return describeViolation({ ...violationAt(name, kind, core, ""), claims: [...answer, ...reasons] }, named);
 }
 
-/** A direct check's finding as a violation. `operations` are those of its key. */
+/** Turns the finding of a direct check (engines/direct/) into a violation without a message. */
 export function undescribed(checker: string, shape: string, found: Found, operations: Sequence<Operation>) {
   const answer = found.operations.slice(-1).map(({ index }): Claim => ({ says: "answer", operation: index }));
-  const why = found.claims.flatMap((claim) => {
+  const reasons = found.claims.flatMap((claim) => {
     if (claim.says !== "denied") return claim;
     const denied = find(operations, ({ index }) => index === claim.operation);
     return denied === undefined ? claim : denial(claim.value, claim.seenBy, denied);
   });
-  return { ...violationAt(found.name, [checker, shape], found.operations, ""), claims: [...answer, ...why] };
+  return { ...violationAt(found.name, [checker, shape], found.operations, ""), claims: [...answer, ...reasons] };
 }
 
 /** Turns findings into violations with messages. `operations` are those of their key. */
 export function violationsOf(checker: string, found: readonly Found[], operations: Sequence<Operation>): Violation[] {
-  return found.map((one) => describeViolation(undescribed(checker, one.kind, one, operations), operations));
+  return found.map((finding) => describeViolation(undescribed(checker, finding.kind, finding, operations), operations));
 }
 
 /** Describes each of these operations in one line. */
 export function legendOf(indices: ReadonlySet<number>, operations: Sequence<Operation>, clock: Clock = "times") {
   const named = [...filter(operations, ({ index }) => indices.has(index))];
-  return withMoments((moments) => named.map((one) => ({ operation: one.index, text: line(one, moments) })), clock);
+  return withMoments(
+    (moments) => named.map((operation) => ({ operation: operation.index, text: line(operation, moments) })),
+    clock,
+  );
 }
 
-/** A sentence without claims cannot be written again. Its seconds mean nothing, so its operations follow it. */
+/**
+ * Removes the seconds from a message that has no claims, and so cannot be written again. In a history without times
+ * the seconds mean nothing, so a list of the operations takes their place.
+ */
 function withoutSeconds(violation: Violation, operations: Sequence<Operation>, clock: Clock): Violation {
   const plain = withoutMoments(violation.message);
   if (plain === violation.message) return violation;
@@ -76,6 +88,7 @@ export function byClock<Result extends CheckerResult>(
   clock: Clock = "times",
 ): Result {
   if (clock === "times" || result.violations.length === 0) return result;
+
   const rewritten = new Map<string, string>();
   const violations = result.violations.map((violation) => {
     const { claims } = violation;
@@ -84,6 +97,7 @@ export function byClock<Result extends CheckerResult>(
     rewritten.set(violation.message, described.message);
     return described;
   });
+
   const { keys } = result;
   if (keys === undefined) return { ...result, violations };
   const reworded = keys.map((key) => ({ ...key, reason: key.reason && (rewritten.get(key.reason) ?? key.reason) }));

@@ -1,5 +1,9 @@
-// Finds the core and the class of a violation for models other than registers. It reports a class
-// only if that anomaly would make the operations consistent.
+// Explains a violation of any model other than a register.
+//
+// The core is a small set of answers that no order explains, even if every other operation is treated as indeterminate.
+// It is found by dropping answers for as long as the general search still fails. The class is found by experiment: if
+// the core becomes consistent when its last read may begin earlier, that is a stale read, and likewise for a failed
+// write that took effect, or a write that took effect twice.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import type { Model } from "../common/model.js";
@@ -11,8 +15,11 @@ import type { ExplainInput } from "./explain-register.js";
 import type { UndescribedViolation } from "./describe-violation.js";
 import { minimise, type Core } from "./minimise.js";
 
-const keptOf = <State>(model: Model<State>, { operations }: ExplainInput): readonly Operation[] =>
-  operations.filter((one) => one.outcome === "ok" || (one.outcome === "info" && !model.isRead(one)));
+/** Leaves out the operations that cannot matter: those that failed, and reads without an answer. */
+const relevantOperations = <State>(model: Model<State>, { operations }: ExplainInput): readonly Operation[] =>
+  operations.filter(
+    (operation) => operation.outcome === "ok" || (operation.outcome === "info" && !model.isRead(operation)),
+  );
 
 /** Grows the operations of a violation into a core that the verifier can check, if a short search finds one. */
 export function withCore<State>(
@@ -20,7 +27,7 @@ export function withCore<State>(
   input: ExplainInput,
   violation: UndescribedViolation,
 ): UndescribedViolation {
-  const kept = keptOf(model, input);
+  const kept = relevantOperations(model, input);
   const core = coreOfModel(model, model.initial(input.initial), kept, input.timeMs, violation.operations);
   if (core === null) return violation;
   const operations = core.positions.flatMap((position) => kept[position]?.index ?? []);
@@ -28,22 +35,26 @@ export function withCore<State>(
   return { ...violation, operations, certificate };
 }
 
+/** Finds the core and the class of a violation. Without time for a core, all operations are reported. */
 export function explainModel<State>(model: Model<State>, input: ExplainInput): UndescribedViolation {
-  const kept = keptOf(model, input);
+  const kept = relevantOperations(model, input);
   const initial = model.initial(input.initial);
   const deadlineMs = performance.now() + input.timeMs;
   const core = coreOfModel(model, initial, kept, input.timeMs);
   const members = core === null ? kept : core.positions.flatMap((position) => kept[position] ?? []);
   const operations = members.map(({ index }) => index);
+
   // An inconsistent core has at least one answered operation.
-  const last = members.reduce((latest, one) =>
-    (one.returnNs ?? -Infinity) > (latest.returnNs ?? -Infinity) ? one : latest,
+  const last = members.reduce((latest, operation) =>
+    (operation.returnNs ?? -Infinity) > (latest.returnNs ?? -Infinity) ? operation : latest,
   );
-  const { name, claims }: Kind =
-    core === null
-      ? { name: "wrong answer", claims: [{ says: "no linearization", operations }] }
-      : ((model.name === "mutex" ? classifyLock(last, input) : null) ??
-        classifyByChecks(model, input, members, last, deadlineMs));
+  let classification: Classification = { name: "wrong answer", claims: [{ says: "no linearization", operations }] };
+  if (core !== null) {
+    const ofLock = model.name === "mutex" ? classifyLock(last, input) : null;
+    classification = ofLock ?? classifyByChecks(model, input, members, last, deadlineMs);
+  }
+  const { name, claims } = classification;
+
   return {
     class: name,
     checker: "linearizability",
@@ -57,13 +68,13 @@ export function explainModel<State>(model: Model<State>, input: ExplainInput): U
   };
 }
 
-interface Kind {
+interface Classification {
   readonly name: ViolationClass;
   readonly claims: readonly Claim[];
 }
 
 /** Classifies a violation of a lock by counting, if possible. */
-function classifyLock(last: Operation, { operations, initial }: ExplainInput): Kind | null {
+function classifyLock(last: Operation, { operations, initial }: ExplainInput): Classification | null {
   const answer: Claim = { says: "answer", operation: last.index };
   const held = heldTwice(last, operations, initial);
   if (held !== null) return { name: "lock held twice", claims: [answer, held] };
@@ -79,24 +90,35 @@ function classifyByChecks<State>(
   members: readonly Operation[],
   last: Operation,
   deadlineMs: number,
-): Kind {
-  const kept = keptOf(model, input);
+): Classification {
+  const kept = relevantOperations(model, input);
   const initial = model.initial(input.initial);
   const indices = new Set(members.map(({ index }) => index));
   const isAnswered = ({ outcome }: Operation): boolean => outcome === "ok";
+
   /** Whether the core's answers are consistent in this history. */
   const explains = (history: readonly Operation[]): boolean =>
-    judgeCore(model, initial, history, (one) => isAnswered(one) && indices.has(one.index), deadlineMs) === "consistent";
+    judgeCore(
+      model,
+      initial,
+      history,
+      (operation) => isAnswered(operation) && indices.has(operation.index),
+      deadlineMs,
+    ) === "consistent";
   const claims: readonly Claim[] = [
     { says: "answer", operation: last.index },
     { says: "no order", operations: members.map(({ index }) => index) },
   ];
-  const earlier = kept.map((one) => (one === last ? { ...one, callNs: Number.MIN_SAFE_INTEGER } : one));
+
+  const earlier = kept.map((operation) =>
+    operation === last ? { ...operation, callNs: Number.MIN_SAFE_INTEGER } : operation,
+  );
   if (model.isRead(last) && explains(earlier)) return { name: "stale read", claims };
+
   const denied = input.operations
     .filter(({ outcome, callNs }) => outcome === "fail" && callNs <= (last.returnNs ?? Infinity))
     .slice(-maxDenied)
-    .find((one) => explains([...kept, ...blindOf(model, one)]));
+    .find((operation) => explains([...kept, ...blindOf(model, operation)]));
   if (denied !== undefined) {
     const [, ...advice] = denial(null, last.index, denied);
     return {
@@ -104,14 +126,19 @@ function classifyByChecks<State>(
       claims: [...claims, { says: "unless denied", operation: denied.index }, ...advice],
     };
   }
-  // A dequeue that takes a second message loses that one. It brings nothing back.
-  const again = [...kept, ...kept.flatMap((one) => (one.function === "dequeue" ? [] : blindOf(model, one)))];
+
+  // Dequeues are not repeated: a second dequeue would lose a message, and not bring one back.
+  const withRepeats = [
+    ...kept,
+    ...kept.flatMap((operation) => (operation.function === "dequeue" ? [] : blindOf(model, operation))),
+  ];
   // A plainly wrong answer can look like a repetition, but then the other answers refute it.
-  if (explains(again) && judgeCore(model, initial, again, isAnswered, deadlineMs) !== "inconsistent")
+  if (explains(withRepeats) && judgeCore(model, initial, withRepeats, isAnswered, deadlineMs) !== "inconsistent")
     return { name: "resurrected write", claims: [...claims, { says: "unless again" }] };
   return { name: "wrong answer", claims };
 }
 
+/** Only this many of the latest failed operations are tried as the one that took effect, since each costs a search. */
 const maxDenied = 20;
 
 /** Claims that the answered acquire `last` made two holders. Null if counting cannot show it. */
@@ -122,7 +149,7 @@ function heldTwice(last: Operation, operations: readonly Operation[], initial: J
   const heldAtFirst = isHeld(initial);
   const acquired = acquires.length;
   if ((heldAtFirst ? 1 : 0) + acquired - released < 2) return null;
-  const other = acquires.findLast((one) => one !== last)?.index ?? null;
+  const other = acquires.findLast((operation) => operation !== last)?.index ?? null;
   return { says: "held twice", operation: last.index, other, acquired, released, heldAtFirst };
 }
 
@@ -140,7 +167,7 @@ function releasedWhileFree(last: Operation, operations: readonly Operation[], in
 function hasOldToken(last: Operation, operations: readonly Operation[]): boolean {
   const token = numberIn(last.output, "token") ?? Infinity;
   return answeredBy(last.callNs - 1, "acquire", operations).some(
-    (one) => (numberIn(one.output, "token") ?? -Infinity) >= token,
+    (operation) => (numberIn(operation.output, "token") ?? -Infinity) >= token,
   );
 }
 
@@ -148,17 +175,21 @@ const isHeld = (initial: JsonValue): boolean => initial !== null && initial !== 
 
 function answeredBy(timeNs: number, name: string, operations: readonly Operation[]): readonly Operation[] {
   return operations.filter(
-    (one) => one.function === name && one.outcome === "ok" && (one.returnNs ?? Infinity) <= timeNs,
+    (operation) =>
+      operation.function === name && operation.outcome === "ok" && (operation.returnNs ?? Infinity) <= timeNs,
   );
 }
 
 function begunBy(timeNs: number, name: string, operations: readonly Operation[]): number {
-  return operations.filter((one) => one.function === name && one.outcome !== "fail" && one.callNs <= timeNs).length;
+  return operations.filter(
+    (operation) => operation.function === name && operation.outcome !== "fail" && operation.callNs <= timeNs,
+  ).length;
 }
 
 /**
  * Finds a core, or null if the budget runs out. The caller must drop failed operations.
- * It is grown from the `named` operations, if there are any, and holds the last of them. These are Operation.index.
+ * `named` holds the `Operation.index` of operations that a direct check has blamed. The core is grown from them, and
+ * always keeps the last of them.
  */
 export function coreOfModel<State>(
   model: Model<State>,
@@ -171,19 +202,23 @@ export function coreOfModel<State>(
   const positions = operations.flatMap(({ returnNs }, position) => (returnNs === null ? [] : [position]));
   const isCore = (items: readonly number[]): boolean => {
     const inside = new Set(items.map((position) => operations[position]));
-    return judgeCore(model, initial, operations, (one) => inside.has(one), deadlineMs) === "inconsistent";
+    return judgeCore(model, initial, operations, (operation) => inside.has(operation), deadlineMs) === "inconsistent";
   };
-  const among = (indices: readonly number[]) => positions.filter((at) => indices.includes(operations[at]?.index ?? -1));
-  const first = among(named.slice(0, -1));
-  const kept = among(named.slice(-1));
-  const seed = [...first, ...kept];
-  const others = seed.length > 0 && isCore(seed) ? [] : positions.filter((position) => !seed.includes(position));
-  if (!isCore([...seed, ...others])) return null;
-  const grown = minimise(others, (some) => isCore([...seed, ...some]), deadlineMs);
-  const needed = minimise(first, (some) => isCore([...some, ...kept, ...grown.items]), deadlineMs);
+
+  const positionsOf = (indices: readonly number[]) =>
+    positions.filter((position) => indices.includes(operations[position]?.index ?? -1));
+  const optional = positionsOf(named.slice(0, -1));
+  const culprit = positionsOf(named.slice(-1));
+  const seed = [...optional, ...culprit];
+  const unnamed = seed.length > 0 && isCore(seed) ? [] : positions.filter((position) => !seed.includes(position));
+  if (!isCore([...seed, ...unnamed])) return null;
+
+  const grown = minimise(unnamed, (subset) => isCore([...seed, ...subset]), deadlineMs);
+  const needed = minimise(optional, (subset) => isCore([...subset, ...culprit, ...grown.items]), deadlineMs);
+
   const rest = [...needed.items, ...grown.items];
-  const minimal = grown.minimal && needed.minimal && (kept.length === 0 || !isCore(rest));
-  return { positions: [...rest, ...kept].sort((left, right) => left - right), context: "open-ended", minimal };
+  const minimal = grown.minimal && needed.minimal && (culprit.length === 0 || !isCore(rest));
+  return { positions: [...rest, ...culprit].sort((left, right) => left - right), context: "open-ended", minimal };
 }
 
 /** Judges a core, treating all other operations as unknown. Gives `unknown` beyond its budget. */
@@ -202,7 +237,9 @@ function judgeCore<State>(
   return answer.valid ? "consistent" : "inconsistent";
 }
 
-/** The operation without its answer, or nothing if it is a read. */
+/**
+ * A list with an indeterminate copy of the operation. The list is empty for a read, which is void without its answer.
+ */
 export function blindOf<State>(model: Model<State>, operation: Operation): readonly Operation[] {
   // Without its answer, even an operation that changed nothing may have been a write.
   const blind: Operation = { ...operation, outcome: "info", output: null, returnNs: null };

@@ -1,4 +1,8 @@
-// Builds the full explanation of an inconsistent key.
+// The entry to this folder: builds the full explanation of a key that has no linearization.
+//
+// explain-register.ts or explain-model.ts finds the core (the few operations that contradict each other) and the class.
+// This file adds the details: how stale a read was, partial linearizations, the weaker models that still hold, and a
+// legend of all operations that these mention.
 import { toArray, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { EngineAnswer } from "../engines/engine.js";
 import type { Found } from "../engines/direct/answer.js";
@@ -50,21 +54,22 @@ export function explainViolation(
   return withDetails(describeViolation(violation, asked), { ...input, model, asked, normal });
 }
 
-/** The states of a longer history of a collection are too large for a search of its core and its details. */
+/** A set or queue with more operations gets no core and no details, because its states are too large for a search. */
 const maxSearched = 200;
 
-/** Explains what a direct check has found. Only the first finding gets the details. */
+/** Explains what a direct check (engines/direct/) has found. Only the first finding gets the details. */
 export function explainFound(
   model: AnyModel,
   known: Omit<ViolationInput, "operations">,
   operations: Sequence<Operation>,
   findings: readonly Found[],
 ): readonly Violation[] {
-  return findings.map((found, place) => {
+  return findings.map((found, rank) => {
     const shape = `${model.name}/${found.operations.at(-1)?.function ?? ""}`;
     const plain = undescribed("linearizability", shape, found, operations);
     const blamed = { ...plain, culprit: plain.operations.at(-1) ?? -1 };
-    if (operations.length > maxSearched || place > 0) return describeViolation(blamed, operations);
+    if (operations.length > maxSearched || rank > 0) return describeViolation(blamed, operations);
+
     const input = { ...known, operations: toArray(operations) };
     // Without a simple reason, the checks of the general explanation may find a class.
     const general = found.kind === "order" ? model.open((opened) => explainModel(opened, input)) : null;
@@ -76,6 +81,7 @@ export function explainFound(
 
 /** With less time for explaining, the details are skipped. */
 const minTimeMs = 1_000;
+/** The legend describes at most this many operations. */
 const maxLegend = 200;
 
 interface DetailsInput extends ViolatedKey {
@@ -84,13 +90,16 @@ interface DetailsInput extends ViolatedKey {
   readonly judgeWeaker: WeakerModelsJudge;
 }
 
+/** Adds `explanation` to a violation, if there is time and the violation has a culprit. */
 export function withDetails(violation: Violation, input: DetailsInput): Violation {
   const { model, initial, operations, asked, timeMs, normal } = input;
   const { culprit, timeNs } = violation;
   if (timeMs < minTimeMs || culprit === undefined || timeNs === null) return violation;
+
   const core = violation.operations;
   const weaker = input.judgeWeaker(model, operations, initial, timeMs / 10, normal);
   const partials = partialLinearizations({ ...input, core, culprit, timeNs, timeMs: timeMs / 10 });
+
   const named = new Set([
     ...core,
     culprit,
@@ -104,10 +113,11 @@ export function withDetails(violation: Violation, input: DetailsInput): Violatio
   return { ...violation, explanation };
 }
 
+/** The staleness of a stale read in milliseconds, or null for any other violation. */
 function staleness(violation: Violation, culprit: number, { operations, normal }: DetailsInput): number | null {
   if (violation.class !== "stale read" || normal === null || !("values" in normal)) return null;
   const position = operations.findIndex(({ index }) => index === culprit);
-  const operation = normal.operations.find((one) => one.position === position);
+  const operation = normal.operations.find((candidate) => candidate.position === position);
   const staleNs = operation === undefined ? null : stalenessOf(operation, normal.operations);
   return staleNs === null ? null : staleNs / 1e6;
 }
@@ -120,17 +130,23 @@ function staleness(violation: Violation, culprit: number, { operations, normal }
 export function stalenessOf(culprit: RegisterOperation, operations: readonly RegisterOperation[]): number | null {
   if (culprit.kind !== "read") return null;
   const { value } = culprit;
-  const writers = operations.filter((one) => isWrite(one) && one.value === value && one.call <= culprit.return);
+  const writers = operations.filter(
+    (operation) => isWrite(operation) && operation.value === value && operation.call <= culprit.return,
+  );
   if (writers.length === 0 && value !== 0) return null;
-  let over = writers.reduce((latest, one) => Math.max(latest, one.return), -Infinity);
+
+  let writtenBy = writers.reduce((latest, operation) => Math.max(latest, operation.return), -Infinity);
   if (writers.length === 1 && value !== 0)
     // The only write of the value happened before any of its readers returned.
-    for (const one of operations) if (observedValue(one) === value) over = Math.min(over, one.return);
-  let gone = Infinity;
-  for (const one of operations) {
-    if (one.call <= over || one.return >= gone) continue;
-    const seen = observedValue(one);
-    if ((isWrite(one) && one.value !== value) || (seen !== null && seen !== value)) gone = one.return;
+    for (const operation of operations)
+      if (observedValue(operation) === value) writtenBy = Math.min(writtenBy, operation.return);
+
+  let goneBy = Infinity;
+  for (const operation of operations) {
+    if (operation.call <= writtenBy || operation.return >= goneBy) continue;
+    const seen = observedValue(operation);
+    if ((isWrite(operation) && operation.value !== value) || (seen !== null && seen !== value))
+      goneBy = operation.return;
   }
-  return gone < culprit.call ? culprit.call - gone : null;
+  return goneBy < culprit.call ? culprit.call - goneBy : null;
 }

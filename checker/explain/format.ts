@@ -1,39 +1,49 @@
+// Prints the explanation of a violation as text. An operation appears as its index in brackets, such as `[17]`.
 import type { GuaranteeFinding, Violation, WeakerModels } from "../common/verdict.js";
+
+/** How many operations of a violation are listed: as bare indices, and with a line for each. */
+const maxIndices = 20;
+const maxDescribed = 50;
 
 /** Formats a violation and its explanation as lines of plain text, without a final newline. */
 export function formatExplanation(violation: Violation): string {
   const { explanation, certificate, operations, related = [] } = violation;
   const lines = [`${violation.class}: ${violation.message}`];
   if (explanation === undefined) {
-    const more = operations.length > 20 ? ", …" : "";
-    lines.push(`operations that contradict each other: ${operations.slice(0, 20).join(", ")}${more}`);
+    const more = operations.length > maxIndices ? ", …" : "";
+    lines.push(`operations that contradict each other: ${operations.slice(0, maxIndices).join(", ")}${more}`);
     return lines.join("\n");
   }
+
   const legend = new Map(explanation.legend.map(({ operation, text }) => [operation, text]));
   const listed = new Set<number>();
-  const list = (index: number): string => {
+  const listOperation = (index: number): string => {
     listed.add(index);
     return `  [${index}] ${legend.get(index) ?? "an operation"}`;
   };
-  const ms = Number((explanation.stalenessMs ?? 0).toFixed(3));
+
+  const stalenessMs = Number((explanation.stalenessMs ?? 0).toFixed(3));
   // If times are only line numbers, the staleness rounds to 0.
-  if (ms > 0) lines.push(`The value had been gone for at least ${ms} ms when the read began.`);
+  if (stalenessMs > 0) lines.push(`The value had been gone for at least ${stalenessMs} ms when the read began.`);
+
   const minimalNote = certificate?.minimal === true ? "; without any one of them the rest is consistent" : "";
-  lines.push("", `These contradict each other${minimalNote}:`, ...operations.slice(0, 50).map(list));
-  if (operations.length > 50) lines.push(`  and ${operations.length - 50} more`);
-  if (related.length > 0) lines.push("Also named above:", ...related.map(list));
+  lines.push("", `These contradict each other${minimalNote}:`, ...operations.slice(0, maxDescribed).map(listOperation));
+  if (operations.length > maxDescribed) lines.push(`  and ${operations.length - maxDescribed} more`);
+  if (related.length > 0) lines.push("Also named above:", ...related.map(listOperation));
+
   for (const { order, before, state, notPlaced } of explanation.partials) {
     const earlier = before === 0 ? "" : `${before} earlier, `;
-    lines.push("", `In order, leaving ${state}: ${earlier}${marks(order)}`);
+    lines.push("", `In order, leaving ${state}: ${earlier}${bracketed(order)}`);
     for (const { operation, reason } of notPlaced) lines.push(`  cannot linearize [${operation}]: ${reason}`);
   }
+
   lines.push("", ...formatWeaker(explanation.weaker));
   const others = explanation.legend.filter(({ operation }) => !listed.has(operation));
-  if (others.length > 0) lines.push("", "The others:", ...others.map(({ operation }) => list(operation)));
+  if (others.length > 0) lines.push("", "The others:", ...others.map(({ operation }) => listOperation(operation)));
   return lines.join("\n");
 }
 
-function marks(operations: readonly number[]): string {
+function bracketed(operations: readonly number[]): string {
   return operations.map((index) => `[${index}]`).join(" ");
 }
 
@@ -53,5 +63,5 @@ function formatGuarantee({ guarantee, holds, given, witness }: GuaranteeFinding)
 }
 
 function shownBy(witness: readonly number[]): string {
-  return witness.length === 0 ? "" : `, as ${marks(witness)} show`;
+  return witness.length === 0 ? "" : `, as ${bracketed(witness)} show`;
 }

@@ -1,12 +1,19 @@
-// Heuristics that choose between classes when the history proves neither. They decide whether an
-// old value is the state again, and whether a write was repeated or lost. Sentences still state
-// only what was seen.
+// Heuristics that choose between two classes of violation when the history proves neither.
+//
+// Suppose that a read returns a value that had been replaced. Either only this read was stale, or the register really
+// holds the old value again; `seenLater` guesses which. In the second case, either the newer write was lost or the
+// older one was applied twice; `repeatedWrite` guesses which. The guesses affect the class, and the message still
+// states only what was seen.
 import type { Operation } from "../../history/index.js";
 import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
 import type { Evidence } from "./classify.js";
 import { wouldWrite } from "./register-facts.js";
 
 export interface SeenLater {
+  /**
+   * What later operations show: nothing, another value (so the read was stale), that the old value is "the state"
+   * (a write found it), or that "reads" through other nodes return it too.
+   */
   readonly shows: "nothing" | "another value" | "the state" | "reads";
   /** Another operation that saw the old value: a write (`the state`) or a read on another node. */
   readonly by: RegisterOperation | null;
@@ -24,20 +31,22 @@ export function seenLater(
 ): SeenLater {
   const node = operations[read.position]?.node ?? null;
   const later = facts.normal
-    .filter((one) => one.position !== read.position && one.required && one.call >= read.call)
+    .filter((operation) => operation.position !== read.position && operation.required && operation.call >= read.call)
     .sort((left, right) => left.call - right.call);
-  let old: RegisterOperation | null = null;
-  for (const one of later) {
-    const seen = observedValue(one);
-    const through = operations[one.position];
-    if (seen === null || through === undefined) continue;
-    if (facts.writersOf(seen, one.return).some(({ call }) => call >= read.call)) break;
-    if (isWrite(one)) return seen === value ? { shows: "the state", by: one } : anotherValue;
-    if (node !== null && through.node === node) continue;
+
+  let lastReader: RegisterOperation | null = null;
+  for (const operation of later) {
+    const seen = observedValue(operation);
+    const original = operations[operation.position];
+    if (seen === null || original === undefined) continue;
+
+    if (facts.writersOf(seen, operation.return).some(({ call }) => call >= read.call)) break;
+    if (isWrite(operation)) return seen === value ? { shows: "the state", by: operation } : anotherValue;
+    if (node !== null && original.node === node) continue;
     if (seen !== value) return anotherValue;
-    old = one;
+    lastReader = operation;
   }
-  return old === null ? { shows: "nothing", by: null } : { shows: "reads", by: old };
+  return lastReader === null ? { shows: "nothing", by: null } : { shows: "reads", by: lastReader };
 }
 
 const anotherValue: SeenLater = { shows: "another value", by: null };
@@ -57,10 +66,13 @@ const changeAfterNs = 500_000_000;
 export function repeatedWrite(seenBy: RegisterOperation, value: number, evidence: Evidence): Operation | null {
   const { facts, operations, leaderChangesNs, attemptsOf } = evidence;
   const until = Math.min(seenBy.return, facts.doneBy(seenBy));
-  const latest = facts.writersOf(value, until).findLast((one) => one !== seenBy);
+  const latest = facts.writersOf(value, until).findLast((write) => write !== seenBy);
   const writer = latest === undefined ? null : (operations[latest.position] ?? null);
   const suspect = writer?.outcome === "info" ? writer : (sentAgain(seenBy.call, until, value, evidence) ?? writer);
-  if (suspect === null || (suspect.outcome !== "info" && (attemptsOf(suspect) ?? 1) <= 1)) return null;
+  if (suspect === null) return null;
+  const canRepeat = suspect.outcome === "info" || (attemptsOf(suspect) ?? 1) > 1;
+  if (!canRepeat) return null;
+
   const changed = leaderChangesNs.some((time) => time >= seenBy.call - changeBeforeNs && time <= until + changeAfterNs);
   return changed && seenBy.call - suspect.callNs > shortlyBeforeNs ? null : suspect;
 }
@@ -73,11 +85,11 @@ export function repeatedWrite(seenBy: RegisterOperation, value: number, evidence
 function sentAgain(callNs: number, untilNs: number, value: number, evidence: Evidence): Operation | undefined {
   const { operations, values, attemptsOf } = evidence;
   return operations.findLast(
-    (one) =>
-      wouldWrite(one) === values[value] &&
-      (attemptsOf(one) ?? 1) > 1 &&
-      one.outcome === "ok" &&
-      one.callNs <= untilNs &&
-      (one.returnNs ?? 0) >= callNs - lateAttemptNs,
+    (operation) =>
+      wouldWrite(operation) === values[value] &&
+      (attemptsOf(operation) ?? 1) > 1 &&
+      operation.outcome === "ok" &&
+      operation.callNs <= untilNs &&
+      (operation.returnNs ?? 0) >= callNs - lateAttemptNs,
   );
 }

@@ -1,4 +1,5 @@
-// Uses the system's decided log to find the cause of a violation on one key:
+// A system may show Minos its "decided log": the commands that its consensus protocol has committed, in order.
+// This file uses that log to find the cause of a violation on one key:
 // - An acknowledged write that is missing from the log was lost.
 // - If the answers fit only when a repeated request applies again, then it did.
 // - If the log explains every write and comparison, the reads are at fault.
@@ -57,23 +58,27 @@ export function logEvidenceOf(
 ): LogEvidence {
   const missing = missingWrites(log, operations);
   if (missing.length > 0) {
-    const clear = missing.find(({ lacking, among }) => lacking === among.length);
-    return { kind: "lost", operation: clear?.among[0] ?? null };
+    const unambiguous = missing.find(({ lacking, among }) => lacking === among.length);
+    return { kind: "lost", operation: unambiguous?.among[0] ?? null };
   }
-  const gets = operations.filter((one) => one.function === "get" && one.outcome === "ok");
-  const reads = count(log.filter((one) => one.function === "get")) >= gets.length;
-  const answered = operations.filter((one) => one.outcome === "ok" && (reads || one.function !== "get"));
-  const once = unexplained(answered, replay(log, initial, false));
-  const again = unexplained(answered, replay(log, initial, true));
+
+  const gets = operations.filter((operation) => operation.function === "get" && operation.outcome === "ok");
+  const reads = countRequests(log.filter((command) => command.function === "get")) >= gets.length;
+  const answered = operations.filter(
+    (operation) => operation.outcome === "ok" && (reads || operation.function !== "get"),
+  );
+
+  const once = countUnexplained(answered, replay(log, initial, false));
+  const again = countUnexplained(answered, replay(log, initial, true));
   if (again < once) return { kind: "repeated" };
   return once === 0 ? { kind: "obeyed", reads } : { kind: "silent" };
 }
 
 /** Acknowledged writes with equal arguments, some of them missing from the log. */
 export interface MissingWrites {
-  /** How many of them are missing at least. */
+  /** The least number of these writes that the log lacks. */
   readonly lacking: number;
-  /** The candidates. */
+  /** All acknowledged writes with these arguments. The log does not tell which of them are missing. */
   readonly among: readonly Operation[];
 }
 
@@ -84,10 +89,12 @@ export function missingWrites(
   beforeNs = Number.POSITIVE_INFINITY,
 ): readonly MissingWrites[] {
   const logged = grouped(log, requestOf);
-  const early = operations.filter((one) => isAcknowledgedWrite(one) && (one.returnNs ?? Infinity) < beforeNs);
+  const early = operations.filter(
+    (operation) => isAcknowledgedWrite(operation) && (operation.returnNs ?? Infinity) < beforeNs,
+  );
   const acknowledged = grouped(early, requestOf);
   return [...acknowledged].flatMap(([text, among]) => {
-    const lacking = among.length - count(logged.get(text) ?? []);
+    const lacking = among.length - countRequests(logged.get(text) ?? []);
     return lacking > 0 ? [{ lacking, among }] : [];
   });
 }
@@ -99,12 +106,12 @@ export function missingWrites(
  * called no earlier than the n-th in the history.
  */
 export function completeUntilNs(log: readonly LoggedCommand[], operations: readonly Operation[]): number {
-  const alike = grouped(operations, requestOf);
+  const sent = grouped(operations, requestOf);
   const logged = grouped(log, requestOf);
   let untilNs = Number.NEGATIVE_INFINITY;
   for (const [text, commands] of logged) {
-    const calls = (alike.get(text) ?? []).map(({ callNs }) => callNs).toSorted((one, other) => one - other);
-    untilNs = Math.max(untilNs, calls[Math.min(count(commands), calls.length) - 1] ?? untilNs);
+    const calls = (sent.get(text) ?? []).map(({ callNs }) => callNs).toSorted((one, other) => one - other);
+    untilNs = Math.max(untilNs, calls[Math.min(countRequests(commands), calls.length) - 1] ?? untilNs);
   }
   return untilNs;
 }
@@ -116,48 +123,53 @@ function isAcknowledgedWrite(operation: Operation): boolean {
   return name === "put" || (name === "cas" && fieldOf(output, "status") === "ok");
 }
 
-function count(commands: readonly LoggedCommand[]): number {
+/** Counts a request once, even if a retry has put it into the log again. */
+function countRequests(commands: readonly LoggedCommand[]): number {
   return new Set(commands.map(({ id }) => id)).size;
 }
 
+/** A text that is equal for an operation and its command in the log. */
 function requestOf({ function: name, input }: Pick<Operation, "function" | "input">): string {
   return `${name} ${canonical(input)}`;
 }
 
-/** The answers that a log gives: by arguments, how often each state was met. */
+/** For each request (see `requestOf`): how often its commands found the register in each state. */
 type Answers = ReadonlyMap<string, ReadonlyMap<string, number>>;
 
-/** Replays a log. With `again`, a request that is logged twice takes effect twice. */
-function replay(log: readonly LoggedCommand[], initial: JsonValue, again: boolean): Answers {
+/** Replays a log. With `appliesRepeats`, a request that is logged twice takes effect twice. */
+function replay(log: readonly LoggedCommand[], initial: JsonValue, appliesRepeats: boolean): Answers {
   const answers = new Map<string, Map<string, number>>();
   const seen = new Set<string>();
   let state = initial;
+
   for (const { id, function: name, input } of log) {
-    if (!again && seen.has(id)) continue;
+    if (!appliesRepeats && seen.has(id)) continue;
     seen.add(id);
+
     const text = requestOf({ function: name, input });
-    const met = getOrCreate(answers, text, () => new Map<string, number>());
-    const was = canonical(state);
-    met.set(was, (met.get(was) ?? 0) + 1);
+    const timesByState = getOrCreate(answers, text, () => new Map<string, number>());
+    const stateText = canonical(state);
+    timesByState.set(stateText, (timesByState.get(stateText) ?? 0) + 1);
+
     if (name === "put") state = input;
-    else if (name === "cas" && canonical(fieldOf(input, "expected") ?? null) === was)
+    else if (name === "cas" && canonical(fieldOf(input, "expected") ?? null) === stateText)
       state = fieldOf(input, "new") ?? null;
   }
   return answers;
 }
 
 /** Counts the answers that the log does not explain. Each logged command explains at most one. */
-function unexplained(operations: readonly Operation[], answers: Answers): number {
+function countUnexplained(operations: readonly Operation[], answers: Answers): number {
   let count = 0;
   for (const [text, group] of grouped(operations, requestOf)) {
     const left = new Map(answers.get(text));
     for (const operation of group) {
       const value = valueObserved(operation);
       if (value === undefined) continue;
-      const said = canonical(value);
-      const remaining = left.get(said) ?? 0;
+      const observed = canonical(value);
+      const remaining = left.get(observed) ?? 0;
       if (remaining === 0) count += 1;
-      else left.set(said, remaining - 1);
+      else left.set(observed, remaining - 1);
     }
   }
   return count;

@@ -1,4 +1,8 @@
-// Reduces an inconsistent key to the few operations that show the violation.
+// Reduces an inconsistent key to its "core": the few operations that contradict each other.
+//
+// The search starts from a small inconsistent set, which is an engine's conflict or the last operations before the
+// violation. It then removes operations for as long as the rest is inconsistent, as delta debugging does.
+// core-search.ts tests each candidate, and defines the two contexts "own-window" and "any-time".
 import { observedValue, type RegisterOperation, type NormalisedRegister } from "../engines/register/normalise.js";
 import type { ViolationCertificate } from "../common/verdict.js";
 import { timeLeftMs } from "../common/deadline.js";
@@ -7,6 +11,7 @@ import { isInconsistentCore, Surroundings } from "./core-search.js";
 export interface Core {
   /** Positions in the list of operations given, ascending. */
   readonly positions: readonly number[];
+  /** What the operations outside the core were allowed to do. */
   readonly context: ViolationCertificate["context"];
   /** Removing any one operation makes the rest consistent. False if the budget ran out. */
   readonly minimal: boolean;
@@ -26,9 +31,11 @@ export function minimise<Item>(
   deadlineMs: number,
 ): { readonly items: readonly Item[]; readonly minimal: boolean } {
   let core = items;
-  for (let size = Math.ceil(items.length / 2); ;) {
+  let size = Math.ceil(items.length / 2);
+  for (;;) {
     let removed = false;
-    for (let start = 0; start < core.length;) {
+    let start = 0;
+    while (start < core.length) {
       if (performance.now() > deadlineMs) return { items: core, minimal: false };
       const rest = [...core.slice(0, start), ...core.slice(start + size)];
       if (isCore(rest)) {
@@ -36,54 +43,60 @@ export function minimise<Item>(
         removed = true;
       } else start += size;
     }
+
     if (size === 1 && !removed) return { items: core, minimal: true };
     size = Math.max(1, Math.floor(size / 2));
   }
 }
 
 /**
- * Finds the core of a register history that becomes inconsistent at time `before`.
+ * Finds the core of a register history that becomes inconsistent at the time `violatedAt`.
  * `hint` holds positions of operations known to conflict. Returns null if the budget runs out.
  */
 export function coreOfRegister(
   { operations }: NormalisedRegister,
-  before: number,
+  violatedAt: number,
   timeMs: number,
   hint: readonly number[],
 ): Core | null {
   const deadlineMs = performance.now() + Math.min(timeMs, timeLeftMs());
   const all = new Surroundings(operations);
-  const inWindows = (items: readonly RegisterOperation[]): boolean =>
+
+  const isOwnWindowCore = (items: readonly RegisterOperation[]): boolean =>
     isInconsistentCore(items, all, "own-window", 5 * configurationsPerTest);
-  const start = conflictOf(hint, all, inWindows) ?? lastFew(operations, before, deadlineMs, inWindows);
+  const start =
+    coreFromConflict(hint, all, isOwnWindowCore) ??
+    coreAmongLatest(operations, violatedAt, deadlineMs, isOwnWindowCore);
   if (start === null) return null;
-  const narrow = minimise(start, inWindows, deadlineMs);
-  const anyTime = (items: readonly RegisterOperation[]): boolean =>
+  const narrow = minimise(start, isOwnWindowCore, deadlineMs);
+
+  // A core that includes the writes of the values that it reads is easier to follow, if it stays small.
+  const isAnyTimeCore = (items: readonly RegisterOperation[]): boolean =>
     isInconsistentCore(items, all, "any-time", configurationsPerTest);
-  const explained = [...new Set([...narrow.items, ...explainersOf(narrow.items, all)])];
-  if (narrow.minimal && explained.length <= 5 * readableSize && anyTime(explained)) {
-    const whole = minimise(explained, anyTime, deadlineMs);
+  const withWrites = [...new Set([...narrow.items, ...writesSeenBy(narrow.items, all)])];
+  if (narrow.minimal && withWrites.length <= 5 * readableSize && isAnyTimeCore(withWrites)) {
+    const whole = minimise(withWrites, isAnyTimeCore, deadlineMs);
     const isReadable = whole.items.length <= Math.min(readableSize, narrow.items.length + 2);
-    if (whole.minimal && isReadable && whole.items.every(({ call }) => call <= before))
+    if (whole.minimal && isReadable && whole.items.every(({ call }) => call <= violatedAt))
       return coreOf(whole.items, "any-time", true);
   }
   return coreOf(narrow.items, "own-window", narrow.minimal);
 }
 
 /** How far back a chain of comparisons is followed from an operation of a conflict. */
-const chainLength = 64;
+const maxChainLength = 64;
 
-/** Grows a conflict by the writes and comparisons that link it, until it is a core. Or null. */
-function conflictOf(
+/** Grows a conflict by the writes and comparisons that link it, until it is a core. Null if it never becomes one. */
+function coreFromConflict(
   hint: readonly number[],
-  known: Surroundings,
-  holds: (items: readonly RegisterOperation[]) => boolean,
+  surroundings: Surroundings,
+  isCore: (items: readonly RegisterOperation[]) => boolean,
 ): readonly RegisterOperation[] | null {
   const positions = new Set(hint);
-  let core: readonly RegisterOperation[] = known.operations.filter(({ position }) => positions.has(position));
-  for (let length = 0; length < chainLength; length++) {
-    if (holds(core)) return core;
-    const grown = [...new Set([...core, ...explainersOf(core, known)])];
+  let core: readonly RegisterOperation[] = surroundings.operations.filter(({ position }) => positions.has(position));
+  for (let length = 0; length < maxChainLength; length++) {
+    if (isCore(core)) return core;
+    const grown = [...new Set([...core, ...writesSeenBy(core, surroundings)])];
     if (grown.length === core.length) return null;
     core = grown;
   }
@@ -91,32 +104,33 @@ function conflictOf(
 }
 
 /** Looks at the last few operations first: most violations are local in time. */
-function lastFew(
-  given: readonly RegisterOperation[],
-  before: number,
+function coreAmongLatest(
+  all: readonly RegisterOperation[],
+  violatedAt: number,
   deadlineMs: number,
-  holds: (items: readonly RegisterOperation[]) => boolean,
+  isCore: (items: readonly RegisterOperation[]) => boolean,
 ): readonly RegisterOperation[] | null {
-  const operations = given.filter(({ call }) => call <= before);
-  const answered = operations.filter((operation) => operation.required && operation.return <= before);
+  const operations = all.filter(({ call }) => call <= violatedAt);
+  const answered = operations.filter((operation) => operation.required && operation.return <= violatedAt);
   answered.sort((left, right) => right.return - left.return || right.call - left.call);
   // The core may need unreturned operations too, to limit them to one effect.
-  const unknown = operations.filter((operation) => !operation.required || operation.return > before);
+  const unknown = operations.filter((operation) => !operation.required || operation.return > violatedAt);
   unknown.sort((left, right) => right.call - left.call);
+
   for (let size = 4; performance.now() < deadlineMs; size *= 2) {
     const core = answered.slice(0, size);
-    if (holds(core)) return core;
+    if (isCore(core)) return core;
     const withUnknown = [...core, ...unknown.slice(0, size)];
-    if (unknown.length > 0 && holds(withUnknown)) return withUnknown;
+    if (unknown.length > 0 && isCore(withUnknown)) return withUnknown;
     if (size >= answered.length && size >= unknown.length) return null;
   }
   return null;
 }
 
 /** Every write of a value that the core looks at. */
-function explainersOf(core: readonly RegisterOperation[], known: Surroundings): readonly RegisterOperation[] {
-  const observed = new Set(core.flatMap((one) => observedValue(one) ?? []));
-  return [...observed].flatMap((value) => known.writersOf(value));
+function writesSeenBy(core: readonly RegisterOperation[], surroundings: Surroundings): readonly RegisterOperation[] {
+  const observed = new Set(core.flatMap((operation) => observedValue(operation) ?? []));
+  return [...observed].flatMap((value) => surroundings.writersOf(value));
 }
 
 function coreOf(items: readonly RegisterOperation[], context: Core["context"], minimal: boolean): Core {

@@ -1,8 +1,8 @@
-// Formats moments as seconds since the start of the run, with enough digits to distinguish them. A
-// file without times uses line numbers.
+// Formats the times in a message. They appear as seconds since the start of the run, with just enough digits to tell
+// the times of one message apart. A history without times uses line numbers or event numbers instead.
 import type { Operation, Reading } from "../../history/index.js";
 
-/** What the times of a history are. */
+/** What the times of a history are: real "times", or the numbers of "lines" or "events". */
 export type Clock = Reading["clock"];
 
 export type End = "call" | "return";
@@ -21,8 +21,14 @@ export interface Moments {
 export function withMoments<Text>(write: (moments: Moments) => Text, clock: Clock = "times"): Text {
   if (clock === "lines") return write(momentsOf("on", (line) => `line ${line}`));
   if (clock === "events") return write(momentsOf("at", (event) => `event ${event}`));
+
   const times = new Set<number>();
-  write(momentsOf("at", (timeNs) => (times.add(timeNs), "")));
+  const collect = (timeNs: number): string => {
+    times.add(timeNs);
+    return "";
+  };
+  write(momentsOf("at", collect));
+
   const digits = digitsFor([...times]);
   return write(momentsOf("at", (timeNs) => seconds(timeNs, digits)));
 }
@@ -33,6 +39,7 @@ export function secondsOf(...timesNs: readonly number[]): readonly string[] {
   return timesNs.map((timeNs) => seconds(timeNs, digits));
 }
 
+/** Formats a time, such as `1.203 s`. */
 export function seconds(timeNs: number, digits = minDigits): string {
   return `${(timeNs / 1e9).toFixed(digits)} s`;
 }
@@ -61,6 +68,8 @@ function momentsOf(preposition: string, format: (time: number) => string): Momen
   };
 }
 
-/** Who answered an operation, and when, for a sentence. */
+/** Names the node that answered an operation, or its process if the node is unknown. */
 export const nodeOf = ({ node, process }: Operation): string => node ?? `process ${process}`;
+
+/** Formats the time of an operation's answer, or of its call if it has none. */
 export const endOf = ({ returnNs, callNs }: Operation): string => seconds(returnNs ?? callNs);

@@ -1,5 +1,8 @@
-// Builds partial linearizations. Each orders the history up to the violation without one operation
-// of the core, and says why that operation does not fit.
+// Builds partial linearizations, which show how far a violated history can be explained.
+//
+// Each of them omits one operation of the core, orders all others up to the time of the violation, and says why the
+// omitted one fits nowhere. The first omits the culprit, the operation whose answer is blamed. For a register, the
+// later ones reuse the beginning of that first order and search only its tail, which saves time in a long history.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
@@ -20,7 +23,7 @@ export interface ViolatedKey {
 }
 
 export interface PartialsInput extends ViolatedKey {
-  /** Operation.index. */
+  /** The operations that contradict each other, each given by its `Operation.index`, as is `culprit`. */
   readonly core: readonly number[];
   readonly culprit: number;
   /** When the violation became certain. */
@@ -28,13 +31,14 @@ export interface PartialsInput extends ViolatedKey {
 }
 
 const maxPartials = 4;
+/** The text of a state is cut off after this many characters. */
 const maxStateText = 80;
 /** The most operations listed for one order. */
 const maxListed = 16;
 /** The most operations judged in total. The first order is always judged. */
 const maxJudged = 15_000;
 /** How many operations before the core may be reordered. */
-const margin = 64;
+const reorderMargin = 64;
 
 /** An order that starts in state `begin`, after `before` other operations. */
 interface Order<State> {
@@ -44,10 +48,11 @@ interface Order<State> {
 }
 
 /** The tail of the order that omits the culprit. */
-interface Rest<State> {
+interface Tail<State> {
+  /** The state at the start of the tail, after `before` operations. */
   readonly begin: State;
   readonly before: number;
-  /** Its operations, the culprit, and the indeterminate ones that no order has used yet. */
+  /** The operations of the tail, the culprit, and the indeterminate ones that no order has used yet. */
   readonly available: ReadonlySet<Operation>;
 }
 
@@ -57,6 +62,7 @@ export function partialLinearizations(input: PartialsInput): readonly PartialLin
 }
 
 class Partials<State> {
+  /** The history as it was known at the time of the violation. */
   readonly #known: readonly Operation[];
   readonly #deadline: number;
   #judged = 0;
@@ -72,43 +78,50 @@ class Partials<State> {
   all(): readonly PartialLinearization[] {
     const { culprit, core } = this.input;
     const found: PartialLinearization[] = [];
-    let rest: Rest<State> | null = null;
+    let tail: Tail<State> | null = null;
+
     for (const suspect of new Set([culprit, ...core])) {
       if (found.length >= maxPartials || performance.now() > this.#deadline) break;
-      const left = this.#known.find(({ index }) => index === suspect);
-      if (left === undefined) continue;
-      const order: Order<State> | null = (rest === null ? null : this.#near(rest, left)) ?? this.#whole(left);
+      const omitted = this.#known.find(({ index }) => index === suspect);
+      if (omitted === undefined) continue;
+      const order: Order<State> | null =
+        (tail === null ? null : this.#reorderTail(tail, omitted)) ?? this.#reorderAll(omitted);
       if (order === null) continue;
-      found.push(describeOrder(this.model, order, left, this.input.asked));
-      if (suspect === culprit) rest = this.#fromCoreOn(order.order);
+      found.push(describeOrder(this.model, order, omitted, this.input.asked));
+      if (suspect === culprit) tail = this.#tailOf(order.order);
     }
+
     const length = ({ before, order }: PartialLinearization): number => before + order.length;
     return found.sort((one, other) => length(other) - length(one));
   }
 
-  #whole(left: Operation): Order<State> | null {
-    if (left.index !== this.input.culprit && this.#judged + this.#known.length > maxJudged) return null;
-    const operations = this.#known.filter((one) => one !== left);
+  #reorderAll(omitted: Operation): Order<State> | null {
+    if (omitted.index !== this.input.culprit && this.#judged + this.#known.length > maxJudged) return null;
+    const operations = this.#known.filter((operation) => operation !== omitted);
     const order = this.#orderOf(operations, this.input.initial);
     return order === null ? null : { begin: this.model.initial(this.input.initial), before: 0, order };
   }
 
   /** Takes the tail of an order, so that nothing before it overlaps the core. */
-  #fromCoreOn(order: readonly Operation[]): Rest<State> | null {
+  #tailOf(order: readonly Operation[]): Tail<State> | null {
     const { model, input } = this;
     if (!input.model.register) return null;
+
     const members = this.#known.filter(({ index }) => index === input.culprit || input.core.includes(index));
-    const first = members.map((one) => firstPlace(order, one)).reduce((min, place) => Math.min(min, place), Infinity);
-    const before = Math.max(0, first - margin);
+    const first = members
+      .map((operation) => earliestSlot(order, operation))
+      .reduce((min, slot) => Math.min(min, slot), Infinity);
+    const before = Math.max(0, first - reorderMargin);
+
     let begin = model.initial(input.initial);
-    for (const operation of order.slice(0, before)) begin = after(model, begin, operation);
+    for (const operation of order.slice(0, before)) begin = stateAfter(model, begin, operation);
     const used = new Set(order.slice(0, before));
-    return { begin, before, available: new Set(this.#known.filter((one) => !used.has(one))) };
+    return { begin, before, available: new Set(this.#known.filter((operation) => !used.has(operation))) };
   }
 
   /** Reorders only the tail, with the culprit and without `left`. */
-  #near({ begin, before, available }: Rest<State>, left: Operation): Order<State> | null {
-    const operations = this.#known.filter((one) => one !== left && available.has(one));
+  #reorderTail({ begin, before, available }: Tail<State>, omitted: Operation): Order<State> | null {
+    const operations = this.#known.filter((operation) => operation !== omitted && available.has(operation));
     const found = this.#orderOf(operations, JSON.parse(this.model.identify(begin)) as JsonValue);
     return found === null ? null : { begin, before, order: found };
   }
@@ -123,57 +136,68 @@ class Partials<State> {
 
 /** The operations called by a given time. Those still open then become unknown. */
 function knownAt(operations: readonly Operation[], timeNs: number): readonly Operation[] {
-  const asKnown = (one: Operation): Operation =>
-    (one.returnNs ?? Infinity) <= timeNs ? one : { ...one, outcome: "info", output: null, returnNs: null };
+  const asKnown = (operation: Operation): Operation =>
+    (operation.returnNs ?? Infinity) <= timeNs
+      ? operation
+      : { ...operation, outcome: "info", output: null, returnNs: null };
   return operations.filter(({ callNs }) => callNs <= timeNs).map(asKnown);
 }
 
 function describeOrder<State>(
   model: Model<State>,
   { begin, before, order }: Order<State>,
-  left: Operation,
+  omitted: Operation,
   asked: readonly Operation[],
 ): PartialLinearization {
   let state = begin;
-  const states = [begin, ...order.map((operation) => (state = after(model, state, operation)))];
-  const describe = (one: State): string => (model.describe?.(one) ?? model.identify(one)).slice(0, maxStateText);
+  const states = [begin];
+  for (const operation of order) {
+    state = stateAfter(model, state, operation);
+    states.push(state);
+  }
+
+  const describe = (shown: State): string => (model.describe?.(shown) ?? model.identify(shown)).slice(0, maxStateText);
   const listed = order.slice(-maxListed);
   return {
     order: listed.map(({ index }) => index),
     before: before + order.length - listed.length,
     state: describe(state),
-    notPlaced: [{ operation: left.index, reason: reasonAgainst(model, states, order, left, describe, asked) }],
+    notPlaced: [{ operation: omitted.index, reason: reasonAgainst(model, states, order, omitted, describe, asked) }],
   };
 }
 
-function after<State>(model: Model<State>, state: State, operation: Operation): State {
+function stateAfter<State>(model: Model<State>, state: State, operation: Operation): State {
   const next = model.step(state, operation);
   if (next === "illegal")
     throw new CertificateMismatch(`a partial linearization does not explain operation ${operation.index}`);
   return next.state;
 }
 
-/** Explains why an operation cannot be linearized in its interval. At least one place always exists. */
+/**
+ * Explains why `omitted` fits at no point of `order` within its interval. `states[i]` is the state before `order[i]`.
+ */
 function reasonAgainst<State>(
   model: Model<State>,
   states: readonly State[],
   order: readonly Operation[],
-  left: Operation,
+  omitted: Operation,
   describe: (state: State) => string,
   asked: readonly Operation[],
 ): string {
-  const there = new Set<string>();
-  const stopped = new Set<string>();
-  const first = firstPlace(order, left);
-  for (const [place, state] of states.slice(0, lastPlace(order, left) + 1).entries()) {
-    if (place < first) continue;
-    const fits = model.step(state, left);
-    const next = fits === "illegal" ? null : stops(model, fits.state, order.slice(place));
-    if (next === null) there.add(describe(state));
-    else stopped.add(subject(asked.find(({ index }) => index === next.index) ?? next));
+  const statesFound = new Set<string>();
+  const blocked = new Set<string>();
+  const first = earliestSlot(order, omitted);
+
+  for (const [slot, state] of states.slice(0, latestSlot(order, omitted) + 1).entries()) {
+    if (slot < first) continue;
+    const fits = model.step(state, omitted);
+    const next = fits === "illegal" ? null : firstIllegal(model, fits.state, order.slice(slot));
+    if (next === null) statesFound.add(describe(state));
+    else blocked.add(subject(asked.find(({ index }) => index === next.index) ?? next));
   }
-  if (stopped.size > 0) return `where it fits, ${oneOf(stopped)} could not have been answered so afterwards`;
-  return `while it was under way there was only ${oneOf(there)}`;
+
+  if (blocked.size > 0) return `where it fits, ${oneOf(blocked)} could not have been answered so afterwards`;
+  return `while it was under way there was only ${oneOf(statesFound)}`;
 }
 
 /** Lists the first few alternatives. */
@@ -183,18 +207,18 @@ function oneOf(strings: ReadonlySet<string>): string {
 }
 
 /** The earliest place for an operation: after the last one that returned before its call. */
-function firstPlace(order: readonly Operation[], { callNs }: Operation): number {
-  return order.findLastIndex((one) => (one.returnNs ?? Infinity) < callNs) + 1;
+function earliestSlot(order: readonly Operation[], { callNs }: Operation): number {
+  return order.findLastIndex((operation) => (operation.returnNs ?? Infinity) < callNs) + 1;
 }
 
 /** The latest place for an operation: before the first one called after its return. */
-function lastPlace(order: readonly Operation[], { returnNs }: Operation): number {
-  const behind = order.findIndex((one) => one.callNs > (returnNs ?? Infinity));
+function latestSlot(order: readonly Operation[], { returnNs }: Operation): number {
+  const behind = order.findIndex((operation) => operation.callNs > (returnNs ?? Infinity));
   return behind === -1 ? order.length : behind;
 }
 
 /** Finds the first answered operation that becomes illegal. Unknown operations are optional. */
-function stops<State>(model: Model<State>, begin: State, order: readonly Operation[]): Operation | null {
+function firstIllegal<State>(model: Model<State>, begin: State, order: readonly Operation[]): Operation | null {
   let state = begin;
   for (const operation of order) {
     const next = model.step(state, operation);

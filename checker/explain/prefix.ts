@@ -1,4 +1,6 @@
-// Finds the earliest return after which the history so far has no linearization.
+// Finds the earliest return after which the history of a register has no linearization. That moment is when the
+// violation became certain. A prefix of a consistent history is consistent, so the moment can be found by a binary
+// search over prefixes. The engine's answer usually points close to it, so the search gallops outwards from there.
 import { countWhile } from "../../common/index.js";
 import { withinBudget, type Budget } from "../common/budget.js";
 import type { EngineAnswer } from "../engines/engine.js";
@@ -10,9 +12,9 @@ import { withScratch } from "../common/scratch.js";
 
 /** Where a search got stuck, and the conflicting operations if they are known. */
 export interface Trouble {
-  /** Position; -1: none in particular. */
+  /** The position of the operation that could not be linearized, or -1 if there is no particular one. */
   readonly stuck: number;
-  /** Positions. */
+  /** The positions of operations that contradict each other. Empty if the engine names none. */
   readonly conflict: readonly number[];
 }
 
@@ -36,6 +38,7 @@ export function troubleWith(normal: NormalisedRegister, budget: Budget): Trouble
   return withinBudget(() => {
     const quick = withoutSearch(normal, budget);
     if (quick !== "search") return quick;
+
     const tight = tighten(normal);
     if (!("values" in tight)) return { stuck: tight.operations.at(-1) ?? -1, conflict: [] };
     const answer = searchRegister(tight, budget);
@@ -43,6 +46,9 @@ export function troubleWith(normal: NormalisedRegister, budget: Budget): Trouble
   });
 }
 
+/**
+ * Tries the engine that needs no search. Returns "search" if it does not apply, and null if the history is consistent.
+ */
 function withoutSearch({ operations, values }: NormalisedRegister, budget: Budget): Trouble | null | "search" {
   return withScratch(bytesPerOperation * operations.length, (scratch) => {
     const columns = emptyColumns(operations.length, { size: values.length, strings: () => [...values] }, scratch);
@@ -54,6 +60,7 @@ function withoutSearch({ operations, values }: NormalisedRegister, budget: Budge
       columns.call[row] = operation.call;
       columns.return[row] = operation.return;
     }
+
     const answer = judgeWithoutSearch(columns, scratch, budget);
     if (answer.kind === "linearizable") return null;
     if (answer.kind === "not-applicable") return "search";
@@ -68,7 +75,7 @@ function troubleAmong(members: readonly RegisterOperation[]): Trouble {
   return { stuck: last?.position ?? -1, conflict: members.map(({ position }) => position) };
 }
 
-/** Converts an engine's answer. */
+/** Turns an engine's negative answer into a `Trouble`. */
 export function troubleFound(
   { operations }: NormalisedRegister,
   { stuck, conflict }: EngineAnswer & { readonly valid: false },
@@ -82,59 +89,66 @@ export function troubleFound(
 export function firstContradiction(
   normal: NormalisedRegister,
   known: Trouble,
-  budgetForOne: () => Budget,
+  newBudget: () => Budget,
 ): { readonly operation: RegisterOperation; readonly trouble: Trouble } | null {
   // A conflict is certain when its last operation returns. Usually nothing was wrong before.
   let trouble = known;
   while (trouble.conflict.length > 0) {
     const stuck = normal.operations.find(({ position }) => position === trouble.stuck);
     if (stuck === undefined) break;
-    const earlier = troubleWith(knownBefore(normal, stuck.return), budgetForOne());
-    const operation = normal.operations.find((one) => one.required && one.return === stuck.return) ?? stuck;
+    const earlier = troubleWith(knownBefore(normal, stuck.return), newBudget());
+    const operation =
+      normal.operations.find((candidate) => candidate.required && candidate.return === stuck.return) ?? stuck;
     if (earlier === null) return { operation, trouble };
     trouble = earlier;
   }
-  return firstByGalloping(normal, trouble.stuck, budgetForOne);
+  return firstByGalloping(normal, trouble.stuck, newBudget);
 }
 
 /** The history as it was known at the last return before a given time. */
 function knownBefore(normal: NormalisedRegister, time: number): NormalisedRegister {
   let latest = -Infinity;
-  for (const one of normal.operations) if (one.required && one.return < time) latest = Math.max(latest, one.return);
+  for (const operation of normal.operations)
+    if (operation.required && operation.return < time) latest = Math.max(latest, operation.return);
   return { ...normal, operations: knownAt(normal.operations, latest) };
 }
 
-/** A galloping search that starts at `near`, which is usually the answer. */
-function firstByGalloping(normal: NormalisedRegister, near: number, budgetForOne: () => Budget) {
+/** A galloping search over the returns. It starts at the operation with the position `near`, which is usually right. */
+function firstByGalloping(normal: NormalisedRegister, near: number, newBudget: () => Budget) {
   const returns = normal.operations
     .filter(({ required }) => required)
     .sort((left, right) => left.return - right.return);
+
   let trouble: Trouble | null = null;
-  const isBad = (place: number): boolean => {
-    const operations = knownAt(normal.operations, returns[place]?.return ?? Infinity);
-    const found = troubleWith({ ...normal, operations }, budgetForOne());
+  const isInconsistentAt = (index: number): boolean => {
+    const operations = knownAt(normal.operations, returns[index]?.return ?? Infinity);
+    const found = troubleWith({ ...normal, operations }, newBudget());
     if (found !== null) trouble = found;
     return found !== null;
   };
+
   const last = returns.length - 1;
   const found = returns.findIndex(({ position }) => position === near);
   let high = found === -1 ? last : found;
   let step = 1;
   let low = 0;
-  while (!isBad(high)) {
+  // Gallop forwards to an inconsistent prefix, then backwards to a consistent one, and bisect between the two.
+  while (!isInconsistentAt(high)) {
     if (high >= last) return null;
     low = high + 1;
     high = Math.min(last, high + step);
     step *= 4;
   }
+
   for (step = 1; low < high; step *= 4) {
     const probe = Math.max(low, high - step);
-    if (!isBad(probe)) {
+    if (!isInconsistentAt(probe)) {
       low = probe + 1;
       break;
     }
     high = probe;
   }
-  const operation = returns[low + countWhile(high - low, (offset) => !isBad(low + offset))];
+
+  const operation = returns[low + countWhile(high - low, (offset) => !isInconsistentAt(low + offset))];
   return operation === undefined || trouble === null ? null : { operation, trouble };
 }

@@ -1,6 +1,9 @@
-// Facts about a register's history that need no search: when an operation certainly took effect,
-// and which values were possible. Answers are trusted. An unknown operation may happen once, at any
-// time after its call.
+// Facts about a register's history that need no search: by when an operation certainly took effect, and which values
+// were possible. classify.ts builds its claims from them. Answers are trusted, and an indeterminate operation may
+// happen once, at any time after its call.
+//
+// Values are the numbers of engines/register/normalise.ts, where 0 is the initial value. A parameter `until` is a time:
+// only operations that were called by then count.
 import type { Operation } from "../../history/index.js";
 import { canonical, fieldOf, getOrCreate } from "../common/values.js";
 import { isWrite, observedValue, type RegisterOperation } from "../engines/register/normalise.js";
@@ -20,7 +23,8 @@ export interface Effect {
 }
 
 /** The value that an operation has written or seen. */
-export const valueAfter = (one: RegisterOperation): number | null => (isWrite(one) ? one.value : observedValue(one));
+export const valueAfter = (operation: RegisterOperation): number | null =>
+  isWrite(operation) ? operation.value : observedValue(operation);
 
 /** Text of the value that an operation writes or would have written, or null. */
 export function wouldWrite({ function: name, input }: Operation): string | null {
@@ -29,22 +33,23 @@ export function wouldWrite({ function: name, input }: Operation): string | null 
 }
 
 /** The longest chain of indeterminate operations that is followed. */
-const deepest = 500;
+const maxChainDepth = 500;
 
 export class RegisterFacts {
   readonly #uses = new Map<number, ValueUses>();
   readonly #effects = new Map<RegisterOperation, Effect | null>();
 
-  /** `given`: the operations that the positions of `normal` refer to. */
+  /** `normal` holds normalised operations, and `originals` the operations that their positions refer to. */
   constructor(
     readonly normal: readonly RegisterOperation[],
-    readonly given: readonly Operation[],
+    readonly originals: readonly Operation[],
   ) {
-    for (const one of normal) {
-      if (isWrite(one) || this.#writesAgain(one)) this.#of(one.value).writers.push(one);
-      const seen = observedValue(one);
-      if (seen !== null) this.#of(seen).observers.push(one);
+    for (const operation of normal) {
+      if (isWrite(operation) || this.#writesAgain(operation)) this.#usesOf(operation.value).writers.push(operation);
+      const seen = observedValue(operation);
+      if (seen !== null) this.#usesOf(seen).observers.push(operation);
     }
+
     for (const { writers, observers } of this.#uses.values()) {
       writers.sort((one, other) => one.call - other.call);
       observers.sort((one, other) => one.return - other.return);
@@ -53,35 +58,35 @@ export class RegisterFacts {
 
   /** A put that reports its own value as previous is normalised to a read, but still writes. */
   #writesAgain({ kind, position }: RegisterOperation): boolean {
-    return kind === "read" && this.given[position]?.function === "put";
+    return kind === "read" && this.originals[position]?.function === "put";
   }
 
-  /** A get, or a comparison that failed. */
-  isReadOnly(one: RegisterOperation): boolean {
-    const operation = this.given[one.position];
-    if (isWrite(one) || operation === undefined) return false;
+  /** Whether the operation is a get, or a cas that found another value. */
+  isReadOnly(normalised: RegisterOperation): boolean {
+    const operation = this.originals[normalised.position];
+    if (isWrite(normalised) || operation === undefined) return false;
     return operation.function === "get" || (operation.function === "cas" && statusIn(operation.output) !== "ok");
   }
 
-  #of(value: number): ValueUses {
+  #usesOf(value: number): ValueUses {
     return getOrCreate(this.#uses, value, () => ({ writers: [], observers: [] }));
   }
 
   /** The value's writers that had begun by a given time, in order of call. */
   writersOf(value: number, until = Infinity): readonly RegisterOperation[] {
-    const { writers } = this.#of(value);
+    const { writers } = this.#usesOf(value);
     const later = writers.findIndex(({ call }) => call > until);
     return later === -1 ? writers : writers.slice(0, later);
   }
 
   /** The operations that read or expect the value, in order of return. */
   observersOf(value: number): readonly RegisterOperation[] {
-    return this.#of(value).observers;
+    return this.#usesOf(value).observers;
   }
 
   /** The value's only possible writer by then. Null for several writers or the initial value. */
   onlyWriterOf(value: number, until: number): RegisterOperation | null {
-    const [first, second] = this.#of(value).writers;
+    const [first, second] = this.#usesOf(value).writers;
     if (value === 0 || first === undefined || first.call > until) return null;
     return second === undefined || second.call > until ? first : null;
   }
@@ -93,11 +98,13 @@ export class RegisterFacts {
   effectOf(operation: RegisterOperation, depth = 0): Effect | null {
     const known = this.#effects.get(operation);
     if (known !== undefined) return known;
+
     let effect: Effect | null = operation.required ? { byNs: operation.return, shownBy: operation } : null;
-    if (depth > deepest) return effect;
+    if (depth > maxChainDepth) return effect;
     // This provisional result ends the recursion in a cycle.
     this.#effects.set(operation, effect);
-    const { writers, observers } = this.#of(operation.value);
+
+    const { writers, observers } = this.#usesOf(operation.value);
     if (!isWrite(operation) || operation.value === 0 || writers[0] !== operation) return effect;
     for (const observer of observers) {
       if (observer === operation || observer.call >= (effect?.byNs ?? Infinity)) continue;
@@ -109,19 +116,20 @@ export class RegisterFacts {
     return effect;
   }
 
+  /** The time by which the operation certainly took effect, or Infinity if nothing proves that it did. */
   doneBy(operation: RegisterOperation): number {
     return this.effectOf(operation)?.byNs ?? Infinity;
   }
 
-  /** Whether it is a real cas. A put that reports the previous value always writes. */
+  /** Whether the client sent a cas. A put that reports the previous value is normalised to a cas, but always writes. */
   isConditional({ kind, position }: RegisterOperation): boolean {
-    return kind === "cas" && this.given[position]?.function === "cas";
+    return kind === "cas" && this.originals[position]?.function === "cas";
   }
 
   /** Whether any order of the operations begun by then, except `without`, can leave the value. */
   canBeLeft(value: number, until: number, without: RegisterOperation | null = null): boolean {
-    const mayHappen = (one: RegisterOperation): boolean => one !== without && one.call <= until;
-    return this.#leads(0, value, mayHappen, (one) => this.isConditional(one));
+    const mayHappen = (write: RegisterOperation): boolean => write !== without && write.call <= until;
+    return this.#leads(0, value, mayHappen, (write) => this.isConditional(write));
   }
 
   /**
@@ -130,54 +138,58 @@ export class RegisterFacts {
    */
   comesOfItself(operation: RegisterOperation, value: number, until: number): boolean {
     if (!isWrite(operation) || this.isConditional(operation)) return false;
-    const others = (one: RegisterOperation): boolean => one !== operation && one.call <= until;
+    const isOtherWrite = (write: RegisterOperation): boolean => write !== operation && write.call <= until;
     const isConditional = ({ kind }: RegisterOperation): boolean => kind === "cas";
-    return !this.#leads(0, value, others, isConditional) && this.#leads(operation.value, value, others, isConditional);
+    return (
+      !this.#leads(0, value, isOtherWrite, isConditional) &&
+      this.#leads(operation.value, value, isOtherWrite, isConditional)
+    );
   }
 
   /** Whether operations begun by then, except `without`, can restore the value after `after`. */
   canFollow(value: number, after: RegisterOperation, until: number, without: RegisterOperation | null = null): boolean {
     const state = valueAfter(after);
     if (state === null) return true;
-    const mayCome = (one: RegisterOperation): boolean =>
-      one !== after && one !== without && one.call <= until && !this.isBefore(one, after);
-    return this.#leads(state, value, mayCome, (one) => this.isConditional(one));
+    const mayCome = (write: RegisterOperation): boolean =>
+      write !== after && write !== without && write.call <= until && !this.isBefore(write, after);
+    return this.#leads(state, value, mayCome, (write) => this.isConditional(write));
   }
 
   /** Whether an operation begun by then can replace the value after `since` (null: the start). */
   canLeave(value: number, since: RegisterOperation | null, until: number): boolean {
     return this.normal.some(
-      (one) =>
-        isWrite(one) &&
-        one !== since &&
-        one.call <= until &&
-        one.value !== value &&
-        (!this.isConditional(one) || one.expected === value) &&
-        (since === null || !this.isBefore(one, since)),
+      (operation) =>
+        isWrite(operation) &&
+        operation !== since &&
+        operation.call <= until &&
+        operation.value !== value &&
+        (!this.isConditional(operation) || operation.expected === value) &&
+        (since === null || !this.isBefore(operation, since)),
     );
   }
 
   /** Whether one operation surely took effect before another one did. */
-  isBefore(one: RegisterOperation, other: RegisterOperation): boolean {
-    if (one === other) return false;
-    if (observedValue(other) === one.value && this.onlyWriterOf(one.value, other.return) === one) return true;
-    return this.doneBy(one) < other.call;
+  isBefore(earlier: RegisterOperation, later: RegisterOperation): boolean {
+    if (earlier === later) return false;
+    if (observedValue(later) === earlier.value && this.onlyWriterOf(earlier.value, later.return) === earlier)
+      return true;
+    return this.doneBy(earlier) < later.call;
   }
 
   /** Whether writes lead from `state` to `value`. Searches backwards. */
   #leads(
     state: number,
     value: number,
-    mayHappen: (one: RegisterOperation) => boolean,
-    isConditional: (one: RegisterOperation) => boolean,
+    mayHappen: (operation: RegisterOperation) => boolean,
+    isConditional: (operation: RegisterOperation) => boolean,
   ): boolean {
-    const asked = new Set([value]);
-    for (const one of asked) {
-      if (one === state) return true;
-      for (const writer of this.#of(one).writers) {
+    const targets = new Set([value]);
+    for (const target of targets) {
+      if (target === state) return true;
+      for (const writer of this.#usesOf(target).writers) {
         if (!mayHappen(writer)) continue;
         if (!isConditional(writer)) return true;
-        asked.add(writer.expected);
+        targets.add(writer.expected);
       }
     }
     return false;

@@ -1,9 +1,9 @@
-// Judges a history again and again while it grows, at a cost that does not grow with it.
+// Judges a history again and again while it grows, so that a run can stop at its first violation.
 //
-// Open operations count as unknown. If such a prefix has no linearization, no longer history has
-// one. After each check, the older part of a key's linearization is cut off, and only its state is
-// kept. If the rest has a linearization from that state, the whole key has one. If it has none,
-// the cut may have chosen the wrong order. So only a check of the whole key can accuse.
+// Operations that are still open count as indeterminate. If such a prefix has no linearization, no longer history has
+// one. To keep each check short, the older part of a key's linearization is cut off afterwards, and only the model's
+// state at the cut is kept. If the rest has a linearization from that state, the whole key has one. If it has none, the
+// cut may have fixed a wrong order. So the key is then judged from its start, and only that check reports a violation.
 import { grown, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { Budget, withinBudget, type BudgetLimits } from "../common/budget.js";
 import { ByValue } from "../common/by-value.js";
@@ -15,34 +15,34 @@ import { judgeOperations } from "../engines/engine.js";
 import { seconds } from "../explain/moments.js";
 import { casRegister } from "../models/index.js";
 
-/** One key, or one part of a model's partition. The numbers are places in the history. */
+/** One key, or one part of a model's partition. Operations are given by their index in the history. */
 interface Part {
   readonly key: JsonValue;
-  /** The first `size` are all its operations. */
+  /** A growing buffer, whose first `size` entries are all operations of the part. */
   all: Int32Array;
   size: number;
-  /** The operations behind the cut. */
+  /** The operations after the cut, which the next check judges. */
   rest: number[];
   /** The indeterminate operations that took effect before the cut. */
   spent: number[];
   /** The model's state at the cut. Null before the first cut. */
   cut: { readonly state: unknown } | null;
-  /** Why its last check gave no answer, and the `size` at which the next one is due. */
+  /** Why the last check gave no answer, and the `size` at which the next one is due. */
   stuck: { readonly reason: UnknownReason; readonly untilSize: number } | null;
   /** A long part without a cut is judged again only at this `size`. */
   restsUntilSize: number;
-  /** Whether its last check saw an open operation. */
+  /** Whether the last check saw an open operation. */
   hasOpen: boolean;
 }
 
 /** A search gets this many configurations, and some more for each operation. */
 const minConfigurations = 10_000;
 const configurationsPerOperation = 20;
-/** It gets the caller's time once more for so many operations, up to a limit. */
-const operationsPerTime = 2_000;
-const maxTimes = 12;
+/** The caller's time limit is granted once more for each so many operations, up to `maxTimeFactor` times in all. */
+const operationsPerTimeLimit = 2_000;
+const maxTimeFactor = 12;
 /** A check of so many operations of one part would delay a run. */
-const longPart = 20_000;
+const longPartSize = 20_000;
 
 const isOpen = ({ returnEvent }: Operation): boolean => returnEvent === null;
 
@@ -50,6 +50,7 @@ export class GrowingHistory {
   readonly #parts = new ByValue<Part>();
   /** The parts that got a call since their last check, or had an open operation then. */
   readonly #due = new Set<Part>();
+  /** How many operations of the history have been assigned to their parts. */
   #taken = 0;
 
   /** `margin` operations stay behind each cut, because later reads may still decide their order. */
@@ -65,7 +66,11 @@ export class GrowingHistory {
    * A violation only names its key: the check of the finished history explains and verifies it.
    */
   check(operations: Sequence<Operation>, limits: BudgetLimits = {}): CheckerResult {
-    for (let next; (next = operations.at(this.#taken)) !== undefined;) this.#take(next, this.#taken++);
+    for (let next = operations.at(this.#taken); next !== undefined; next = operations.at(this.#taken)) {
+      this.#take(next, this.#taken);
+      this.#taken += 1;
+    }
+
     const unknown: UnknownReason[] = [];
     for (const part of this.#due) {
       const isWaiting = part.size < (part.stuck?.untilSize ?? part.restsUntilSize);
@@ -76,12 +81,12 @@ export class GrowingHistory {
     return resultOf("linearizability", [], undefined, unknown);
   }
 
-  #take(operation: Operation, place: number): void {
+  #take(operation: Operation, index: number): void {
     const key = this.model.partition?.(operation) ?? operation.key;
     const part = this.#parts.get(key) ?? this.#parts.set(key, emptyPart(key));
     if (part.size === part.all.length) part.all = grown(part.all);
-    part.all[part.size++] = place;
-    part.rest.push(place);
+    part.all[part.size++] = index;
+    part.rest.push(index);
     this.#due.add(part);
   }
 
@@ -91,9 +96,10 @@ export class GrowingHistory {
     part.hasOpen = operations.some(isOpen);
     const refused = refusedOperation(operations, this.model);
     const order = refused === null ? withinBudget(() => this.#search(operations, part.cut, limits)) : null;
+
     if (order === "none") {
       if (part.cut === null) return false;
-      if (part.size > longPart && part.spent.length > 0) {
+      if (part.size > longPartSize && part.spent.length > 0) {
         // A cut may have used an unknown write too early. Using it twice can only hide a violation,
         // which the check of the finished history then finds.
         part.rest = [...part.spent.splice(0), ...part.rest].sort((left, right) => left - right);
@@ -104,6 +110,7 @@ export class GrowingHistory {
       part.cut = null;
       return this.#holds(part, history, limits);
     }
+
     if (order === null) {
       const message = `key ${show(part.key)}: ${refused?.message ?? "the search ran out of its budget"}`;
       const reason = { code: refused === null ? "budget" : "malformed", message } as const;
@@ -113,44 +120,49 @@ export class GrowingHistory {
       // The state of a set or a queue is as large as its history, so a cut would save nothing.
       if ((this.model.collection ?? "counter") === "counter")
         this.model.open((opened) => this.#moveCut(part, opened, operations, order));
-      else if (part.size > operationsPerTime) part.restsUntilSize = 1.25 * part.size;
+      else if (part.size > operationsPerTimeLimit) part.restsUntilSize = 1.25 * part.size;
     }
     return true;
   }
 
-  /** A linearization from the state at the cut, as places in `operations`. Throws BudgetExhausted. */
+  /** Finds a linearization from the state at the cut, as indices into `operations`. Throws BudgetExhausted. */
   #search(operations: readonly Operation[], cut: Part["cut"], limits: BudgetLimits): readonly number[] | "none" {
     const configurations = minConfigurations + configurationsPerOperation * operations.length;
     const translated = this.model.asRegister?.(operations) ?? null;
-    const given = translated === null ? this.model : casRegister;
-    const model = cut === null ? given : startingAt(given, cut.state);
+    const judged = translated === null ? this.model : casRegister;
+    const model = cut === null ? judged : startingAt(judged, cut.state);
     // The engines of registers and strings start from a value, which is also their model's state.
     const initial = cut === null ? this.initial : (cut.state as JsonValue);
-    const times = Math.min(maxTimes, 1 + operations.length / operationsPerTime);
-    const budget = new Budget({ ...limits, configurations, timeMs: times * (limits.timeMs ?? Infinity) });
+
+    const timeFactor = Math.min(maxTimeFactor, 1 + operations.length / operationsPerTimeLimit);
+    const budget = new Budget({ ...limits, configurations, timeMs: timeFactor * (limits.timeMs ?? Infinity) });
     const { answer } = judgeOperations(translated ?? operations, model, initial, budget);
     return answer.valid ? Array.from(answer.order) : "none";
   }
 
+  /** Moves the cut along the linearization `order`, as far as open operations and the margin allow. */
   #moveCut<State>(part: Part, model: Model<State>, operations: readonly Operation[], order: readonly number[]): void {
     // An open operation may still show any state since its call.
     const untilNs = operations.find(isOpen)?.callNs ?? Infinity;
     const ordered = pick(operations, order);
     const firstLate = ordered.findIndex(({ callNs, returnNs }) => (returnNs ?? callNs) >= untilNs);
-    const passed = new Set(ordered.slice(0, Math.max(0, (firstLate < 0 ? order.length : firstLate) - this.margin)));
+    const settledCount = firstLate < 0 ? order.length : firstLate;
+    const beforeCut = new Set(ordered.slice(0, Math.max(0, settledCount - this.margin)));
+
     let state = part.cut === null ? model.initial(this.initial) : (part.cut.state as State);
-    for (const operation of passed) {
+    for (const operation of beforeCut) {
       const after = model.step(state, operation);
       if (after === "illegal") return;
       state = after.state;
     }
+
     const matters = (operation: Operation | undefined): boolean => {
-      if (operation === undefined || operation.outcome === "fail" || passed.has(operation)) return false;
+      if (operation === undefined || operation.outcome === "fail" || beforeCut.has(operation)) return false;
       return operation.outcome === "ok" || isOpen(operation) || !model.isRead(operation);
     };
-    for (const { index, outcome } of passed) if (outcome === "info") part.spent.push(index);
-    part.rest = part.rest.filter((_, at) => matters(operations[at]));
-    if (passed.size > 0) part.cut = { state };
+    for (const { index, outcome } of beforeCut) if (outcome === "info") part.spent.push(index);
+    part.rest = part.rest.filter((_, position) => matters(operations[position]));
+    if (beforeCut.size > 0) part.cut = { state };
   }
 }
 
@@ -161,8 +173,8 @@ function emptyPart(key: JsonValue): Part {
 
 const allOf = ({ all, size }: Part): number[] => Array.from(all.subarray(0, size));
 
-function pick(operations: Sequence<Operation>, places: readonly number[]): readonly Operation[] {
-  return places.map((place) => operations.at(place)).filter((operation) => operation !== undefined);
+function pick(operations: Sequence<Operation>, indices: readonly number[]): readonly Operation[] {
+  return indices.map((index) => operations.at(index)).filter((operation) => operation !== undefined);
 }
 
 /** The same model with another initial state, which must be one of its states. */

@@ -1,4 +1,6 @@
-// Checks linearizability key by key: validates, searches, explains and verifies.
+// Checks linearizability (Herlihy and Wing, 1990). A history is linearizable iff each of its keys is, so the keys are
+// judged one by one, the smallest first. An engine (checker/engines/) looks for a linearization of a key, and
+// checker/explain/ describes a violation. The independent verifier (checker/verifier/) checks either answer.
 import { toArray, Picked, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { Budget, BudgetExhausted, withinBudget, type WatchedLimits } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
@@ -38,6 +40,7 @@ import { finished, show } from "../common/values.js";
 type Circumstances = Pick<ExplainInput, "attemptsOf" | "leaderChangesNs" | "settledNs">;
 
 export interface LinearizabilityOptions extends Partial<Circumstances> {
+  /** The value of every key before the first operation. */
   readonly initial: JsonValue;
   readonly budget?: WatchedLimits | undefined;
   /**
@@ -58,10 +61,9 @@ export interface LinearizabilityResult extends CheckerResult {
 }
 
 /**
- * Judges operations on any number of keys, synchronously.
- * Malformed input, exhausted budgets and a history without an observation give "unknown".
- * Throws CertificateMismatch if the verifier
- * rejects an engine's answer, which is a bug in Minos.
+ * Judges whether operations on any number of keys are linearizable, synchronously.
+ * The result is "unknown" for malformed input, if the budget runs out, or if no answer could have contradicted the
+ * model. Throws CertificateMismatch if the verifier rejects an engine's answer, which is a bug in Minos.
  */
 export function checkLinearizability(
   operations: Sequence<Operation>,
@@ -80,6 +82,7 @@ export function* judgeKeyByKey(
   options: LinearizabilityOptions,
 ): Generator<readonly [result: LinearizabilityResult, keys: number], LinearizabilityResult> {
   let toExplain = options.explainKeys ?? 20;
+
   const quick = withOneKey(operations, model, options.initial, (key, prepared) =>
     judgeKey(key, model, options, new Budget(options.budget), toExplain > 0, prepared),
   );
@@ -87,8 +90,10 @@ export function* judgeKeyByKey(
     yield [quick, 1];
     return unknownUnlessObserved(quick, operations, model, options.initial, [{ key: null, operations }]);
   }
+
   const malformed = refusedOperation(operations, model);
   if (malformed !== null) return malformedResult(malformed);
+
   const budget = new Budget(options.budget);
   const judged = new Map<KeySequence, LinearizabilityResult>();
   const keys = keysIn(operations, model.partition);
@@ -98,6 +103,7 @@ export function* judgeKeyByKey(
     judged.set(key, result);
     yield [result, keys.length];
   }
+
   const judgedAll = joined(keys.flatMap((key) => judged.get(key) ?? []));
   const whole = judgedAll.valid === true ? withProved(judgedAll) : judgedAll;
   return unknownUnlessObserved(whole, operations, model, options.initial, keys);
@@ -116,7 +122,7 @@ export function joined(results: readonly LinearizabilityResult[]): Linearizabili
   };
 }
 
-/** Says so if less than linearizability is proved for some keys. */
+/** Adds a note if, for some keys, a direct check proved only a property weaker than linearizability. */
 function withProved(result: LinearizabilityResult): LinearizabilityResult {
   const partly = result.keys.filter(({ linearization }) => linearization === null);
   if (partly.length === 0) return result;
@@ -126,8 +132,8 @@ function withProved(result: LinearizabilityResult): LinearizabilityResult {
   return { ...result, proved, message };
 }
 
-/** Violations, an unknown reason, or the weaker property that holds. */
-type Why = readonly Violation[] | UnknownReason | PartlyProved | null;
+/** A key's violations, the reason why it is unknown, the weaker property that holds, or null if it is linearizable. */
+type KeyOutcome = readonly Violation[] | UnknownReason | PartlyProved | null;
 
 /** The result for one key: a linearization, or why there is none. */
 function resultOfKey(
@@ -135,13 +141,13 @@ function resultOfKey(
   engine: string,
   durationMs: number,
   linearization: readonly number[] | null,
-  why: Why,
+  outcome: KeyOutcome,
 ): LinearizabilityResult {
-  const isValid = why === null || why instanceof PartlyProved;
-  const unknown = !isValid && "code" in why ? [why] : [];
-  const violations = isValid || "code" in why ? [] : why;
+  const isValid = outcome === null || outcome instanceof PartlyProved;
+  const unknown = !isValid && "code" in outcome ? [outcome] : [];
+  const violations = isValid || "code" in outcome ? [] : outcome;
   const valid: Validity = isValid || (violations.length > 0 ? false : "unknown");
-  const reason = why instanceof PartlyProved ? why.proved : ((violations[0] ?? unknown[0])?.message ?? null);
+  const reason = outcome instanceof PartlyProved ? outcome.proved : ((violations[0] ?? unknown[0])?.message ?? null);
   const result = { key, valid, operations: operations.length, engine, durationMs, linearization, reason };
   return { checker: "linearizability", valid, violations, unknown, keys: [result] };
 }
@@ -152,12 +158,12 @@ export function unknownResult(reason: UnknownReason): LinearizabilityResult {
 
 export const malformedResult = ({ message }: Error) => unknownResult({ code: "malformed", message: message });
 
-/** So many operations take a few megabytes as objects. */
-const listedUpTo = 30_000;
+/** A key up to this length is unpacked into objects, which take a few megabytes. */
+const maxUnpackedOperations = 30_000;
 
 function judgeKey(
   packed: KeySequence,
-  givenModel: AnyModel,
+  originalModel: AnyModel,
   options: LinearizabilityOptions,
   budget: Budget,
   explain: boolean,
@@ -165,34 +171,42 @@ function judgeKey(
 ): LinearizabilityResult {
   // The engines of registers and collections work without an object for each operation. They read each several times.
   const staysPacked =
-    (givenModel.register || givenModel.collection !== undefined) && packed.operations.length > listedUpTo;
-  const given = staysPacked ? packed : { key: packed.key, operations: toArray(packed.operations) };
-  const translated = givenModel.asRegister?.(toArray(given.operations)) ?? null;
-  const history = translated === null ? given : { key: given.key, operations: translated };
-  const model = translated === null ? givenModel : casRegister;
+    (originalModel.register || originalModel.collection !== undefined) &&
+    packed.operations.length > maxUnpackedOperations;
+  const untranslated = staysPacked ? packed : { key: packed.key, operations: toArray(packed.operations) };
+
+  // Some models can be translated into a register, whose engines are faster than the general search.
+  const translated = originalModel.asRegister?.(toArray(untranslated.operations)) ?? null;
+  const history = translated === null ? untranslated : { key: untranslated.key, operations: translated };
+  const model = translated === null ? originalModel : casRegister;
   let engine: EngineName = options.engine ?? firstEngine(model);
+
   const startedMs = performance.now();
-  const spent = budget.part({});
-  const result = (linearization: readonly number[] | null, why: Why) =>
-    resultOfKey(history, engine, performance.now() - startedMs, linearization, why);
+  const keyBudget = budget.part({});
+  const result = (linearization: readonly number[] | null, outcome: KeyOutcome) =>
+    resultOfKey(history, engine, performance.now() - startedMs, linearization, outcome);
+
   try {
     const { operations } = history;
-    const onEngine = (used: EngineName): void => void (engine = used);
+    const onEngine = (used: EngineName): void => {
+      engine = used;
+    };
     const asked = options.engine ?? null;
-    const { answer } = judgeOperations(operations, model, options.initial, spent, asked, onEngine, prepared);
+    const { answer } = judgeOperations(operations, model, options.initial, keyBudget, asked, onEngine, prepared);
     if (answer.valid) {
-      const order = indicesOf(answer.order, history === given ? packed.operations : operations, prepared);
+      const order = indicesOf(answer.order, history === untranslated ? packed.operations : operations, prepared);
       linearizationCheck(model, options.initial)(history, order);
-      if (history !== given) linearizationCheck(givenModel, options.initial)(given, order);
+      if (history !== untranslated) linearizationCheck(originalModel, options.initial)(untranslated, order);
       return result(order, null);
     }
+
     // The verifier needs time after the explanation.
     const timeMs = Math.min(timeLeftMs() / 2, explain ? (options.explainMs ?? 5_000) : 300);
-    const original = history === given ? null : toArray(given.operations);
-    const loosely = explainLoosely(given, model, options, timeMs);
+    const original = history === untranslated ? null : toArray(untranslated.operations);
+    const loosely = explainLoosely(untranslated, model, options, timeMs);
     return result(null, loosely ?? explainKey(history, original, model, options, answer, timeMs));
   } catch (error) {
-    return result(null, error instanceof PartlyProved ? error : whyUnknown(error, history, spent));
+    return result(null, error instanceof PartlyProved ? error : whyUnknown(error, history, keyBudget));
   }
 }
 
@@ -204,28 +218,34 @@ export function indicesOf(
 ): number[] {
   if (prepared !== null && prepared.indices === null) return Array.from(positions);
   const known = prepared?.indices ?? (operations instanceof Picked ? operations.places : null);
+
   const indices: number[] = [];
   // A list that grows by `push` keeps half as much again in reserve.
   indices.length = positions.length;
-  for (let at = 0; at < positions.length; at++) {
-    const position = positions[at] ?? operations.length;
-    indices[at] = known?.[position] ?? operations.at(position)?.index ?? -1;
+  for (let step = 0; step < positions.length; step++) {
+    const position = positions[step] ?? operations.length;
+    indices[step] = known?.[position] ?? operations.at(position)?.index ?? -1;
   }
   return indices;
 }
 
-/** Explains a key as a register, which is more precise, if a lossy translation still fails. */
+/**
+ * Tries to explain a key as a register, which gives a more precise class. The translation drops some information, so
+ * this returns null if the translated key is linearizable.
+ */
 function explainLoosely(
-  { key, operations: given }: KeySequence,
+  { key, operations: originals }: KeySequence,
   model: AnyModel,
   options: LinearizabilityOptions,
   timeMs: number,
 ): readonly Violation[] | null {
-  const operations = model.asRegister?.(toArray(given), true) ?? null;
+  const operations = model.asRegister?.(toArray(originals), true) ?? null;
   if (operations === null) return null;
   return withinBudget(() => {
     const { answer } = judgeOperations(operations, casRegister, options.initial, new Budget({ timeMs }));
-    return answer.valid ? null : explainKey({ key, operations }, toArray(given), casRegister, options, answer, timeMs);
+    return answer.valid
+      ? null
+      : explainKey({ key, operations }, toArray(originals), casRegister, options, answer, timeMs);
   });
 }
 
@@ -245,7 +265,7 @@ type Order = readonly number[] | Int32Array | Float64Array;
 
 /** Prepares the verifier for any number of keys. The result throws CertificateMismatch. */
 export function linearizationCheck(model: AnyModel, initial: JsonValue): (history: KeySequence, order: Order) => void {
-  const against =
+  const checkAgainst =
     <State>(specification: Specification<State>) =>
     ({ operations, key }: KeySequence, order: Order): void => {
       const problem = verifyLinearization(specification, operations, order);
@@ -254,12 +274,13 @@ export function linearizationCheck(model: AnyModel, initial: JsonValue): (histor
         `the linearization of key ${show(key)} does not stand up to the verifier: ${problem}`,
       );
     };
+
   const { collection } = model;
   if (collection !== undefined && collection !== "counter")
-    return (history, order) => against(specifications[collection](initial))(history, order);
+    return (history, order) => checkAgainst(specifications[collection](initial))(history, order);
   return model.register
-    ? against(registerSpecification(initial))
-    : model.open((opened) => against(specificationOf(opened, initial)));
+    ? checkAgainst(registerSpecification(initial))
+    : model.open((opened) => checkAgainst(specificationOf(opened, initial)));
 }
 
 const specifications = {
@@ -294,22 +315,24 @@ function explainKey(
     found.found === undefined
       ? [explainViolation(model, { ...input, operations: toArray(operations) }, found, original ?? undefined)]
       : explainFound(model, input, operations, found.found);
-  return violations.map((violation) => verified(violation, operations, model, initial, timeMs));
+  return violations.map((violation) => verifyViolation(violation, operations, model, initial, timeMs));
 }
 
 /** The verifier gets as long as the explanation, but at least this long, unless the deadline comes first. */
 const minVerifyMs = 1_000;
 
-function verified(
+/** Lets the verifier check the core of a violation, and notes in the certificate whether it was confirmed in time. */
+function verifyViolation(
   violation: Violation,
-  given: Sequence<Operation>,
+  ofKey: Sequence<Operation>,
   model: AnyModel,
   initial: JsonValue,
   timeMs: number,
 ): Violation {
   const { certificate } = violation;
   if (certificate === undefined) return violation;
-  const operations = toArray(given);
+
+  const operations = toArray(ofKey);
   const claim = { operations: violation.operations, context: certificate.context };
   const budget = new Budget({ timeMs: Math.max(minVerifyMs, timeMs) });
   const onStep = (): void => budget.spend(1);
@@ -318,6 +341,7 @@ function verified(
       ? verifyCore(registerSpecification(initial), operations, claim, 1_000_000, onStep)
       : model.open((opened) => verifyCore(specificationOf(opened, initial), operations, claim, 300_000, onStep)),
   );
+
   // If the verifier finds the core consistent, Minos is broken and must not give a verdict.
   if (checked === "consistent")
     throw new CertificateMismatch(`the core of a violation does not stand up to the verifier: ${violation.message}`);

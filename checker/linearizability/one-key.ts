@@ -1,6 +1,6 @@
-// A fast path for long register histories, which nearly always have one key and are sorted. It
-// validates them and builds columns in one pass, because reading an operation from memory costs
-// more than processing it.
+// A fast path for long register histories, which nearly always have one key and are sorted by call. One pass validates
+// the operations and builds the columns that the engines work on (engines/register/columns.ts). Separate passes would
+// be slower, because fetching an operation from memory costs more than processing it.
 import type { JsonValue, Operation, Sequence } from "../../history/index.js";
 import { Clients, type KeySequence } from "../common/keys.js";
 import type { AnyModel, Model } from "../common/model.js";
@@ -9,14 +9,12 @@ import { bytesPerOperation, ColumnFiller } from "../engines/register/columns.js"
 import { withScratch, type Scratch } from "../common/scratch.js";
 
 export interface OneKey extends Prepared {
-  /**
-   * Operation.index by position; null where it is the position itself, as in recorded histories.
-   */
+  /** The `Operation.index` at each position. Null if the two are always equal, as in recorded histories. */
   readonly indices: Float64Array | null;
 }
 
 /**
- * Judges a one-key history with its columns and indices, which `judge` must not keep.
+ * Calls `judge` with the columns of a one-key history. They are in scratch memory, so `judge` must not keep them.
  * Returns null for any other or malformed history, which `refusedOperation` then checks.
  */
 export function withOneKey<Result>(
@@ -27,16 +25,18 @@ export function withOneKey<Result>(
 ): Result | null {
   const key = operations.at(0)?.key;
   if (key === undefined || !model.register || model.partition !== undefined) return null;
-  // Several keys nearly always show at once, before memory is set aside for one.
+
+  // Comparing the first, middle and last key nearly always reveals several keys, before any memory is set aside.
   if (key !== operations.at(operations.length - 1)?.key || key !== operations.at(operations.length >> 1)?.key)
     return null;
+
   return withScratch(bytesPerOperation * operations.length, (scratch) => {
-    const prepared = model.open((opened) => read(operations, key, opened, initial, scratch));
+    const prepared = model.open((opened) => validateIntoColumns(operations, key, opened, initial, scratch));
     return prepared === null ? null : judge({ key, operations }, prepared);
   });
 }
 
-function read<State>(
+function validateIntoColumns<State>(
   operations: Sequence<Operation>,
   key: JsonValue,
   model: Model<State>,
@@ -46,9 +46,11 @@ function read<State>(
   const clients = new Clients();
   const filler = new ColumnFiller(operations.length, initial, scratch);
   let indices: Float64Array | null = null;
+  // The position of the first answer that contradicts itself, or -1.
   let contradiction = -1;
   let latestCall = -Infinity;
   let greatestIndex = -Infinity;
+
   for (let position = 0; position < operations.length; position++) {
     const operation = operations.at(position);
     if (operation === undefined || operation.key !== key) return null;
@@ -56,15 +58,19 @@ function read<State>(
     if (!(callNs >= latestCall) || !(index > greatestIndex)) return null;
     latestCall = callNs;
     greatestIndex = index;
+
     if (clients.take(operation) !== null) return null;
+
     if (indices === null && index !== position) {
       indices = scratch.float64(operations.length);
       for (let earlier = 0; earlier < position; earlier++) indices[earlier] = earlier;
     }
     if (indices !== null) indices[position] = index;
+
     if (outcome === "fail") continue;
     if (model.validate(operation) !== null) return null;
     if (contradiction === -1 && !filler.add(operation, position)) contradiction = position;
   }
+
   return { scratch, indices, columns: contradiction === -1 ? filler.columns() : { operations: [contradiction] } };
 }

@@ -1,8 +1,10 @@
-// User-defined models: typed sequential specifications, with optional partition, equality, hash and
-// description.
+// Turns a user's definition of a model (a typed sequential specification) into the form that the engines work with.
 //
-// A nondeterministic model becomes a deterministic one over sets of states (the powerset
-// construction). An order of operations is legal if its set of possible states is not empty.
+// The search must recognise a state that it has seen before. So each state gets a text, from the definition's
+// `identify`, from its `equal` and `hash`, or else from the state's JSON.
+//
+// A nondeterministic model becomes a deterministic one over sets of states (the powerset construction). An order of
+// operations is legal if its set of possible states is not empty.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { anyModel, type AnyModel, type Model } from "../common/model.js";
 import { canonical, getOrCreate } from "../common/values.js";
@@ -28,14 +30,14 @@ export type OperationOf<Functions extends FunctionTable<Functions>> = {
 export type Step<State> = { readonly state: State } | { readonly states: readonly State[] } | "illegal";
 
 export interface ModelDefinition<State, Functions extends FunctionTable<Functions>> {
-  /** Kebab-case. */
+  /** The name under which results mention the model, in kebab-case. */
   readonly name: string;
   /** Builds the first state from the history's initial value, which is null by default. */
   initial(value: JsonValue): State;
   /**
    * Applies an operation to a state, without changing that state.
-   * For an unknown operation, use only the input and assume that it took effect. Use no fields
-   * other than function, key, input, output and outcome.
+   * For an operation with the outcome `info`, use only the input and assume that it took effect. Use no fields other
+   * than function, key, input, output and outcome.
    */
   step(state: State, operation: OperationOf<Functions>): Step<State>;
   /** Lets `step` answer `{states}`. */
@@ -60,7 +62,7 @@ export interface ModelDefinition<State, Functions extends FunctionTable<Function
    * Default: Minos finds out, by trying `step` with other answers and in other states.
    */
   observes?(operation: Operation): boolean;
-  /** For people: a state in a few words. */
+  /** Describes a state in a few words, for the explanation of a violation. */
   describe?(state: State): string;
 }
 
@@ -75,18 +77,37 @@ export type AnyFunctions = Readonly<Record<string, { readonly input: JsonValue; 
 const fields =
   "name initial step nondeterministic partition identify equal hash validate isRead observes describe".split(" ");
 
-/** Makes a model of your own ready for `linearizable` and `check`. Throws an Error for a wrong definition. */
+const kebabCase = /^[a-z][a-z0-9-]*$/;
+
+/**
+ * Makes a model of your own ready for `linearizable` and `check`. Throws an Error for a wrong definition.
+ *
+ * @example
+ * ```ts
+ * import { defineModel, linearizable } from "minos-suite";
+ *
+ * // `next` hands out the tickets 1, 2, 3, … in order.
+ * const tickets = defineModel<number, { next: { input: null; output: number } }>({
+ *   name: "tickets",
+ *   initial: () => 0,
+ *   step: (last, { outcome, output }) => (outcome === "info" || output === last + 1 ? { state: last + 1 } : "illegal"),
+ * });
+ * const checker = linearizable(tickets);
+ * ```
+ */
 export function defineModel<State, Functions extends FunctionTable<Functions> = AnyFunctions>(
   definition: ModelDefinition<State, Functions>,
 ): DefinedModel<State, Functions> {
-  const stranger = Object.keys(definition).find((field) => !fields.includes(field));
-  if (stranger !== undefined) throw new Error(`a model has no field "${stranger}"; known are ${fields.join(", ")}`);
-  if (typeof definition.name !== "string" || !/^[a-z][a-z0-9-]*$/.test(definition.name))
+  const unknownField = Object.keys(definition).find((field) => !fields.includes(field));
+  if (unknownField !== undefined)
+    throw new Error(`a model has no field "${unknownField}"; known are ${fields.join(", ")}`);
+  if (typeof definition.name !== "string" || !kebabCase.test(definition.name))
     throw new Error(`"${definition.name}" is not a valid name for a model: use kebab-case`);
   if (definition.identify !== undefined && (definition.equal !== undefined || definition.hash !== undefined))
     throw new Error(`model ${definition.name}: give identify, or equal and hash, not both`);
   if (definition.hash !== undefined && definition.equal === undefined)
     throw new Error(`model ${definition.name}: a hash alone does not say when two states are equal; give equal too`);
+
   const partition = definition.partition?.bind(definition);
   const partitioned = partition && { partition: (operation: Operation) => partition(typed<Functions>(operation)) };
   return {
@@ -105,17 +126,20 @@ function typed<Functions extends FunctionTable<Functions>>(operation: Operation)
 }
 
 /** The fields that deterministic and powerset models share. */
-function shared<State, Functions extends FunctionTable<Functions>>(definition: ModelDefinition<State, Functions>) {
+function sharedFields<State, Functions extends FunctionTable<Functions>>(
+  definition: ModelDefinition<State, Functions>,
+) {
   const observes = definition.observes?.bind(definition);
   const validate = (operation: Operation) => definition.validate?.(operation) ?? null;
   return { name: definition.name, validate, ...(observes === undefined ? {} : { observes }) };
 }
 
+/** The model of a deterministic definition. */
 function modelOf<State, Functions extends FunctionTable<Functions>>(
   definition: ModelDefinition<State, Functions>,
 ): Model<State> {
   return {
-    ...shared(definition),
+    ...sharedFields(definition),
     initial: (value) => definition.initial(value),
     step(state, operation) {
       const after = definition.step(state, typed<Functions>(operation));
@@ -128,12 +152,13 @@ function modelOf<State, Functions extends FunctionTable<Functions>>(
   };
 }
 
+/** The model of a nondeterministic definition. Its state is the list of all states that are possible. */
 function powersetOf<State, Functions extends FunctionTable<Functions>>(
   definition: ModelDefinition<State, Functions>,
 ): Model<readonly State[]> {
   const identify = identifierOf(definition);
   return {
-    ...shared(definition),
+    ...sharedFields(definition),
     initial: (value) => [definition.initial(value)],
     step(states, operation) {
       const after = statesAfter(definition, identify, states, typed<Functions>(operation));
@@ -150,6 +175,7 @@ function powersetOf<State, Functions extends FunctionTable<Functions>>(
   };
 }
 
+/** The distinct states that an operation can lead to from any of `states`. */
 function statesAfter<State, Functions extends FunctionTable<Functions>>(
   definition: ModelDefinition<State, Functions>,
   identify: (state: State) => string,
@@ -160,7 +186,7 @@ function statesAfter<State, Functions extends FunctionTable<Functions>>(
   for (const state of states) {
     const next = definition.step(state, operation);
     if (next === "illegal") continue;
-    for (const one of "state" in next ? [next.state] : next.states) after.set(identify(one), one);
+    for (const successor of "state" in next ? [next.state] : next.states) after.set(identify(successor), successor);
   }
   return [...after.values()];
 }
@@ -172,14 +198,15 @@ function describe<State>(definition: OfStates<State>, state: State): string {
   return definition.describe?.(state) ?? definition.identify?.(state) ?? JSON.stringify(state) ?? String(state);
 }
 
+/** Returns the function that gives equal states the same text. */
 function identifierOf<State>(definition: OfStates<State>): (state: State) => string {
   if (definition.equal !== undefined)
-    return tableOf(definition.equal.bind(definition), definition.hash?.bind(definition));
+    return numberingOf(definition.equal.bind(definition), definition.hash?.bind(definition));
   return definition.identify?.bind(definition) ?? ((state) => textOf(state, definition.name));
 }
 
 /** Numbers states as they come: equal ones get the same number. */
-function tableOf<State>(equal: (left: State, right: State) => boolean, hash?: (state: State) => number | string) {
+function numberingOf<State>(equal: (left: State, right: State) => boolean, hash?: (state: State) => number | string) {
   const buckets = new Map<number | string, { readonly state: State; readonly text: string }[]>();
   let count = 0;
   return (state: State): string => {
@@ -198,10 +225,15 @@ function textOf(state: unknown, model: string): string {
   return canonical(state as JsonValue);
 }
 
+/** A state that is nested deeper than this is taken for circular. */
+const maxStateDepth = 100;
+
+/** Throws unless a value consists only of what JSON can carry. */
 function requirePlain(value: unknown, model: string, depth: number): void {
   if (value === null || typeof value === "string" || typeof value === "boolean") return;
   if (typeof value === "number" && Number.isFinite(value)) return;
-  if (typeof value === "object" && depth < 100) {
+
+  if (typeof value === "object" && depth < maxStateDepth) {
     const prototype: unknown = Object.getPrototypeOf(value);
     if (Array.isArray(value) || prototype === Object.prototype || prototype === null) {
       for (const part of Array.isArray(value) ? (value as unknown[]) : Object.values(value))
@@ -209,11 +241,28 @@ function requirePlain(value: unknown, model: string, depth: number): void {
       return;
     }
   }
+
   const found = typeof value === "number" ? String(value) : `a value (${typeof value}) that JSON cannot carry`;
   throw new Error(`model ${model}: a state holds ${found}; give the model identify, or equal and hash`);
 }
 
-/** Replays operations, such as a linearization, and returns the possible states after each. */
+/**
+ * Replays operations, such as a linearization, and returns the possible states after each.
+ * Throws an Error if the model forbids an operation at its place.
+ *
+ * @example
+ * ```ts
+ * import { defineModel, replay } from "minos-suite/checker";
+ *
+ * const sum = defineModel<number, { add: { input: number; output: null } }>({
+ *   name: "sum",
+ *   initial: () => 0,
+ *   step: (total, { input }) => ({ state: total + input }),
+ * });
+ * const [first] = replay(sum, [{ function: "add", key: null, input: 2, outcome: "ok", output: null }]);
+ * console.log(first?.states); // [2]
+ * ```
+ */
 export function replay<State, Functions extends FunctionTable<Functions>>(
   model: DefinedModel<State, Functions>,
   operations: readonly OperationOf<Functions>[],

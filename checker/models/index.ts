@@ -1,4 +1,5 @@
-// The built-in models by name.
+// The built-in models by name. A model is the sequential specification of an object, as in Knossos: it says which
+// answer an operation may give in a state, and which state follows (see common/model.ts).
 import { anyValue, listOfElements, type InitialValues } from "../common/model-traits.js";
 import type { AnyModel } from "../common/model.js";
 import { counter } from "./counter.js";
@@ -9,19 +10,21 @@ import { queue, unorderedQueue } from "./queue.js";
 import { casRegister, register } from "./register.js";
 import { set } from "./set.js";
 
-/** The values with which a model can begin, and its functions if Minos knows them. */
+/** What a model accepts, so that a history can be checked against it before it is judged. */
 interface Declaration {
+  /** The values with which the model can begin. */
   readonly initial: InitialValues;
+  /** The names of its functions. They are not known for a user's model. */
   readonly functions?: readonly string[];
 }
 
-const text: InitialValues = { fits: (value) => typeof value === "string", what: "a text" };
+const anyText: InitialValues = { fits: (value) => typeof value === "string", what: "a text" };
 
 const declarations = new Map<AnyModel, Declaration>([
   [register, { initial: anyValue, functions: ["get", "put"] }],
   [casRegister, { initial: anyValue, functions: ["get", "put", "cas"] }],
   [kv, { initial: anyValue, functions: ["get", "put", "cas", "delete"] }],
-  [kvAppend, { initial: text, functions: ["get", "put", "append"] }],
+  [kvAppend, { initial: anyText, functions: ["get", "put", "append"] }],
   [set, { initial: listOfElements, functions: ["add", "remove", "contains", "get"] }],
   [counter, { initial: { fits: Number.isSafeInteger, what: "an integer" }, functions: ["add", "get"] }],
   [mutex, { initial: anyValue, functions: ["acquire", "release"] }],
@@ -31,7 +34,7 @@ const declarations = new Map<AnyModel, Declaration>([
 
 const builtIn = [...declarations.keys()];
 
-/** A user's model gets any value, and decides itself. */
+/** The declaration of a model. A user's model accepts any initial value here, and may check it itself. */
 export const declarationOf = (model: AnyModel): Declaration => declarations.get(model) ?? { initial: anyValue };
 
 export const modelNames: readonly string[] = builtIn.map(({ name }) => name);
@@ -46,8 +49,8 @@ export function resolveModel(model: string | AnyModel): AnyModel {
   const known = typeof model === "string" ? modelNamed(model) : model;
   // JavaScript may pass anything, such as a definition that has not been through `defineModel`.
   if (typeof known?.open === "function") return known;
-  const what = typeof model === "string" ? `model "${model}"` : "a model that does not come from defineModel()";
-  throw new Error(`${what} is not one of ${modelNames.join(", ")}`);
+  const described = typeof model === "string" ? `model "${model}"` : "a model that does not come from defineModel()";
+  throw new Error(`${described} is not one of ${modelNames.join(", ")}`);
 }
 
 export { casRegister, counter, kv, kvAppend, mutex, queue, register, set, unorderedQueue };

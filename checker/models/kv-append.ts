@@ -1,7 +1,9 @@
-// Strings with get, put and append: the model of the shared kv histories.
+// The model of a key-value store whose values are strings. `put` replaces a key's string, `append` adds to its end, and
+// `get` answers the whole string.
 import { refusedAnswer, type Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
 
+/** Says what is wrong with the shape of an operation, or returns null. */
 function validate(operation: Operation): string | null {
   const { function: name, input, output, outcome } = operation;
   if (name === "get") return outcome !== "ok" || typeof output === "string" ? null : "a get answers a text";
@@ -9,7 +11,7 @@ function validate(operation: Operation): string | null {
   return typeof input === "string" ? refusedAnswer(operation) : `${name} needs a text as input`;
 }
 
-/** get, put and append on each key; "" before any. */
+/** A key starts with the history's initial value, or with "" if that is no string. */
 export const kvAppend = anyModel<string>(
   {
     name: "kv-append",
@@ -19,8 +21,8 @@ export const kvAppend = anyModel<string>(
       if (name === "put") return { state: text };
       if (name === "append") return { state: state + text };
       if (outcome === "info") return { state };
-      // Keep the answer as the state. It is a flat string, and compares faster than a concatenated
-      // one.
+      // The answer becomes the state, though the two are equal. V8 stores the result of `+` as a tree of its parts, and
+      // the flat string of the answer compares faster.
       return output === state ? { state: output } : "illegal";
     },
     identify: (state) => state,

@@ -11,27 +11,30 @@ import { anyModel, type Model } from "../common/model.js";
 import { canonical, fieldOf } from "../common/values.js";
 import { registerModel } from "./register.js";
 
-const cells = registerModel("kv", true);
+const casModel = registerModel("kv", true);
 
+/** Says what is wrong with the shape of an operation, or returns null. */
 function validate(operation: Operation): string | null {
   const { function: name, input, output, outcome } = operation;
   if (name === "put" && input === null) return "a put needs a value other than null; delete removes one";
   if (name !== "delete") {
-    if (name === "get" || name === "put" || name === "cas") return cells.validate(operation);
+    if (name === "get" || name === "put" || name === "cas") return casModel.validate(operation);
     return `function "${name}" is not one of get, put, cas, delete`;
   }
+
   if (input !== null) return "a delete takes no input";
   if (outcome !== "ok" || output === null) return null;
   const status = fieldOf(output, "status");
-  return status === "ok" || status === "not-found" || fieldOf(output, "previous") !== undefined
-    ? refusedAnswer(operation)
-    : 'a delete answers null, {previous} or {status: "ok" | "not-found"}';
+  const hasKnownShape = status === "ok" || status === "not-found" || fieldOf(output, "previous") !== undefined;
+  return hasKnownShape ? refusedAnswer(operation) : 'a delete answers null, {previous} or {status: "ok" | "not-found"}';
 }
 
 function stepDelete(state: JsonValue, { output, outcome }: Operation): { readonly state: JsonValue } | "illegal" {
   if (outcome === "info") return { state: null };
+
   const previous = fieldOf(output, "previous");
   if (previous !== undefined && canonical(previous) !== canonical(state)) return "illegal";
+
   const status = fieldOf(output, "status");
   if (status === "ok" && state === null) return "illegal";
   if (status === "not-found" && state !== null) return "illegal";
@@ -39,16 +42,20 @@ function stepDelete(state: JsonValue, { output, outcome }: Operation): { readonl
 }
 
 const model: Model<JsonValue> = {
-  ...cells,
+  ...casModel,
   step: (state, operation) =>
-    operation.function === "delete" ? stepDelete(state, operation) : cells.step(state, operation),
+    operation.function === "delete" ? stepDelete(state, operation) : casModel.step(state, operation),
   validate,
   isRead: (operation) =>
     operation.function === "delete"
       ? operation.outcome === "ok" && fieldOf(operation.output, "status") === "not-found"
-      : cells.isRead(operation),
+      : casModel.isRead(operation),
 };
 
+/**
+ * Translates the operations into those of a register, by the table above. Returns null if one has no equivalent.
+ * With `loosely`, such an answer is weakened instead, which is good enough to explain a violation.
+ */
 function asRegister(operations: readonly Operation[], loosely = false): readonly Operation[] | null {
   const translated: Operation[] = [];
   for (const operation of operations) {
@@ -56,6 +63,7 @@ function asRegister(operations: readonly Operation[], loosely = false): readonly
     const status = name === "delete" && outcome === "ok" ? fieldOf(output, "status") : undefined;
     const previous = status === undefined ? undefined : fieldOf(output, "previous");
     if (!loosely && (status === "ok" || previous !== undefined)) return null;
+
     if (name !== "delete") translated.push(operation);
     else if (status === "not-found") translated.push({ ...operation, function: "get", output: null });
     else translated.push({ ...operation, function: "put", output: status === "ok" ? null : output });
@@ -63,5 +71,5 @@ function asRegister(operations: readonly Operation[], loosely = false): readonly
   return translated;
 }
 
-/** get, put, cas and delete on each key; absent is null. */
+/** The key-value store. Its state is the value of one key. */
 export const kv = anyModel(model, { asRegister });

@@ -1,18 +1,20 @@
-// A lock with acquire and release. The input names the owner, and only the owner can release. Where
-// an input is null, the lock is just free or taken. An acquire may answer a fencing token, which must rise.
+// The model of a lock with `acquire` and `release`. An operation's input names the owner, and only the owner can
+// release the lock. An input of null is anonymous: such a lock can be released by anyone, and such a release frees any
+// lock. An acquire may answer a fencing token, which must be greater than the one before.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
 import { canonical, fieldOf, numberIn } from "../common/values.js";
 
 interface Lock {
-  /** The text of the owner, or null if the lock is free. */
+  /** The canonical JSON of the owner, or null if the lock is free. */
   readonly owner: string | null;
   /** The last token that an acquire has answered. */
   readonly token: number | null;
 }
 
-const noOwner = canonical(null);
+const anonymous = canonical(null);
 
+/** Says what is wrong with the shape of an operation, or returns null. */
 function validate({ function: name, output, outcome }: Operation): string | null {
   if (name !== "acquire" && name !== "release") return `function "${name}" is not one of acquire, release`;
   // An acquire that finds the lock taken has the outcome fail.
@@ -22,8 +24,10 @@ function validate({ function: name, output, outcome }: Operation): string | null
   return isToken ? null : "acquire answers null, true or {token}";
 }
 
+/** The lock is free at first for null or false. True means an anonymous owner, and any other value names the owner. */
 function initial(value: JsonValue): Lock {
-  return { owner: value === null || value === false ? null : canonical(value === true ? null : value), token: null };
+  if (value === null || value === false) return { owner: null, token: null };
+  return { owner: value === true ? anonymous : canonical(value), token: null };
 }
 
 /** A lock with acquire and release. The initial value is its owner, or null if it is free. */
@@ -33,9 +37,10 @@ export const mutex = anyModel<Lock>({
   step({ owner, token }, { function: name, input, output, outcome }) {
     const caller = canonical(input);
     if (name === "release") {
-      const mayRelease = owner !== null && (owner === caller || owner === noOwner || caller === noOwner);
+      const mayRelease = owner !== null && (owner === caller || owner === anonymous || caller === anonymous);
       return mayRelease ? { state: { owner: null, token } } : "illegal";
     }
+
     const next = outcome === "ok" ? numberIn(output, "token") : null;
     const rises = next === null || token === null || next > token;
     return owner === null && rises ? { state: { owner: caller, token: next ?? token } } : "illegal";

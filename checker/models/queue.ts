@@ -1,10 +1,15 @@
-// Queues with enqueue and dequeue. An empty queue returns null. `queue` is first in, first out.
-// `unordered-queue` is nondeterministic, because an unknown dequeue may have taken any element.
+// The models of queues with `enqueue` and `dequeue`. A dequeue on an empty queue answers null. `queue` is first in,
+// first out. `unordered-queue` may answer any element, and is nondeterministic, because an indeterminate dequeue may
+// have taken any of them.
+//
+// A "drain" is one request that empties the queue. The history has it as several dequeues with the input
+// `{drain, place}`, and they must take effect in the order of their places.
 import { drainPlaceOf, refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
 import { defineModel } from "./define-model.js";
 import { anyModel, type AnyModel } from "../common/model.js";
 import { canonical, listOf } from "../common/values.js";
 
+/** Says what is wrong with the shape of an operation, or returns null. */
 export function validateQueueOperation(operation: Operation): string | null {
   const { function: name, input } = operation;
   if (name === "enqueue") return input === null ? "enqueue needs an element other than null" : refusedAnswer(operation);
@@ -15,25 +20,28 @@ export function validateQueueOperation(operation: Operation): string | null {
 const isDequeue = ({ function: name }: Pick<Operation, "function">): boolean => name === "dequeue";
 
 type State = {
-  /** As canonical JSON. The unordered queue sorts them. */
+  /** The elements as canonical JSON, oldest first. The unordered queue keeps them sorted. */
   readonly elements: readonly string[];
-  /** The place that each drain has reached. */
+  /** For each drain, the place of its last dequeue so far. */
   readonly drains: Readonly<Record<number, number>>;
 };
 
 const describe = ({ elements }: State): string => JSON.stringify(elements);
 
-/** The state after an answered dequeue. Within a drain, `rank` must not fall. */
-function taken(elements: State["elements"], { drains }: State, input: JsonValue, rank?: number) {
-  const part = drainPlaceOf(input);
-  if (part === null) return { state: { elements, drains } };
-  const place = rank ?? part.place;
-  return place < (drains[part.drain] ?? 0)
-    ? "illegal"
-    : { state: { elements, drains: { ...drains, [part.drain]: place } } };
+/**
+ * The state after an answered dequeue that leaves `elements`. Illegal if it belongs to a drain and comes out of turn.
+ * `rank`, if given, replaces the place that the input names.
+ */
+function afterDequeue(elements: State["elements"], { drains }: State, input: JsonValue, rank?: number) {
+  const inDrain = drainPlaceOf(input);
+  if (inDrain === null) return { state: { elements, drains } };
+
+  const place = rank ?? inDrain.place;
+  if (place < (drains[inDrain.drain] ?? 0)) return "illegal";
+  return { state: { elements, drains: { ...drains, [inDrain.drain]: place } } };
 }
 
-/** First in, first out. An initial list of elements, the oldest first, or null for none. */
+/** A first-in, first-out queue. The initial value is a list of elements, the oldest first, or null for none. */
 export const queue = anyModel<State>(
   {
     name: "queue",
@@ -42,8 +50,11 @@ export const queue = anyModel<State>(
       const { elements, drains } = state;
       if (name === "enqueue") return { state: { elements: [...elements, canonical(input)], drains } };
       if (outcome !== "ok") return { state: { elements: elements.slice(1), drains } };
+
       const isOldest = elements[0] === (output === null ? undefined : canonical(output));
-      return isOldest ? taken(elements.slice(1), state, input, output === null ? Infinity : undefined) : "illegal";
+      if (!isOldest) return "illegal";
+      // The dequeue that finds the queue empty is the last of its drain.
+      return afterDequeue(elements.slice(1), state, input, output === null ? Infinity : undefined);
     },
     identify: (state) => describe(state) + Object.entries(state.drains).join(" "),
     describe,
@@ -66,15 +77,17 @@ export const unorderedQueue: AnyModel = {
       const { input } = operation;
       if (operation.function === "enqueue")
         return { state: { elements: [...elements, canonical(input)].sort(), drains } };
+
       if (operation.outcome === "info") {
-        // It takes nothing from an empty queue.
+        // An indeterminate dequeue may have taken any element, or nothing if the queue is empty.
         const rests = [...new Set(elements)].map((element) => elements.toSpliced(elements.indexOf(element), 1));
         return rests.length === 0 ? { state } : { states: rests.map((rest) => ({ elements: rest, drains })) };
       }
+
       // A drain may list its elements in any order, but it finds the queue empty last.
-      if (operation.output === null) return elements.length === 0 ? taken(elements, state, input, 1) : "illegal";
-      const place = elements.indexOf(canonical(operation.output));
-      return place === -1 ? "illegal" : taken(elements.toSpliced(place, 1), state, input, 0);
+      if (operation.output === null) return elements.length === 0 ? afterDequeue(elements, state, input, 1) : "illegal";
+      const index = elements.indexOf(canonical(operation.output));
+      return index === -1 ? "illegal" : afterDequeue(elements.toSpliced(index, 1), state, input, 0);
     },
     describe,
     validate: validateQueueOperation,

@@ -9,6 +9,7 @@ import { anyModel, type Model } from "../common/model.js";
 import { expectedIn, newIn, previousIn, statusIn } from "../engines/register/fields.js";
 import { canonical, fieldOf } from "../common/values.js";
 
+/** Says what is wrong with the shape of an operation, or returns null. */
 function validateRegisterOperation(operation: Operation, withCas: boolean): string | null {
   const { function: name, input, output, outcome } = operation;
   if (name === "get") return input === null ? null : "a get takes no input";
@@ -16,6 +17,7 @@ function validateRegisterOperation(operation: Operation, withCas: boolean): stri
     if (outcome !== "ok" || output === null) return null;
     return previousIn(output) === undefined ? "a put answers null or {previous}" : refusedAnswer(operation);
   }
+
   if (name !== "cas" || !withCas) return `function "${name}" is not one of ${withCas ? "get, put, cas" : "get, put"}`;
   if (expectedIn(input) === undefined || newIn(input) === undefined) return "a cas needs {expected, new} as input";
   if (outcome !== "ok") return null;
@@ -30,15 +32,17 @@ type Step = { readonly state: JsonValue } | "illegal";
 function stepCas(state: JsonValue, { input, output, outcome }: Operation): Step {
   const expected = fieldOf(input, "expected") ?? null;
   const replacement = fieldOf(input, "new") ?? null;
-  const same = canonical(state) === canonical(expected);
-  // An unknown cas whose comparison fails is the same as one that never happened.
-  if (outcome === "info") return same ? { state: replacement } : "illegal";
+  const matches = canonical(state) === canonical(expected);
+  // An indeterminate cas whose comparison fails is the same as one that never happened, so it need not be placed here.
+  if (outcome === "info") return matches ? { state: replacement } : "illegal";
+
   const observed = fieldOf(output, "observed");
   if (observed !== undefined && canonical(observed) !== canonical(state)) return "illegal";
+
   const status = fieldOf(output, "status");
-  if (status === "ok") return same ? { state: replacement } : "illegal";
+  if (status === "ok") return matches ? { state: replacement } : "illegal";
   if (status === "not-found") return state === null ? { state } : "illegal";
-  return same ? "illegal" : { state };
+  return matches ? "illegal" : { state };
 }
 
 function stepRegister(state: JsonValue, operation: Operation): Step {
@@ -48,11 +52,13 @@ function stepRegister(state: JsonValue, operation: Operation): Step {
     return canonical(state) === canonical(output) ? { state } : "illegal";
   }
   if (name === "cas") return stepCas(state, operation);
+
   const previous = outcome === "ok" ? fieldOf(output, "previous") : undefined;
   if (previous !== undefined && canonical(previous) !== canonical(state)) return "illegal";
   return { state: input };
 }
 
+/** Builds the model of a register under this name. Without `withCas`, a cas is malformed. */
 export function registerModel(name: string, withCas: boolean): Model<JsonValue> {
   return {
     name,
@@ -66,7 +72,7 @@ export function registerModel(name: string, withCas: boolean): Model<JsonValue> 
   };
 }
 
-/** get and put on each key. */
+/** A register with get and put. */
 export const register = anyModel(registerModel("register", false), { register: true });
-/** get, put and cas on each key. */
+/** A register with get, put and cas. */
 export const casRegister = anyModel(registerModel("cas-register", true), { register: true });

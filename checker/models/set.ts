@@ -1,4 +1,5 @@
-// A set of elements: add, remove, contains, and get of all its elements.
+// The model of a set. `add` and `remove` take an element, and answer null or whether they changed the set. `contains`
+// answers true or false, and `get` answers the list of all elements, in any order.
 import type { Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
 import { canonical, listOf } from "../common/values.js";
@@ -10,6 +11,7 @@ function sorted(elements: Iterable<string>): Elements {
   return [...new Set(elements)].sort();
 }
 
+/** Says what is wrong with the shape of an operation, or returns null. */
 function validate({ function: name, input, output, outcome }: Operation): string | null {
   switch (name) {
     case "get":
@@ -26,27 +28,29 @@ function validate({ function: name, input, output, outcome }: Operation): string
   }
 }
 
-/** add, remove, contains and get of all; an initial list of elements, or null for none. */
+/** The initial value of a set is a list of elements, or null for none. */
 export const set = anyModel<Elements>(
   {
     name: "set",
     initial: (value) => sorted(listOf(value).map(canonical)),
     step(state, { function: name, input, output, outcome }) {
-      const known = outcome === "ok";
+      const isAnswered = outcome === "ok";
       if (name === "get") {
-        if (!known) return { state };
+        if (!isAnswered) return { state };
         const seen = listOf(output).map(canonical);
         // A list with a duplicate matches no set.
         const same = seen.length === state.length && sorted(seen).join(" ") === state.join(" ");
         return same ? { state } : "illegal";
       }
+
       const element = canonical(input);
       const holds = state.includes(element);
-      if (name === "contains") return !known || output === holds ? { state } : "illegal";
+      if (name === "contains") return !isAnswered || output === holds ? { state } : "illegal";
+
       const changes = name === "add" ? !holds : holds;
-      if (known && typeof output === "boolean" && output !== changes) return "illegal";
+      if (isAnswered && typeof output === "boolean" && output !== changes) return "illegal";
       if (!changes) return { state };
-      return { state: name === "add" ? sorted([...state, element]) : state.filter((other) => other !== element) };
+      return { state: name === "add" ? sorted([...state, element]) : state.filter((member) => member !== element) };
     },
     identify: (state) => state.join(" "),
     validate,

@@ -1,4 +1,7 @@
-// Transfers keep the total of a bank, so each read of all accounts must show it. Each key is a bank.
+// The bank test. Transfers move money between accounts and keep the total, so each read of all accounts must show that
+// total. Each key is a bank of its own. There are two kinds of read: `balances`, whose input says how the bank began,
+// and the `get` of Jepsen's files, whose total must come from the initial value or from the reads themselves.
+//
 // The definition is that of jepsen.tests.bank: https://jepsen-io.github.io/jepsen/jepsen.tests.bank.html
 import { fieldsIn, find, some, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
@@ -13,35 +16,44 @@ import { endNs, unless, who, describeWith } from "./common.js";
 /** What a bank began with. */
 interface Opening {
   readonly total: number;
-  /** Null: not known. */
+  /** The names of the accounts, or null if they are not known. */
   readonly accounts: ReadonlySet<string> | null;
   /** The read that gives the total, if nothing else does. */
   readonly shownBy?: Operation;
 }
 
-/** In a list, an account's name is its place. */
+/** Balances are a map from account to amount, or a list, in which the index is the account's name. */
 const balancesIn = (value: JsonValue) => Object.entries(value ?? {}) as readonly [string, number | null][];
 const amountsIn = (value: JsonValue) => Object.values(value ?? {}) as readonly (number | null)[];
-const totalOf = (value: JsonValue): number => amountsIn(value).reduce<number>((sum, one) => sum + (one ?? 0), 0);
+const totalOf = (value: JsonValue): number => amountsIn(value).reduce<number>((sum, amount) => sum + (amount ?? 0), 0);
 const isBalances = (value: JsonValue): boolean =>
-  typeof value === "object" && amountsIn(value).every((one) => Number.isSafeInteger(one ?? 0));
+  typeof value === "object" && amountsIn(value).every((amount) => Number.isSafeInteger(amount ?? 0));
 
-/** The first read with the most frequent total. Reads before the first transfer count alone, because a loss may last. */
+/**
+ * The first read with the most frequent total. If some reads ended before the first transfer (at `transferNs`), only
+ * they count, because after a lost transfer the wrong total may be the most frequent.
+ */
 function typicalRead(reads: Sequence<Operation>, transferNs: number): Operation | undefined {
   const early: Operation[] = [];
-  for (let at = 0, read; (read = reads.at(at)) !== undefined && read.callNs < transferNs; at++)
+  for (const read of reads) {
+    if (read.callNs >= transferNs) break;
     if (endNs(read) < transferNs && amountsIn(read.output).length > 0) early.push(read);
+  }
+
   const totals = new Map<number, { readonly first: Operation; count: number }>();
   for (const read of early.length > 0 ? early : reads)
     getOrCreate(totals, totalOf(read.output), () => ({ first: read, count: 0 })).count += 1;
   return [...totals.values()].sort((one, other) => other.count - one.count)[0]?.first;
 }
 
-/** A `balances` states the opening in its input. Jepsen's files do not state it. */
+/**
+ * Finds out how a bank began: from the input of a `balances`, else from the initial value, else from the read itself.
+ */
 function openingOf(first: Operation, initial: JsonValue): Opening {
   const { function: name, input, output } = first;
   const openings = () => Array.from({ length: numberIn(input, "accounts") ?? 0 }, () => numberIn(input, "opening"));
   const stated = name === "balances" ? openings() : initial;
+
   if (stated === null) return { total: totalOf(output), accounts: null, shownBy: first };
   if (typeof stated === "number") return { total: stated, accounts: null };
   return { total: totalOf(stated), accounts: new Set(balancesIn(stated).map(([account]) => account)) };
@@ -49,45 +61,59 @@ function openingOf(first: Operation, initial: JsonValue): Opening {
 
 /** The class of a read's first mistake, and its description. */
 function mistakeIn(output: JsonValue, { total, accounts }: Opening, mayOverdraw: boolean) {
-  const stranger = accounts === null ? undefined : Object.keys(output ?? {}).find((account) => !accounts.has(account));
-  if (stranger !== undefined) return { name: "unexpected account", description: `the bank has no account ${stranger}` };
+  const unknownAccount =
+    accounts === null ? undefined : Object.keys(output ?? {}).find((account) => !accounts.has(account));
+  if (unknownAccount !== undefined)
+    return { name: "unexpected account", description: `the bank has no account ${unknownAccount}` };
+
   const amounts = amountsIn(output);
-  const empty = amounts.includes(null) ? balancesIn(output)[amounts.indexOf(null)] : undefined;
-  if (empty !== undefined) return { name: "missing balance", description: `account ${empty[0]} has no balance` };
+  const withoutBalance = amounts.includes(null) ? balancesIn(output)[amounts.indexOf(null)] : undefined;
+  if (withoutBalance !== undefined)
+    return { name: "missing balance", description: `account ${withoutBalance[0]} has no balance` };
+
   if (totalOf(amounts) !== total)
     return { name: "wrong total", description: `they add up to ${totalOf(amounts)}, not ${total}` };
-  const at = mayOverdraw ? -1 : amounts.findIndex((balance) => Number(balance) < 0);
-  const debt = at < 0 ? undefined : balancesIn(output)[at];
+
+  const debtIndex = mayOverdraw ? -1 : amounts.findIndex((balance) => Number(balance) < 0);
+  const debt = debtIndex < 0 ? undefined : balancesIn(output)[debtIndex];
   return debt === undefined ? null : { name: "negative balance", description: `account ${debt[0]} holds ${debt[1]}` };
 }
 
+/** Whether an answered transfer changed any balance. */
 function movesMoney({ input, output }: Operation): boolean {
   const { from, to, amount } = Object.fromEntries(fieldsIn(input) ?? []);
   return output !== false && amount !== 0 && (from === undefined || canonical(from) !== canonical(to ?? null));
 }
 
-/** Reports the first read with each class of mistake. */
+/** Judges one bank, and reports the first read with each class of mistake. The list is empty if it has no read. */
 function judgeBank(operations: Sequence<Operation>, { initial, clock }: Recorded, mayOverdraw: boolean) {
   const reads = answered(operations, "balances", "get");
-  const transfer = find(operations, (one) => one.function === "transfer" && one.outcome !== "fail");
+  const transfer = find(operations, (operation) => operation.function === "transfer" && operation.outcome !== "fail");
   const transferNs = transfer?.callNs ?? Infinity;
   const first = typicalRead(reads, transferNs);
   if (first === undefined) return [];
   const opening = openingOf(first, initial);
+
   let wrong = 0;
   const violations = new Map<string, Violation>();
   for (const read of reads) {
     const mistake = mistakeIn(read.output, opening, mayOverdraw);
     wrong += Number(mistake !== null);
     if (mistake === null || violations.has(mistake.name)) continue;
+
     const { name, description } = mistake;
-    const other = name === "wrong total" ? opening.shownBy : undefined;
+    const reference = name === "wrong total" ? opening.shownBy : undefined;
     const message = describeWith(clock, (at) => {
-      const as = other === undefined ? "" : ` as in the read by ${who(other)} ${at(other)}`;
-      return `A read by ${who(read)} returned the balances ${show(read.output)} ${at(read)}: ${description}${as}.`;
+      const asInReference = reference === undefined ? "" : ` as in the read by ${who(reference)} ${at(reference)}`;
+      return `A read by ${who(read)} returned the balances ${show(read.output)} ${at(read)}: ${description}${asInReference}.`;
     });
-    violations.set(name, violationAt(name, ["bank", "read"], other === undefined ? [read] : [other, read], message));
+    violations.set(
+      name,
+      violationAt(name, ["bank", "read"], reference === undefined ? [read] : [reference, read], message),
+    );
   }
+
+  // A valid result needs a total that is certain, and a read that could have shown a broken transfer.
   const isGuessed = opening.shownBy !== undefined && !some(reads, (read) => endNs(read) < transferNs);
   const isAcknowledged = some(answered(operations, "transfer"), movesMoney);
   const mayShowTransfer = ({ function: name, input, output }: Operation): boolean =>
@@ -100,19 +126,22 @@ function judgeBank(operations: Sequence<Operation>, { initial, clock }: Recorded
 
 function checkBanks(run: Recorded, mayOverdraw: boolean): CheckerResult {
   const keys = keysIn(sequencesOf(run).operations);
-  const banks = keys.flatMap((one) => judgeBank(one.operations, run, mayOverdraw));
-  const count = (field: "reads" | "wrong"): number => banks.reduce((sum, one) => sum + one[field], 0);
+  const banks = keys.flatMap((key) => judgeBank(key.operations, run, mayOverdraw));
+  const count = (field: "reads" | "wrong"): number => banks.reduce((sum, bank) => sum + bank[field], 0);
   const reads = count("reads");
   const wrong = count("wrong");
+
   const guess = banks.find(({ isGuessed }) => isGuessed)?.total;
-  const unobserved = keys.length - banks.filter((one) => one.isObserved).length;
+  const unobserved = keys.length - banks.filter((bank) => bank.isObserved).length;
   const isObserved = unobserved < keys.length;
   const warning = `in ${unobserved} of ${keys.length} banks no read shows a transfer, so a mistake there cannot show`;
   const unknown = unless(isObserved, "no read shows balances after a successful transfer that moves money");
   const guessed = `each read adds up to ${guess}; if the bank began with that, say --initial ${guess}`;
   if (guess !== undefined) unknown.push({ code: "not-applicable", message: guessed });
-  const violations = banks.flatMap((one) => [...one.violations.values()]);
-  const message = `${reads - wrong} of ${reads} reads show the total of their bank${mayOverdraw ? "" : " and no negative balance"}.`;
+
+  const violations = banks.flatMap((bank) => [...bank.violations.values()]);
+  const andNoDebt = mayOverdraw ? "" : " and no negative balance";
+  const message = `${reads - wrong} of ${reads} reads show the total of their bank${andNoDebt}.`;
   const warnings = isObserved && unobserved > 0 ? [warning] : [];
   return { ...resultOf("bank", violations, { reads, wrong }, wrong > 0 ? [] : unknown), message, warnings };
 }
@@ -121,6 +150,7 @@ const maxAccounts = 10_000;
 const isBank = (input: JsonValue): boolean =>
   Number.isSafeInteger(fieldOf(input, "opening")) && (numberIn(input, "accounts") ?? Infinity) <= maxAccounts;
 
+/** The inputs and answers that each function may have. */
 const rules = {
   // A transfer answers false if the account holds too little.
   transfer: yesOrNo,
@@ -146,6 +176,7 @@ const traits: ModelTraits = {
 const question = "whether each read shows the bank's total, and no negative balance";
 
 export const bank = shapedModel({ name: "bank", question, traits, check: (run) => checkBanks(run, false) }, rules);
+/** The same bank, but its balances may be negative. */
 export const bankWithOverdraft = shapedModel(
   { name: "bank-with-overdraft", traits, check: (run) => checkBanks(run, true) },
   rules,

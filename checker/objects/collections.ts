@@ -1,5 +1,7 @@
-// A system's own sets and counters. A client may have both, and registers too, so their functions
-// begin with the name of their model.
+// Judges the sets and counters that a system offers as data types of its own ("native"), as opposed to those that a
+// workload builds from registers. One client may offer both of them and registers too, so their functions carry the
+// name of their model: `set-add`, `counter-get`. This file strips that prefix, and hands the history to the ordinary
+// checkers.
 import { History, nothingIn, type JsonValue } from "../../history/index.js";
 import { linearizable } from "../built-in.js";
 import { checkSet } from "../checkers/set.js";
@@ -7,17 +9,22 @@ import { all, type Checker } from "../common/checker.js";
 import { copyOf, sequencesOf } from "../common/packed-run.js";
 import { answers, isSome, shapedModel, takes } from "../common/shapes.js";
 
+/** Builds a checker for linearizability and the `further` checks. `rules` give the shape of each function. */
 function nativeModel(
   model: "set" | "counter",
   rules: Parameters<typeof shapedModel>[1],
   ...further: readonly Checker[]
 ) {
   const checker = all(linearizable(model), ...further);
-  const inModel = <Named extends { readonly function: string; readonly output?: JsonValue }>(one: Named): Named =>
-    one.function === `${model}-add`
-      ? { ...one, function: "add" }
-      : { ...one, function: "get", ...("output" in one ? { output: one.output ?? nothingIn(model) } : {}) };
-  // The initial value of a run is that of its registers.
+
+  /** Renames the function of an operation or event to `add` or `get`. A get that answers null saw the empty state. */
+  const inModel = <Named extends { readonly function: string; readonly output?: JsonValue }>(named: Named): Named => {
+    if (named.function === `${model}-add`) return { ...named, function: "add" };
+    if (!("output" in named)) return { ...named, function: "get" };
+    return { ...named, function: "get", output: named.output ?? nothingIn(model) };
+  };
+
+  // The initial value and the logs of a run belong to its registers, so they are left out.
   const check: Checker["check"] = (run) => {
     const { operations } = sequencesOf(run);
     if (!(operations instanceof History))
@@ -25,11 +32,12 @@ function nativeModel(
     const history = operations.mapped((event) => ("function" in event ? inModel(event) : event));
     return checker.check(copyOf(run, { initial: null, logs: null, history }));
   };
+
   const question = `whether the answers are linearizable for the model \`${model}\``;
   return shapedModel({ name: `native-${model}`, question, check }, rules);
 }
 
-/** Linearizability ends at the first mistake of a key. This counts all lost elements. */
+/** The check of linearizability ends at the first mistake of a key. This checker counts all lost elements. */
 const everyElement: Checker = { name: "set", check: (run) => checkSet(sequencesOf(run).operations, null) };
 
 export const nativeSet = nativeModel(

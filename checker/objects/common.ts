@@ -1,29 +1,34 @@
-// What the checkers of this folder share.
+// Helpers that the checkers of this folder share, mostly for the wording of their messages.
 import type { Operation } from "../../history/index.js";
 import type { UnknownReason } from "../common/verdict.js";
 import { withMoments, type Clock, type End } from "../explain/moments.js";
 
+/** A checker reports at most this many violations of one kind. */
 export const maxShown = 5;
 
+/** The time of an operation's return, or Infinity if it is indeterminate. */
 export const endNs = ({ returnNs }: Operation): number => returnNs ?? Infinity;
 
-/** A read that begins earlier may miss a write. An indeterminate write counts with its call. */
+/** When the last write ended, or began if it is indeterminate. A read that begins earlier may miss a write. */
 export function lastWriteNs(operations: Iterable<Operation>): number {
   let last = -Infinity;
-  for (const one of operations)
-    if (one.function !== "get" && one.outcome !== "fail") last = Math.max(last, one.returnNs ?? one.callNs);
+  for (const { function: name, outcome, callNs, returnNs } of operations)
+    if (name !== "get" && outcome !== "fail") last = Math.max(last, returnNs ?? callNs);
   return last;
 }
 
-/** `process 3 (n2)`. */
+/** Names the client of an operation, such as `process 3 (n2)`. */
 export const who = ({ process, node }: Operation): string => `process ${process}${node === null ? "" : ` (${node})`}`;
 
-/** Writes a sentence. `at` gives `at 1.203 s` or `on line 7`, by default for the answer. */
+/**
+ * Builds a sentence that names moments. `write` gets a function `at`, which formats an operation's return (or its call)
+ * as `at 1.203 s`, or as `on line 7` if the history has no times.
+ */
 export const describeWith = (
   clock: Clock | undefined,
-  write: (at: (one: Operation, end?: End) => string) => string,
-): string => withMoments((moments) => write((one, end = "return") => moments.at(one, end)), clock);
+  write: (at: (operation: Operation, end?: End) => string) => string,
+): string => withMoments((moments) => write((operation, end = "return") => moments.at(operation, end)), clock);
 
-/** No reason if the history shows enough, else one. */
+/** The reasons for an unknown verdict: none if the history shows what a test needs, and otherwise this message. */
 export const unless = (isShown: boolean, message: string): UnknownReason[] =>
   isShown ? [] : [{ code: "nothing-to-judge", message }];

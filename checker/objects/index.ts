@@ -1,4 +1,5 @@
-// Checkers of whole objects. Each judges runs and files.
+// The checkers that judge an object, such as a bank or a lease, by rules of its own. Each works on the history of a
+// run, and also on a file that `minos check` reads.
 import { bank, bankWithOverdraft } from "./bank.js";
 import { nativeCounter, nativeSet } from "./collections.js";
 import { lease } from "./lease.js";

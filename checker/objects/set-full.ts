@@ -1,5 +1,8 @@
-// A set that only grows. A read may be stale, but the last one must show each element that was known before.
-// The definition is that of Jepsen's set-full: https://jepsen-io.github.io/jepsen/jepsen.checker.html#var-set-full
+// Judges a set that only grows, as Jepsen's set-full does. A read may be stale, but the last one must show each element
+// that was known before, because its add was acknowledged or a read showed it. Each element ends up as "stable" (the
+// last read shows it), "lost", or "never read". engines/direct/set-elements.ts follows the elements.
+//
+// The definition: https://jepsen-io.github.io/jepsen/jepsen.checker.html#var-set-full
 import { plural } from "../../common/index.js";
 import { itemAt, findLast, lazySequence, type Operation } from "../../history/index.js";
 import { isUnshown, lostFromStart } from "../checkers/set.js";
@@ -18,54 +21,67 @@ import { endNs, maxShown, unless } from "./common.js";
 const name = "set-full";
 
 /** Jepsen orders events by their places in the history, so no two are simultaneous. */
-const byPlace = (one: Operation): Operation => ({
-  ...one,
-  callNs: one.callEvent,
-  returnNs: one.outcome === "info" ? null : one.returnEvent,
+const withEventIndicesAsTimes = (operation: Operation): Operation => ({
+  ...operation,
+  callNs: operation.callEvent,
+  returnNs: operation.outcome === "info" ? null : operation.returnEvent,
 });
 
 function check(run: Recorded): CheckerResult {
   const { operations } = sequencesOf(run);
   const counts = { attempted: 0, stable: 0, lost: 0, never_read: 0, stale: 0, duplicated: 0, phantom: 0 };
   const violations: Violation[] = [];
-  let late = 0;
-  let kept = 0;
-  for (const { operations: own } of keysIn(operations)) {
-    const placed = lazySequence(own.length, (place) => byPlace(itemAt(own, place)));
-    // An element that no read has shown yet may only be late, so the read that counts must have an answer.
-    const isCutShort = findLast(own, (one) => one.function === "get")?.outcome !== "ok";
+  let mayBeLateCount = 0;
+  let addedAndStable = 0;
+
+  for (const { operations: ofKey } of keysIn(operations)) {
+    const retimed = lazySequence(ofKey.length, (index) => withEventIndicesAsTimes(itemAt(ofKey, index)));
+    // If the last read got no answer, an element that no read has shown may only be late, and not lost.
+    const isCutShort = findLast(ofKey, (operation) => operation.function === "get")?.outcome !== "ok";
     const lost: Found[] = [];
     let unshown: Element | undefined;
-    const found = trackElements(placed, run.initial, (element, reads) => {
+    const found = trackElements(retimed, run.initial, (element, reads) => {
       if (isUnshown(element)) unshown ??= element;
       const add = element.begun ?? element.denied;
       if (add === null && !element.isInitial) return;
+
       const shown = element.shownBy.at(-1);
       const absence = missed(element, reads);
       const mayBeLate = isCutShort && shown === undefined && (absence !== null || element.isInitial);
       const mistake = mayBeLate ? null : absence;
-      late += Number(mayBeLate);
+      mayBeLateCount += Number(mayBeLate);
+
       const isStable =
         shown !== undefined && shown === reads.findLast((read) => endNs(read) > (add?.callNs ?? -Infinity));
       counts.attempted += Number(add !== null);
-      counts[mistake?.kind === "lost" ? "lost" : isStable ? "stable" : "never_read"] += 1;
-      kept += Number(isStable && element.begun !== null);
+      if (mistake?.kind === "lost") counts.lost += 1;
+      else if (isStable) counts.stable += 1;
+      else counts.never_read += 1;
+      addedAndStable += Number(isStable && element.begun !== null);
       if (mistake?.kind === "lost" && lost.length < maxShown) lost.push(mistake);
       if (mistake?.kind === "stale") counts.stale += 1;
     });
+
     const duplicated = found.filter(({ kind }) => kind === "duplicated");
     counts.duplicated += duplicated.length;
     counts.phantom += found.filter(({ kind }) => kind === "phantom").length;
-    const withTimes = [...duplicated, ...lost]
-      .slice(0, maxShown)
-      .map((one) => ({ ...one, operations: one.operations.flatMap(({ index }) => operations.at(index) ?? []) }));
-    violations.push(...violationsOf(name, withTimes, own), ...(isCutShort ? [] : lostFromStart(name, unshown, own)));
+
+    // The messages need the operations with their real times.
+    const withTimes = [...duplicated, ...lost].slice(0, maxShown).map((finding) => ({
+      ...finding,
+      operations: finding.operations.flatMap(({ index }) => operations.at(index) ?? []),
+    }));
+    violations.push(
+      ...violationsOf(name, withTimes, ofKey),
+      ...(isCutShort ? [] : lostFromStart(name, unshown, ofKey)),
+    );
   }
-  const allowed = (count: number, what: string): string[] =>
-    count === 0 ? [] : [`elements that ${what}: ${count}; set-full allows that, and --model set does not`];
-  const unknown = unless(kept + violations.length > 0, "the last read shows no element that was added");
-  const cutShort = `the last read got no answer, and no earlier one shows ${plural(late, "element")}`;
-  if (late > 0) unknown.unshift(unknownReason("final-reads-missing", cutShort));
+
+  const allowed = (count: number, description: string): string[] =>
+    count === 0 ? [] : [`elements that ${description}: ${count}; set-full allows that, and --model set does not`];
+  const unknown = unless(addedAndStable + violations.length > 0, "the last read shows no element that was added");
+  const cutShort = `the last read got no answer, and no earlier one shows ${plural(mayBeLateCount, "element")}`;
+  if (mayBeLateCount > 0) unknown.unshift(unknownReason("final-reads-missing", cutShort));
   return {
     ...resultOf(name, violations, counts, unknown),
     message: `Elements: ${counts.stable} stable, ${counts.stale} of them after a stale read; ${counts.lost} lost; ${counts.never_read} never read.`,

@@ -1,5 +1,8 @@
-// Each acknowledged message comes out of its queue, and only messages that a client has sent do. Times do not count.
-// The definition is that of Jepsen's total-queue: https://jepsen-io.github.io/jepsen/jepsen.checker.html#var-total-queue
+// Judges a queue as Jepsen's total-queue does: each acknowledged message must come out, and only messages that a client
+// has sent may. Order and duplicates do not matter. Unlike Jepsen, Minos calls a missing message lost only if the queue
+// was found empty after it was acknowledged, and if indeterminate dequeues cannot account for it.
+//
+// The definition: https://jepsen-io.github.io/jepsen/jepsen.checker.html#var-total-queue
 import { itemAt, findLast, type Operation, type Sequence } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import type { Recorded } from "../common/judge-input.js";
@@ -17,50 +20,66 @@ import { endNs, maxShown, describeWith } from "./common.js";
 const name = "total-queue";
 
 /** The operations of one message. */
-type Message = { attempts: number; acknowledged: readonly Operation[]; taken: readonly Operation[] };
+interface Message {
+  /** How many enqueues tried to send it, whatever their outcome. */
+  readonly attempts: number;
+  /** The enqueues that succeeded. */
+  readonly acknowledged: readonly Operation[];
+  /** The dequeues that returned it. */
+  readonly taken: readonly Operation[];
+}
 
 function* messagesIn(operations: Sequence<Operation>): Generator<Message> {
   const mentions = new PlacesByValue(operations.length);
-  for (let place = 0, one; (one = operations.at(place)) !== undefined; place++)
-    mentions.add(isEnqueue(one) ? one.input : one.output, place);
+  for (let position = 0; position < operations.length; position++) {
+    const operation = itemAt(operations, position);
+    mentions.add(isEnqueue(operation) ? operation.input : operation.output, position);
+  }
+
   for (const [number, value] of mentions.values.entries()) {
-    const own = value === null ? [] : mentions.placesOf(number).map((place) => itemAt(operations, place));
-    const ok = (called: string) => own.filter((one) => one.outcome === "ok" && one.function === called);
-    yield { attempts: own.filter(isEnqueue).length, acknowledged: ok("enqueue"), taken: ok("dequeue") };
+    const ofMessage = value === null ? [] : mentions.placesOf(number).map((position) => itemAt(operations, position));
+    const ok = (called: string) =>
+      ofMessage.filter((operation) => operation.outcome === "ok" && operation.function === called);
+    yield { attempts: ofMessage.filter(isEnqueue).length, acknowledged: ok("enqueue"), taken: ok("dequeue") };
   }
 }
 
-const countOf = (missing: readonly Message[]): number =>
+const countMissing = (missing: readonly Message[]): number =>
   missing.reduce((sum, { acknowledged, taken }) => sum + acknowledged.length - taken.length, 0);
 
 const notDrained = "no client found the queue empty in the end, so it may still hold the missing messages";
 
+/** A violation for the first acknowledged copy of a message that did not come out, if there is one. */
 const lossOf = ({ acknowledged, taken }: Message, clock?: Clock): Violation[] =>
-  acknowledged.slice(taken.length, taken.length + 1).map((one) => {
-    const but =
+  acknowledged.slice(taken.length, taken.length + 1).map((enqueue) => {
+    const shortfall =
       taken.length === 0
         ? "no dequeue returned it"
         : `only ${taken.length} of its ${acknowledged.length} acknowledged copies came out`;
-    const message = describeWith(clock, (at) => `The ${subject(one)} was acknowledged ${at(one)}, but ${but}.`);
-    return violationAt("lost write", [name, "lost"], [one], message);
+    const message = describeWith(
+      clock,
+      (at) => `The ${subject(enqueue)} was acknowledged ${at(enqueue)}, but ${shortfall}.`,
+    );
+    return violationAt("lost write", [name, "lost"], [enqueue], message);
   });
 
-function surpriseOf(one: Operation, clock?: Clock): Violation {
+function unexpectedMessage(dequeue: Operation, clock?: Clock): Violation {
   const message = describeWith(
     clock,
-    (at) => `The ${subject(one)} returned ${show(one.output)} ${at(one)}, which no client tried to enqueue.`,
+    (at) =>
+      `The ${subject(dequeue)} returned ${show(dequeue.output)} ${at(dequeue)}, which no client tried to enqueue.`,
   );
-  return violationAt("value from nowhere", [name, "unexpected"], [one], message);
+  return violationAt("value from nowhere", [name, "unexpected"], [dequeue], message);
 }
 
 /**
  * The call of the last operation that found the queue empty for good: the end of a drain, or a last dequeue.
  * A message that was acknowledged later may still be in the queue.
  */
-function emptiedNs(own: Sequence<Operation>): number {
-  const last = findLast(own, (one) => !isEnqueue(one))?.index;
+function emptiedNs(operations: Sequence<Operation>): number {
+  const last = findLast(operations, (operation) => !isEnqueue(operation))?.index;
   const isEnd = ({ input, output, index }: Operation): boolean => output === null && (input !== null || index === last);
-  return findLast(answered(own, "dequeue"), isEnd)?.callNs ?? -Infinity;
+  return findLast(answered(operations, "dequeue"), isEnd)?.callNs ?? -Infinity;
 }
 
 function check(run: Recorded): CheckerResult {
@@ -68,10 +87,11 @@ function check(run: Recorded): CheckerResult {
   const counts = { attempted: 0, acknowledged: 0, ok: 0, lost: 0, unexpected: 0, duplicated: 0, recovered: 0 };
   const violations: Violation[] = [];
   const unknown: UnknownReason[] = [];
-  for (const { operations: own } of keysIn(sequencesOf(run).operations)) {
+
+  for (const { operations: ofKey } of keysIn(sequencesOf(run).operations)) {
     const missing: Message[] = [];
     const unexpected: Operation[] = [];
-    for (const { attempts, acknowledged, taken } of messagesIn(own)) {
+    for (const { attempts, acknowledged, taken } of messagesIn(ofKey)) {
       if (acknowledged.length > taken.length) missing.push({ attempts, acknowledged, taken });
       if (attempts === 0) unexpected.push(...taken.slice(0, maxShown - unexpected.length));
       counts.attempted += attempts;
@@ -80,19 +100,23 @@ function check(run: Recorded): CheckerResult {
       counts[attempts === 0 ? "unexpected" : "duplicated"] += Math.max(0, taken.length - attempts);
       counts.recovered += Math.max(0, Math.min(attempts, taken.length) - acknowledged.length);
     }
-    const lost = countOf(missing);
+
+    const lost = countMissing(missing);
     counts.lost += lost;
-    const open = selected(own, (called, outcome) => called === "dequeue" && outcome === "info").length;
-    const explanation = `messages that Jepsen counts as lost (${lost}) may have gone to indeterminate dequeues (${open})`;
-    const emptyNs = emptiedNs(own);
+    const unknownDequeues = selected(ofKey, (called, outcome) => called === "dequeue" && outcome === "info").length;
+    const explanation = `messages that Jepsen counts as lost (${lost}) may have gone to indeterminate dequeues (${unknownDequeues})`;
+
+    const emptyNs = emptiedNs(ofKey);
     const gone = missing
-      .map((one) => ({ ...one, acknowledged: one.acknowledged.filter((add) => endNs(add) < emptyNs) }))
+      .map((message) => ({ ...message, acknowledged: message.acknowledged.filter((add) => endNs(add) < emptyNs) }))
       .filter(({ acknowledged, taken }) => acknowledged.length > taken.length);
-    if (countOf(gone) > open) violations.push(...gone.slice(0, maxShown).flatMap((one) => lossOf(one, clock)));
-    else if (lost > open) unknown.push(unknownReason("final-reads-missing", notDrained));
+    if (countMissing(gone) > unknownDequeues)
+      violations.push(...gone.slice(0, maxShown).flatMap((message) => lossOf(message, clock)));
+    else if (lost > unknownDequeues) unknown.push(unknownReason("final-reads-missing", notDrained));
     else if (lost > 0) unknown.push(unknownReason("unknown-outcomes", explanation));
-    violations.push(...unexpected.map((one) => surpriseOf(one, clock)));
+    violations.push(...unexpected.map((dequeue) => unexpectedMessage(dequeue, clock)));
   }
+
   const message = `Messages: ${counts.acknowledged} acknowledged, ${counts.lost} lost, ${counts.duplicated} duplicated, ${counts.recovered} delivered without an acknowledgement.`;
   return { ...resultOf(name, violations, counts, unknown), message };
 }

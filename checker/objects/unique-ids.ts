@@ -1,4 +1,5 @@
-// No key gives an id twice. An id is the text of any JSON value, and ids need no order.
+// Judges a generator of unique ids: on one key, `generate` must never answer the same id twice. An id may be any JSON
+// value and is compared by its text, so 7 and "7" are the same id. Ids need not come in any order.
 import { itemAt } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
 import { answered, keysIn } from "../common/keys.js";
@@ -16,27 +17,33 @@ function check(run: Recorded): CheckerResult {
     .map(({ operations }) => answered(operations, "generate"))
     .filter(({ length }) => length > 0)
     .sort((one, other) => itemAt(one, 0).index - itemAt(other, 0).index);
-  const given = keys.reduce((sum, { length }) => sum + length, 0);
+  const idCount = keys.reduce((sum, { length }) => sum + length, 0);
+
   const violations: Violation[] = [];
   let repeats = 0;
-  for (const own of keys) {
-    const owners = new Map<string, number>();
-    for (let place = 0; place < own.length; place++) {
-      const one = itemAt(own, place);
-      const id = typeof one.output === "string" ? one.output : canonical(one.output);
-      const owner = getOrCreate(owners, id, () => place);
-      if (owner === place || (repeats += 1) > maxShown) continue;
-      const first = itemAt(own, owner);
+  for (const ofKey of keys) {
+    const firstIndexOf = new Map<string, number>();
+    for (let index = 0; index < ofKey.length; index++) {
+      const operation = itemAt(ofKey, index);
+      const id = typeof operation.output === "string" ? operation.output : canonical(operation.output);
+      const firstIndex = getOrCreate(firstIndexOf, id, () => index);
+      if (firstIndex === index) continue;
+      repeats += 1;
+      if (repeats > maxShown) continue;
+
+      const first = itemAt(ofKey, firstIndex);
       const message = describeWith(
         run.clock,
-        (at) => `The id ${id} was given twice: by ${nodeOf(first)} ${at(first)}, and by ${nodeOf(one)} ${at(one)}.`,
+        (at) =>
+          `The id ${id} was given twice: by ${nodeOf(first)} ${at(first)}, and by ${nodeOf(operation)} ${at(operation)}.`,
       );
-      const shape = nodeOf(first) === nodeOf(one) ? "one node" : "two nodes";
-      violations.push(violationAt("duplicate id", [name, shape], [first, one], message));
+      const shape = nodeOf(first) === nodeOf(operation) ? "one node" : "two nodes";
+      violations.push(violationAt("duplicate id", [name, shape], [first, operation], message));
     }
   }
-  const unknown = unless(given > keys.length, "fewer than two ids were given, so none could repeat");
-  return { ...resultOf(name, violations, { repeats }, unknown), message: `${given - repeats} ids differ.` };
+
+  const unknown = unless(idCount > keys.length, "fewer than two ids were given, so none could repeat");
+  return { ...resultOf(name, violations, { repeats }, unknown), message: `${idCount - repeats} ids differ.` };
 }
 
 export const uniqueIds = shapedModel(

@@ -1,5 +1,8 @@
-// "Valid" needs an observation. Writes alone always have a linearization, and so do writes that
-// follow all reads, or that were never acknowledged. A history that could not have shown a lost write is unknown.
+// The verdict "valid" needs an observation: an answer that could have contradicted the model.
+//
+// A history of writes alone always has a linearization, even if the system dropped every write. The same is true if
+// all reads come before the writes, or if no write was acknowledged. Such a history could not have shown a lost write,
+// so its verdict is "unknown".
 import { some, toArray, filter, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { KeySequence } from "../common/keys.js";
 import { unacknowledged } from "../common/model-traits.js";
@@ -21,19 +24,22 @@ export function unknownUnlessObserved<Judged extends CheckerResult>(
   keys: readonly KeySequence[],
 ): Judged {
   if (result.valid !== true) return result;
-  const evidence = keys.map(({ key, operations: own }, place) =>
+
+  const evidence = keys.map(({ key, operations: ofKey }, index) =>
     model.open((opened) => {
-      const roles = rolesOf(opened, own, initial, result.keys?.[place]?.linearization);
+      const roles = rolesOf(opened, ofKey, initial, result.keys?.[index]?.linearization);
       return evidenceOf(key, roles, provesWriteIn(opened, initial));
     }),
   );
   const written = evidence.filter(({ isWritten }) => isWritten);
   const unread = written.filter(({ isWriteRead }) => !isWriteRead);
-  const isRead = evidence.some((one) => one.isRead);
+  const isRead = evidence.some((ofKey) => ofKey.isRead);
+
   if (isRead && !evidence.some(({ isProved }) => isProved))
     return unobserved(result, some(operations, isAcknowledgedPut) ? onlyInitial(initial) : unacknowledged);
   if (!isRead || (unread.length === written.length && model.open((opened) => beginsEmpty(opened, initial))))
-    return unobserved(result, lackOf(operations, isRead, model));
+    return unobserved(result, describeMissingObservation(operations, isRead, model));
+
   if (unread.length === 0) return result;
   const names = unread.slice(0, 3).map(({ key }) => show(key));
   const named = `${names.join(", ")}${unread.length > 3 ? ", …" : ""}`;
@@ -55,13 +61,13 @@ const onlyInitial = (initial: JsonValue) => ({
  */
 function provesWriteIn<State>(model: Model<State>, initial: JsonValue): (operation: Operation) => boolean {
   const first = model.initial(initial);
-  const name = model.identify(first);
+  const initialIdentity = model.identify(first);
   return (operation) => {
     try {
       const after = model.step(first, operation);
       // The end of a drain changes only the model's note of its progress.
       const tookNothing = operation.function === "dequeue" && operation.output === null;
-      return after === "illegal" || (!tookNothing && model.identify(after.state) !== name);
+      return after === "illegal" || (!tookNothing && model.identify(after.state) !== initialIdentity);
     } catch {
       // A user's model does not expect this operation in this state.
       return true;
@@ -75,7 +81,7 @@ const unobserved = <Judged>(result: Judged, lack: Omit<UnknownReason, "code">): 
   unknown: [{ code: "nothing-to-judge", ...lack }],
 });
 
-/** Otherwise the first reads see data that the system could have lost. */
+/** Whether the model starts without data. If it has data, even a read before any write could show a loss. */
 function beginsEmpty<State>(model: Model<State>, initial: JsonValue): boolean {
   try {
     return model.identify(model.initial(initial)) === model.identify(model.initial(null));
@@ -85,6 +91,7 @@ function beginsEmpty<State>(model: Model<State>, initial: JsonValue): boolean {
   }
 }
 
+/** Tells which operations write and which observe. For a model that does not say so, probe.ts finds it out. */
 function* rolesOf<State>(
   model: Model<State>,
   operations: Sequence<Operation>,
@@ -126,18 +133,20 @@ function evidenceOf(key: JsonValue, roles: Iterable<Role>, provesWrite: (operati
 }
 
 /** Says what is missing, and how to get it. */
-function lackOf(operations: Sequence<Operation>, isRead: boolean, model: AnyModel) {
+function describeMissingObservation(operations: Sequence<Operation>, isRead: boolean, model: AnyModel) {
   if (!some(operations, ({ outcome }) => outcome === "ok")) return { message: nothingAnswered };
-  const lost = model.open((opened) => [
-    ...filter(operations, (one) => one.outcome !== "ok" && (opened.observes?.(one) ?? false)),
+
+  const unanswered = model.open((opened) => [
+    ...filter(operations, (operation) => operation.outcome !== "ok" && (opened.observes?.(operation) ?? false)),
   ]);
-  const failed = lost.filter(({ outcome }) => outcome === "fail").length;
-  const why = lost.length === 0 ? "" : ` (${failed} failed, ${lost.length - failed} indeterminate)`;
-  const [read, write] = some(operations, (one) => one.function === "enqueue")
+  const failed = unanswered.filter(({ outcome }) => outcome === "fail").length;
+  const why = unanswered.length === 0 ? "" : ` (${failed} failed, ${unanswered.length - failed} indeterminate)`;
+
+  const [read, write] = some(operations, (operation) => operation.function === "enqueue")
     ? ["dequeue", "an enqueue"]
     : ["read", "a write"];
   const missing = `no ${read} was answered${isRead ? ` after ${write} to its key had begun` : ""}`;
-  const cause = lost.length === 0 ? "" : "find out why they got no answer, and ";
+  const cause = unanswered.length === 0 ? "" : "find out why they got no answer, and ";
   return {
     message: `${missing}${why}, so no answer could show a lost write`,
     advice: `${cause}end the test with a ${read} of each key that is repeated until it succeeds`,

@@ -1,24 +1,27 @@
-// Finds out which operations of a user's model observe its state. It replays a linearization, and
-// tries each answered operation with other answers and in other states.
+// Finds out which operations of a user's model observe its state, because such a model need not say so.
+//
+// An operation observes if the model could have rejected its answer. So this file replays a linearization, and tries
+// each answered operation with other answers and in other states, to see whether the model ever calls it illegal.
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { Model } from "../common/model.js";
 
 export interface Role {
   readonly operation: Operation;
-  /** It may change the state. */
+  /** Whether the operation may change the state. */
   readonly writes: boolean;
-  /** It was answered, and the model could have rejected that answer. */
+  /** Whether the operation was answered, and the model could have rejected that answer. */
   readonly observes: boolean;
 }
 
 /** An operation is tried in this many of the first states. */
 const statesKept = 8;
-/** It is also repeated, because a semaphore refuses only after some acquires. */
+/** An operation is also applied this many times in a row, because a semaphore refuses only after some acquires. */
 const repeats = 16;
-const farAway = 2 ** 40;
-const stranger = "\u0000another answer";
+/** The number and the string from which wrong answers are built. No real answer is likely to contain them. */
+const hugeOffset = 2 ** 40;
+const unlikelyAnswer = "\u0000another answer";
 
-/** `linearization` holds Operation.index. */
+/** Yields the role of each operation in `linearization`, which lists them by `Operation.index`. */
 export function* probedRoles<State>(
   model: Model<State>,
   operations: readonly Operation[],
@@ -28,10 +31,12 @@ export function* probedRoles<State>(
   const byIndex = new Map(operations.map((operation) => [operation.index, operation]));
   let state = model.initial(initial);
   const earlier = [state];
+
   for (const index of linearization) {
     const operation = byIndex.get(index);
     const after = operation === undefined ? "illegal" : model.step(state, operation);
     if (operation === undefined || after === "illegal") continue;
+
     const writes = model.identify(after.state) !== model.identify(state);
     // A write that answers null has told nothing, even if the model allows it to tell more.
     const answers = writes && operation.output === null ? [] : otherAnswers(operation.output);
@@ -39,8 +44,9 @@ export function* probedRoles<State>(
     const observes =
       operation.outcome === "ok" &&
       (answers.some((output) => isRejected(model, before, { ...operation, output }, 1)) ||
-        earlier.some((other) => isRejected(model, other, operation, 1)) ||
+        earlier.some((earlierState) => isRejected(model, earlierState, operation, 1)) ||
         isRejected(model, after.state, operation, repeats));
+
     yield { operation, writes, observes };
     state = after.state;
     if (writes && earlier.length < statesKept) earlier.push(state);
@@ -62,16 +68,16 @@ function isRejected<State>(model: Model<State>, from: State, operation: Operatio
 }
 
 function otherAnswers(output: JsonValue): readonly JsonValue[] {
-  if (output === null) return [stranger, farAway];
-  const emptied = Array.isArray(output) ? [[], [...output, ...output, stranger]] : [];
-  return [shifted(output, farAway), shifted(output, -farAway), ...emptied];
+  if (output === null) return [unlikelyAnswer, hugeOffset];
+  const emptied = Array.isArray(output) ? [[], [...output, ...output, unlikelyAnswer]] : [];
+  return [shifted(output, hugeOffset), shifted(output, -hugeOffset), ...emptied];
 }
 
 /** A value of the same shape, in which every part differs. */
-function shifted(value: JsonValue, by: number): JsonValue {
-  if (typeof value === "number") return value + by;
+function shifted(value: JsonValue, offset: number): JsonValue {
+  if (typeof value === "number") return value + offset;
   if (typeof value === "boolean") return !value;
-  if (value === null || typeof value === "string") return stranger;
-  if (Array.isArray(value)) return (value as readonly JsonValue[]).map((item) => shifted(item, by));
-  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, shifted(item, by)]));
+  if (value === null || typeof value === "string") return unlikelyAnswer;
+  if (Array.isArray(value)) return (value as readonly JsonValue[]).map((item) => shifted(item, offset));
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, shifted(item, offset)]));
 }

@@ -1,48 +1,59 @@
-// Sets and queues for `verifyLinearization`, whose cost does not grow with their size. They change
-// their state in place, so each serves one replay.
+// The verifier's own specifications of sets and queues (see verifier.ts). The models of checker/models/ copy their
+// whole state in each step, which takes too long for a large collection. These specifications change one hidden state
+// in place instead, so each of them serves for a single replay.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { part, text, type Specification } from "./verifier.js";
 
-const name = (value: JsonValue): string | number => (typeof value === "number" ? value : text(value));
+/** A key for a Map that is equal for equal values. */
+const keyOf = (value: JsonValue): string | number => (typeof value === "number" ? value : text(value));
 const items = (value: JsonValue): readonly JsonValue[] => (Array.isArray(value) ? (value as readonly JsonValue[]) : []);
 
-const replay = (isLegal: (operation: Operation) => boolean): Specification<true> => ({
+/** Wraps a function that applies an operation to its own state. The visible state is always `true`. */
+const specificationFrom = (isLegal: (operation: Operation) => boolean): Specification<true> => ({
   initial: true,
   step: (_, operation) => isLegal(operation) || undefined,
   text: () => "that the operations before it leave",
 });
 
 export function setSpecification(initial: JsonValue): Specification<true> {
-  // By element: 0 if it is absent, else the last step that added or showed it. An array is much faster than a Map.
-  const whole = [] as number[];
-  const others = new Map<string | number, number>();
+  // For each element: 0 if it is absent, or else the last step that added or showed it. Non-negative integers are kept
+  // in an array, which is much faster than a Map.
+  const byInteger = [] as number[];
+  const byKey = new Map<string | number, number>();
   let size = 0;
-  let now = 1;
-  /** Returns the step before. */
+  let currentStep = 1;
+
+  /** Stores a step for an element, and returns the step that was stored before. */
   const mark = (item: JsonValue, step: number): number => {
-    const isWhole = typeof item === "number" && (item & 0x7fffffff) === item;
-    const before = (isWhole ? whole[item] : others.get(name(item))) ?? 0;
-    if (isWhole) whole[item] = step;
-    else others.set(name(item), step);
+    const isSmallInteger = typeof item === "number" && (item & 0x7fffffff) === item;
+    const before = (isSmallInteger ? byInteger[item] : byKey.get(keyOf(item))) ?? 0;
+    if (isSmallInteger) byInteger[item] = step;
+    else byKey.set(keyOf(item), step);
     size += Math.sign(step) - Math.sign(before);
     return before;
   };
-  for (const item of items(initial)) mark(item, now);
+  for (const item of items(initial)) mark(item, currentStep);
+
+  /** Whether a get may show this element: it is in the set, and the same get has not shown it already. */
   const isNewlyShown = (item: JsonValue): boolean => {
-    const before = mark(item, now);
-    return before > 0 && before < now;
+    const before = mark(item, currentStep);
+    return before > 0 && before < currentStep;
   };
-  return replay(({ function: called, input, output, outcome }) => {
-    now += 1;
+
+  return specificationFrom(({ function: called, input, output, outcome }) => {
+    currentStep += 1;
     if (called === "get")
       return outcome !== "ok" || (items(output).length === size && items(output).every(isNewlyShown));
-    const had = mark(input, called === "remove" ? 0 : now) > 0;
-    if (called === "contains" && !had) mark(input, 0);
-    return outcome !== "ok" || output === null || output === (called === "add" ? !had : had);
+    const wasPresent = mark(input, called === "remove" ? 0 : currentStep) > 0;
+    if (called === "contains" && !wasPresent) mark(input, 0);
+    return outcome !== "ok" || output === null || output === (called === "add" ? !wasPresent : wasPresent);
   });
 }
 
-/** Whether the answered dequeues of each drain come in their order. */
+/**
+ * Returns a test of whether the answered dequeues of each drain come in their order.
+ * A drain is one request that empties the queue, recorded as several dequeues with the input `{drain, place}`.
+ */
 function drainOrder(placeOf: (dequeue: Operation) => number): (dequeue: Operation) => boolean {
   const reached = new Map<JsonValue, number>();
   return (dequeue) => {
@@ -55,30 +66,36 @@ function drainOrder(placeOf: (dequeue: Operation) => number): (dequeue: Operatio
 }
 
 export function queueSpecification(initial: JsonValue): Specification<true> {
-  const line = items(initial).map(name);
+  const elements = items(initial).map(keyOf);
   const isInTurn = drainOrder(({ input, output }) => (output === null ? Infinity : Number(part(input, "place"))));
   let head = 0;
-  return replay((operation) => {
+  return specificationFrom((operation) => {
     const { function: called, input, output, outcome } = operation;
-    if (called === "enqueue") return line.push(name(input)) > 0;
-    const oldest = head < line.length ? line[head++] : null;
-    return outcome !== "ok" || (oldest === (output === null ? null : name(output)) && isInTurn(operation));
+    if (called === "enqueue") {
+      elements.push(keyOf(input));
+      return true;
+    }
+    const oldest = head < elements.length ? elements[head++] : null;
+    return outcome !== "ok" || (oldest === (output === null ? null : keyOf(output)) && isInTurn(operation));
   });
 }
 
-/** What an unknown dequeue took is decided when the queue is next found empty. */
+/** An indeterminate dequeue may have taken any element. Which one is left open until the queue is next found empty. */
 export function unorderedQueueSpecification(initial: JsonValue): Specification<true> {
-  /** Since the queue was last empty: 1 for a copy that no dequeue has returned, -1 for an unknown dequeue. */
+  /** What happened since the queue was last empty: 1 for a copy that is inside, -1 for an indeterminate dequeue. */
   let changes: number[] = [];
+  /** For each value, the indices of its copies in `changes`. */
   const copies = new Map<string | number, number[]>();
   const put = (value: JsonValue): void => {
-    const places = copies.get(name(value)) ?? [];
-    places.push(changes.push(1) - 1);
-    copies.set(name(value), places);
+    const indices = copies.get(keyOf(value)) ?? [];
+    indices.push(changes.push(1) - 1);
+    copies.set(keyOf(value), indices);
   };
+
   for (const item of items(initial)) put(item);
   const isInTurn = drainOrder(({ output }) => Number(output === null));
-  return replay((operation) => {
+
+  return specificationFrom((operation) => {
     const { function: called, input, output, outcome } = operation;
     if (called === "enqueue") put(input);
     else if (outcome !== "ok") changes.push(-1);
@@ -88,10 +105,10 @@ export function unorderedQueueSpecification(initial: JsonValue): Specification<t
       copies.clear();
       return left === 0 && isInTurn(operation);
     } else {
-      // The newest copy, because more unknown dequeues can have taken an older one.
-      const place = copies.get(name(output))?.pop();
-      if (place !== undefined) changes[place] = 0;
-      return place !== undefined && isInTurn(operation);
+      // Take the newest copy, because more indeterminate dequeues can have taken an older one.
+      const index = copies.get(keyOf(output))?.pop();
+      if (index !== undefined) changes[index] = 0;
+      return index !== undefined && isInTurn(operation);
     }
     return true;
   });

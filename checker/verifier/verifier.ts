@@ -1,14 +1,18 @@
-// Checks the engines' answers from the operations alone. It shares no code with them, not even the
-// register model. This file replays a linearization; verifier-core.ts checks a violation's core.
+// The verifier checks the engines' answers from the operations alone, so that a bug in an engine cannot give a wrong
+// verdict. It shares no code with the engines, not even the register model or the helpers for JSON.
+//
+// This file replays a linearization, and verifier-core.ts checks the core of a violation.
 import type { JsonValue, Operation, Sequence } from "../../history/index.js";
 
 /** A model whose `step` returns the next state, or undefined if the answer is illegal. */
 export interface Specification<State> {
   readonly initial: State;
   readonly step: (state: State, operation: Operation) => State | undefined;
+  /** Gives equal states the same text. */
   readonly text: (state: State) => string;
 }
 
+/** The JSON of a value with its fields sorted, so that equal values have equal texts. */
 export function text(value: JsonValue | undefined): string {
   if (Array.isArray(value)) return `[${value.map((item: JsonValue) => text(item)).join()}]`;
   if (value === null || typeof value !== "object") return JSON.stringify(value) ?? "undefined";
@@ -16,32 +20,41 @@ export function text(value: JsonValue | undefined): string {
   return `{${Object.entries(value).map(field).sort().join()}}`;
 }
 
+/** A field of an object. Undefined if the value is no object or lacks the field. */
 export function part(value: JsonValue, name: string): JsonValue | undefined {
   return value !== null && typeof value === "object" && !Array.isArray(value)
     ? (value as { readonly [name: string]: JsonValue })[name]
     : undefined;
 }
 
-function same(one: JsonValue | undefined, other: JsonValue): boolean {
-  return one === other || (typeof other === "object" && text(one) === text(other));
+function same(left: JsonValue | undefined, right: JsonValue): boolean {
+  return left === right || (typeof right === "object" && text(left) === text(right));
 }
 
 function stepRegister(state: JsonValue, { function: name, input, output, outcome }: Operation): JsonValue | undefined {
   const answered = outcome === "ok";
   if (name === "get") return !answered || same(output, state) ? state : undefined;
+
   const seen = answered ? part(output, name === "put" ? "previous" : "observed") : undefined;
   if (seen !== undefined && !same(seen, state)) return undefined;
   if (name === "put") return input;
+
   const equal = same(part(input, "expected"), state);
   const status = answered ? part(output, "status") : "ok";
   if (status === "ok") return equal ? part(input, "new") : undefined;
-  return (status === "not-found" ? state === null : !equal) ? state : undefined;
+  const isRightFailure = status === "not-found" ? state === null : !equal;
+  return isRightFailure ? state : undefined;
 }
 
 export const registerSpecification = (initial: JsonValue) => ({ initial, step: stepRegister, text });
-const named = (index: number): string => `operation ${index}`; // called: a text in a loop is made ahead, every time
 
-/** What is wrong with a claimed linearization, or null. `order` holds Operation.index. */
+/** This is a function because a template string in the loop would be built for every operation. */
+const named = (index: number): string => `operation ${index}`;
+
+/**
+ * Says what is wrong with a claimed linearization, or returns null if it is right. `order` lists operations by their
+ * `Operation.index`. It must hold every answered operation once, respect real time, and be legal in each step.
+ */
 export function verifyLinearization<State>(
   { initial, step, text: show }: Specification<State>,
   operations: Sequence<Operation>,
@@ -49,20 +62,22 @@ export function verifyLinearization<State>(
 ): string | null {
   const indices = new Float64Array(operations.length);
   const marks = new Uint8Array(operations.length);
-  for (let place = 0; place < operations.length; place++) {
-    const operation = operations.at(place);
-    indices[place] = operation?.index ?? NaN;
-    if (operation?.outcome === "ok") marks[place] = required;
+  for (let position = 0; position < operations.length; position++) {
+    const operation = operations.at(position);
+    indices[position] = operation?.index ?? NaN;
+    if (operation?.outcome === "ok") marks[position] = required;
   }
-  const placeOf = finderIn(indices);
+
+  const positionOf = finderIn(indices);
   let state = initial;
   let latestCallNs = -Infinity;
-  for (let at = 0; at < order.length; at++) {
-    const index = order[at] ?? -1;
-    const place = placeOf(index);
-    const operation = place < 0 ? undefined : operations.at(place);
-    if (operation === undefined || marks[place] === placed) return `${named(index)} is unknown or stands twice`;
-    marks[place] = placed;
+  for (let rank = 0; rank < order.length; rank++) {
+    const index = order[rank] ?? -1;
+    const position = positionOf(index);
+    const operation = position < 0 ? undefined : operations.at(position);
+    if (operation === undefined || marks[position] === placed) return `${named(index)} is unknown or stands twice`;
+    marks[position] = placed;
+
     if (operation.outcome === "fail") return `${named(index)} did not happen`;
     latestCallNs = Math.max(latestCallNs, operation.callNs);
     if ((operation.returnNs ?? Infinity) < latestCallNs) return `${named(index)} stands too late`;
@@ -70,27 +85,39 @@ export function verifyLinearization<State>(
     if (after === undefined) return `${named(index)} cannot answer so in state ${show(state)}`;
     state = after;
   }
+
   const missing = indices[marks.indexOf(required)];
   return missing === undefined ? null : `${named(missing)} is missing`;
 }
 
+/** The marks of an operation: it is answered and must still come, or it has come. */
 const required = 1;
 const placed = 2;
 
-/** Finds the place of an index, or -1. Indices nearly always ascend, and an order stays near its last one. */
+/** How many neighbours of the last result `finderIn` looks at before it starts a binary search. */
+const maxNeighbours = 32;
+
+/**
+ * Returns a function that finds the position of a value in `indices`, or -1. The indices nearly always ascend, and each
+ * lookup is close to the one before. So it walks from the last result, then bisects, and only then builds a map.
+ */
 function finderIn(indices: Float64Array): (index: number) => number {
-  let places: Map<number, number> | null = null;
+  let positions: Map<number, number> | null = null;
   let near = 0;
   return (index) => {
-    for (let tries = 0; tries < 32 && indices[near] !== index; tries++)
+    for (let tries = 0; tries < maxNeighbours && indices[near] !== index; tries++)
       near += (indices[near] ?? Infinity) < index ? 1 : -1;
+
     for (let low = 0, high = indices.length; low < high && indices[near] !== index;) {
       near = (low + high) >> 1;
       if ((indices[near] ?? Infinity) < index) low = near + 1;
       else high = near;
     }
-    if (indices[near] !== index)
-      near = (places ??= new Map(Array.from(indices, (one, at) => [one, at]))).get(index) ?? -1;
+
+    if (indices[near] !== index) {
+      positions ??= new Map(Array.from(indices, (known, position) => [known, position]));
+      near = positions.get(index) ?? -1;
+    }
     return near;
   };
 }

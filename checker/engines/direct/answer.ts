@@ -1,33 +1,36 @@
-// What the direct checks of sets, counters and queues share: their answer, and their view of an operation.
+// What the direct checks of sets, counters and queues (see index.ts) share: the type of their answer, their view of an
+// operation, and helpers that build findings. A "position" is an index into the key's list of operations.
 import { itemAt, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
 import { grouped } from "../../common/values.js";
 import type { ViolationClass } from "../../common/verdict.js";
 import type { Claim } from "../../explain/claims.js";
 
-/** A violation before it has a message. */
+/** A finding: a violation that has no message yet. */
 export interface Found {
-  /** Tells the violations of one model apart. */
+  /** A short label, such as "lost" or "phantom", that tells the findings of one model apart. */
   readonly kind: string;
+  /** The class that the user sees, such as "lost write". */
   readonly name: ViolationClass;
-  /** A few operations that show it. The last one gave the answer that is wrong. */
+  /** A few operations that show the violation. The last one gave the answer that is wrong. */
   readonly operations: readonly Operation[];
+  /** The facts from which the message is written. */
   readonly claims: readonly Claim[];
 }
 
 export type DirectAnswer =
   /** `order` holds positions in the input. */
   | { readonly kind: "linearizable"; readonly order: readonly number[] | Int32Array }
-  /** At least one finding. */
+  /** `found` has at least one finding. */
   | { readonly kind: "violation"; readonly found: readonly Found[] }
-  /** `proved` is less than linearizability. It is a sentence without a full stop. */
+  /** Only a property weaker than linearizability is proved. `proved` states it, as a sentence without a full stop. */
   | { readonly kind: "undecided"; readonly proved: string };
 
-/** An operation that may have happened. */
+/** An operation that may have happened, with its position and its interval. */
 export interface Step {
   readonly operation: Operation;
   readonly position: number;
   readonly callNs: number;
-  /** Infinity if it is indeterminate. */
+  /** The time of the return, or Infinity if the operation is indeterminate. */
   readonly endNs: number;
 }
 
@@ -36,7 +39,7 @@ export function stepAt(operations: Sequence<Operation>, position: number): Step 
   return { operation, position, callNs: operation.callNs, endNs: operation.returnNs ?? Infinity };
 }
 
-/** A step that is kept for long. It makes its operation on demand. */
+/** A step that builds its `Operation` only on demand, so that a long history can keep many steps in little memory. */
 export class SmallStep implements Step {
   readonly callNs: number;
   readonly endNs: number;
@@ -45,7 +48,9 @@ export class SmallStep implements Step {
     private readonly operations: Sequence<Operation>,
     readonly position: number,
   ) {
-    ({ callNs: this.callNs, endNs: this.endNs } = stepAt(operations, position));
+    const step = stepAt(operations, position);
+    this.callNs = step.callNs;
+    this.endNs = step.endNs;
   }
 
   get operation(): Operation {
@@ -53,40 +58,60 @@ export class SmallStep implements Step {
   }
 }
 
-/** Compares times, which may be infinite. */
-export const earlier = (one: number, other: number): number => (one < other ? -1 : one > other ? 1 : 0);
+/** A comparator for times. Subtraction would not do, because two infinite times would give NaN. */
+export function earlier(one: number, other: number): number {
+  if (one < other) return -1;
+  return one > other ? 1 : 0;
+}
+
 export const byCall = (one: Step, other: Step): number => one.callNs - other.callNs;
 export const byEnd = (one: Step, other: Step): number => earlier(one.endNs, other.endNs);
 
 /** A counterexample lists at most so many operations. */
 export const maxShown = 10;
 
-/** A finding without a simple reason. Of the `involved` operations, the last answer is blamed. */
+/** A finding for operations that have no order, but no simple reason for it. The last answer among them is blamed. */
 export function unexplained(involved: readonly (Step | null | undefined)[]): Found {
-  const operations = [...new Map(involved.flatMap((step) => (step ? [[step.position, step.operation]] : []))).values()]
+  const byPosition = new Map<number, Operation>();
+  for (const step of involved) if (step) byPosition.set(step.position, step.operation);
+
+  const operations = [...byPosition.values()]
     .sort((one, other) => earlier(one.returnNs ?? -Infinity, other.returnNs ?? -Infinity))
     .slice(-maxShown);
   return { kind: "order", name: "wrong answer", operations, claims: [{ says: "no place" }] };
 }
 
-/** The earliest finding of each class, in order of time. One mistake repeats all through a history. */
+/**
+ * Turns findings into an answer, or returns null if there are none. Only the earliest finding of each class is kept,
+ * because one mistake tends to repeat all through a history.
+ */
 export function refuted(findings: readonly Found[]): DirectAnswer | null {
   const endOf = ({ operations }: Found): number => operations.at(-1)?.returnNs ?? Infinity;
   const sorted = findings.toSorted((one, other) => earlier(endOf(one), endOf(other)));
-  const found = [...grouped(sorted, ({ name }) => name).values()].flatMap((own) => own.slice(0, 1));
+  const found = [...grouped(sorted, ({ name }) => name).values()].flatMap((ofClass) => ofClass.slice(0, 1));
+
   // A finding without a reason adds nothing to one that has a reason.
   const explained = found.filter(({ kind }) => kind !== "order");
   return found.length === 0 ? null : { kind: "violation", found: explained.length > 0 ? explained : found };
 }
 
-/** An answer shows a value before any operation that can have put it there began. `denied` tried, and failed. */
-export function phantom(value: JsonValue, seen: Operation, denied: Operation | null, late: Operation | null): Found {
+/**
+ * The finding that the operation `seen` returned a value before anything that can have put it there began.
+ * `denied` is a write of that value that failed, and `lateWrite` one that began too late.
+ */
+export function phantom(
+  value: JsonValue,
+  seen: Operation,
+  denied: Operation | null,
+  lateWrite: Operation | null,
+): Found {
   const kind = "phantom";
   const seenBy = seen.index;
   if (denied !== null && denied.callNs <= (seen.returnNs ?? Infinity)) {
     const claim: Claim = { says: "denied", value, seenBy, operation: denied.index };
     return { kind, name: "read of a failed write", operations: [denied, seen], claims: [claim] };
   }
-  const operations = late === null ? [seen] : [late, seen];
+
+  const operations = lateWrite === null ? [seen] : [lateWrite, seen];
   return { kind, name: "value from nowhere", operations, claims: [{ says: "from nowhere", value, seenBy }] };
 }

@@ -1,52 +1,63 @@
-// Builds a linearization of a counter from one answer to the next. Between two answers it needs
-// additions whose sum is the difference. It takes those that must end first, and an indeterminate
-// addition only as a last resort, because that one stays available for ever.
+// Builds a linearization of a counter, from one answer to the next. An "answer" here is an operation that shows the
+// counter's total. Between two answers, the order needs additions whose sum is the difference of their totals. It takes
+// those that must end first. An indeterminate ("unknown") addition is the last resort, because it stays available for
+// ever and may be needed later.
 //
-// With equal amounts this choice is never wrong: any other choice can be exchanged for it. With
-// other amounts, a dead end takes back some of the last choices, for a limited amount of work.
+// If all amounts are equal, this choice is never wrong: any other choice can be exchanged for it. With different
+// amounts it can be, so at a dead end the search takes back some of its last choices, for a limited amount of work.
 import { pickWhere, itemAt, lazySequence, filter, type Sequence } from "../../../history/index.js";
 import { addTo, grouped } from "../../common/values.js";
 import { byCall, byEnd, type Step } from "./answer.js";
 import { showsTotal } from "./counter-bounds.js";
 
+/** What an operation adds to the counter. A get adds 0. */
 export const amountOf = ({ operation }: Step): number => (operation.function === "add" ? Number(operation.input) : 0);
-/** The total that an answer says was there before its operation. */
+/** The total that was there before an answer's own addition. */
 export const totalBefore = (step: Step): number => Number(step.operation.output) - amountOf(step);
 
-/** The state after some answers. The lists hold what was called by then and is not placed yet. */
+/** A state of the search, just after an answer. */
 interface Point {
   readonly total: number;
+  /** The answers, and the acknowledged additions without a total, that have been called but are not placed yet. */
   readonly answers: readonly Step[];
   readonly adds: readonly Step[];
+  /** The indices of the first answer and the first addition that these lists have not taken in yet. */
   readonly nextAnswer: number;
   readonly nextAdd: number;
   /** How many unknown additions of each amount are used up. */
   readonly used: readonly number[];
-  /** The operations since the point before. */
+  /** The operations that were placed since the previous point. */
   readonly placed: readonly Step[];
 }
 
-/** A part of the acknowledged additions that may come before an answer. */
+/** A partial decision on which acknowledged additions come before an answer. */
 interface Choice {
+  /** The index of the next addition to decide on. */
   readonly next: number;
+  /** The sum that is still needed to reach the answer's total. */
   readonly missing: number;
-  /** What is called after this cannot come before the answer. */
+  /** An addition that is called after this time cannot come before the answer. */
   readonly untilNs: number;
+  /** The amounts that were passed over. A later addition of such an amount would be no better. */
   readonly passed: readonly number[];
+  /** The additions taken so far, as a linked list. */
   readonly taken: { readonly add: Step; readonly rest: Choice["taken"] } | null;
 }
 
-/** So many of the last choices can be taken back. */
+/** The search can take back at least this many of its last choices. */
 const maxTakenBack = 256;
-/** The work for one dead end, for one list of choices, and on average for one operation. */
-const workOfDeadEnd = 300_000;
-const workOfChoices = 4_000;
-const workOfOperation = 60;
+/** Work is counted in choices tried. The search gives up if this much of it brings no progress. */
+const workPerDeadEnd = 300_000;
+/** The limit for finding the additions before one answer. */
+const workPerChoiceList = 4_000;
+/** The limit for the whole search grows by this much with each operation. */
+const workPerOperation = 60;
+/** Only the unknown additions of this many different amounts are considered. */
 const maxAmounts = 200;
 
 /**
- * A linearization as positions, or the operations at which the attempt got stuck. `steps` are in
- * order of call. `sign` is that of all amounts, or 0 if they have both signs.
+ * Returns a linearization as positions, or the operations at which the attempt got stuck. `steps` are in order of call.
+ * `sign` is that of all amounts, or 0 if they have both signs. `areEqual` says that all amounts are the same.
  */
 export function orderOfCounter(
   steps: Sequence<Step>,
@@ -56,54 +67,62 @@ export function orderOfCounter(
 ): { readonly order: readonly number[] } | { readonly stuck: readonly Step[] } {
   const moves = new Moves(steps, sign, areEqual);
   const order: number[] = [];
-  const open: { readonly ways: Iterator<Point, void>; readonly point: Point; readonly length: number }[] = [];
+  const stack: { readonly ways: Iterator<Point, void>; readonly point: Point; readonly length: number }[] = [];
   const deadEnds = new DeadEnds();
   let point: Point | null = { total: start, answers: [], adds: [], nextAnswer: 0, nextAdd: 0, used: [], placed: [] };
   let furthest = { point, length: -1, work: 0 };
-  const allowed = 4 * workOfDeadEnd + workOfOperation * steps.length;
-  const hasWorkLeft = (): boolean => areEqual || moves.work < Math.min(allowed, furthest.work + workOfDeadEnd);
+
+  const allowed = 4 * workPerDeadEnd + workPerOperation * steps.length;
+  const hasWorkLeft = (): boolean => areEqual || moves.work < Math.min(allowed, furthest.work + workPerDeadEnd);
+
   while (hasWorkLeft()) {
     if (point !== null) {
       for (const { position } of point.placed) order.push(position);
       const rest = moves.restAfter(point);
       if (rest !== null) return { order: order.concat(rest.map(({ position }) => position)) };
       if (order.length > furthest.length) furthest = { point, length: order.length, work: moves.work };
-      if (areEqual || open.length === 2 * maxTakenBack) open.splice(0, maxTakenBack);
-      open.push({ ways: moves.from(point), point, length: order.length });
+      if (areEqual || stack.length === 2 * maxTakenBack) stack.splice(0, maxTakenBack);
+      stack.push({ ways: moves.from(point), point, length: order.length });
     }
-    const last = open.at(-1);
+
+    const last = stack.at(-1);
     if (last === undefined) break;
     order.length = last.length;
-    const way = last.ways.next();
-    point = way.done === true ? null : way.value;
-    if (point === null) for (const dead of open.splice(-1)) deadEnds.add(dead.point);
+    const next = last.ways.next();
+    point = next.done === true ? null : next.value;
+    if (point === null) for (const dead of stack.splice(-1)) deadEnds.add(dead.point);
     else if (deadEnds.has(point)) point = null;
   }
+
   return { stuck: [...furthest.point.placed, ...moves.candidates(moves.loaded(furthest.point).answers)] };
 }
 
-/** The points from which no order goes on. To have used more unknown additions never helps. */
+/**
+ * Remembers the points from which no order goes on. An equal point that has used more unknown additions is dead too.
+ */
 class DeadEnds {
   readonly #used = new Map<string, (readonly number[])[]>();
   #lastAnswer = -1;
 
-  #nameOf({ answers, adds, nextAnswer, nextAdd, total }: Point): string {
+  #keyOf({ answers, adds, nextAnswer, nextAdd, total }: Point): string {
     return `${nextAnswer} ${nextAdd} ${total} ${[...answers, ...adds].map(({ position }) => position).join()}`;
   }
 
   add(point: Point): void {
     if (point.nextAnswer > this.#lastAnswer + maxTakenBack) this.#used.clear();
     this.#lastAnswer = Math.max(this.#lastAnswer, point.nextAnswer);
-    addTo(this.#used, this.#nameOf(point), point.used);
+    addTo(this.#used, this.#keyOf(point), point.used);
   }
 
   has(point: Point): boolean {
-    const dead = point.nextAnswer > this.#lastAnswer ? undefined : this.#used.get(this.#nameOf(point));
-    return dead?.some((used) => used.every((count, at) => count <= (point.used[at] ?? 0))) ?? false;
+    const dead = point.nextAnswer > this.#lastAnswer ? undefined : this.#used.get(this.#keyOf(point));
+    return dead?.some((used) => used.every((count, index) => count <= (point.used[index] ?? 0))) ?? false;
   }
 }
 
+/** Generates the successors of a point. */
 class Moves {
+  /** How many choices were tried so far. */
   work = 0;
   readonly #answers: Sequence<Step>;
   readonly #adds: Sequence<Step>;
@@ -126,24 +145,26 @@ class Moves {
   /** The remaining additions, if no answer remains. */
   restAfter({ answers, adds, nextAnswer, nextAdd }: Point): readonly Step[] | null {
     if (answers.length > 0 || nextAnswer < this.#answers.length) return null;
-    return [...adds, ...lazySequence(this.#adds.length - nextAdd, (at) => itemAt(this.#adds, nextAdd + at))].sort(
+    return [...adds, ...lazySequence(this.#adds.length - nextAdd, (index) => itemAt(this.#adds, nextAdd + index))].sort(
       byCall,
     );
   }
 
-  /** Takes in all that is called before the first remaining answer ends. */
+  /** The point's lists, extended by everything that is called before the first remaining answer ends (`untilNs`). */
   loaded(point: Point) {
     const answers = [...point.answers];
     const adds = [...point.adds];
     let { nextAnswer, nextAdd } = point;
     let untilNs = answers.reduce((min, { endNs }) => Math.min(min, endNs), Infinity);
-    for (let one = this.#answers.at(nextAnswer); one !== undefined && one.callNs <= untilNs;) {
-      answers.push(one);
-      untilNs = Math.min(untilNs, one.endNs);
-      one = this.#answers.at(++nextAnswer);
+
+    for (let answer = this.#answers.at(nextAnswer); answer !== undefined && answer.callNs <= untilNs;) {
+      answers.push(answer);
+      untilNs = Math.min(untilNs, answer.endNs);
+      answer = this.#answers.at(++nextAnswer);
     }
-    for (let one = this.#adds.at(nextAdd); one !== undefined && one.callNs <= untilNs; one = this.#adds.at(++nextAdd))
-      adds.push(one);
+
+    for (let add = this.#adds.at(nextAdd); add !== undefined && add.callNs <= untilNs; add = this.#adds.at(++nextAdd))
+      adds.push(add);
     if (nextAdd > point.nextAdd) adds.sort(byEnd);
     return { answers, adds, nextAnswer, nextAdd, untilNs };
   }
@@ -153,54 +174,61 @@ class Moves {
     if (this.sign === 0) return answers.toSorted(byEnd);
     const isBefore = (one: Step, other: Step): boolean =>
       this.sign * (totalBefore(one) - totalBefore(other) || amountOf(one) - amountOf(other)) < 0;
-    return [answers.reduce((first, one) => (isBefore(one, first) ? one : first))];
+    return [answers.reduce((first, answer) => (isBefore(answer, first) ? answer : first))];
   }
 
   /** The points after one more answer, the most promising first. */
   *from(point: Point): Generator<Point, void> {
     const { answers, adds, nextAnswer, nextAdd, untilNs } = this.loaded(point);
     const candidates = this.candidates(answers);
+    // The first round yields the choices that need no unknown addition. With equal amounts, one round is enough.
     for (const needsUnknown of this.areEqual ? [null] : [false, true])
       for (const answer of candidates) {
-        const due = adds.filter(({ endNs }) => endNs < answer.callNs);
-        const free = adds.slice(due.length);
-        const gap = due.reduce((rest, add) => rest - amountOf(add), totalBefore(answer) - point.total);
-        for (const choice of this.#choices(free, gap, untilNs)) {
+        const mustPrecede = adds.filter(({ endNs }) => endNs < answer.callNs);
+        const mayPrecede = adds.slice(mustPrecede.length);
+        const gap = mustPrecede.reduce((rest, add) => rest - amountOf(add), totalBefore(answer) - point.total);
+        for (const choice of this.#choices(mayPrecede, gap, untilNs)) {
           if (needsUnknown === (choice.missing === 0)) continue;
           const used = choice.missing === 0 ? point.used : this.#fill(choice, point.used);
           if (used === null) continue;
+
           const taken = new Set<Step>();
           for (let link = choice.taken; link !== null; link = link.rest) taken.add(link.add);
           const unknown =
             used === point.used
               ? []
-              : this.#unknown.flatMap(([, own], at) => own.slice(point.used[at] ?? 0, used[at] ?? 0));
+              : this.#unknown.flatMap(([, ofAmount], index) =>
+                  ofAmount.slice(point.used[index] ?? 0, used[index] ?? 0),
+                );
           yield {
             total: Number(answer.operation.output),
-            answers: answers.filter((one) => one !== answer),
-            adds: taken.size === 0 ? free : free.filter((add) => !taken.has(add)),
+            answers: answers.filter((open) => open !== answer),
+            adds: taken.size === 0 ? mayPrecede : mayPrecede.filter((add) => !taken.has(add)),
             nextAnswer,
             nextAdd,
             used,
-            placed: [...[...due, ...taken, ...unknown].sort(byCall), answer],
+            placed: [...[...mustPrecede, ...taken, ...unknown].sort(byCall), answer],
           };
         }
       }
   }
 
-  /** `free` is in order of return. Of equal amounts, the one that ends first is taken first. */
-  *#choices(free: readonly Step[], gap: number, untilNs: number): Generator<Choice> {
+  /**
+   * Yields subsets of `mayPrecede` that approach the sum `gap`. Of equal amounts, the one that ends first goes first.
+   */
+  *#choices(mayPrecede: readonly Step[], gap: number, untilNs: number): Generator<Choice> {
     const waiting: Choice[] = this.sign * gap < 0 ? [] : [{ next: 0, missing: gap, untilNs, passed: [], taken: null }];
-    const lastWork = this.work + workOfChoices + free.length;
+    const lastWork = this.work + workPerChoiceList + mayPrecede.length;
     for (let choice = waiting.pop(); choice !== undefined; choice = waiting.pop()) {
       if (this.work++ >= lastWork) return;
       const { missing, untilNs: limitNs, passed, taken } = choice;
-      const add = free[choice.next];
+      const add = mayPrecede[choice.next];
       const next = choice.next + 1;
       if (add === undefined || (missing === 0 && this.sign !== 0)) {
         yield choice;
         continue;
       }
+
       const amount = amountOf(add);
       const isOffered = add.callNs <= limitNs && !passed.includes(amount);
       const without = isOffered ? [...passed, amount] : passed;
@@ -210,25 +238,29 @@ class Moves {
     }
   }
 
-  /** Makes up what a choice misses with unknown additions. Returns how many of each are then used. */
+  /**
+   * Makes up a choice's missing sum with unknown additions. Returns the new counts of used ones, or null if it cannot.
+   */
   #fill({ missing, untilNs, passed }: Choice, before: readonly number[]): readonly number[] | null {
-    const used = this.#unknown.map((_, at) => before[at] ?? 0);
-    const lastWork = this.work + workOfChoices;
-    const fits = (at: number, rest: number): boolean => {
-      const [amount, adds] = this.#unknown[at] ?? [0, []];
+    const used = this.#unknown.map((_, index) => before[index] ?? 0);
+    const lastWork = this.work + workPerChoiceList;
+
+    const fits = (index: number, rest: number): boolean => {
+      const [amount, adds] = this.#unknown[index] ?? [0, []];
       if (rest === 0 || amount === 0 || this.work++ > lastWork) return rest === 0;
-      const first = used[at] ?? 0;
+      const first = used[index] ?? 0;
       const useful = passed.includes(amount) ? 0 : Math.max(this.sign === 0 ? 1 : 0, Math.floor(rest / amount));
       let max = 0;
       while (max < useful && (adds[first + max]?.callNs ?? Infinity) <= untilNs) max += 1;
       // An amount that leads away from the sum is tried last.
       const isAway = rest / amount < 1;
+
       for (let tried = 0; tried <= max; tried++) {
         const count = isAway ? tried : max - tried;
-        used[at] = first + count;
-        if (fits(at + 1, rest - count * amount)) return true;
+        used[index] = first + count;
+        if (fits(index + 1, rest - count * amount)) return true;
       }
-      used[at] = first;
+      used[index] = first;
       return false;
     };
     return fits(0, missing) ? used : null;

@@ -1,6 +1,7 @@
-// Follows each value through a queue, in any order of delivery.
-// - phantom: dequeued before any enqueue of it began.
-// - duplicated: dequeued more often than enqueued.
+// Groups the operations of a queue by message (the value that is enqueued), and finds the two mistakes that do not
+// depend on the order of delivery:
+// - phantom: a message was dequeued before any enqueue of it began.
+// - duplicated: a message was dequeued more often than it was enqueued.
 import { itemAt, lazySequence, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
 import { selected } from "../../common/keys.js";
 import { canonical, listOf } from "../../common/values.js";
@@ -10,50 +11,59 @@ import { PlacesByValue } from "./places-by-value.js";
 
 export interface Message {
   readonly value: JsonValue;
-  /** Its places in the initial list. */
+  /** The indices at which the value stands in the queue's initial list. */
   readonly initially: readonly number[];
   /** The enqueues that may have happened, in order of call. */
   readonly puts: Step[];
-  /** The dequeues that returned it, in order of return. */
+  /** The dequeues that returned the value, in order of return. */
   readonly takes: Step[];
 }
 
-/** How often it may have been put in. */
+/** How many copies of a message may have been in the queue. */
 export const copiesOf = ({ initially, puts }: Message): number => initially.length + puts.length;
 
-/** `initial`: a list of elements, or null for none. Each message is made anew when it is read. */
+/**
+ * `initial` is a list of elements, or null for none. To save memory, a `Message` is built each time that it is read.
+ */
 export function messagesOf(operations: Sequence<Operation>, initial: JsonValue): Sequence<Message> {
-  // Places in the initial list are below 0. The others are twice a position, plus 1 for a dequeue.
+  // A mention is one integer: ~index for the initial list, 2 · position for an enqueue, and one more for a dequeue.
   const mentions = new PlacesByValue(operations.length);
-  for (const [place, value] of listOf(initial).entries()) mentions.add(value, ~place);
+  for (const [index, value] of listOf(initial).entries()) mentions.add(value, ~index);
   for (let position = 0; position < operations.length; position++) {
     const { function: name, input, output, outcome } = itemAt(operations, position);
     if (name === "enqueue" && outcome !== "fail") mentions.add(input, 2 * position);
     else if (name === "dequeue" && outcome === "ok" && output !== null) mentions.add(output, 2 * position + 1);
   }
-  return lazySequence(mentions.values.length, (number) => {
+
+  return lazySequence(mentions.values.length, (valueNumber) => {
     const initially: number[] = [];
     const puts: Step[] = [];
     const takes: Step[] = [];
-    for (const place of mentions.placesOf(number))
-      if (place < 0) initially.push(~place);
-      else (place % 2 === 0 ? puts : takes).push(new SmallStep(operations, place >> 1));
+    for (const mention of mentions.placesOf(valueNumber)) {
+      if (mention < 0) initially.push(~mention);
+      else if (mention % 2 === 0) puts.push(new SmallStep(operations, mention >> 1));
+      else takes.push(new SmallStep(operations, mention >> 1));
+    }
+
     if (puts.length > 1) puts.sort(byCall);
     if (takes.length > 1) takes.sort(byEnd);
-    return { value: mentions.values[number] ?? null, initially, puts, takes };
+    return { value: mentions.values[valueNumber] ?? null, initially, puts, takes };
   });
 }
 
 /** The values that came out too early or too often. `operations` are those of their key. */
 export function* wronglyTaken(messages: Iterable<Message>, operations: Sequence<Operation>): Generator<Found> {
   const failed = [...selected(operations, (name, outcome) => name === "enqueue" && outcome === "fail")];
-  const denied = new Map(failed.toReversed().map((one) => [canonical(one.input), one]));
+  const denied = new Map(failed.toReversed().map((enqueue) => [canonical(enqueue.input), enqueue]));
+
   for (const message of messages) {
     const { value, initially, puts, takes } = message;
+    // The n-th dequeue is too early if it returned before the n-th copy can have been there.
     const early = takes.findIndex(
       ({ endNs }, count) => count >= initially.length && endNs < (puts[count - initially.length]?.callNs ?? Infinity),
     );
     if (early === -1) continue;
+
     const first = itemAt(takes, 0).operation;
     const last = itemAt(takes, takes.length - 1).operation;
     const taken = takes.length;

@@ -1,14 +1,19 @@
-// Which operations name each element or message, in 8 bytes for each mention.
+// An index from each element or message to the operations that mention it. All lists are linked lists in one typed
+// array, so a mention takes 8 bytes and no object.
 import { grown, type JsonValue } from "../../../history/index.js";
 import { ValueNumbers } from "../register/value-numbers.js";
 
-/** A list of places for each distinct value. The values have numbers from 0, in the order of their first use. */
+/**
+ * Keeps a list of mentions for each distinct value. A mention is any integer that the caller chooses, usually the
+ * position of an operation. The values are numbered from 0, in the order of their first use.
+ */
 export class PlacesByValue {
+  /** The distinct values, by number. */
   readonly values: JsonValue[] = [];
   readonly #numbers: ValueNumbers;
-  /** By number: where its last link ends, or 0. */
+  /** For each value number, the offset in `#links` just past its newest link, or 0 if its list is empty. */
   #last = new Int32Array(16);
-  /** Each link has a place, and then the end of the link before it. */
+  /** A link is two cells: a mention, and the offset just past the previous link of the same list. */
   #links = new Int32Array(16);
   #used = 0;
 
@@ -17,28 +22,34 @@ export class PlacesByValue {
     this.#numbers = new ValueNumbers(undefined, operations, { int32: (length) => new Int32Array(length) });
   }
 
+  /** The number of a value. A new value gets the next number. */
   numberOf(value: JsonValue): number {
     const number = this.#numbers.numberOf(value);
-    if (number === this.values.length && this.values.push(value) > this.#last.length) this.#last = grown(this.#last);
+    if (number === this.values.length) {
+      this.values.push(value);
+      if (this.values.length > this.#last.length) this.#last = grown(this.#last);
+    }
     return number;
   }
 
-  /** Adds a place to the list of a value, unless the list ends with it. Returns whether it did. */
-  add(value: JsonValue, place: number): boolean {
+  /** Appends a mention to the list of a value. Returns false, and adds nothing, if the list already ends with it. */
+  add(value: JsonValue, mention: number): boolean {
     const number = this.numberOf(value);
     const before = this.#last[number] ?? 0;
-    if (before > 0 && this.#links[before - 2] === place) return false;
+    if (before > 0 && this.#links[before - 2] === mention) return false;
+
     if (this.#used === this.#links.length) this.#links = grown(this.#links);
-    this.#links[this.#used++] = place;
+    this.#links[this.#used++] = mention;
     this.#links[this.#used++] = before;
     this.#last[number] = this.#used;
     return true;
   }
 
+  /** The mentions of the value with this number, in the order in which they were added. */
   placesOf(number: number): readonly number[] {
-    const places: number[] = [];
+    const mentions: number[] = [];
     for (let end = this.#last[number] ?? 0; end > 0; end = this.#links[end - 1] ?? 0)
-      places.push(this.#links[end - 2] ?? 0);
-    return places.reverse();
+      mentions.push(this.#links[end - 2] ?? 0);
+    return mentions.reverse();
   }
 }

@@ -1,4 +1,5 @@
-// Says why a queue with distinct values has no linearization.
+// Turns the two ways in which queue.ts can fail into findings that a user can read: a dequeue found a queue empty that
+// cannot have been, or a value overtook an older one. queue-order.ts defines a `Stay`.
 import { drainPlaceOf, type Operation } from "../../../history/index.js";
 import type { Claim } from "../../explain/claims.js";
 import { byEnd, maxShown, unexplained, type Found, type Step } from "./answer.js";
@@ -10,24 +11,31 @@ interface Queue {
   readonly unknown: readonly Step[];
 }
 
-const returned = ({ take }: Stay): Operation | null => (take?.operation.outcome === "ok" ? take.operation : null);
+/** The dequeue that returned a stay's value, or null if there is none or it is indeterminate. */
+const answeredDequeue = ({ take }: Stay): Operation | null =>
+  take?.operation.outcome === "ok" ? take.operation : null;
 
 /** The enqueues that were answered before a time, of values that no dequeue returned. */
 function missingBefore(timeNs: number, { stays }: Queue): readonly Operation[] {
   return stays
-    .flatMap((stay) => (returned(stay) === null && stay.put !== null && stay.put.endNs < timeNs ? stay.put : []))
+    .filter((stay) => answeredDequeue(stay) === null)
+    .map(({ put }) => put)
+    .filter((put): put is Step => put !== null && put.endNs < timeNs)
     .sort(byEnd)
     .map(({ operation }) => operation);
 }
 
+/** How many indeterminate dequeues had begun by a time. */
 const unknownBy = (timeNs: number, { unknown }: Queue): number =>
   unknown.filter(({ callNs }) => callNs <= timeNs).length;
 
-/** A dequeue found nothing, though some value was inside at each of its moments. */
+/** Explains why the dequeue of `moment` found nothing, though some value was inside throughout its interval. */
 export function notEmpty(moment: Stay | undefined, queue: Queue): readonly Found[] {
   if (moment?.take == null) return [];
   const { operation: empty, callNs, endNs } = moment.take;
   const operation = empty.index;
+
+  // The values are lost if more are missing than indeterminate dequeues can have taken.
   const missing = missingBefore(callNs, queue);
   const [since] = missing;
   const count = missing.length;
@@ -36,45 +44,53 @@ export function notEmpty(moment: Stay | undefined, queue: Queue): readonly Found
     const claims: readonly Claim[] = [{ says: "never delivered", operation, since: since.index, count, unknown }];
     return [{ kind: "lost", name: "lost write", operations: [...missing.slice(0, maxShown - 1), empty], claims }];
   }
+
+  // The dequeue is stale if a value that was inside came out afterwards.
   for (const stay of queue.stays) {
     const put = stay.put?.operation;
-    const later = returned(stay);
-    if (put === undefined || later === null || (put.returnNs ?? Infinity) >= callNs || later.callNs <= endNs) continue;
+    const later = answeredDequeue(stay);
+    if (put === undefined || later === null) continue;
+    if ((put.returnNs ?? Infinity) >= callNs || later.callNs <= endNs) continue;
     const claims: readonly Claim[] = [
       { says: "left in", operation, value: put.input, since: put.index },
       { says: "shown again", operation: later.index, value: put.input },
     ];
     return [{ kind: "stale", name: "stale read", operations: [put, empty], claims }];
   }
-  const inside = queue.stays.filter((one) => one.inByNs < Math.min(endNs, one.outFromNs) && one.outFromNs > callNs);
+
+  const inside = queue.stays.filter((stay) => stay.inByNs < Math.min(endNs, stay.outFromNs) && stay.outFromNs > callNs);
   const { operations, ...found } = unexplained(inside.flatMap(({ put }) => put ?? []).slice(0, maxShown - 1));
   return [{ ...found, operations: [...operations, empty] }];
 }
 
-/** The value of `behind` came out while that of `ahead`, which is older, was still inside. */
+/** Explains that the value of `behind` came out while that of `ahead`, which is older, was still inside. */
 export function overtaking(ahead: Stay, behind: Stay, queue: Queue): Found {
   const older = ahead.put;
   const newer = behind.put;
-  const wrong = returned(behind);
-  const later = returned(ahead);
-  const otherwise = unexplained([older, newer, behind.take, later === null ? null : ahead.take]);
-  if (older === null || newer === null || wrong === null || older.endNs >= newer.callNs) return otherwise;
+  const wrong = answeredDequeue(behind);
+  const later = answeredDequeue(ahead);
+  const fallback = unexplained([older, newer, behind.take, later === null ? null : ahead.take]);
+  if (older === null || newer === null || wrong === null || older.endNs >= newer.callNs) return fallback;
+
   const endNs = wrong.returnNs ?? Infinity;
   const operation = wrong.index;
   const since = older.operation.index;
   const overtook: Claim = { says: "overtook", operation, since, later: newer.operation.index };
   const found = { kind: "overtaken", name: "wrong answer", operations: [older.operation, newer.operation, wrong] };
+
   if (later === null) {
     const count = missingBefore(newer.callNs, queue).length;
     const unknown = unknownBy(endNs, queue);
-    const never: Claim = { says: "never out", operation, later: newer.operation.index, count, unknown };
-    return count > unknown ? { ...found, claims: [overtook, never] } : otherwise;
+    const neverOut: Claim = { says: "never out", operation, later: newer.operation.index, count, unknown };
+    return count > unknown ? { ...found, claims: [overtook, neverOut] } : fallback;
   }
-  const isLater = later.callNs > endNs || ((ahead.turn ?? -1) > (behind.turn ?? Infinity) && sameDrain(later, wrong));
+
+  const isLaterInDrain = (ahead.turn ?? -1) > (behind.turn ?? Infinity) && sameDrain(later, wrong);
+  const isLater = later.callNs > endNs || isLaterInDrain;
   return isLater
     ? { ...found, claims: [overtook, { says: "out later", operation: later.index, after: operation }] }
-    : otherwise;
+    : fallback;
 }
 
-const sameDrain = (one: Operation, other: Operation): boolean =>
-  drainPlaceOf(one.input)?.drain === drainPlaceOf(other.input)?.drain;
+const sameDrain = (left: Operation, right: Operation): boolean =>
+  drainPlaceOf(left.input)?.drain === drainPlaceOf(right.input)?.drain;

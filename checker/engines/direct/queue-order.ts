@@ -1,11 +1,16 @@
-// Turns the stays of values in a queue into a linearization.
+// Turns the "stays" of values in a queue into a linearization. A stay pairs an enqueue with the dequeue that took its
+// value. The value enters at some moment of the first interval, and leaves at some moment of the second:
+//
+//   inFromNs |-- enqueue --| inByNs        outFromNs |-- dequeue --| outByNs
+//
+// So between `inByNs` and `outFromNs` the value is certainly inside.
 import { earlier, type Step } from "./answer.js";
 
 /** One value's time in a queue: the intervals in which it can enter and leave. */
 export interface Stay {
-  /** Null: it was there at first. */
+  /** The enqueue, or null for a value of the initial list. */
   readonly put: Step | null;
-  /** Null: it never leaves. */
+  /** The dequeue, or null if the value never leaves. */
   take: Step | null;
   inFromNs: number;
   inByNs: number;
@@ -13,32 +18,36 @@ export interface Stay {
   outByNs: number;
   /** A dequeue that finds nothing acts like a value that enters and leaves at one moment. */
   readonly isEmpty?: true;
-  /** Its turn in a drain. */
+  /** If the dequeue is part of a drain (see queue.ts), its rank within that drain. */
   turn?: number;
 }
 
-const byTurn = (one: Stay, other: Stay): number => earlier(one.turn ?? 0, other.turn ?? 0);
+const byTurn = (left: Stay, right: Stay): number => earlier(left.turn ?? 0, right.turn ?? 0);
 
 /**
- * First in, first out. The next value is the one that must enter first, or the one that must leave
- * first. If each of the two has to wait for the other, `behind` overtook `ahead`.
+ * Orders the stays of a first-in, first-out queue, and returns the positions of their operations.
+ * The next value is either the one that must enter first (`ahead`) or the one that must leave first (`behind`). If each
+ * of the two has to wait for the other, `behind` has overtaken `ahead`, and the two are returned.
  */
 export function inOrder(
   stays: readonly Stay[],
 ): { readonly order: readonly number[] } | { readonly ahead: Stay; readonly behind: Stay } {
   const entering = stays.toSorted((one, other) => earlier(one.inByNs, other.inByNs) || byTurn(one, other));
   const leaving = stays.toSorted((one, other) => earlier(one.outByNs, other.outByNs) || byTurn(one, other));
+
   const done = new Set<Stay>();
   const order: number[] = [];
   const inside: Stay[] = [];
   let nextIn = 0;
   let nextOut = 0;
   let oldest = 0;
+
   /** Lets the oldest values leave as soon as they can. */
   const leaveBy = (timeNs: number): void => {
     for (let stay = inside[oldest]; stay?.take != null && stay.outFromNs <= timeNs; stay = inside[++oldest])
       order.push(stay.take.position);
   };
+
   for (;;) {
     const ahead = entering[nextIn];
     const behind = leaving[nextOut];
@@ -46,8 +55,11 @@ export function inOrder(
     if (done.has(ahead)) nextIn += 1;
     else if (done.has(behind)) nextOut += 1;
     else {
-      const next = ahead.outFromNs <= behind.outByNs ? ahead : behind.inFromNs <= ahead.inByNs ? behind : null;
-      if (next === null) return { ahead, behind };
+      const canAheadLeaveFirst = ahead.outFromNs <= behind.outByNs;
+      const canBehindEnterFirst = behind.inFromNs <= ahead.inByNs;
+      if (!canAheadLeaveFirst && !canBehindEnterFirst) return { ahead, behind };
+
+      const next = canAheadLeaveFirst ? ahead : behind;
       done.add(next);
       leaveBy(next.inFromNs);
       if (next.put !== null) order.push(next.put.position);
@@ -55,19 +67,21 @@ export function inOrder(
       if (next.isEmpty === true) leaveBy(next.outByNs);
     }
   }
+
   leaveBy(Infinity);
   return { order };
 }
 
-/** Any order: each value enters as late as it must, and leaves as early as it can. */
+/** Orders the stays of an unordered queue: each value enters as late as it must, and leaves as early as it can. */
 export function inAnyOrder(stays: readonly Stay[]): readonly number[] {
-  // At one moment, values leave first. Then the queue is found empty, and then others enter.
+  // `rank` orders the moves of one moment: values leave (0), then the queue is found empty (1), then others enter (2).
   const moves: { readonly timeNs: number; readonly rank: number; readonly position: number }[] = [];
   for (const { put, take, inByNs, outFromNs, isEmpty } of stays) {
     const waits = inByNs < outFromNs;
     if (put !== null) moves.push({ timeNs: waits ? inByNs : outFromNs, rank: waits ? 2 : 0, position: put.position });
     if (take !== null) moves.push({ timeNs: outFromNs, rank: isEmpty === true ? 1 : 0, position: take.position });
   }
+
   moves.sort((one, other) => one.timeNs - other.timeNs || one.rank - other.rank);
   return moves.map(({ position }) => position);
 }

@@ -1,5 +1,5 @@
-// Follows each element of a set, like Jepsen's set-full checker. An element is known once its add is
-// acknowledged or a read shows it. Every read that begins later must show it, until a remove begins.
+// Follows each element of a set by itself, like Jepsen's set-full checker. An element is "known" once its add is
+// acknowledged or a read shows it. Every read that begins later must show it, until a remove begins. The mistakes are:
 // - lost: known, but missing from a later read and from all reads after that one.
 // - stale: known, missing from a later read, and then shown again.
 // - phantom: shown before any add of it began.
@@ -11,6 +11,7 @@ import type { Claim } from "../../explain/claims.js";
 import { phantom, type Found } from "./answer.js";
 import { PlacesByValue } from "./places-by-value.js";
 
+/** What the history says about one element. */
 export interface Element {
   readonly value: JsonValue;
   readonly isInitial: boolean;
@@ -19,49 +20,53 @@ export interface Element {
   /** The first add that failed. */
   denied: Operation | null;
   isAcknowledged: boolean;
-  /** The first answer that proves that it was in the set. */
+  /** The first answer that proves that the element was in the set. */
   known: Operation | null;
   /** The call of the first remove that may have happened. */
   removedNs: number;
-  /** Each `contains` that found it, in order of call. */
+  /** Each `contains` that found the element, in order of call. */
   readonly foundBy: Operation[];
-  /** In order of call. */
+  /** Each `get` that showed the element, in order of call. */
   readonly shownBy: Operation[];
 }
 
 const endOf = (operation: Operation | null): number => operation?.returnNs ?? Infinity;
 
 /**
- * Judges one key. `initial`: a list of elements, or null for none. It keeps no element, but shows
- * each to `visit`, with the answered gets in order of call.
+ * Finds the mistakes on one key. `initial` is a list of elements, or null for none.
+ * To save memory, no `Element` is kept. Each is passed to `visit`, together with the answered gets in order of call.
  */
 export function trackElements(
   operations: Sequence<Operation>,
   initial: JsonValue,
   visit?: (element: Element, reads: readonly Operation[]) => void,
 ): readonly Found[] {
-  // A read stands as the complement of its place in `reads`.
+  // A mention is the position of an operation, or ~index for the get at that index of `reads`.
   const mentions = new PlacesByValue(operations.length);
   const reads: Operation[] = [];
-  for (let position = 0, operation; (operation = operations.at(position)) !== undefined; position++) {
+  for (let position = 0; position < operations.length; position++) {
+    const operation = itemAt(operations, position);
     const { function: name, input, output, outcome } = operation;
     if (name === "get" && outcome === "ok") reads.push(operation);
     else if (name === "add" || name === "remove" || (name === "contains" && outcome === "ok" && output === true))
       mentions.add(input, position);
   }
   reads.sort((left, right) => left.callNs - right.callNs);
+
   const found: Found[] = [];
-  for (const [place, read] of reads.entries())
+  for (const [index, read] of reads.entries())
     for (const value of listOf(read.output)) {
-      if (mentions.add(value, ~place) || found.at(-1)?.operations[0] === read) continue;
+      const isRepeated = !mentions.add(value, ~index);
+      if (!isRepeated || found.at(-1)?.operations[0] === read) continue;
       const claims: readonly Claim[] = [{ says: "holds twice", operation: read.index, value }];
       found.push({ kind: "duplicated", name: "resurrected write", operations: [read], claims });
     }
+
   const initials = new Set(listOf(initial).map((value) => mentions.numberOf(value)));
   for (const [number, value] of mentions.values.entries()) {
-    const element = fresh(value, initials.has(number));
-    for (const place of mentions.placesOf(number))
-      note(element, place < 0 ? itemAt(reads, ~place) : itemAt(operations, place));
+    const element = newElement(value, initials.has(number));
+    for (const mention of mentions.placesOf(number))
+      recordOperation(element, mention < 0 ? itemAt(reads, ~mention) : itemAt(operations, mention));
     const mistake = tooEarly(element) ?? missed(element, reads);
     if (mistake !== null) found.push(mistake);
     visit?.(element, reads);
@@ -69,20 +74,22 @@ export function trackElements(
   return found;
 }
 
-function note(element: Element, operation: Operation): void {
+function recordOperation(element: Element, operation: Operation): void {
   const { function: name, outcome, callNs } = operation;
   if (name === "contains") element.foundBy.push(operation);
   if (name === "get") element.shownBy.push(operation);
   if (name === "remove" && outcome !== "fail") element.removedNs = Math.min(element.removedNs, callNs);
+
   if (name === "contains" || name === "remove") return;
   if (outcome === "ok" && endOf(operation) < endOf(element.known)) element.known = operation;
   if (name === "get") return;
+
   const first = outcome === "fail" ? "denied" : "begun";
   if (callNs < (element[first]?.callNs ?? Infinity)) element[first] = operation;
   element.isAcknowledged ||= outcome === "ok";
 }
 
-const fresh = (value: JsonValue, isInitial: boolean): Element => ({
+const newElement = (value: JsonValue, isInitial: boolean): Element => ({
   value,
   isInitial,
   begun: null,
@@ -94,31 +101,38 @@ const fresh = (value: JsonValue, isInitial: boolean): Element => ({
   shownBy: [],
 });
 
+/** A finding if a read showed the element before any add of it had begun. */
 function tooEarly({ value, isInitial, begun, denied, shownBy, foundBy }: Element): Found | null {
   const isEarly = (read: Operation): boolean => endOf(read) < (begun?.callNs ?? Infinity);
   const early = isInitial ? undefined : (shownBy.find(isEarly) ?? foundBy.find(isEarly));
   return early === undefined ? null : phantom(value, early, denied, begun);
 }
 
-/** Whether an element is lost or stale. `reads` are the answered gets, in order of call. */
+/** A finding if an element is lost or stale. `reads` are the answered gets, in order of call. */
 export function missed(element: Element, reads: readonly Operation[]): Found | null {
   const { value, begun, isAcknowledged, known, removedNs, foundBy, shownBy } = element;
   if (known === null) return null;
-  const isBefore = (list: readonly Operation[]) => (at: number) => (list[at]?.callNs ?? Infinity) <= endOf(known);
+
+  const beginsBeforeKnown = (list: readonly Operation[]) => (index: number) =>
+    (list[index]?.callNs ?? Infinity) <= endOf(known);
   const contained = foundBy.at(-1);
   const lastShown =
     (contained?.callNs ?? -Infinity) > (shownBy.at(-1)?.callNs ?? -Infinity) ? contained : shownBy.at(-1);
   const lastShownNs = lastShown?.callNs ?? -Infinity;
-  let [stale, gone]: (Operation | undefined)[] = [];
-  let shown = countWhile(shownBy.length, isBefore(shownBy));
-  for (let at = countWhile(reads.length, isBefore(reads)); gone === undefined; at++) {
-    const read = reads[at];
+
+  // The first read that lacks the element before it is shown again, and the first after which it never is.
+  let stale: Operation | undefined;
+  let gone: Operation | undefined;
+  let shown = countWhile(shownBy.length, beginsBeforeKnown(shownBy));
+  for (let index = countWhile(reads.length, beginsBeforeKnown(reads)); gone === undefined; index++) {
+    const read = reads[index];
     if (read === undefined || read.callNs >= removedNs) break;
     if (read === shownBy[shown]) shown += 1;
     else if (endOf(read) >= removedNs) continue;
     else if (read.callNs >= lastShownNs) gone = read;
     else stale ??= read;
   }
+
   const first = gone ?? stale;
   if (first === undefined) return null;
   const operations = [known, first];

@@ -1,27 +1,35 @@
-// Remembers the dead ends of a search: sets of linearized operations, each with the states that
-// failed.
+// The cache of the general search (wing-gong.ts): a hash table of its dead ends. A dead end is a set of linearized
+// operations, together with a state from which no linearization goes on. Operations are named by their "rank", which
+// is their index in order of call.
 //
-// A set is found by a 64-bit Zobrist hash and compared exactly. It is stored as the greatest rank
-// taken, the smaller ranks not taken, and the unknown operations taken. The skipped operations are
-// all open at one moment, so the size depends on concurrency and not on the history's length.
+// A set is found by a 64-bit Zobrist hash, in two halves of 32 bits, and is then compared exactly. A bit set would grow
+// with the history. Instead a set is stored as its greatest rank, the smaller ranks that it lacks, and the
+// indeterminate operations in it. The lacking operations are all open at one moment, so the size depends only on the
+// concurrency.
+//
+// The entries follow each other in one array of cells. An entry's offset points at its third cell:
+//
+//   -2 first half of the hash    0 next entry in the bucket   2 greatest rank     4 length of the list
+//   -1 index into `#states`      1 second half of the hash    3 lacking ranks     5… the list of ranks
 
 const minBuckets = 64;
 /** A table with more buckets is not reused. */
 const keptBuckets = 4096;
-/** An entry's header: next entry in the bucket, second hash half, greatest rank, list lengths. */
+/** The cells of an entry from its offset up to its list of ranks. */
 const headerCells = 5;
 
 export class DeadEnds {
   #buckets = new Int32Array(0);
   #cells = new Int32Array(0);
+  /** The first free cell. Cell 0 stays unused, so that the offset 0 can mean "no entry". */
   #used = 1;
   #entries = 0;
-  /** The states of each entry. The cell before an entry's header holds its index here. */
+  /** The failed states of each entry. A single state, the usual case, needs no Set. */
   readonly #states: (string | Set<string>)[] = [];
   /** The ranks that describe the set being looked up or added. */
   readonly #list: number[] = [];
   #length = 0;
-  #missing = 0;
+  #missingCount = 0;
 
   /** The memory in use, without the states. */
   get bytes(): number {
@@ -50,62 +58,72 @@ export class DeadEnds {
    */
   begin(): void {
     this.#length = 0;
-    this.#missing = 0;
+    this.#missingCount = 0;
   }
 
+  /** Notes a rank below the greatest one that the described set lacks. */
   missing(rank: number): void {
     this.#list[this.#length++] = rank;
-    this.#missing += 1;
+    this.#missingCount += 1;
   }
 
+  /** Notes an indeterminate operation that is in the described set. */
   unknown(rank: number): void {
     this.#list[this.#length++] = rank;
   }
 
-  /** Might some set of this hash be here? */
-  mayHave(first: number): boolean {
+  /** A quick test by the hash alone. If it is false, the caller need not describe the set. */
+  mayHave(firstHash: number): boolean {
     if (this.#entries === 0) return false;
-    return this.#buckets[first & (this.#buckets.length - 1)] !== 0;
+    return this.#buckets[firstHash & (this.#buckets.length - 1)] !== 0;
   }
 
   /** Whether the described set is a known dead end with this state. */
-  has(first: number, second: number, greatest: number, text: () => string): boolean {
-    const at = this.#find(first, second, greatest);
-    if (at === 0) return false;
-    const states = this.#states[this.#cells[at - 1] ?? 0];
-    return typeof states === "string" ? states === text() : (states?.has(text()) ?? false);
+  has(firstHash: number, secondHash: number, greatestRank: number, stateText: () => string): boolean {
+    const offset = this.#find(firstHash, secondHash, greatestRank);
+    if (offset === 0) return false;
+    const states = this.#states[this.#cells[offset - 1] ?? 0];
+    return typeof states === "string" ? states === stateText() : (states?.has(stateText()) ?? false);
   }
 
-  add(first: number, second: number, greatest: number, text: string): void {
-    const at = this.#find(first, second, greatest);
-    if (at === 0) {
-      this.#insert(first, second, greatest);
-      this.#states.push(text);
+  /** Records the described set, with this state, as a dead end. */
+  add(firstHash: number, secondHash: number, greatestRank: number, stateText: string): void {
+    const offset = this.#find(firstHash, secondHash, greatestRank);
+    if (offset === 0) {
+      this.#insert(firstHash, secondHash, greatestRank);
+      this.#states.push(stateText);
       return;
     }
-    const entry = this.#cells[at - 1] ?? 0;
+
+    const entry = this.#cells[offset - 1] ?? 0;
     const states = this.#states[entry];
-    if (typeof states === "string") this.#states[entry] = new Set([states, text]);
-    else states?.add(text);
+    if (typeof states === "string") this.#states[entry] = new Set([states, stateText]);
+    else states?.add(stateText);
   }
 
-  #find(first: number, second: number, greatest: number): number {
+  /** The offset of the described set's entry, or 0 if it has none. */
+  #find(firstHash: number, secondHash: number, greatestRank: number): number {
     if (this.#entries === 0) return 0;
     const cells = this.#cells;
-    for (let at = this.#buckets[first & (this.#buckets.length - 1)] ?? 0; at !== 0; at = cells[at] ?? 0)
-      if (cells[at + 1] === second && cells[at + 2] === greatest && this.#isEqual(at)) return at;
+    for (
+      let offset = this.#buckets[firstHash & (this.#buckets.length - 1)] ?? 0;
+      offset !== 0;
+      offset = cells[offset] ?? 0
+    )
+      if (cells[offset + 1] === secondHash && cells[offset + 2] === greatestRank && this.#isEqual(offset))
+        return offset;
     return 0;
   }
 
-  #isEqual(at: number): boolean {
+  #isEqual(offset: number): boolean {
     const list = this.#list;
-    if (this.#cells[at + 3] !== this.#missing || this.#cells[at + 4] !== this.#length) return false;
-    for (let place = 0; place < this.#length; place++)
-      if (this.#cells[at + headerCells + place] !== list[place]) return false;
+    if (this.#cells[offset + 3] !== this.#missingCount || this.#cells[offset + 4] !== this.#length) return false;
+    for (let index = 0; index < this.#length; index++)
+      if (this.#cells[offset + headerCells + index] !== list[index]) return false;
     return true;
   }
 
-  #insert(first: number, second: number, greatest: number): void {
+  #insert(firstHash: number, secondHash: number, greatestRank: number): void {
     if (this.#entries >= this.#buckets.length) this.#growBuckets();
     const list = this.#list;
     const length = 2 + headerCells + this.#length;
@@ -114,18 +132,20 @@ export class DeadEnds {
       cells.set(this.#cells);
       this.#cells = cells;
     }
+
     const cells = this.#cells;
-    const at = this.#used + 2;
-    const bucket = first & (this.#buckets.length - 1);
-    cells[at - 2] = first;
-    cells[at - 1] = this.#entries;
-    cells[at] = this.#buckets[bucket] ?? 0;
-    cells[at + 1] = second;
-    cells[at + 2] = greatest;
-    cells[at + 3] = this.#missing;
-    cells[at + 4] = this.#length;
-    for (let place = 0; place < this.#length; place++) cells[at + headerCells + place] = list[place] ?? 0;
-    this.#buckets[bucket] = at;
+    const offset = this.#used + 2;
+    const bucket = firstHash & (this.#buckets.length - 1);
+    cells[offset - 2] = firstHash;
+    cells[offset - 1] = this.#entries;
+    cells[offset] = this.#buckets[bucket] ?? 0;
+    cells[offset + 1] = secondHash;
+    cells[offset + 2] = greatestRank;
+    cells[offset + 3] = this.#missingCount;
+    cells[offset + 4] = this.#length;
+    for (let index = 0; index < this.#length; index++) cells[offset + headerCells + index] = list[index] ?? 0;
+
+    this.#buckets[bucket] = offset;
     this.#used += length;
     this.#entries += 1;
   }
@@ -134,11 +154,11 @@ export class DeadEnds {
     this.#buckets = new Int32Array(Math.max(minBuckets, 4 * this.#buckets.length));
     const cells = this.#cells;
     for (let from = 1; from < this.#used;) {
-      const at = from + 2;
-      const bucket = (cells[at - 2] ?? 0) & (this.#buckets.length - 1);
-      cells[at] = this.#buckets[bucket] ?? 0;
-      this.#buckets[bucket] = at;
-      from += 2 + headerCells + (cells[at + 4] ?? 0);
+      const offset = from + 2;
+      const bucket = (cells[offset - 2] ?? 0) & (this.#buckets.length - 1);
+      cells[offset] = this.#buckets[bucket] ?? 0;
+      this.#buckets[bucket] = offset;
+      from += 2 + headerCells + (cells[offset + 4] ?? 0);
     }
   }
 }

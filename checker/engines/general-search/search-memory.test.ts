@@ -15,7 +15,7 @@ test("the memory grows on demand, and doubles while it is small", () => {
     [40_001, 40_001],
   ] as const) {
     memory.reserve(asked);
-    expect(memory.room).toBe(room);
+    expect(memory.capacity).toBe(room);
     for (const column of ["positionOf", "ends", "callAt", "returnAt", "callTimes", "returnTimes"] as const)
       expect(memory[column].length, column).toBe(room);
     for (const column of ["events", "next", "previous"] as const)

@@ -1,4 +1,5 @@
-// The working memory of the general search. It is reused, because keys are small and many.
+// The working memory of the general search (wing-gong.ts). A history often has many small keys, and allocating these
+// arrays would cost more than searching one of them. So one instance is kept and lent to each search in turn.
 import type { Operation } from "../../../history/index.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import { DeadEnds } from "./dead-ends.js";
@@ -6,39 +7,51 @@ import { DeadEnds } from "./dead-ends.js";
 /** Memory for more operations than this is not reused. */
 const keptOperations = 2 ** 15;
 
-/** Columns indexed by rank or by event, with room to grow. wing-gong.ts describes their content. */
+/**
+ * Arrays that are indexed by rank or by event. The rank of an operation is defined at the method `rank`.
+ * An event is the call or the return of a completed operation.
+ */
 export class SearchMemory {
-  room = 0;
+  /** How many operations the arrays can hold. */
+  capacity = 0;
+  /** For each rank, the operation's index in the search's input. */
   positionOf = new Int32Array(0);
+  /** The ranks of the completed operations, in order of return. */
   ends = new Int32Array(0);
+  /** For each rank, the indices of its call and its return in `events`. */
   callAt = new Int32Array(0);
   returnAt = new Int32Array(0);
+  /** The events in order of time: 2 · rank for a call, and one more for a return. */
   events = new Int32Array(0);
+  /** The links of a doubly linked list over the events that are not linearized yet. */
   next = new Int32Array(0);
   previous = new Int32Array(0);
+  /** For each rank, the times of its call and its return. */
   callTimes = new Float64Array(0);
   returnTimes = new Float64Array(0);
-  /** Empty between searches. */
+  /** The cache of dead ends, which is empty between searches. */
   readonly dead = new DeadEnds();
 
+  /** Makes room for this many operations. The contents of the arrays are not kept. */
   reserve(operations: number): void {
-    if (operations <= this.room) return;
-    const room = Math.max(64, operations, Math.min(2 * this.room, keptOperations));
-    this.room = room;
-    this.positionOf = new Int32Array(room);
-    this.ends = new Int32Array(room);
-    this.callAt = new Int32Array(room);
-    this.returnAt = new Int32Array(room);
-    this.events = new Int32Array(2 * room + 1);
-    this.next = new Int32Array(2 * room + 1);
-    this.previous = new Int32Array(2 * room + 1);
-    this.callTimes = new Float64Array(room);
-    this.returnTimes = new Float64Array(room);
+    if (operations <= this.capacity) return;
+
+    const capacity = Math.max(64, operations, Math.min(2 * this.capacity, keptOperations));
+    this.capacity = capacity;
+    this.positionOf = new Int32Array(capacity);
+    this.ends = new Int32Array(capacity);
+    this.callAt = new Int32Array(capacity);
+    this.returnAt = new Int32Array(capacity);
+    this.events = new Int32Array(2 * capacity + 1);
+    this.next = new Int32Array(2 * capacity + 1);
+    this.previous = new Int32Array(2 * capacity + 1);
+    this.callTimes = new Float64Array(capacity);
+    this.returnTimes = new Float64Array(capacity);
   }
 
   /**
    * Fills in positions and times by rank, and returns the number of completed operations.
-   * Completed operations rank before unknown ones. Both are in order of call.
+   * The completed operations rank before the indeterminate ones. Both groups are in order of call.
    */
   rank(operations: readonly Operation[]): number {
     const { positionOf, callTimes, returnTimes } = this;
@@ -47,14 +60,16 @@ export class SearchMemory {
     for (let position = 0; position < count; position++) {
       const operation = operations[position];
       if (operation === undefined) continue;
-      // By position for now.
+      // For the sort, the times are indexed by position. They are stored by rank afterwards.
       callTimes[position] = operation.callNs;
       if (operation.returnNs !== null) positionOf[completed++] = position;
     }
+
     let next = completed;
     if (completed < count)
       for (let position = 0; position < count; position++)
         if (operations[position]?.returnNs === null) positionOf[next++] = position;
+
     sortByTime(positionOf, callTimes, 0, completed);
     sortByTime(positionOf, callTimes, completed, count);
     for (let rank = 0; rank < count; rank++) {
@@ -76,5 +91,5 @@ export function borrowSearchMemory(): SearchMemory {
 
 export function giveBackSearchMemory(memory: SearchMemory): void {
   memory.dead.clear();
-  if (memory.room <= keptOperations) pooled = memory;
+  if (memory.capacity <= keptOperations) pooled = memory;
 }

@@ -4,9 +4,8 @@
 // resulting state. The search never enters a known dead end again.
 //
 // Additions to the papers:
-// - Unknown operations need not be linearized. They are tried last, and only if they change the
-//   state. Those with equal function, key and input are interchangeable, so only the earliest is
-//   tried.
+// - Indeterminate ("unknown") operations need not be linearized. They are tried last, and only if they change the
+//   state. Those with equal function, key and input are interchangeable, so only the earliest is tried.
 // - A read that the state allows is taken at once. This loses nothing: it changes no state, and no
 //   remaining operation returned before its call.
 // - Only dead ends are remembered (dead-ends.ts). Configurations on the current path have smaller
@@ -20,7 +19,7 @@ import { borrowSearchMemory, giveBackSearchMemory, type SearchMemory } from "./s
 import { sortByTime } from "../../common/sort-by-time.js";
 import { canonical, getOrCreate } from "../../common/values.js";
 
-/** Throws BudgetExhausted. Operations of outcome `fail` must have been dropped. */
+/** Searches for a linearization. The caller must have dropped failed operations. Throws BudgetExhausted. */
 export function searchWingGong<State>(
   model: Model<State>,
   initial: State,
@@ -35,26 +34,27 @@ export function searchWingGong<State>(
   }
 }
 
-/** A step that was taken, and what held before it. */
+/** An operation that the search has linearized, with what is needed to undo that. */
 interface Step<State> {
   readonly rank: number;
-  /** There is no alternative to it. */
+  /** Whether the step is a read that was taken at once, so that there is no alternative to try. */
   readonly forced: boolean;
+  /** The model's state and the greatest linearized rank before the step. */
   readonly state: State;
   readonly greatest: number;
 }
 
 /** Unknown operations of equal function, key and input, in order of call. */
 interface UnknownKind {
-  readonly place: number;
+  /** The index of this kind in `#kinds`. */
+  readonly index: number;
   readonly ranks: number[];
+  /** How many of them are linearized. */
   used: number;
 }
 
 class Search<State> {
-  /**
-   * Ranks: completed operations in order of call, then the indeterminate ones in order of call.
-   */
+  /** The operations by "rank": the completed ones in order of call, then the unknown ones in order of call. */
   readonly #byRank: Operation[] = [];
   readonly #positionOf: Int32Array;
   readonly #completed: number;
@@ -67,7 +67,9 @@ class Search<State> {
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
   readonly #head: number;
-  /** By rank: the place of the call. For an unknown operation, the first event not before it. */
+  /**
+   * For each rank, the index of its call in `#events`. For an unknown operation, the first event not before its call.
+   */
   readonly #callAt: Int32Array;
   readonly #returnAt: Int32Array;
   readonly #kinds: UnknownKind[] = [];
@@ -76,9 +78,9 @@ class Search<State> {
   readonly #dead: DeadEnds;
   #state: State;
   /** The hash of the linearized set, and the greatest rank of a completed operation in it. */
-  #first = 0;
-  #second = 0;
-  #greatest = -1;
+  #firstHash = 0;
+  #secondHash = 0;
+  #greatestRank = -1;
 
   constructor(
     readonly model: Model<State>,
@@ -89,6 +91,7 @@ class Search<State> {
   ) {
     this.#state = initial;
     this.#dead = memory.dead;
+
     const count = operations.length;
     memory.reserve(count);
     const completed = memory.rank(operations);
@@ -101,6 +104,7 @@ class Search<State> {
       this.#byRank.push(operation);
       if (rank < completed) this.#isRead.push(model.isRead(operation));
     }
+
     this.#head = 2 * completed;
     this.#callAt = memory.callAt;
     this.#returnAt = memory.returnAt;
@@ -108,20 +112,20 @@ class Search<State> {
     this.#next = memory.next;
     this.#previous = memory.previous;
     this.#link(memory);
-    this.#sortUnknown();
+    this.#groupUnknown();
   }
 
   run(): EngineAnswer {
     let stuck: number | null = null;
     let deepest = -1;
-    // The deepest try so far, in answered operations.
+    // The progress of the search is the length of its deepest attempt.
     this.budget.measuredBy(() => Math.max(0, deepest) / Math.max(1, this.#byRank.length));
     // Call this at least once, so that every search notices a model that cannot identify states.
     this.model.identify(this.#state);
     this.#takeReads();
-    /**
-     * The last candidate tried: the place of its return, or `#head` + 1 + the place of its kind.
-     */
+
+    // The last candidate that was tried at this step: the event index of its return, or, for an unknown operation,
+    // `#head` + 1 + the index of its kind.
     let tried = -1;
     while (this.#remaining > 0) {
       this.budget.spend(1);
@@ -130,19 +134,21 @@ class Search<State> {
         tried = -1;
         continue;
       }
+
       if (this.#steps.length > deepest) {
         deepest = this.#steps.length;
         stuck = this.#positionOf[(this.#events[this.#firstReturn()] ?? 0) >> 1] ?? null;
       }
-      const left = this.#turnBack();
-      if (left === -1) return { valid: false, stuck };
-      const kind = this.#kindOfRank(left);
-      tried = kind === undefined ? (this.#returnAt[left] ?? 0) : this.#head + 1 + kind.place;
+
+      const undone = this.#backtrack();
+      if (undone === -1) return { valid: false, stuck };
+      const kind = this.#kindOfRank(undone);
+      tried = kind === undefined ? (this.#returnAt[undone] ?? 0) : this.#head + 1 + kind.index;
     }
     return { valid: true, order: this.#steps.map(({ rank }) => this.#positionOf[rank] ?? -1) };
   }
 
-  #startOf(): number {
+  #firstEvent(): number {
     return this.#next[this.#head] ?? 0;
   }
 
@@ -158,76 +164,81 @@ class Search<State> {
       if (this.#try(rank)) return true;
       last = this.#returnAt[rank] ?? 0;
     }
+
     const limit = this.#firstReturn();
-    for (let place = Math.max(0, tried - this.#head); place < this.#kinds.length; place++) {
-      const kind = this.#kinds[place];
+    for (let kindIndex = Math.max(0, tried - this.#head); kindIndex < this.#kinds.length; kindIndex++) {
+      const kind = this.#kinds[kindIndex];
       const rank = kind?.ranks[kind.used];
       if (rank !== undefined && (this.#callAt[rank] ?? 0) <= limit && this.#try(rank)) return true;
     }
     return false;
   }
 
-  /** Finds the enabled, answered write with the next return after `place`. */
-  #nextByReturn(place: number): number {
+  /** Of the completed writes that may come next, finds the first to return after the event `afterEvent`, or -1. */
+  #nextByReturn(afterEvent: number): number {
     let found = -1;
     let min = this.#head;
-    for (let at = this.#startOf(); ; at = this.#next[at] ?? 0) {
-      const event = this.#events[at] ?? 1;
+    for (let eventIndex = this.#firstEvent(); ; eventIndex = this.#next[eventIndex] ?? 0) {
+      const event = this.#events[eventIndex] ?? 1;
       if ((event & 1) === 1) return found;
       const rank = event >> 1;
       const returned = this.#returnAt[rank] ?? 0;
-      if (returned <= place || returned >= min || this.#isRead[rank] === true) continue;
+      if (returned <= afterEvent || returned >= min || this.#isRead[rank] === true) continue;
       found = rank;
       min = returned;
     }
   }
 
+  /** The event index of the first return that is not linearized. Only operations called before it may come next. */
   #firstReturn(): number {
-    let at = this.#startOf();
-    while (((this.#events[at] ?? 1) & 1) === 0) at = this.#next[at] ?? 0;
-    return at;
+    let eventIndex = this.#firstEvent();
+    while (((this.#events[eventIndex] ?? 1) & 1) === 0) eventIndex = this.#next[eventIndex] ?? 0;
+    return eventIndex;
   }
 
+  /** Linearizes an operation, unless the model forbids it or it leads to a known dead end. */
   #try(rank: number): boolean {
     const after = this.model.step(this.#state, this.#operation(rank));
     if (after === "illegal") return false;
     const isUnknown = rank >= this.#completed;
     if (isUnknown && after.state === this.#state) return false;
+
     const { model } = this;
     this.#take(rank, after.state, false);
-    if (!this.#dead.mayHave(this.#first)) return true;
+    if (!this.#dead.mayHave(this.#firstHash)) return true;
     this.#describe();
-    if (!this.#dead.has(this.#first, this.#second, this.#greatest, () => model.identify(after.state))) return true;
-    this.#untake();
+    if (!this.#dead.has(this.#firstHash, this.#secondHash, this.#greatestRank, () => model.identify(after.state)))
+      return true;
+    this.#undoStep();
     return false;
   }
 
   /** Takes every enabled read that the state allows. */
   #takeReads(): void {
-    for (let at = this.#startOf(); at !== this.#head;) {
-      const event = this.#events[at] ?? 1;
+    for (let eventIndex = this.#firstEvent(); eventIndex !== this.#head;) {
+      const event = this.#events[eventIndex] ?? 1;
       if ((event & 1) === 1) return;
       const rank = event >> 1;
-      at = this.#next[at] ?? 0;
+      eventIndex = this.#next[eventIndex] ?? 0;
       if (this.#isRead[rank] !== true) continue;
       const after = this.model.step(this.#state, this.#operation(rank));
       if (after === "illegal") continue;
       this.#take(rank, after.state, true);
       // Removing its return may enable more reads, but none of those already skipped.
-      if (at === this.#returnAt[rank]) at = this.#next[at] ?? 0;
+      if (eventIndex === this.#returnAt[rank]) eventIndex = this.#next[eventIndex] ?? 0;
     }
   }
 
   /** Backtracks from a dead end. Returns the rank of the undone step, or -1 if there is none. */
-  #turnBack(): number {
+  #backtrack(): number {
     for (;;) {
       const step = this.#steps.at(-1);
       if (step === undefined) return -1;
       if (!step.forced) {
         this.#describe();
-        this.#dead.add(this.#first, this.#second, this.#greatest, this.model.identify(this.#state));
+        this.#dead.add(this.#firstHash, this.#secondHash, this.#greatestRank, this.model.identify(this.#state));
       }
-      this.#untake();
+      this.#undoStep();
       if (!step.forced) return step.rank;
     }
   }
@@ -238,35 +249,37 @@ class Search<State> {
     return operation;
   }
 
-  /** Avoids negative array indices, which are slow property lookups. */
+  /** The kind of an unknown operation. The test avoids a negative array index, which is a slow property lookup. */
   #kindOfRank(rank: number): UnknownKind | undefined {
     return rank < this.#completed ? undefined : this.#kindOf[rank - this.#completed];
   }
 
   #take(rank: number, after: State, forced: boolean): void {
-    this.#steps.push({ rank, forced, state: this.#state, greatest: this.#greatest });
+    this.#steps.push({ rank, forced, state: this.#state, greatest: this.#greatestRank });
     this.#state = after;
-    this.#first ^= this.#dead.hashOf(rank, 0);
-    this.#second ^= this.#dead.hashOf(rank, 1);
+    this.#firstHash ^= this.#dead.hashOf(rank, 0);
+    this.#secondHash ^= this.#dead.hashOf(rank, 1);
+
     const kind = this.#kindOfRank(rank);
     if (kind !== undefined) {
       kind.used += 1;
       return;
     }
     this.#remaining -= 1;
-    if (rank > this.#greatest) this.#greatest = rank;
+    if (rank > this.#greatestRank) this.#greatestRank = rank;
     this.#unlink(this.#callAt[rank] ?? 0);
     this.#unlink(this.#returnAt[rank] ?? 0);
   }
 
-  #untake(): void {
+  #undoStep(): void {
     const step = this.#steps.pop();
     if (step === undefined) throw new Error("invariant: no step to take back");
     const { rank } = step;
     this.#state = step.state;
-    this.#first ^= this.#dead.hashOf(rank, 0);
-    this.#second ^= this.#dead.hashOf(rank, 1);
-    this.#greatest = step.greatest;
+    this.#firstHash ^= this.#dead.hashOf(rank, 0);
+    this.#secondHash ^= this.#dead.hashOf(rank, 1);
+    this.#greatestRank = step.greatest;
+
     const kind = this.#kindOfRank(rank);
     if (kind !== undefined) {
       kind.used -= 1;
@@ -281,36 +294,38 @@ class Search<State> {
   #describe(): void {
     const dead = this.#dead;
     dead.begin();
-    if (this.#greatest >= 0) {
-      const end = this.#callAt[this.#greatest] ?? 0;
-      for (let at = this.#startOf(); at < end; at = this.#next[at] ?? 0) {
-        const event = this.#events[at] ?? 0;
+    if (this.#greatestRank >= 0) {
+      const end = this.#callAt[this.#greatestRank] ?? 0;
+      for (let eventIndex = this.#firstEvent(); eventIndex < end; eventIndex = this.#next[eventIndex] ?? 0) {
+        const event = this.#events[eventIndex] ?? 0;
         if ((event & 1) === 0) dead.missing(event >> 1);
       }
     }
     for (const { ranks, used } of this.#kinds) if (used > 0) dead.unknown(ranks[used - 1] ?? -1);
   }
 
-  #unlink(at: number): void {
-    const next = this.#next[at] ?? 0;
-    const previous = this.#previous[at] ?? 0;
+  #unlink(eventIndex: number): void {
+    const next = this.#next[eventIndex] ?? 0;
+    const previous = this.#previous[eventIndex] ?? 0;
     this.#next[previous] = next;
     this.#previous[next] = previous;
   }
 
-  /** In the opposite order of unlinking. */
-  #relink(at: number): void {
-    this.#next[this.#previous[at] ?? 0] = at;
-    this.#previous[this.#next[at] ?? 0] = at;
+  /** Puts an event back into the list. Events must be relinked in the opposite order of their unlinking. */
+  #relink(eventIndex: number): void {
+    this.#next[this.#previous[eventIndex] ?? 0] = eventIndex;
+    this.#previous[this.#next[eventIndex] ?? 0] = eventIndex;
   }
 
+  /** Merges the calls and returns into `#events`, and links them into a ring. */
   #link({ ends, callTimes, returnTimes }: SearchMemory): void {
     const completed = this.#completed;
     const events = this.#events;
     for (let rank = 0; rank < completed; rank++) ends[rank] = rank;
     sortByTime(ends, returnTimes, 0, completed);
+
     const count = this.operations.length;
-    let at = 0;
+    let eventIndex = 0;
     let end = 0;
     let unknown = completed;
     for (let rank = 0; rank <= completed; rank++) {
@@ -319,14 +334,15 @@ class Search<State> {
         const returning = ends[end] ?? 0;
         const time = returnTimes[returning] ?? 0;
         if (time >= call) break;
-        for (; unknown < count && (callTimes[unknown] ?? 0) <= time; unknown++) this.#callAt[unknown] = at;
-        this.#returnAt[returning] = at;
-        events[at++] = 2 * returning + 1;
+        for (; unknown < count && (callTimes[unknown] ?? 0) <= time; unknown++) this.#callAt[unknown] = eventIndex;
+        this.#returnAt[returning] = eventIndex;
+        events[eventIndex++] = 2 * returning + 1;
       }
       if (rank === completed) break;
-      this.#callAt[rank] = at;
-      events[at++] = 2 * rank;
+      this.#callAt[rank] = eventIndex;
+      events[eventIndex++] = 2 * rank;
     }
+
     // An operation called after the last return is never needed.
     for (; unknown < count; unknown++) this.#callAt[unknown] = this.#head + 1;
     events[this.#head] = 1;
@@ -336,13 +352,13 @@ class Search<State> {
     }
   }
 
-  #sortUnknown(): void {
+  #groupUnknown(): void {
     const kinds = new Map<string, UnknownKind>();
     for (let rank = this.#completed; rank < this.#byRank.length; rank++) {
       const { function: name, key, input } = this.#operation(rank);
       const text = `${name} ${canonical(key)} ${canonical(input)}`;
-      const kind = getOrCreate(kinds, text, (): UnknownKind => ({ place: kinds.size, ranks: [], used: 0 }));
-      this.#kinds[kind.place] = kind;
+      const kind = getOrCreate(kinds, text, (): UnknownKind => ({ index: kinds.size, ranks: [], used: 0 }));
+      this.#kinds[kind.index] = kind;
       kind.ranks.push(rank);
       this.#kindOf.push(kind);
     }

@@ -1,4 +1,5 @@
-// What the algorithm without a search answers for one key.
+// The answer of the engine without a search (index.ts) for one key. A "position" is an index into the key's list of
+// operations, and a "row" is an index into its columns (../register/columns.ts).
 import type { RegisterColumns } from "../register/columns.js";
 
 /**
@@ -7,7 +8,7 @@ import type { RegisterColumns } from "../register/columns.js";
  * - `fork`: two cas replaced the same value.
  * - `cycle`: each cas needs the value that the next one wrote.
  * - `order`: real time contradicts the order of the values.
- * - `zones`: each of two chains of values must come before the other.
+ * - `zones`: each of two chains of values (chains.ts) must come before the other.
  * - `not`: a cas failed although its expected value was current throughout.
  */
 export type ConflictReason = "nowhere" | "fork" | "cycle" | "order" | "zones" | "not";
@@ -19,18 +20,21 @@ export interface Conflict {
    * They have no linearization, even if every other write is optional within its own interval.
    */
   readonly operations: readonly number[];
-  /** Positions of the unknown operations involved. `operations` prove that they happened. */
+  /** Positions of the indeterminate operations involved. `operations` prove that they happened. */
   readonly unknown: readonly number[];
 }
 
 export type NoSearchAnswer =
-  /** `order`: positions in the list of operations given, a linearization. */
+  /** `order` is a linearization, as positions. */
   | { readonly kind: "linearizable"; readonly order: Int32Array }
   | { readonly kind: "violation"; readonly conflict: Conflict }
   /** `reason` says why the history needs a search. */
   | { readonly kind: "not-applicable"; readonly reason: string };
 
-/** A violation between rows; -1 stands for the virtual first write of the initial value. */
+/**
+ * The answer that these rows conflict. The row -1 stands for the write of the initial value, and is left out.
+ * An indeterminate row is replaced by the answered row that proves it, which `evidence` gives.
+ */
 export function violation(
   columns: RegisterColumns,
   evidence: ReadonlyMap<number, number>,

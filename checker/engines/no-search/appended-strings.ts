@@ -1,14 +1,15 @@
-// Judges put and append on strings without a search, by translating them into a register's history.
-// Reads show the order of the appends that they contain. An observed append becomes a cas from the
-// string before it to the string after it. An unobserved append or put becomes a write of a unique
-// value.
+// Judges get, put and append on strings without a search, by translating them into the history of a register.
 //
-// Each read is split into written strings, from its start. If no written string is a prefix of
-// another, the split is unique, and the register is linearizable exactly if the strings are.
-// Otherwise a linearization is still valid, but a failure may come from a wrong split.
+// A read shows the order of the appends that it contains. So an append that a read shows becomes a cas from the string
+// before it to the string after it. For example, if a get returns "ab", then `append "b"` becomes `cas "a"→"ab"`. An
+// append or put that no read shows becomes a write of a value of its own.
 //
-// If strings were only written twice, the gets that show them are dropped. The rest splits
-// uniquely, and a violation in it is a violation of the whole. All other cases need the search.
+// For this, each read is split into written strings, from its start. If no written string is a prefix of another, the
+// split is unique, and the register is linearizable exactly if the strings are. Otherwise a linearization is still
+// valid, but a failure may come from a wrong split.
+//
+// If the only ambiguity is that some strings were written twice, the gets that show them are dropped. The rest splits
+// uniquely, and a violation in it is a violation of the whole. All other cases need the general search.
 import { countWhile } from "../../../common/index.js";
 import { itemAt, type JsonValue, type Operation } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
@@ -17,7 +18,7 @@ import type { Scratch } from "../../common/scratch.js";
 import { judgeWithoutSearch } from "./index.js";
 
 export type AppendedStringsAnswer =
-  /** `order`: positions in the list of operations given. It is in the scratch memory. */
+  /** `order` holds indices into the list of operations. The array is in scratch memory. */
   | { readonly kind: "linearizable"; readonly order: Int32Array }
   /** `stuck` is the position of a get that shows something never written, if there is one. */
   | { readonly kind: "violation"; readonly stuck: number | null }
@@ -33,15 +34,18 @@ export function judgeAppendedStrings(
 ): AppendedStringsAnswer {
   if (initial !== "" && typeof initial === "string")
     return { kind: "not-applicable", reason: "there is a text before the first operation" };
+
   const order = linearize(operations, scratch, budget);
   if (order instanceof Int32Array) return { kind: "linearizable", order };
+
   const twice = writtenTwice(operations);
   if (twice === null) return { kind: "not-applicable", reason: "a written text begins with another one" };
   if (twice.length === 0) return { kind: "violation", stuck: order.stuck };
-  const plain = operations.filter((one) => !showsAny(one, twice));
-  const rest = linearize(plain, scratch, budget);
+
+  const unambiguous = operations.filter((operation) => !showsAny(operation, twice));
+  const rest = linearize(unambiguous, scratch, budget);
   if (rest instanceof Int32Array) return { kind: "not-applicable", reason: "a text that was seen is written twice" };
-  return { kind: "violation", stuck: rest.stuck === null ? null : operations.indexOf(itemAt(plain, rest.stuck)) };
+  return { kind: "violation", stuck: rest.stuck === null ? null : operations.indexOf(itemAt(unambiguous, rest.stuck)) };
 }
 
 /** Returns a linearization, or else the get that could not be split, if that was the cause. */
@@ -66,10 +70,11 @@ function writtenTwice(operations: readonly Operation[]): readonly string[] | nul
     if (name !== "get" && outcome !== "fail" && typeof input === "string") strings.push(input);
   // Sorting puts a prefix directly before the strings that start with it.
   strings.sort();
+
   const twice: string[] = [];
-  for (let at = 0; at < strings.length; at++) {
-    const text = strings[at] ?? "";
-    const next = strings[at + 1];
+  for (let index = 0; index < strings.length; index++) {
+    const text = strings[index] ?? "";
+    const next = strings[index + 1];
     if (text === "") return null;
     if (next === text) twice.push(text);
     else if (next?.startsWith(text) === true) return null;
@@ -81,7 +86,7 @@ function showsAny({ function: name, output }: Operation, strings: readonly strin
   return name === "get" && typeof output === "string" && strings.some((text) => output.includes(text));
 }
 
-/** The string that grew from one put, or from the initial value. */
+/** A "growth" is the string that appends built from one put, or from the initial value. */
 interface Growth {
   /** The longest version that was read. */
   text: string;
@@ -93,16 +98,18 @@ interface Growth {
 /** How many recent growths and early unseen writes are tried before a full lookup. */
 const maxTries = 8;
 
+/** Translates the operations into the columns of a register. The write in row r gets the register value r + 1. */
 class AppendReader {
   #count = 0;
   readonly #rows: RegisterColumns;
   /** A linked list of write rows, from index `length` to -1. Seen rows are removed lazily. */
   readonly #next: Int32Array;
-  /** By row, 1: it was seen. */
+  /** For each row, 1 if a read has shown its write. */
   readonly #seen: Uint8Array;
   readonly #recent: Growth[] = [];
   /** Indexed by the row of the string's first write. Created lazily. */
   #growths: Map<number, Growth> | null = null;
+  /** The row of each written string. Created lazily. */
   #byText: Map<string, number> | null = null;
   /** The distinct lengths of written strings. */
   #lengths: readonly number[] = [];
@@ -140,6 +147,7 @@ class AppendReader {
       last = row;
     }
     this.#next[last] = -1;
+
     for (let row = 0; row < this.#count; row++) {
       if (columns.kind[row] !== readKind) continue;
       const position = columns.position[row] ?? 0;
@@ -166,8 +174,8 @@ class AppendReader {
   /** Finds a recent growth that is a prefix or an extension of the string. */
   #recentOf(text: string): Growth | null {
     const recent = this.#recent;
-    for (let at = recent.length - 1; at >= 0; at--) {
-      const growth = recent[at];
+    for (let index = recent.length - 1; index >= 0; index--) {
+      const growth = recent[index];
       if (growth === undefined) continue;
       if (arePrefixRelated(growth.text, text)) return growth;
     }
@@ -176,8 +184,9 @@ class AppendReader {
 
   /** Finds or creates the growth that begins with the same write. Null if none fits. */
   #growthOf(text: string): Growth | null {
-    const row = this.#at(text, 0);
+    const row = this.#writeAt(text, 0);
     if (row === -1) return null;
+
     this.#growths ??= new Map();
     let growth = this.#growths.get(row);
     // The two strings start with the same write and then diverge.
@@ -185,30 +194,32 @@ class AppendReader {
     if (growth === undefined) {
       // This append was already seen after another write.
       if (this.#seen[row] === 1) return null;
-      const own = this.#textOf(row);
+      const written = this.#textOf(row);
       const isPut = this.#operation(row).function === "put";
       // Two appends cannot both have come first.
       if (!isPut && this.#initial.values.length > 1) return null;
-      growth = isPut ? { text: own, lengths: [own.length], values: [row + 1] } : this.#initial;
+      growth = isPut ? { text: written, lengths: [written.length], values: [row + 1] } : this.#initial;
       this.#seen[row] = 1;
       if (!isPut) {
         this.#append(growth, row);
-        growth.text = own;
+        growth.text = written;
       }
       this.#growths.set(row, growth);
-      if (!arePrefixRelated(own, text)) return null;
+      if (!arePrefixRelated(written, text)) return null;
     }
+
     this.#recent.push(growth);
     if (this.#recent.length > maxTries) this.#recent.shift();
     return growth;
   }
 
+  /** Extends a growth to `text` by appends that were not seen yet. Returns the register value of `text`, or -1. */
   #grow(growth: Growth, text: string): number {
-    for (let at = growth.text.length; at < text.length;) {
-      const row = this.#at(text, at);
+    for (let offset = growth.text.length; offset < text.length;) {
+      const row = this.#writeAt(text, offset);
       if (row === -1 || this.#seen[row] === 1 || this.#operation(row).function !== "append") return -1;
       this.#seen[row] = 1;
-      at = this.#append(growth, row);
+      offset = this.#append(growth, row);
     }
     growth.text = text;
     return growth.values.at(-1) ?? -1;
@@ -224,30 +235,36 @@ class AppendReader {
     return length;
   }
 
-  /** The row of a write that matches the string at `place`, or -1. */
-  #at(text: string, place: number): number {
+  /**
+   * The row of a write whose string stands in `text` at `offset`, or -1. The earliest unseen writes are tried first.
+   */
+  #writeAt(text: string, offset: number): number {
     let before = this.operations.length;
     let row = this.#next[before] ?? -1;
     for (let tries = 0; row !== -1 && tries < maxTries; tries++) {
-      while (row !== -1 && this.#seen[row] === 1) row = this.#next[before] = this.#next[row] ?? -1;
+      while (row !== -1 && this.#seen[row] === 1) {
+        row = this.#next[row] ?? -1;
+        this.#next[before] = row;
+      }
       if (row === -1) break;
-      const own = this.#textOf(row);
-      if (own !== "" && matchesAt(text, own, place)) return row;
+      const written = this.#textOf(row);
+      if (written !== "" && matchesAt(text, written, offset)) return row;
       before = row;
       row = this.#next[before] ?? -1;
     }
-    return this.#lookedUp(text, place);
+    return this.#lookUpWrite(text, offset);
   }
 
-  #lookedUp(text: string, place: number): number {
+  #lookUpWrite(text: string, offset: number): number {
     if (this.#byText === null) {
       this.#byText = new Map();
       for (let row = 0; row < this.#count; row++)
         if (this.#rows.kind[row] !== readKind) this.#byText.set(this.#textOf(row), row);
       this.#lengths = [...new Set(Array.from(this.#byText.keys(), ({ length }) => length))];
     }
+
     for (const length of this.#lengths) {
-      const row = length === 0 ? undefined : this.#byText.get(text.slice(place, place + length));
+      const row = length === 0 ? undefined : this.#byText.get(text.slice(offset, offset + length));
       if (row !== undefined) return row;
     }
     return -1;
@@ -265,18 +282,18 @@ class AppendReader {
   }
 }
 
-/** Does one begin with the other? */
-function arePrefixRelated(one: string, other: string): boolean {
-  return one.length < other.length ? matchesAt(other, one, 0) : matchesAt(one, other, 0);
+/** Whether one of the strings begins with the other. */
+function arePrefixRelated(left: string, right: string): boolean {
+  return left.length < right.length ? matchesAt(right, left, 0) : matchesAt(left, right, 0);
 }
 
-/** `startsWith` compares letter by letter, which takes ten times as long. */
-function matchesAt(text: string, part: string, place: number): boolean {
-  return (place === 0 && text.length === part.length ? text : text.slice(place, place + part.length)) === part;
+/** Whether `part` stands in `text` at `offset`. `startsWith` compares letter by letter, and takes ten times as long. */
+function matchesAt(text: string, part: string, offset: number): boolean {
+  return (offset === 0 && text.length === part.length ? text : text.slice(offset, offset + part.length)) === part;
 }
 
 /** The register value for the prefix of this length, or -1 if no write ends there. */
 function valueAt({ lengths, values }: Growth, length: number): number {
-  const place = countWhile(lengths.length, (at) => (lengths[at] ?? 0) < length);
-  return lengths[place] === length ? (values[place] ?? -1) : -1;
+  const index = countWhile(lengths.length, (write) => (lengths[write] ?? 0) < length);
+  return lengths[index] === length ? (values[index] ?? -1) : -1;
 }

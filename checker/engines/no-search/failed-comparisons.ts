@@ -1,6 +1,6 @@
-// Places failed cas that report no observed value. Such an F(e) says that the value was not e at
-// some moment of its interval. It only adds a constraint, so it goes into a gap of the
-// linearization of all other operations.
+// Places the failed cas that do not report the value that they found. This file writes F(e), or just F, for such a cas
+// with the expected value e. It says only that the value was not e at some moment of its interval. It changes nothing,
+// so the other operations are linearized first, and each F then goes into a "gap" between two of them.
 import { countWhile } from "../../../common/index.js";
 import { casKind, notKind, writeKind, type RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";
@@ -24,6 +24,7 @@ export function placeFailedComparisons(
   const failed = failedComparisonsOf(columns);
   const conflict = findCovered(columns, writers, chains, failed, scratch);
   if (conflict !== null) return conflict;
+
   const gaps = chooseGaps(columns, failed, rows, scratch);
   return gaps === null
     ? { kind: "not-applicable", reason: "a failed cas fits nowhere into the first linearization found" }
@@ -36,28 +37,30 @@ function failedComparisonsOf({ count, kind }: RegisterColumns): Int32Array {
   return Int32Array.from(failed);
 }
 
-function describePlaces(columns: RegisterColumns, { members, start, count }: Chains, scratch: Scratch) {
+/** Builds lookup tables over `members`, the rows of all chains in a row. */
+function indexChains(columns: RegisterColumns, { members, start, count }: Chains, scratch: Scratch) {
   const placed = start[count] ?? 0;
-  /** By row; -1 for what is in no chain. */
+  /** For each row, its index in `members`, or -1 if it is in no chain. */
   const placeOf = scratch.int32(columns.count).fill(-1);
   const chainOf = scratch.int32(placed);
-  /** Per chain: the row with the least return from here on, and the greatest call up to here. */
+  /** For each index, within its chain: the row that returns first from here on, and that is called last up to here. */
   const returnsFrom = scratch.int32(placed);
   const callsUpTo = scratch.int32(placed);
+
   for (let chain = 0; chain < count; chain++) {
     const from = start[chain] ?? 0;
     const end = start[chain + 1] ?? 0;
-    for (let place = from, best = -1; place < end; place++) {
-      const row = members[place] ?? 0;
-      placeOf[row] = place;
-      chainOf[place] = chain;
+    for (let index = from, best = -1; index < end; index++) {
+      const row = members[index] ?? 0;
+      placeOf[row] = index;
+      chainOf[index] = chain;
       if (best === -1 || (columns.call[row] ?? 0) > (columns.call[best] ?? 0)) best = row;
-      callsUpTo[place] = best;
+      callsUpTo[index] = best;
     }
-    for (let place = end - 1, best = -1; place >= from; place--) {
-      const row = members[place] ?? 0;
+    for (let index = end - 1, best = -1; index >= from; index--) {
+      const row = members[index] ?? 0;
       if (best === -1 || (columns.return[row] ?? 0) < (columns.return[best] ?? 0)) best = row;
-      returnsFrom[place] = best;
+      returnsFrom[index] = best;
     }
   }
   return { placeOf, chainOf, returnsFrom, callsUpTo };
@@ -71,23 +74,25 @@ function findCovered(
   failed: Int32Array,
   scratch: Scratch,
 ): NoSearchAnswer | null {
-  const { placeOf, chainOf, returnsFrom, callsUpTo } = describePlaces(columns, chains, scratch);
-  for (const not of failed) {
-    const value = columns.value[not] ?? 0;
-    const by = writer[value] ?? -1;
-    if (value !== 0 && (by === -1 || !hasHappened(columns, evidence, by))) continue;
-    // The virtual write has no place, and chain 0 is its own.
-    const first = placeOf[by] ?? -1;
+  const { placeOf, chainOf, returnsFrom, callsUpTo } = indexChains(columns, chains, scratch);
+  for (const failedCas of failed) {
+    const value = columns.value[failedCas] ?? 0;
+    const writerRow = writer[value] ?? -1;
+    if (value !== 0 && (writerRow === -1 || !hasHappened(columns, evidence, writerRow))) continue;
+
+    // The virtual write of the initial value has no index, and its chain is 0.
+    const first = placeOf[writerRow] ?? -1;
     const chain = chainOf[first] ?? 0;
     const leaving = next[value] ?? -1;
     const last = leaving === -1 ? (chains.start[chain + 1] ?? 0) - 1 : (placeOf[leaving] ?? -1);
     // The initial chain has only the virtual write, so its value may have been replaced at once.
     if (last < 0) continue;
+    // The value is certainly current from the return of `begun` to the call of `ended`.
     const begun = returnsFrom[first] ?? -1;
     const ended = callsUpTo[last] ?? -1;
-    const isBegun = begun === -1 || (columns.return[begun] ?? 0) < (columns.call[not] ?? 0);
-    if (isBegun && (columns.return[not] ?? 0) < (columns.call[ended] ?? 0))
-      return violation(columns, evidence, "not", [begun, ended, not]);
+    const isBegun = begun === -1 || (columns.return[begun] ?? 0) < (columns.call[failedCas] ?? 0);
+    if (isBegun && (columns.return[failedCas] ?? 0) < (columns.call[ended] ?? 0))
+      return violation(columns, evidence, "not", [begun, ended, failedCas]);
   }
   return null;
 }
@@ -109,32 +114,35 @@ function chooseGaps(
   const chosen = scratch.int32(failed.length);
   let returned = 0;
   let earliest = 0;
-  for (let at = 0; at < failed.length; at++) {
-    const row = failed[at] ?? 0;
+
+  for (let index = 0; index < failed.length; index++) {
+    const row = failed[index] ?? 0;
     const call = columns.call[row] ?? 0;
     for (; returned < failed.length; returned++) {
-      // It was called before it returned, hence before this one: its gap is chosen.
-      const other = byReturn[returned] ?? 0;
-      if ((returns[other] ?? 0) >= call) break;
-      earliest = Math.max(earliest, chosen[other] ?? 0);
+      // That F returned before this one was called, so it was also called earlier and already has its gap.
+      const earlier = byReturn[returned] ?? 0;
+      if ((returns[earlier] ?? 0) >= call) break;
+      earliest = Math.max(earliest, chosen[earlier] ?? 0);
     }
-    const first = countWhile(rows.length, (place) => (gaps.minReturn[place] ?? 0) < call);
+
+    const first = countWhile(rows.length, (index) => (gaps.minReturn[index] ?? 0) < call);
     let gap = Math.max(earliest, first);
     if (gaps.value[gap] === columns.value[row]) gap = gaps.nextValue[gap] ?? 0;
     if (gap > rows.length || (gaps.greatestCall[gap] ?? 0) > (columns.return[row] ?? 0)) return null;
-    chosen[at] = gap;
+    chosen[index] = gap;
   }
   return chosen;
 }
 
 function describeGaps(columns: RegisterColumns, rows: Int32Array, scratch: Scratch) {
   const count = rows.length;
-  /** By gap: the greatest earlier call and least later return (both ascending), and the value. */
+  /** For each gap: the latest call before it, the earliest return after it (both ascend), and the register's value. */
   const greatestCall = scratch.float64(count + 1);
   const minReturn = scratch.float64(count + 1);
   const value = scratch.int32(count + 1);
   /** The next gap with another value, or one past the last gap. */
   const nextValue = scratch.int32(count + 1);
+
   greatestCall[0] = -Infinity;
   value[0] = 0;
   for (let gap = 1; gap <= count; gap++) {
@@ -143,6 +151,7 @@ function describeGaps(columns: RegisterColumns, rows: Int32Array, scratch: Scrat
     const isWrite = columns.kind[row] === writeKind || columns.kind[row] === casKind;
     value[gap] = (isWrite ? columns.value[row] : value[gap - 1]) ?? 0;
   }
+
   minReturn[count] = Infinity;
   nextValue[count] = count + 1;
   for (let gap = count - 1; gap >= 0; gap--) {
@@ -152,14 +161,15 @@ function describeGaps(columns: RegisterColumns, rows: Int32Array, scratch: Scrat
   return { greatestCall, minReturn, value, nextValue };
 }
 
-/** Merges the F into their gaps, in order of call within a gap. */
+/** Merges each F into its gap. Those in one gap stay in order of call. */
 function merge(rows: Int32Array, failed: Int32Array, gaps: Int32Array, scratch: Scratch): Int32Array {
   const byGap = orderOf(Float64Array.from(gaps), scratch);
   const merged = scratch.int32(rows.length + failed.length);
   let to = 0;
-  let at = 0;
+  let index = 0;
   for (let gap = 0; gap <= rows.length; gap++) {
-    for (; at < byGap.length && gaps[byGap[at] ?? 0] === gap; at++) merged[to++] = failed[byGap[at] ?? 0] ?? 0;
+    for (; index < byGap.length && gaps[byGap[index] ?? 0] === gap; index++)
+      merged[to++] = failed[byGap[index] ?? 0] ?? 0;
     if (gap < rows.length) merged[to++] = rows[gap] ?? 0;
   }
   return merged;

@@ -1,9 +1,15 @@
-// Judges a register with distinct written values without a search. It takes O(n log n) for any
-// number of clients and unknown operations. Gibbons and Korach ("Testing Shared Memories", 1997)
-// showed that the operations on one value are contiguous. This engine extends the idea to unknown
-// operations and to cas, which links values into chains.
+// Judges a register with distinct written values without a search. It takes O(n log n) for any number of clients and
+// indeterminate operations.
 //
-// It answers "not-applicable" to anything else, and never guesses.
+// Gibbons and Korach ("Testing Shared Memories", 1997) showed that if a value is written once, its write and its reads
+// are contiguous in every linearization. This engine extends the idea to indeterminate operations, and to cas:
+//
+// 1. writers.ts finds the write of each value, and the indeterminate writes that must have happened.
+// 2. chains.ts joins a write, its reads and the cas from it into a chain.
+// 3. zones.ts orders the chains by real time.
+// 4. failed-comparisons.ts inserts the failed cas that report no value.
+//
+// The engine answers "not-applicable" to any history that it cannot decide, and never guesses.
 import type { Budget } from "../../common/budget.js";
 import { notKind, type RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";
@@ -17,45 +23,51 @@ import { orderChains } from "./zones.js";
 export type { Conflict, NoSearchAnswer } from "./answer.js";
 
 /** Judges a register's columns. The order is in scratch memory. Throws BudgetExhausted. */
-export function judgeWithoutSearch(given: RegisterColumns, scratch: Scratch, budget?: Budget): NoSearchAnswer {
-  const columns = inOrderOfCall(given, scratch);
+export function judgeWithoutSearch(unsorted: RegisterColumns, scratch: Scratch, budget?: Budget): NoSearchAnswer {
+  const columns = inOrderOfCall(unsorted, scratch);
   budget?.poll();
   const writers = findWriters(columns, scratch);
   if ("kind" in writers) return writers;
+
   budget?.poll();
   const chains = buildChains(columns, writers, scratch);
   if ("kind" in chains) return chains;
+
   budget?.poll();
   const order = orderChains(columns, chains, writers.evidence, scratch);
   if (!(order instanceof Int32Array)) return order;
   let rows = concatenate(chains, order, scratch);
+
   if (columns.kind.includes(notKind)) {
     budget?.poll();
     const withFailed = placeFailedComparisons(columns, writers, chains, rows, scratch);
     if (!(withFailed instanceof Int32Array)) return withFailed;
     rows = withFailed;
   }
-  for (let at = 0; at < rows.length; at++) rows[at] = columns.position[rows[at] ?? 0] ?? 0;
+
+  for (let index = 0; index < rows.length; index++) rows[index] = columns.position[rows[index] ?? 0] ?? 0;
   return { kind: "linearizable", order: rows };
 }
 
+/** The rows of all chains, with the chains in this order. */
 function concatenate({ members, start, count }: Chains, order: Int32Array, scratch: Scratch): Int32Array {
   const rows = scratch.int32(start[count] ?? 0);
   let to = 0;
-  for (let at = 0; at < count; at++) {
-    const chain = order[at] ?? 0;
+  for (let rank = 0; rank < count; rank++) {
+    const chain = order[rank] ?? 0;
     const end = start[chain + 1] ?? 0;
-    for (let place = start[chain] ?? 0; place < end; place++) rows[to++] = members[place] ?? 0;
+    for (let index = start[chain] ?? 0; index < end; index++) rows[to++] = members[index] ?? 0;
   }
   return rows;
 }
 
-/** Sorts the rows by call, as placing reads and F requires. Recorded histories are sorted. */
+/** Sorts the rows by call, which the later steps rely on. A recorded history is sorted already. */
 function inOrderOfCall(columns: RegisterColumns, scratch: Scratch): RegisterColumns {
   const { count, call } = columns;
   let sorted = 1;
   while (sorted < count && (call[sorted - 1] ?? 0) <= (call[sorted] ?? 0)) sorted += 1;
   if (sorted >= count) return columns;
+
   const order = orderOf(call, scratch);
   return {
     count,

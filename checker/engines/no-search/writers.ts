@@ -1,27 +1,32 @@
-// Finds each value's writer, the cas that replaced it, and the unknown operations that happened.
+// The first step of the engine without a search: finds the write of each value, the cas that replaced it, and the
+// indeterminate writes that must have happened because their value was seen.
+// Rows and value numbers are those of ../register/columns.ts, where the value 0 is the initial one.
 import { casKind, notKind, readKind, writeKind, type RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";
 import { violation, type NoSearchAnswer } from "./answer.js";
 
 export interface Writers {
   /**
-   * By value: the row of its first writer, or -1.
+   * For each value, the row of its first writer, or -1.
    * A value has several writers only if it is never observed. The initial value counts as written.
    */
   readonly writer: Int32Array;
-  /** By value: the row of the cas that takes it away; -1 when none does. */
+  /** For each value, the row of the cas that replaces it, or -1. */
   readonly next: Int32Array;
-  /** Maps each unknown write that must have happened to the answered row that proves it. */
+  /** Maps each indeterminate write that must have happened to the answered row that proves it. */
   readonly evidence: ReadonlyMap<number, number>;
   /** How many cas happened. */
   readonly casCount: number;
 }
 
+/** Returns the writers, or the engine's answer if this step already decides it. */
 export function findWriters(columns: RegisterColumns, scratch: Scratch): Writers | NoSearchAnswer {
   const { writer, reason } = uniqueWriters(columns, scratch);
   if (reason !== null) return { kind: "not-applicable", reason };
+
   const evidence = requireSeen(columns, writer);
   if (!(evidence instanceof Map)) return evidence;
+
   const next = scratch.int32(columns.values.size).fill(-1);
   let casCount = 0;
   for (let row = 0; row < columns.count; row++) {
@@ -35,6 +40,7 @@ export function findWriters(columns: RegisterColumns, scratch: Scratch): Writers
   return { writer, next, evidence, casCount };
 }
 
+/** Whether a row certainly took effect: it was answered, or another row saw its value. */
 export function hasHappened(columns: RegisterColumns, evidence: ReadonlyMap<number, number>, row: number): boolean {
   return columns.return[row] !== Infinity || evidence.has(row);
 }
@@ -44,45 +50,49 @@ function uniqueWriters(columns: RegisterColumns, scratch: Scratch) {
   const { count, kind, value, expected, values } = columns;
   const writer = scratch.int32(values.size).fill(-1);
   const observed = scratch.uint8(values.size).fill(0);
-  const loose = scratch.uint8(values.size).fill(0);
+  const isRewritten = scratch.uint8(values.size).fill(0);
   let reason: string | null = null;
   for (let row = 0; row < count; row++) {
-    const what = kind[row];
-    const own = value[row] ?? 0;
-    if (what === readKind || what === notKind) {
-      observed[own] = 1;
+    const rowKind = kind[row];
+    const rowValue = value[row] ?? 0;
+    if (rowKind === readKind || rowKind === notKind) {
+      observed[rowValue] = 1;
       continue;
     }
-    if (what === casKind) observed[expected[row] ?? 0] = 1;
-    if (own === 0) {
-      loose[0] = 1;
-      if (what === casKind) reason = "a cas writes the initial value";
-    } else if (writer[own] === -1) writer[own] = row;
-    else loose[own] = 1;
+    if (rowKind === casKind) observed[expected[row] ?? 0] = 1;
+    if (rowValue === 0) {
+      isRewritten[0] = 1;
+      if (rowKind === casKind) reason = "a cas writes the initial value";
+    } else if (writer[rowValue] === -1) writer[rowValue] = row;
+    else isRewritten[rowValue] = 1;
   }
-  for (let own = 0; own < values.size && reason === null; own++)
-    if (loose[own] === 1 && observed[own] === 1)
+
+  for (let number = 0; number < values.size && reason === null; number++)
+    if (isRewritten[number] === 1 && observed[number] === 1)
       reason =
-        own === 0 ? "the initial value is written again and looked at" : "a value that is looked at is written twice";
+        number === 0
+          ? "the initial value is written again and looked at"
+          : "a value that is looked at is written twice";
   return { writer, reason };
 }
 
-/** Requires a writer for every value that was read, or that a successful cas expected. */
+/** Requires a writer for every value that was read, or that a successful cas expected. Returns `Writers.evidence`. */
 function requireSeen(columns: RegisterColumns, writer: Int32Array): Map<number, number> | NoSearchAnswer {
   const { count, kind, value, expected } = columns;
   const evidence = new Map<number, number>();
   for (let row = 0; row < count; row++) {
-    const what = kind[row];
-    if (what === writeKind || what === notKind || columns.return[row] === Infinity) continue;
-    let seen = (what === readKind ? value[row] : expected[row]) ?? 0;
+    const rowKind = kind[row];
+    if (rowKind === writeKind || rowKind === notKind || columns.return[row] === Infinity) continue;
+
+    let seen = (rowKind === readKind ? value[row] : expected[row]) ?? 0;
     // Each turn proves one more indeterminate operation, or ends.
     while (seen !== 0) {
-      const by = writer[seen] ?? -1;
-      if (by === -1) return violation(columns, evidence, "nowhere", [row]);
-      if (hasHappened(columns, evidence, by)) break;
-      evidence.set(by, row);
-      if (kind[by] !== casKind) break;
-      seen = expected[by] ?? 0;
+      const writerRow = writer[seen] ?? -1;
+      if (writerRow === -1) return violation(columns, evidence, "nowhere", [row]);
+      if (hasHappened(columns, evidence, writerRow)) break;
+      evidence.set(writerRow, row);
+      if (kind[writerRow] !== casKind) break;
+      seen = expected[writerRow] ?? 0;
     }
   }
   return evidence;

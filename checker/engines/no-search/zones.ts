@@ -1,14 +1,17 @@
-// Orders the chains. X must come before Y if an operation of X returned before an operation of Y
-// was called. If this relation has any cycle, it has a cycle of two chains. One pass in order of
-// zones finds it. See the forward and backward zones of Gibbons and Korach ("Testing Shared
-// Memories", 1997).
+// Orders the chains (chains.ts) by real time. Chain X must come before chain Y if an operation of X returned before an
+// operation of Y was called. If this relation has any cycle, it has one of just two chains.
+//
+// The "zone" of a chain is the interval between its first return and its last call (Gibbons and Korach, "Testing Shared
+// Memories", 1997). If the return comes first, the zone is "forward", and the chain must span all of it. Otherwise it
+// is "backward": all operations overlap, and the whole chain can happen at one moment. After sorting the chains by
+// their zones, one pass either confirms that order or finds two chains that conflict.
 import type { RegisterColumns } from "../register/columns.js";
 import type { Scratch } from "../../common/scratch.js";
 import { violation, type NoSearchAnswer } from "./answer.js";
 import { callOf, returnOf, type Chains } from "./chains.js";
 import { orderOf } from "./order.js";
 
-/** The chains in an order that time allows: a linearization. */
+/** Returns the chains in an order that real time allows, or the conflict of two chains. */
 export function orderChains(
   columns: RegisterColumns,
   chains: Chains,
@@ -17,19 +20,23 @@ export function orderChains(
 ): Int32Array | NoSearchAnswer {
   const order = byZone(columns, chains, scratch);
   const { minReturnRow, greatestCallRow } = chains;
-  let latest = -Infinity;
+  let latestCall = -Infinity;
   let latestChain = 0;
-  for (let place = 0; place < order.length; place++) {
-    const chain = order[place] ?? 0;
-    const min = returnOf(columns, minReturnRow[chain] ?? -1);
-    const max = callOf(columns, greatestCallRow[chain] ?? -1);
-    if (min < latest) {
-      const rows = [latestChain, chain].flatMap((one) => [minReturnRow[one] ?? -1, greatestCallRow[one] ?? -1]);
+  for (let rank = 0; rank < order.length; rank++) {
+    const chain = order[rank] ?? 0;
+    const firstReturn = returnOf(columns, minReturnRow[chain] ?? -1);
+    const lastCall = callOf(columns, greatestCallRow[chain] ?? -1);
+    if (firstReturn < latestCall) {
+      const rows = [latestChain, chain].flatMap((member) => [
+        minReturnRow[member] ?? -1,
+        greatestCallRow[member] ?? -1,
+      ]);
       return violation(columns, evidence, "zones", rows);
     }
+
     // A backward zone sets no effective bound: later chains return after its greatest call.
-    if (max > latest) {
-      latest = max;
+    if (lastCall > latestCall) {
+      latestCall = lastCall;
       latestChain = chain;
     }
   }
@@ -50,16 +57,17 @@ function byZone(
   let front = 0;
   let back = count - 1;
   for (let chain = 1; chain < count; chain++) {
-    const min = returnOf(columns, minReturnRow[chain] ?? -1);
-    const max = callOf(columns, greatestCallRow[chain] ?? -1);
+    const firstReturn = returnOf(columns, minReturnRow[chain] ?? -1);
+    const lastCall = callOf(columns, greatestCallRow[chain] ?? -1);
     // The sort is stable: among equal keys the backward zones, which stand in front, stay there.
-    const at = min >= max ? front++ : --back;
-    keys[at] = Math.min(min, max);
-    chains[at] = chain;
+    const index = firstReturn >= lastCall ? front++ : --back;
+    keys[index] = Math.min(firstReturn, lastCall);
+    chains[index] = chain;
   }
+
   const order = scratch.int32(count);
   order[0] = 0;
   const sorted = orderOf(keys, scratch);
-  for (let place = 1; place < count; place++) order[place] = chains[sorted[place - 1] ?? 0] ?? 0;
+  for (let rank = 1; rank < count; rank++) order[rank] = chains[sorted[rank - 1] ?? 0] ?? 0;
   return order;
 }

@@ -1,6 +1,6 @@
-// Advances all configurations together, one return at a time. If none survives, there is no
-// linearization. Memory depends only on the widest moment. This is Lowe's just-in-time
-// linearization ("Testing for Linearizability", 2017).
+// The breadth-first strategy of the sweep (sweep.ts). It advances all configurations together, one return at a time. If
+// none survives a return, there is no linearization. Only the current configurations are kept, so the memory depends on
+// the moment with the most of them. This is Lowe's just-in-time linearization ("Testing for Linearizability", 2017).
 import type { Budget } from "../../common/budget.js";
 import type { EngineAnswer } from "../engine.js";
 import { logCell, type ConfigurationSet } from "./configurations.js";
@@ -11,10 +11,12 @@ import { placeReads } from "./write-log.js";
 
 export class BreadthFirst {
   readonly #extension: Extension;
+  /** The configurations before the next return, and those after it. The two sets swap roles at each return. */
   #current: ConfigurationSet;
   #survivors: ConfigurationSet;
-  /** The number of events and of returns processed. */
+  /** How many events (calls and returns) are processed. */
   #applied = 0;
+  /** How many returns are processed. */
   #level = 0;
 
   /** The plan must not be shared, because the search stores its open operations there. */
@@ -51,16 +53,18 @@ export class BreadthFirst {
     return { valid: true, order: placeReads(plan, log.writes(plan, this.#current.rows[logCell] ?? 0)) };
   }
 
-  /** Processes the return at this place in the events, and returns that event. */
-  #step(at: number): number {
+  /** Processes the return at this index of `plan.events`, and returns that event. */
+  #step(eventIndex: number): number {
     const { events, layout } = this.plan;
     const { open } = this.#extension;
-    for (; this.#applied < at; this.#applied++) open.apply(events[this.#applied] ?? 0);
+    for (; this.#applied < eventIndex; this.#applied++) open.apply(events[this.#applied] ?? 0);
+
     this.#survivors.clear();
     this.#extension.begin(this.#level, this.#survivors);
     const { rows, length } = this.#current;
     for (let row = 0; row < length; row++) this.#extension.offer(rows, row * layout.size);
     this.#extension.finish();
+
     const event = events[this.#applied++] ?? 0;
     open.apply(event);
     this.#survivors.compact();

@@ -1,6 +1,9 @@
-// Reduces one key's operations to four kinds, with small integers as values. They are stored in
-// columns, so a million operations need no objects. This step drops operations that add no
-// constraint, and finds answers that contradict themselves.
+// The form in which the register engines take a key. Every get, put and cas is reduced to one of four kinds, and every
+// value to a small integer, where 0 is the initial value. For example, a cas that failed and reports the value that it
+// found is just a read of that value.
+//
+// Each operation is one "row", and each field is a typed array (a "column"), so a million operations need no objects.
+// Building the columns also drops operations that add no constraint, and finds answers that contradict themselves.
 import type { JsonValue, Operation, Sequence } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
 import type { Scratch } from "../../common/scratch.js";
@@ -25,16 +28,18 @@ export const casKind = 3;
 /** One row per operation, in input order. */
 export interface RegisterColumns {
   readonly count: number;
-  /** Position in the list of operations given. */
+  /** The operation's index in the list from which the columns were built. */
   readonly position: Int32Array;
   /** Index in `kindNames`. */
   readonly kind: Uint8Array;
+  /** The number of the value that the operation read or wrote, or that a `not` excludes. */
   readonly value: Int32Array;
-  /** cas only; -1 otherwise. */
+  /** The number of the value that a cas expects, or -1 for the other kinds. */
   readonly expected: Int32Array;
   readonly call: Float64Array;
-  /** Infinity: indeterminate. */
+  /** The time of the return, or Infinity if the operation is indeterminate. */
   readonly return: Float64Array;
+  /** How many distinct values there are, and their canonical JSON by number. */
   readonly values: Pick<ValueNumbers, "size" | "strings">;
 }
 
@@ -52,6 +57,7 @@ export function emptyColumns(count: number, values: RegisterColumns["values"], s
   };
 }
 
+/** A view of the first `count` rows. */
 export function firstRows(columns: RegisterColumns, count: number): RegisterColumns {
   // Creating views costs more than processing a row.
   if (count === columns.count) return columns;
@@ -67,12 +73,13 @@ export function firstRows(columns: RegisterColumns, count: number): RegisterColu
   };
 }
 
-/** A contradiction found without a search; positions in the list of operations given. */
+/** Operations that contradict themselves or each other, as indices into the list of operations. */
 export interface Contradiction {
   readonly operations: readonly number[];
 }
 
-const nothing = -1;
+/** Results of `#kindOf` beside the four kinds: the operation can be dropped, or its answer is impossible. */
+const noConstraint = -1;
 const contradiction = -2;
 
 /** The number of operations between two checks of the clock. */
@@ -101,7 +108,7 @@ export function columnsOf(
   return filler.columns();
 }
 
-/** Takes operations one at a time; at most `length` of them. */
+/** Builds columns from at most `length` operations, which it takes one at a time. */
 export class ColumnFiller {
   readonly values: ValueNumbers;
   readonly #rows: RegisterColumns;
@@ -112,14 +119,15 @@ export class ColumnFiller {
     this.#rows = emptyColumns(length, this.values, scratch);
   }
 
-  /** False when the operation contradicts itself. */
+  /** Adds a row for an operation, unless it adds no constraint. Returns false if the operation contradicts itself. */
   add(operation: Operation, position: number): boolean {
     const row = this.#count;
     const columns = this.#rows;
     columns.expected[row] = -1;
     const kind = this.#kindOf(operation, row);
     if (kind === contradiction) return false;
-    if (kind === nothing) return true;
+    if (kind === noConstraint) return true;
+
     columns.position[row] = position;
     columns.kind[row] = kind;
     columns.call[row] = operation.callNs;
@@ -135,43 +143,49 @@ export class ColumnFiller {
   /** Stores an operation's values in the row, and returns its kind. */
   #kindOf(operation: Operation, row: number): number {
     const { function: name, input, output, returnNs } = operation;
-    if (name === "get") return returnNs === null ? nothing : this.#one(readKind, this.values.numberOf(output), row);
+    if (name === "get")
+      return returnNs === null ? noConstraint : this.#storeValue(readKind, this.values.numberOf(output), row);
     if (name !== "put") return this.#casKind(operation, row);
+
     const previous = returnNs === null ? undefined : previousIn(output);
     const value = this.values.numberOf(input);
     // A put that reports the replaced value acts as a successful cas.
     return previous === undefined
-      ? this.#one(writeKind, value, row)
-      : this.#swap(this.values.numberOf(previous), value, row);
+      ? this.#storeValue(writeKind, value, row)
+      : this.#storeCas(this.values.numberOf(previous), value, row);
   }
 
   #casKind({ input, output, returnNs }: Operation, row: number): number {
     const expected = this.values.numberOf(expectedIn(input) ?? null);
     if (returnNs === null) {
       const value = this.values.numberOf(newIn(input) ?? null);
-      return expected === value ? nothing : this.#swap(expected, value, row);
+      return expected === value ? noConstraint : this.#storeCas(expected, value, row);
     }
+
     const status = statusIn(output);
     const reported = observedIn(output);
     const observed = reported === undefined ? -1 : this.values.numberOf(reported);
     if (status === "ok") {
       if (observed !== -1 && observed !== expected) return contradiction;
-      return this.#swap(expected, this.values.numberOf(newIn(input) ?? null), row);
+      return this.#storeCas(expected, this.values.numberOf(newIn(input) ?? null), row);
     }
+
     if (status === "not-found") {
       const absent = this.values.numberOf(null);
-      return observed !== -1 && observed !== absent ? contradiction : this.#one(readKind, absent, row);
+      return observed !== -1 && observed !== absent ? contradiction : this.#storeValue(readKind, absent, row);
     }
-    if (observed === -1) return this.#one(notKind, expected, row);
-    return observed === expected ? contradiction : this.#one(readKind, observed, row);
+
+    if (observed === -1) return this.#storeValue(notKind, expected, row);
+    return observed === expected ? contradiction : this.#storeValue(readKind, observed, row);
   }
 
-  #one(kind: number, value: number, row: number): number {
+  #storeValue(kind: number, value: number, row: number): number {
     this.#rows.value[row] = value;
     return kind;
   }
 
-  #swap(expected: number, value: number, row: number): number {
+  /** A cas from a value to itself changes nothing, so it is stored as a read. */
+  #storeCas(expected: number, value: number, row: number): number {
     this.#rows.value[row] = value;
     if (expected === value) return readKind;
     this.#rows.expected[row] = expected;

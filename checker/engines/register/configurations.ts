@@ -1,47 +1,55 @@
-// Sets of configurations in which no member dominates another.
+// The sets of configurations that the sweep (sweep.ts) works on. A configuration is one way in which the history so far
+// can have been linearized. One configuration "dominates" another if it allows every future that the other allows. A
+// set drops dominated members, which is what keeps the search small.
 //
-// A configuration is a row of integers in one typed array:
+// A configuration is a row of integers ("cells") in one typed array:
 //
 //   0  2 · the register's value, + 1 when the next operation must be a cas from it
-//   1  unknown plain writes called before the last plain write (the gap's edge, see extension.ts)
-//   2  the newest entry of its log of writes
+//   1  how many unknown plain writes were called before the last plain write, and so fit into the gap
+//   2  the newest entry of its log of writes (write-log.ts)
 //   3  its level, the number of returns so far; only rows of one level are compared
-//   T  open writes that are linearized, 32 to a word
-//   F  open plain writes that fit into the gap
-//   D  open reads that are linearized
-//   R  the other open reads that fit into the gap
-//   counts: how many indeterminate operations of each kind are used up
 //
-// F and R are disjoint from T and D.
+// Four bit sets follow, of 32 bits to a cell. An open operation has one bit in two of them, its "slot":
+//
+//   the open writes that are linearized
+//   the other open plain writes that fit into the gap
+//   the open reads that are linearized
+//   the other open reads that fit into the gap
+//
+// The last cells count how many unknown operations of each kind are used up.
+// sweep.ts defines "open", "unknown" and "plain", and extension.ts explains the gap.
 
 /** The offsets within a row, and the relations between kinds of indeterminate operations. */
 export interface Layout {
+  /** The number of cells in a bit set of writes, and in one of reads. */
   readonly writeWords: number;
   readonly readWords: number;
-  /** The first of the counts. */
+  /** The offset of the first count of unknown operations. */
   readonly counts: number;
   /**
-   * Three cell offsets for each value that unknown operations write.
-   * They are: the plain write (or -1), the first cas, and one past the last cas.
+   * Three offsets for each value that unknown operations write: that of the count of its plain writes (or -1), and the
+   * start and the end of the counts of the cas that write it.
    */
   readonly targets: Int32Array;
+  /** The number of cells in a row. */
   readonly size: number;
 }
 
-/** One bit to each slot. */
 const bitsPerWord = 32;
 
+/** The number of cells in a bit set with this many slots. */
 export function wordsFor(slots: number): number {
   return Math.ceil(slots / bitsPerWord);
 }
 
+/** The offsets of the fixed cells of a row, and of its first bit set. */
 export const valueCell = 0;
 export const edgeCell = 1;
 export const logCell = 2;
 export const levelCell = 3;
 export const firstWord = 4;
 
-const minTable = 64;
+const minBuckets = 64;
 /** Marks the value cell of a dominated row. */
 export const superseded = -1;
 
@@ -54,26 +62,29 @@ const emptyLayout: Layout = {
 };
 
 export class ConfigurationSet {
-  /** Rows, one after the other; superseded ones are among them until `compact`. */
+  /** All rows, one after the other. Superseded rows stay among them until `compact`. */
   rows: Int32Array = new Int32Array(0);
-  /** Rows in `rows`, superseded ones included. */
+  /** The number of rows, including the superseded ones. */
   length = 0;
-  /** Without superseded ones. */
+  /** The number of rows that are not superseded. */
   size = 0;
   #layout: Layout = emptyLayout;
   #stride = 0;
-  /** Each bucket's first row + 1, valid if its stamp is current. `#next` links the other rows. */
-  #heads = new Int32Array(minTable);
-  #stamps = new Int32Array(minTable);
+  /**
+   * A hash table with chaining. `#heads` has each bucket's first row + 1, and `#next` links the other rows. A bucket
+   * counts only if its stamp is the current `#stamp`, so that `clear` need not touch the table.
+   */
+  #heads = new Int32Array(minBuckets);
+  #stamps = new Int32Array(minBuckets);
   #stamp = 1;
-  #next: Int32Array = new Int32Array(minTable);
-  #hashes: Int32Array = new Int32Array(minTable);
+  #next: Int32Array = new Int32Array(minBuckets);
+  #hashes: Int32Array = new Int32Array(minBuckets);
 
-  /** Empties it, for configurations of another layout. */
+  /** Empties the set, and prepares it for rows of another layout. */
   reset(layout: Layout): void {
     this.#layout = layout;
     this.#stride = layout.size;
-    if (this.rows.length < layout.size) this.rows = new Int32Array(minTable * layout.size);
+    if (this.rows.length < layout.size) this.rows = new Int32Array(minBuckets * layout.size);
     this.clear();
   }
 
@@ -87,15 +98,15 @@ export class ConfigurationSet {
     this.#stamp += 1;
   }
 
-  /** Makes room for one more row. */
-  #room(): number {
-    const at = this.length * this.#stride;
-    if (at + this.#stride > this.rows.length) this.rows = doubled(this.rows);
+  /** Makes room for one more row, and returns its offset. */
+  #reserveRow(): number {
+    const offset = this.length * this.#stride;
+    if (offset + this.#stride > this.rows.length) this.rows = doubled(this.rows);
     if (this.length === this.#next.length) {
       this.#next = doubled(this.#next);
       this.#hashes = doubled(this.#hashes);
     }
-    return at;
+    return offset;
   }
 
   /**
@@ -104,26 +115,28 @@ export class ConfigurationSet {
    * value and the linearized writes in the mask `exact`. The mask must be constant within a level.
    */
   add(row: Int32Array, exact: Int32Array): boolean {
-    if (4 * this.length >= 3 * this.#heads.length) this.#chain(2 * this.#heads.length);
+    if (4 * this.length >= 3 * this.#heads.length) this.#rehash(2 * this.#heads.length);
+
     const stride = this.#stride;
-    const newcomer = this.#room();
+    const newcomer = this.#reserveRow();
     const rows = this.rows;
     for (let cell = 0; cell < stride; cell++) rows[newcomer + cell] = row[cell] ?? 0;
+
     const hash = hashOf(row, exact);
     const bucket = hash & (this.#heads.length - 1);
     const first = this.#stamps[bucket] === this.#stamp ? (this.#heads[bucket] ?? 0) : 0;
     let previous = 0;
     for (let member = first; member !== 0;) {
-      const at = (member - 1) * stride;
+      const offset = (member - 1) * stride;
       const next = this.#next[member - 1] ?? 0;
       if (
         this.#hashes[member - 1] === hash &&
-        rows[at] === rows[newcomer] &&
-        rows[at + levelCell] === rows[newcomer + levelCell]
+        rows[offset] === rows[newcomer] &&
+        rows[offset + levelCell] === rows[newcomer + levelCell]
       ) {
-        if (this.#dominates(at, newcomer)) return false;
-        if (this.#dominates(newcomer, at)) {
-          rows[at] = superseded;
+        if (this.#dominates(offset, newcomer)) return false;
+        if (this.#dominates(newcomer, offset)) {
+          rows[offset] = superseded;
           this.size -= 1;
           if (previous === 0) {
             this.#heads[bucket] = next;
@@ -136,6 +149,7 @@ export class ConfigurationSet {
       previous = member;
       member = next;
     }
+
     this.#hashes[this.length] = hash;
     this.length += 1;
     this.#link(this.length, bucket);
@@ -155,15 +169,16 @@ export class ConfigurationSet {
     const rows = this.rows;
     const kept: number[] = [];
     for (let row = 0; row < this.length; row++) {
-      const at = row * stride;
-      if (rows[at] === superseded || (rows[at + levelCell] ?? 0) < level) continue;
-      rows.copyWithin(kept.length * stride, at, at + stride);
+      const offset = row * stride;
+      if (rows[offset] === superseded || (rows[offset + levelCell] ?? 0) < level) continue;
+      rows.copyWithin(kept.length * stride, offset, offset + stride);
       this.#hashes[kept.length] = this.#hashes[row] ?? 0;
       kept.push(row);
     }
+
     this.length = kept.length;
     this.size = kept.length;
-    this.#chain(this.#heads.length);
+    this.#rehash(this.#heads.length);
     return kept;
   }
 
@@ -182,7 +197,7 @@ export class ConfigurationSet {
   }
 
   /** Rehashes all members. */
-  #chain(buckets: number): void {
+  #rehash(buckets: number): void {
     this.#heads = new Int32Array(buckets);
     this.#stamps = new Int32Array(buckets);
     this.#stamp = 1;
@@ -201,20 +216,23 @@ export class ConfigurationSet {
     const rows = this.rows;
     const { writeWords, readWords, counts, targets } = this.#layout;
     if ((rows[better + edgeCell] ?? 0) < (rows[worse + edgeCell] ?? 0)) return false;
-    let a = better + firstWord;
-    let b = worse + firstWord;
-    for (let word = 0; word < writeWords; word++, a++, b++) {
-      const fits = rows[a + writeWords] ?? 0;
-      const different = (rows[a] ?? 0) ^ (rows[b] ?? 0);
-      if (((different | (rows[b + writeWords] ?? 0)) & ~fits) !== 0) return false;
+
+    let betterCell = better + firstWord;
+    let worseCell = worse + firstWord;
+    for (let word = 0; word < writeWords; word++, betterCell++, worseCell++) {
+      const fits = rows[betterCell + writeWords] ?? 0;
+      const different = (rows[betterCell] ?? 0) ^ (rows[worseCell] ?? 0);
+      if (((different | (rows[worseCell + writeWords] ?? 0)) & ~fits) !== 0) return false;
     }
-    a += writeWords;
-    b += writeWords;
-    for (let word = 0; word < readWords; word++, a++, b++) {
-      const done = rows[a] ?? 0;
-      if (((rows[b] ?? 0) & ~done) !== 0) return false;
-      if (((rows[b + readWords] ?? 0) & ~(done | (rows[a + readWords] ?? 0))) !== 0) return false;
+
+    betterCell += writeWords;
+    worseCell += writeWords;
+    for (let word = 0; word < readWords; word++, betterCell++, worseCell++) {
+      const done = rows[betterCell] ?? 0;
+      if (((rows[worseCell] ?? 0) & ~done) !== 0) return false;
+      if (((rows[worseCell + readWords] ?? 0) & ~(done | (rows[betterCell + readWords] ?? 0))) !== 0) return false;
     }
+
     if (counts === this.#stride) return true;
     for (let target = 0; target < targets.length; target += 3) {
       const plain = targets[target] ?? -1;
@@ -243,6 +261,7 @@ function hashOf(row: Int32Array, exact: Int32Array): number {
   return hash ^ (hash >>> 13);
 }
 
+/** A copy with twice the length. */
 export function doubled(cells: Int32Array): Int32Array {
   const larger = new Int32Array(2 * cells.length);
   larger.set(cells);

@@ -1,9 +1,11 @@
-// Expands the deepest and most promising configurations first, and backtracks to the others at a
-// dead end. It finds a witness early even among very many configurations, and never restarts.
+// The depth-first strategy of the sweep (sweep.ts). It expands only the deepest and most promising configurations,
+// while the others wait at their level (the number of returns that they have passed). At a dead end it backtracks to
+// the waiting ones. So it finds a linearization early even among very many configurations, and never restarts. The
+// "width" is how many configurations are expanded together, and it grows whenever the search has trouble.
 //
-// Each new configuration is compared with all others of its level, and is expanded at most once. So
-// if none is waiting, there is no linearization. If some were dropped to save memory, the search
-// gives up instead.
+// Each new configuration is compared with all others of its level, and is expanded at most once. So if none is waiting,
+// there is no linearization. If some were dropped to save memory, that does not follow, and the search gives up
+// instead.
 import type { Budget } from "../../common/budget.js";
 import type { EngineAnswer } from "../engine.js";
 import { doubled, firstWord, levelCell, logCell, superseded, type ConfigurationSet } from "./configurations.js";
@@ -14,7 +16,7 @@ import { placeReads } from "./write-log.js";
 
 /** The width of the search grows by these factors with each turn and at each dead end. */
 const turnWidening = 2;
-const widening = 1.5;
+const deadEndWidening = 1.5;
 const minRows = 256;
 /** Above this many cells, the search drops rows. */
 const defaultMaxCells = 2 ** 24;
@@ -22,17 +24,22 @@ const defaultMaxCells = 2 ** 24;
 export class DepthFirst {
   readonly #extension: Extension;
   readonly #rows: ConfigurationSet;
-  /** A linked list of waiting rows (+ 1) for each level. A level is a number of returns. */
+  /** For each level, a linked list of its waiting rows. An entry is a row + 1, and 0 ends the list. */
   readonly #heads: Int32Array;
   #next: Int32Array;
+  /** How many events the open operations reflect. */
   #applied = 0;
   #level = 0;
+  /** The deepest level that a configuration has reached. */
   #deepest = 0;
+  /** The width to which the search returns whenever it reaches a new level. */
   #minWidth = 1;
   #width = 1;
-  #isPassing = false;
+  /** Whether the pass that `widen` started is still on its way to the deepest level. */
+  #isInWidePass = false;
+  /** Whether waiting rows were dropped to save memory. */
   #hasForgotten = false;
-  /** It went as far as it could and has no answer. */
+  /** Whether the search has ended without an answer. */
   gaveUp = false;
 
   /** The plan must not be shared, because the search stores its open operations there. */
@@ -48,7 +55,7 @@ export class DepthFirst {
     this.#heads = memory.scratch.int32(plan.returns.length + 1).fill(0);
     this.#next = memory.scratch.int32(minRows);
     this.#extension.putFirst(this.#rows);
-    this.#wait(0);
+    this.#enqueue(0);
   }
 
   /** The share of returns processed. */
@@ -60,9 +67,9 @@ export class DepthFirst {
   run(configurations: number): EngineAnswer | null {
     const end = this.budget.spent + configurations;
     while (!this.gaveUp && this.budget.spent <= end) {
-      if (this.#level === this.plan.returns.length && this.#heads[this.#level] !== 0) return this.#witness();
+      if (this.#level === this.plan.returns.length && this.#heads[this.#level] !== 0) return this.#linearization();
       const chosen = this.#choose();
-      if (chosen.length > 0) this.#goOver(chosen);
+      if (chosen.length > 0) this.#advance(chosen);
       else if (!this.#goForward() && !this.#goBack()) {
         if (!this.#hasForgotten) return { valid: false, stuck: this.#stuck() };
         this.gaveUp = true;
@@ -71,7 +78,7 @@ export class DepthFirst {
     return null;
   }
 
-  #witness(): EngineAnswer {
+  #linearization(): EngineAnswer {
     const row = (this.#heads[this.#level] ?? 0) - 1;
     const newest = this.#rows.rows[row * this.plan.layout.size + logCell] ?? 0;
     return { valid: true, order: placeReads(this.plan, this.#extension.log.writes(this.plan, newest)) };
@@ -83,7 +90,7 @@ export class DepthFirst {
     return operations[(events[returns[this.#deepest] ?? 0] ?? 0) >> 1]?.position ?? null;
   }
 
-  #wait(row: number): void {
+  #enqueue(row: number): void {
     while (row >= this.#next.length) this.#next = doubled(this.#next);
     const level = this.#rows.rows[row * this.plan.layout.size + levelCell] ?? 0;
     this.#next[row] = this.#heads[level] ?? 0;
@@ -98,16 +105,17 @@ export class DepthFirst {
     for (let member = this.#heads[this.#level] ?? 0; member !== 0; member = this.#next[member - 1] ?? 0)
       if (rows[(member - 1) * size] !== superseded) waiting.push(member - 1);
     this.#heads[this.#level] = 0;
+
     if (waiting.length <= this.#width) return waiting;
     if (this.#width === 1) return [this.#chooseOne(waiting)];
     const ranked = waiting.map((row) => ({ row, usedUp: this.#usedUp(row * size) }));
     ranked.sort((one, other) => one.usedUp - other.usedUp || one.row - other.row);
     const chosen = ranked.splice(0, this.#width);
-    for (const { row } of ranked) this.#wait(row);
+    for (const { row } of ranked) this.#enqueue(row);
     return chosen.map(({ row }) => row);
   }
 
-  /** The most promising one; the others wait again. */
+  /** Returns the most promising row, and lets the others wait again. */
   #chooseOne(waiting: readonly number[]): number {
     const { size } = this.plan.layout;
     let best = -1;
@@ -118,7 +126,7 @@ export class DepthFirst {
       best = row;
       min = used;
     }
-    for (const row of waiting) if (row !== best) this.#wait(row);
+    for (const row of waiting) if (row !== best) this.#enqueue(row);
     return best;
   }
 
@@ -127,12 +135,12 @@ export class DepthFirst {
    * Used unknown operations and open writes raise it. Writes that fit the gap and linearized reads
    * lower it.
    */
-  #usedUp(at: number): number {
+  #usedUp(offset: number): number {
     const { rows } = this.#rows;
     const { writeWords, readWords, counts, size } = this.plan.layout;
     let used = 0;
-    for (let cell = at + counts; cell < at + size; cell++) used += rows[cell] ?? 0;
-    let cell = at + firstWord;
+    for (let cell = offset + counts; cell < offset + size; cell++) used += rows[cell] ?? 0;
+    let cell = offset + firstWord;
     for (let word = 0; word < writeWords; word++, cell++)
       used += bitCount(rows[cell] ?? 0) - bitCount(rows[cell + writeWords] ?? 0);
     cell += writeWords;
@@ -141,24 +149,28 @@ export class DepthFirst {
   }
 
   /** Advances these rows past the next return. */
-  #goOver(chosen: readonly number[]): void {
+  #advance(chosen: readonly number[]): void {
     const { events, returns, layout } = this.plan;
     const { open, log } = this.#extension;
-    const at = returns[this.#level] ?? 0;
-    for (; this.#applied < at; this.#applied++) open.apply(events[this.#applied] ?? 0);
+    const eventIndex = returns[this.#level] ?? 0;
+    for (; this.#applied < eventIndex; this.#applied++) open.apply(events[this.#applied] ?? 0);
+
     const from = this.#rows.length;
     this.#extension.begin(this.#level, this.#rows);
     for (const row of chosen) this.#extension.offer(this.#rows.rows, row * layout.size);
     this.#extension.finish();
+
     open.apply(events[this.#applied++] ?? 0);
     this.#level += 1;
     for (let row = from; row < this.#rows.length; row++)
-      if (this.#rows.rows[row * layout.size] !== superseded) this.#wait(row);
+      if (this.#rows.rows[row * layout.size] !== superseded) this.#enqueue(row);
+
     if (this.#level > this.#deepest && this.#heads[this.#level] !== 0) {
       this.#deepest = this.#level;
       this.#width = this.#minWidth;
-      this.#isPassing = false;
+      this.#isInWidePass = false;
     }
+
     if (this.#rows.length * layout.size > this.maxCells) this.#forget();
     if (log.isLarge) log.compact(this.#rows.rows, layout.size, logCell, this.#rows.length);
   }
@@ -172,7 +184,7 @@ export class DepthFirst {
     this.#width = this.#minWidth;
     const first = this.#heads.findIndex((head) => head !== 0);
     if (first !== -1) this.#moveTo(first);
-    this.#isPassing = true;
+    this.#isInWidePass = true;
   }
 
   #moveTo(level: number): void {
@@ -186,12 +198,12 @@ export class DepthFirst {
 
   /** During a pass, moves to the next level with a waiting row. */
   #goForward(): boolean {
-    if (!this.#isPassing) return false;
+    if (!this.#isInWidePass) return false;
     let level = this.#level;
     while (level <= this.#deepest && this.#heads[level] === 0) level += 1;
-    this.#isPassing = level <= this.#deepest;
-    if (this.#isPassing) this.#moveTo(level);
-    return this.#isPassing;
+    this.#isInWidePass = level <= this.#deepest;
+    if (this.#isInWidePass) this.#moveTo(level);
+    return this.#isInWidePass;
   }
 
   /** Backtracks to the last level with a waiting row. False if there is none. */
@@ -200,7 +212,7 @@ export class DepthFirst {
     while (level >= 0 && this.#heads[level] === 0) level -= 1;
     if (level < 0) return false;
     this.#moveTo(level);
-    this.#width = Math.ceil(this.#width * widening);
+    this.#width = Math.ceil(this.#width * deadEndWidening);
     return true;
   }
 
@@ -214,6 +226,7 @@ export class DepthFirst {
       const level = this.#rows.rows[row * size + levelCell] ?? 0;
       ofLevel[level] = (ofLevel[level] ?? 0) + 1;
     }
+
     let cut = 0;
     for (let left = before; cut < this.#level && 2 * left > before; cut++) left -= ofLevel[cut] ?? 0;
     for (const [level, head] of this.#heads.entries()) {
@@ -222,9 +235,10 @@ export class DepthFirst {
         if (level < cut && this.#rows.rows[(member - 1) * size] !== superseded) this.#hasForgotten = true;
       }
     }
+
     const kept = this.#rows.forgetBefore(cut);
     this.#heads.fill(0);
-    for (const [row, old] of kept.entries()) if (isWaiting[old] === 1) this.#wait(row);
+    for (const [row, old] of kept.entries()) if (isWaiting[old] === 1) this.#enqueue(row);
     if (4 * this.#rows.length * size > 3 * this.maxCells) this.gaveUp = true;
   }
 }

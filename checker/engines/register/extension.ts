@@ -1,5 +1,5 @@
-// Advances a configuration past a return. The configuration is extended in every relevant way until
-// the returning operation is linearized.
+// The step of the sweep: advances a configuration past a return. The configuration is extended in every relevant way
+// until the returning operation is linearized. sweep.ts defines the terms, and configurations.ts the layout of a row.
 //
 // These rules keep the sets of configurations small:
 // - A read that the value satisfies is linearized at once.
@@ -49,21 +49,22 @@ export class Extension {
   readonly log: WriteLog;
   /** The offset of the reads in a row. */
   readonly #reads: number;
+  /** The rows of this step in which the returning operation is not linearized yet. */
   readonly #entered: ConfigurationSet;
   /** The row being extended, and the result. */
   readonly #from: Int32Array;
   readonly #to: Int32Array;
-  /** Takes the rows in which the returning operation is linearized. */
+  /** Receives the rows in which the returning operation is linearized. */
   #survivors: ConfigurationSet;
   /** The current event, and the number of returns up to it. */
   #now = -1;
   #level = 0;
-  /**
-   * The returning operation, the word and bit that mark it linearized, and its word for the gap.
-   */
+  /** The index of the returning operation. */
   #returning = -1;
+  /** The cell and the bit that mark it as linearized. */
   #word = 0;
   #bit = 0;
+  /** The cell in which the same bit says that it fits into the gap. */
   #fitWord = 0;
 
   constructor(
@@ -94,6 +95,7 @@ export class Extension {
     const { layout, kindOf, slotOf } = this.plan;
     const isRead = (kindOf[index] ?? null) === null;
     const slot = slotOf[index] ?? 0;
+
     this.#now = now;
     this.#level = level + 1;
     this.#returning = index;
@@ -105,26 +107,29 @@ export class Extension {
   }
 
   /** Takes a row from the previous level. A row that needs an extension waits for `finish`. */
-  offer(rows: Int32Array, at: number): void {
+  offer(rows: Int32Array, offset: number): void {
     this.budget.spend(1);
     const from = this.#from;
     const { size, readWords } = this.plan.layout;
-    for (let cell = 0; cell < size; cell++) from[cell] = rows[at + cell] ?? 0;
+    for (let cell = 0; cell < size; cell++) from[cell] = rows[offset + cell] ?? 0;
     from[levelCell] = this.#level;
+
     // The current value may satisfy reads that were called since the last return.
     const value = (from[valueCell] ?? 0) >> 1;
     for (let word = 0, cell = this.#reads; word < readWords; word++, cell++)
       from[cell] = (from[cell] ?? 0) | this.open.satisfied(value, word);
-    this.#copy();
+
+    this.#copyRow();
     if (((from[this.#word] ?? 0) & this.#bit) !== 0) {
       this.#survive();
       return;
     }
+
     if (((from[this.#fitWord] ?? 0) & this.#bit) !== 0) {
       const kind = this.plan.kindOf[this.#returning] ?? null;
       if (kind === null) this.#putReadIntoGap(this.open.operation(this.#returning));
       else this.#putIntoGap(kind, this.#returning, false);
-      this.#copy();
+      this.#copyRow();
     }
     this.#enter();
   }
@@ -134,14 +139,14 @@ export class Extension {
     const { size } = this.plan.layout;
     for (let row = 0; row < this.#entered.length; row++) {
       const { rows } = this.#entered;
-      const at = row * size;
-      if (rows[at] === superseded) continue;
-      for (let cell = 0; cell < size; cell++) this.#from[cell] = rows[at + cell] ?? 0;
+      const offset = row * size;
+      if (rows[offset] === superseded) continue;
+      for (let cell = 0; cell < size; cell++) this.#from[cell] = rows[offset + cell] ?? 0;
       this.#successors();
     }
   }
 
-  #copy(): void {
+  #copyRow(): void {
     const { size } = this.plan.layout;
     for (let cell = 0; cell < size; cell++) this.#to[cell] = this.#from[cell] ?? 0;
   }
@@ -157,17 +162,22 @@ export class Extension {
     return this.#entered.add(this.#to, this.open.cas);
   }
 
+  /** Tries each write that may follow `#from`. */
   #successors(): void {
     const coded = this.#from[valueCell] ?? 0;
     const state = coded >> 1;
     for (const kind of this.plan.casFrom[state] ?? []) this.#tryKind(kind);
     if ((coded & 1) === 1) return;
+
     const { kind: name, value } = this.open.operation(this.#returning);
     const gapHelps = this.#gapHelps();
     for (const kind of this.open.plainKinds) {
       if (kind.open[0] === this.#returning) {
         if (!this.#mayGoUnseen(kind, state, gapHelps)) this.#append(kind, this.#returning, false);
-      } else if (name === "read" ? kind.value === value : name === "not" && kind.value !== value) this.#tryKind(kind);
+        continue;
+      }
+      const satisfiesReturning = name === "read" ? kind.value === value : name === "not" && kind.value !== value;
+      if (satisfiesReturning) this.#tryKind(kind);
       else if ((kind.value !== state || gapHelps) && this.open.isWorth(kind.value, this.#now)) this.#tryKind(kind);
     }
   }
@@ -179,8 +189,8 @@ export class Extension {
   #gapHelps(): boolean {
     const { writeWords, readWords } = this.plan.layout;
     for (let word = 0; word < writeWords; word++) {
-      const at = firstWord + word;
-      const placed = (this.#from[at] ?? 0) | (this.#from[at + writeWords] ?? 0);
+      const cell = firstWord + word;
+      const placed = (this.#from[cell] ?? 0) | (this.#from[cell + writeWords] ?? 0);
       if (((this.open.plain[word] ?? 0) & ~placed) !== 0) return true;
     }
     for (let word = 0; word < readWords; word++)
@@ -214,43 +224,48 @@ export class Extension {
     const to = this.#to;
     const { value } = kind;
     if (this.#mustStay(value, index)) return;
-    this.#copy();
+
+    this.#copyRow();
     this.#take(kind, index, unknown);
     if (!kind.isCas) this.#openGap();
-    const helped = this.#linearizeReads(value, !kind.isCas);
+    const satisfiedReads = this.#linearizeReads(value, !kind.isCas);
     const entry = this.log.push(index, false, to[logCell] ?? 0);
     to[logCell] = entry;
     this.budget.spend(1);
+
     to[valueCell] = 2 * value;
     if (((to[this.#word] ?? 0) & this.#bit) !== 0) {
       if (!this.#survive()) this.log.drop(entry);
       return;
     }
-    const mustCas = !kind.isCas || (unknown && !helped);
+
+    const mustCas = !kind.isCas || (unknown && !satisfiedReads);
     if (mustCas) to[valueCell] = 2 * value + 1;
-    if ((mustCas && !(this.open.isWorth(value, this.#now) && this.open.casPossible(to, value))) || !this.#enter())
-      this.log.drop(entry);
+    const isDeadEnd = mustCas && !(this.open.isWorth(value, this.#now) && this.open.casPossible(to, value));
+    if (isDeadEnd || !this.#enter()) this.log.drop(entry);
   }
 
+  /** Marks a write as used in `#to`. */
   #take(kind: WriteKind, index: number, unknown: boolean): void {
     const to = this.#to;
     if (unknown) {
       to[kind.cell] = (to[kind.cell] ?? 0) + 1;
       return;
     }
+
     const { writeWords } = this.plan.layout;
     const slot = this.plan.slotOf[index] ?? 0;
-    const at = firstWord + (slot >>> 5);
-    to[at] = (to[at] ?? 0) | (1 << slot);
-    to[at + writeWords] = (to[at + writeWords] ?? 0) & ~(1 << slot);
+    const cell = firstWord + (slot >>> 5);
+    to[cell] = (to[cell] ?? 0) | (1 << slot);
+    to[cell + writeWords] = (to[cell + writeWords] ?? 0) & ~(1 << slot);
   }
 
   /** The plain write just taken has a gap before it, with room for all open plain writes. */
   #openGap(): void {
     const to = this.#to;
     const { writeWords } = this.plan.layout;
-    for (let word = 0, at = firstWord; word < writeWords; word++, at++)
-      to[at + writeWords] = (this.open.plain[word] ?? 0) & ~(to[at] ?? 0);
+    for (let word = 0, cell = firstWord; word < writeWords; word++, cell++)
+      to[cell + writeWords] = (this.open.plain[word] ?? 0) & ~(to[cell] ?? 0);
     to[edgeCell] = this.open.unknownCalled;
   }
 
@@ -261,15 +276,16 @@ export class Extension {
   #linearizeReads(value: number, newGap: boolean): boolean {
     const to = this.#to;
     const { readWords } = this.plan.layout;
-    let helped = false;
-    for (let word = 0, at = this.#reads; word < readWords; word++, at++) {
-      const done = to[at] ?? 0;
+    let satisfiedReads = false;
+    for (let word = 0, cell = this.#reads; word < readWords; word++, cell++) {
+      const done = to[cell] ?? 0;
       const satisfied = this.open.satisfied(value, word);
-      if ((satisfied & ~done) !== 0) helped = true;
-      to[at] = done | satisfied;
-      to[at + readWords] = (newGap ? (this.open.reads[word] ?? 0) : (to[at + readWords] ?? 0)) & ~(done | satisfied);
+      if ((satisfied & ~done) !== 0) satisfiedReads = true;
+      to[cell] = done | satisfied;
+      to[cell + readWords] =
+        (newGap ? (this.open.reads[word] ?? 0) : (to[cell + readWords] ?? 0)) & ~(done | satisfied);
     }
-    return helped;
+    return satisfiedReads;
   }
 
   /** Puts the returning read into the gap, with each kind of plain write that can satisfy it. */
@@ -278,6 +294,7 @@ export class Extension {
     else for (const kind of this.open.plainKinds) if (kind.value !== value) this.#tryInGap(kind);
   }
 
+  /** Puts a write of this kind into the gap, if one fits: an open one, or else an unknown one. */
   #tryInGap(kind: WriteKind): void {
     const { writeWords } = this.plan.layout;
     const base = firstWord + writeWords;
@@ -287,6 +304,7 @@ export class Extension {
       this.#putIntoGap(kind, index, false);
       return;
     }
+
     if (!this.open.hasUnknown(this.#from, kind)) return;
     const index = this.#nextUnknown(kind);
     if ((this.open.unknownBefore[index] ?? 0) < (this.#from[edgeCell] ?? 0)) this.#putIntoGap(kind, index, true);
@@ -296,13 +314,14 @@ export class Extension {
   #putIntoGap(kind: WriteKind, index: number, unknown: boolean): void {
     const to = this.#to;
     const { readWords } = this.plan.layout;
-    this.#copy();
+    this.#copyRow();
     this.#take(kind, index, unknown);
-    for (let word = 0, at = this.#reads; word < readWords; word++, at++) {
-      const satisfied = this.open.satisfied(kind.value, word) & (to[at + readWords] ?? 0);
-      to[at] = (to[at] ?? 0) | satisfied;
-      to[at + readWords] = (to[at + readWords] ?? 0) & ~satisfied;
+    for (let word = 0, cell = this.#reads; word < readWords; word++, cell++) {
+      const satisfied = this.open.satisfied(kind.value, word) & (to[cell + readWords] ?? 0);
+      to[cell] = (to[cell] ?? 0) | satisfied;
+      to[cell + readWords] = (to[cell + readWords] ?? 0) & ~satisfied;
     }
+
     const entry = this.log.push(index, true, to[logCell] ?? 0);
     to[logCell] = entry;
     this.budget.spend(1);

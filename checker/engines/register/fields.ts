@@ -1,5 +1,6 @@
-// One accessor for each field of a register's inputs and answers. Access by a constant name is
-// several times faster than access by a variable.
+// One accessor for each field of a register's inputs and answers, such as `{expected, new}` or `{status, observed}`.
+// Each returns undefined if the value is no object or lacks the field. `fieldOf(value, name)` does the same, but access
+// by a constant name is several times faster than access by a variable.
 import type { JsonValue } from "../../../history/index.js";
 
 type Fields = { readonly [name in "expected" | "new" | "status" | "observed" | "previous"]?: JsonValue };

@@ -1,23 +1,24 @@
-// Tries to find a linearization in one pass, and places each operation as late as possible. It
-// never backtracks. Getting stuck proves nothing, and the search then starts as usual. The verifier
-// checks the result like any other linearization.
+// Tries to find a linearization of a register in one pass, before the search of sweep.ts starts. The pass never
+// backtracks, so getting stuck proves nothing. The verifier checks its result like any other linearization.
 //
-// A read is placed as soon as the value matches, which is always safe. When an unplaced operation
-// returns, pending writes produce the value that it needs, earliest return first. An operation
-// called before the last plain write may also go just before that write, where it stays invisible.
-// If both places work, the next operation that sees either value decides.
+// The pass walks through the calls and returns in order of time. An operation that is called but not placed is
+// "pending". A pending read is placed as soon as the value matches, which is always safe. A write is placed as late as
+// possible: when it returns, or when a returning operation needs its value. The earliest return is chosen first.
+//
+// An operation that was called before the last plain write (a put, not a cas) may also go into the "gap" just before
+// that write, where nothing later sees it. If both places work, the next operation that sees either value decides.
 import type { Budget } from "../../common/budget.js";
 import type { Scratch } from "../../common/scratch.js";
 import { casKind, notKind, readKind, writeKind, type RegisterColumns } from "./columns.js";
 import type { Timeline } from "./timeline.js";
 
 /** The pass gives up after it scans this many pending operations per operation, plus `baseScans`. */
-const scansEach = 48;
+const scansPerOperation = 48;
 const baseScans = 512;
 /** How many returns ahead the pass looks for an operation that sees a value. */
-const window = 24;
+const lookAheadReturns = 24;
 /** The most writes that are chained to produce a value. */
-const longestChain = 3;
+const maxChainLength = 3;
 
 /** Returns input positions in scratch memory, or null if it gets stuck. Throws BudgetExhausted. */
 export function linearizeGreedily(
@@ -33,26 +34,26 @@ class Greedy {
   readonly #columns: RegisterColumns;
   readonly #timeline: Timeline;
   readonly #budget: Budget;
-  /** By row, 1: it has its place, or is about to get it. */
+  /** For each row, 1 if it is placed or is about to be. */
   readonly #placed: Uint8Array;
   /** The order as a linked list of rows. It starts at index `count`. */
   readonly #next: Int32Array;
   readonly #order: Int32Array;
-  /** Rows that have no place yet. */
+  /** The pending writes and reads. Only the first `#pendingWrites` and `#pendingReads` entries count. */
   readonly #writes: Int32Array;
   readonly #reads: Int32Array;
   #pendingWrites = 0;
   #pendingReads = 0;
+  /** The writes that `#findChain` has found. */
   readonly #chain: Int32Array;
   #scansLeft: number;
 
+  /** The register's value at the end of the order, and the last row of the order. */
   #value = 0;
   #last: number;
   /** The time of the latest call. */
   #now = -Infinity;
-  /**
-   * The gap before the last plain write: the row before it, its value, and the last call it fits.
-   */
+  /** The gap: the row before it, the value there, and the latest call that still fits into it. */
   #gapAfter: number;
   #gapValue = 0;
   #gapCall = -Infinity;
@@ -67,8 +68,8 @@ class Greedy {
     this.#order = scratch.int32(count);
     this.#writes = scratch.int32(count);
     this.#reads = scratch.int32(count);
-    this.#chain = scratch.int32(longestChain);
-    this.#scansLeft = baseScans + scansEach * count;
+    this.#chain = scratch.int32(maxChainLength);
+    this.#scansLeft = baseScans + scansPerOperation * count;
     this.#last = count;
     this.#next[count] = -1;
     this.#gapAfter = count;
@@ -78,8 +79,8 @@ class Greedy {
     const { count, kind, call, return: returns } = this.#columns;
     const { calls, ends, answered } = this.#timeline;
     let end = 0;
-    for (let place = 0; place <= count; place++) {
-      const row = place < count ? (calls[place] ?? 0) : -1;
+    for (let index = 0; index <= count; index++) {
+      const row = index < count ? (calls[index] ?? 0) : -1;
       const time = row === -1 ? Infinity : (call[row] ?? 0);
       for (; end < answered; end++) {
         const returning = ends[end] ?? 0;
@@ -88,6 +89,7 @@ class Greedy {
         this.#budget.spend(1);
         if (!this.#place(returning, end + 1) || this.#scansLeft < 0) return null;
       }
+
       if (row === -1) break;
       this.#now = time;
       if (kind[row] === writeKind || kind[row] === casKind) this.#writes[this.#pendingWrites++] = row;
@@ -108,84 +110,94 @@ class Greedy {
   /** Places a returning row, or returns false. `end` is the index of the next return. */
   #place(row: number, end: number): boolean {
     const { kind, call, value, expected } = this.#columns;
-    const what = kind[row];
-    const sees = what === readKind ? (value[row] ?? 0) : what === casKind ? (expected[row] ?? 0) : -1;
-    if (what === notKind) return this.#change();
+    const rowKind = kind[row];
+    if (rowKind === notKind) return this.#changeValue();
+
+    // The value that the row needs to find, or -1 for any.
+    let sees = -1;
+    if (rowKind === readKind) sees = value[row] ?? 0;
+    else if (rowKind === casKind) sees = expected[row] ?? 0;
     this.#placed[row] = 1;
+
     if ((call[row] ?? 0) <= this.#gapCall) {
-      const length = this.#reach(this.#gapValue, sees, this.#gapCall, 0);
-      if (length !== -1 && (!this.#isReachable(sees) || this.#keeps(value[row] ?? 0, end))) {
+      const length = this.#findChain(this.#gapValue, sees, this.#gapCall, 0);
+      if (length !== -1 && (!this.#isReachable(sees) || this.#isCurrentValueSeenFirst(value[row] ?? 0, end))) {
         // Search again, because `#isReachable` overwrote the chain.
-        const again = this.#reach(this.#gapValue, sees, this.#gapCall, 0);
-        for (let at = 0; at < again; at++) this.#insert(this.#chain[at] ?? 0);
-        this.#insert(row);
+        const chainLength = this.#findChain(this.#gapValue, sees, this.#gapCall, 0);
+        for (let index = 0; index < chainLength; index++) this.#placeInGap(this.#chain[index] ?? 0);
+        this.#placeInGap(row);
         return true;
       }
     }
-    const length = this.#reach(this.#value, sees, this.#now, 0);
+
+    const length = this.#findChain(this.#value, sees, this.#now, 0);
     if (length === -1) return false;
-    for (let at = 0; at < length; at++) this.#set(this.#chain[at] ?? 0);
-    this.#set(row);
+    for (let index = 0; index < length; index++) this.#placeAtEnd(this.#chain[index] ?? 0);
+    this.#placeAtEnd(row);
     return true;
   }
 
   #isReachable(sees: number): boolean {
-    return this.#reach(this.#value, sees, this.#now, 0) !== -1;
+    return this.#findChain(this.#value, sees, this.#now, 0) !== -1;
   }
 
   /**
-   * Whether the next returns see the current value before they see `other`.
+   * Whether the next returns see the current value before they see `otherValue`.
    * Both values are gone once a write that is called later returns.
    */
-  #keeps(other: number, end: number): boolean {
+  #isCurrentValueSeenFirst(otherValue: number, end: number): boolean {
     const { kind, call, value, expected } = this.#columns;
     const { ends, answered } = this.#timeline;
-    if (other === this.#value) return false;
-    const until = Math.min(answered, end + window);
-    for (let at = end; at < until; at++) {
-      const row = ends[at] ?? 0;
+    if (otherValue === this.#value) return false;
+
+    const until = Math.min(answered, end + lookAheadReturns);
+    for (let index = end; index < until; index++) {
+      const row = ends[index] ?? 0;
       if (this.#placed[row] === 1) continue;
-      const what = kind[row];
-      if (what === writeKind && (call[row] ?? 0) > this.#now) return false;
-      const sees = what === readKind ? value[row] : what === casKind ? expected[row] : -1;
+      const rowKind = kind[row];
+      if (rowKind === writeKind && (call[row] ?? 0) > this.#now) return false;
+      if (rowKind !== readKind && rowKind !== casKind) continue;
+      const sees = rowKind === readKind ? value[row] : expected[row];
       if (sees === this.#value) return true;
-      if (sees === other) return false;
+      if (sees === otherValue) return false;
     }
     return false;
   }
 
   /** Places a pending write that changes the current value. */
-  #change(): boolean {
+  #changeValue(): boolean {
     const { kind, value, expected, return: returns } = this.#columns;
     let best = -1;
     this.#scansLeft -= this.#pendingWrites;
-    for (let at = 0; at < this.#pendingWrites; at++) {
-      const row = this.#writes[at] ?? 0;
+    for (let index = 0; index < this.#pendingWrites; index++) {
+      const row = this.#writes[index] ?? 0;
       if (this.#placed[row] === 1 || value[row] === this.#value) continue;
       if (kind[row] === casKind && expected[row] !== this.#value) continue;
       if (best === -1 || (returns[row] ?? 0) < (returns[best] ?? 0)) best = row;
     }
+
     if (best === -1) return false;
     this.#placed[best] = 1;
-    this.#set(best);
+    this.#placeAtEnd(best);
     return true;
   }
 
   /**
-   * Fills the chain with pending writes, called by time `by`, that lead from one value to another.
+   * Fills `#chain` with pending writes, called by the time `calledBy`, that lead from one value to another.
    * `to` is -1 for any value. Returns the chain's length, or -1. It searches from the last write
    * backwards, so that no write is used twice.
    */
-  #reach(from: number, to: number, by: number, depth: number): number {
+  #findChain(from: number, to: number, calledBy: number, depth: number): number {
     if (to === -1 || from === to) return 0;
-    if (depth === longestChain) return -1;
+    if (depth === maxChainLength) return -1;
+
     const { kind, call, value, expected, return: returns } = this.#columns;
     let best = -1;
     let hasCas = false;
     this.#scansLeft -= this.#pendingWrites;
-    for (let at = 0; at < this.#pendingWrites; at++) {
-      const row = this.#writes[at] ?? 0;
-      if (value[row] !== to || this.#placed[row] === 1 || (call[row] ?? 0) > by) continue;
+    for (let index = 0; index < this.#pendingWrites; index++) {
+      const row = this.#writes[index] ?? 0;
+      if (value[row] !== to || this.#placed[row] === 1 || (call[row] ?? 0) > calledBy) continue;
       if (kind[row] === casKind && expected[row] !== from) hasCas = true;
       else if (best === -1 || (returns[row] ?? 0) < (returns[best] ?? 0)) best = row;
     }
@@ -194,11 +206,13 @@ class Greedy {
       return 1;
     }
     if (!hasCas) return -1;
-    for (let at = 0; at < this.#pendingWrites && this.#scansLeft >= 0; at++) {
-      const row = this.#writes[at] ?? 0;
-      if (value[row] !== to || this.#placed[row] === 1 || (call[row] ?? 0) > by) continue;
+
+    // No single write will do. Try each cas to the target, after a chain that leads to its expected value.
+    for (let index = 0; index < this.#pendingWrites && this.#scansLeft >= 0; index++) {
+      const row = this.#writes[index] ?? 0;
+      if (value[row] !== to || this.#placed[row] === 1 || (call[row] ?? 0) > calledBy) continue;
       this.#placed[row] = 1;
-      const before = this.#reach(from, expected[row] ?? 0, by, depth + 1);
+      const before = this.#findChain(from, expected[row] ?? 0, calledBy, depth + 1);
       this.#placed[row] = 0;
       if (before === -1) continue;
       this.#chain[before] = row;
@@ -207,6 +221,7 @@ class Greedy {
     return -1;
   }
 
+  /** Whether a read, or a failed cas that excludes a value, is legal at the value `current`. */
   #fits(row: number, current: number): boolean {
     return (this.#columns.value[row] === current) === (this.#columns.kind[row] === readKind);
   }
@@ -219,27 +234,29 @@ class Greedy {
   }
 
   /** Places a row at the end of the order, followed by the reads that it satisfies. */
-  #set(row: number): void {
-    const what = this.#columns.kind[row];
-    if (what === writeKind) {
+  #placeAtEnd(row: number): void {
+    const rowKind = this.#columns.kind[row];
+    if (rowKind === writeKind) {
       this.#gapAfter = this.#last;
       this.#gapValue = this.#value;
       this.#gapCall = this.#now;
     }
+
     this.#append(row);
-    if (what === readKind) return this.#forget(this.#reads, this.#pendingReads--, row);
-    this.#forget(this.#writes, this.#pendingWrites--, row);
+    if (rowKind === readKind) return this.#removePending(this.#reads, this.#pendingReads--, row);
+    this.#removePending(this.#writes, this.#pendingWrites--, row);
     this.#value = this.#columns.value[row] ?? 0;
+
     this.#scansLeft -= this.#pendingReads;
-    for (let at = this.#pendingReads - 1; at >= 0; at--) {
-      const read = this.#reads[at] ?? 0;
+    for (let index = this.#pendingReads - 1; index >= 0; index--) {
+      const read = this.#reads[index] ?? 0;
       if (this.#placed[read] === 1 || !this.#fits(read, this.#value)) continue;
       this.#append(read);
-      this.#reads[at] = this.#reads[--this.#pendingReads] ?? 0;
+      this.#reads[index] = this.#reads[--this.#pendingReads] ?? 0;
     }
   }
 
-  #after(row: number): void {
+  #linkIntoGap(row: number): void {
     this.#placed[row] = 1;
     this.#next[row] = this.#next[this.#gapAfter] ?? -1;
     this.#next[this.#gapAfter] = row;
@@ -247,25 +264,26 @@ class Greedy {
   }
 
   /** Places a row before the last plain write, followed by the reads that it satisfies. */
-  #insert(row: number): void {
+  #placeInGap(row: number): void {
     const { kind, call, value } = this.#columns;
-    this.#after(row);
-    if (kind[row] === readKind) return this.#forget(this.#reads, this.#pendingReads--, row);
-    this.#forget(this.#writes, this.#pendingWrites--, row);
+    this.#linkIntoGap(row);
+    if (kind[row] === readKind) return this.#removePending(this.#reads, this.#pendingReads--, row);
+    this.#removePending(this.#writes, this.#pendingWrites--, row);
     this.#gapValue = value[row] ?? 0;
+
     this.#scansLeft -= this.#pendingReads;
-    for (let at = this.#pendingReads - 1; at >= 0; at--) {
-      const read = this.#reads[at] ?? 0;
+    for (let index = this.#pendingReads - 1; index >= 0; index--) {
+      const read = this.#reads[index] ?? 0;
       if (this.#placed[read] === 1 || !this.#fits(read, this.#gapValue) || (call[read] ?? 0) > this.#gapCall) continue;
-      this.#after(read);
-      this.#reads[at] = this.#reads[--this.#pendingReads] ?? 0;
+      this.#linkIntoGap(read);
+      this.#reads[index] = this.#reads[--this.#pendingReads] ?? 0;
     }
   }
 
-  #forget(rows: Int32Array, length: number, row: number): void {
-    for (let at = 0; at < length; at++) {
-      if (rows[at] !== row) continue;
-      rows[at] = rows[length - 1] ?? 0;
+  #removePending(rows: Int32Array, length: number, row: number): void {
+    for (let index = 0; index < length; index++) {
+      if (rows[index] !== row) continue;
+      rows[index] = rows[length - 1] ?? 0;
       return;
     }
   }

@@ -1,5 +1,8 @@
-// Turns one key's operations into objects of four kinds, and simplifies them without a search. An
-// unknown write whose value was seen becomes required. One that cannot be observed is dropped.
+// A register's operations as objects, for the search and for the explanation of a violation. They have the four kinds
+// and the value numbers of columns.ts.
+//
+// `tighten` simplifies them before a search. An indeterminate write whose value was seen must have happened, so it
+// becomes `required`. One whose effect nothing can observe is dropped.
 import type { JsonValue, Operation } from "../../../history/index.js";
 import { withScratch } from "../../common/scratch.js";
 import {
@@ -14,16 +17,17 @@ import {
 export type { RegisterKind } from "./columns.js";
 
 export interface RegisterOperation {
-  /** Position in the list of operations given. */
+  /** The operation's index in the list that was normalised. */
   readonly position: number;
   readonly kind: RegisterKind;
-  /** cas only; -1 otherwise. */
+  /** The number of the value that a cas expects, or -1 for the other kinds. */
   readonly expected: number;
+  /** The number of the value that the operation read or wrote, or that a `not` excludes. */
   readonly value: number;
   readonly call: number;
-  /** Infinity: it may have happened at any later time, or never. */
+  /** The time of the return. Infinity if the operation may have happened at any time after its call, or never. */
   readonly return: number;
-  /** It certainly happened. Other operations may have happened, within their intervals. */
+  /** Whether the operation certainly happened. */
   readonly required: boolean;
 }
 
@@ -43,7 +47,7 @@ export interface NormalisedRegister {
   readonly values: readonly string[];
 }
 
-/** A register as the search needs it, with only the number of values. */
+/** A register as the search needs it: it knows how many values there are, but not what they are. */
 export interface NumberedRegister {
   readonly operations: readonly RegisterOperation[];
   readonly values: { readonly length: number };
@@ -60,6 +64,7 @@ export function normaliseRegister(
   });
 }
 
+/** One object for each row of the columns. */
 export function objectsOf(columns: RegisterColumns): RegisterOperation[] {
   const operations: RegisterOperation[] = [];
   for (let row = 0; row < columns.count; row++) {
@@ -82,73 +87,76 @@ export function objectsOf(columns: RegisterColumns): RegisterOperation[] {
  * If a required operation observed a value with one writer, that write happened before the observer
  * returned. The initial value needs no writer.
  */
-export function tighten({ operations: given, values }: NumberedRegister): NumberedRegister | Contradiction {
-  const operations = [...given];
+export function tighten({ operations: loose, values }: NumberedRegister): NumberedRegister | Contradiction {
+  const operations = [...loose];
   const facts = new ValueFacts(values.length);
-  for (let place = 0; place < operations.length; place++) {
-    const operation = operations[place];
+  for (let index = 0; index < operations.length; index++) {
+    const operation = operations[index];
     if (operation === undefined) continue;
-    facts.take(operation, place);
-    facts.observe(operation, place);
+    facts.take(operation, index);
+    facts.observe(operation, index);
   }
-  // Each turn moves a return earlier or makes an operation required. Both are bounded.
-  for (let turn = 0; turn <= operations.length; turn++) {
+
+  // Each round moves a return earlier or makes an operation required. Both can happen only a limited number of times.
+  for (let round = 0; round <= operations.length; round++) {
     let changed = false;
     for (let value = 1; value < values.length; value++) {
       const observer = operations[facts.observer[value] ?? -1];
       if (observer === undefined) continue;
-      const only = facts.writer[value] ?? none;
-      if (only === none) return { operations: [observer.position] };
-      const writer = operations[only];
+      const writerIndex = facts.writer[value] ?? noOperation;
+      if (writerIndex === noOperation) return { operations: [observer.position] };
+      const writer = operations[writerIndex];
       if (writer === undefined) continue;
       if (observer.return < writer.call) return { operations: [writer.position, observer.position] };
       if (writer.required && writer.return <= observer.return) continue;
+
       const tighter = { ...writer, required: true, return: Math.min(writer.return, observer.return) };
-      operations[only] = tighter;
-      facts.observe(tighter, only);
+      operations[writerIndex] = tighter;
+      facts.observe(tighter, writerIndex);
       changed = true;
     }
     if (!changed) break;
   }
+
   return { operations: operations.filter((operation) => operation.required || facts.canMatter(operation)), values };
 }
 
-const none = -1;
-const several = -2;
+const noOperation = -1;
+const severalWriters = -2;
 
-/** What is known of each value; places are those in the list of operations. */
+/** What is known of each value, by its number. Operations are given by their index in the list. */
 class ValueFacts {
-  /** The value's writer, or `none` or `several`. */
+  /** The value's writer, or `noOperation` or `severalWriters`. */
   readonly writer: Int32Array;
-  /** The required observer that returns first, or `none`. `#observed` is its return time. */
+  /** The required observer that returns first, or `noOperation`, and the time of that return. */
   readonly observer: Int32Array;
-  readonly #observed: Float64Array;
-  /** 1: some operation, required or not, reads or expects it. */
+  readonly #observerReturn: Float64Array;
+  /** 1 if some operation, required or not, reads or expects the value. */
   readonly #isObserved: Uint8Array;
   #hasNot = false;
 
   constructor(values: number) {
-    this.writer = new Int32Array(values).fill(none);
-    this.observer = new Int32Array(values).fill(none);
-    this.#observed = new Float64Array(values);
+    this.writer = new Int32Array(values).fill(noOperation);
+    this.observer = new Int32Array(values).fill(noOperation);
+    this.#observerReturn = new Float64Array(values);
     this.#isObserved = new Uint8Array(values);
   }
 
-  take({ kind, expected, value }: RegisterOperation, place: number): void {
+  take({ kind, expected, value }: RegisterOperation, index: number): void {
     if (kind === "read") this.#isObserved[value] = 1;
     else if (kind === "not") this.#hasNot = true;
     else {
-      this.writer[value] = this.writer[value] === none ? place : several;
+      this.writer[value] = this.writer[value] === noOperation ? index : severalWriters;
       if (kind === "cas") this.#isObserved[expected] = 1;
     }
   }
 
-  observe({ kind, required, expected, value, return: returned }: RegisterOperation, place: number): void {
+  observe({ kind, required, expected, value, return: returned }: RegisterOperation, index: number): void {
     if (!required || kind === "write" || kind === "not") return;
     const seen = kind === "cas" ? expected : value;
-    if (this.observer[seen] !== none && returned >= (this.#observed[seen] ?? 0)) return;
-    this.observer[seen] = place;
-    this.#observed[seen] = returned;
+    if (this.observer[seen] !== noOperation && returned >= (this.#observerReturn[seen] ?? 0)) return;
+    this.observer[seen] = index;
+    this.#observerReturn[seen] = returned;
   }
 
   /**
@@ -158,7 +166,7 @@ class ValueFacts {
    */
   canMatter({ kind, expected, value }: RegisterOperation): boolean {
     if (kind === "read" || kind === "not") return true;
-    if (kind === "cas" && expected !== 0 && this.writer[expected] === none) return false;
+    if (kind === "cas" && expected !== 0 && this.writer[expected] === noOperation) return false;
     return this.#hasNot || value === 0 || this.#isObserved[value] === 1;
   }
 }

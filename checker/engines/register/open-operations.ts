@@ -1,4 +1,8 @@
-// Tracks the operations that are open at one moment of a sweep, and their slots in rows.
+// Tracks the operations that are open (called, but not yet returned) at the current moment of a sweep. This is the part
+// of the search's state that all configurations share. sweep.ts defines the terms.
+//
+// Each open operation has a slot, which is its bit in the bit sets here and in each configuration. An event is encoded
+// as 2 · the index of its operation, plus 1 for a return.
 import type { Scratch } from "../../common/scratch.js";
 import { firstWord } from "./configurations.js";
 import type { RegisterOperation } from "./normalise.js";
@@ -6,25 +10,26 @@ import type { SweepPlan, WriteKind } from "./plan.js";
 
 export class OpenOperations {
   readonly #slotOf: Int32Array;
-  /** Kinds of plain writes with an operation open, or called and indeterminate. */
+  /** The kinds of plain writes of which an operation is open, or is unknown and has been called. */
   readonly plainKinds: WriteKind[] = [];
-  /** Slots of open plain writes, cas, reads (with failed comparisons), and failed comparisons. */
+  /** Bit sets of the open plain writes, cas, reads (including failed comparisons), and failed comparisons. */
   readonly plain: Int32Array;
   readonly cas: Int32Array;
   readonly reads: Int32Array;
   readonly failedComparisons: Int32Array;
-  /** Unknown plain writes called so far, and for each of them how many were before it. */
+  /** How many unknown plain writes have been called so far. */
   unknownCalled = 0;
+  /** For each unknown plain write, how many others were called before it. */
   readonly unknownBefore: Int32Array;
-  /** By value: bit sets of its open reads, and of its open failed comparisons. */
+  /** For each value, a bit set of its open reads, and one of the open failed comparisons that exclude it. */
   readonly #readsOf: Int32Array;
   readonly #comparisonsOf: Int32Array;
   readonly #readWords: number;
-  /** By value: whether a chain of cas leads from it to a needed value. Valid at `#worthAt`. */
+  /** The cache of `isWorth`, with an entry for each value. It is valid at the event `#worthAt`. */
   readonly #worth: Uint8Array;
   #worthAt = -1;
 
-  /** Its arrays are in the scratch memory. */
+  /** The arrays are allocated in `scratch`. */
   constructor(
     readonly plan: SweepPlan,
     scratch: Scratch,
@@ -43,12 +48,13 @@ export class OpenOperations {
     this.#readWords = readWords;
   }
 
-  /** Applies the next event in time. `undo` reverts the last one. */
+  /** Applies the next event in time. */
   apply(event: number): void {
     if ((event & 1) === 0) this.#call(event >> 1);
     else this.#close(event >> 1);
   }
 
+  /** Reverts the event that was applied last. */
   undo(event: number): void {
     const index = event >> 1;
     if ((event & 1) === 1) this.#open(index);
@@ -80,6 +86,7 @@ export class OpenOperations {
     const word = slot >>> 5;
     const bit = 1 << slot;
     const kind = kindOf[index] ?? null;
+
     if (kind === null) {
       const { kind: name, value } = this.operation(index);
       setBit(this.reads, word, bit);
@@ -87,12 +94,14 @@ export class OpenOperations {
       if (name === "not") setBit(this.failedComparisons, word, bit);
       return;
     }
+
     setBit(kind.isCas ? this.cas : this.plain, word, bit);
     if (!kind.isCas && isIdle(kind)) this.plainKinds.push(kind);
-    const mine = deadline[index] ?? 0;
-    let at = kind.open.length;
-    while (at > 0 && (deadline[kind.open[at - 1] ?? 0] ?? 0) > mine) at -= 1;
-    kind.open.splice(at, 0, index);
+
+    const ownDeadline = deadline[index] ?? 0;
+    let insertAt = kind.open.length;
+    while (insertAt > 0 && (deadline[kind.open[insertAt - 1] ?? 0] ?? 0) > ownDeadline) insertAt -= 1;
+    kind.open.splice(insertAt, 0, index);
   }
 
   #close(index: number): void {
@@ -100,6 +109,7 @@ export class OpenOperations {
     const word = slot >>> 5;
     const bit = 1 << slot;
     const kind = this.plan.kindOf[index] ?? null;
+
     if (kind === null) {
       const { kind: name, value } = this.operation(index);
       clearBit(this.reads, word, bit);
@@ -107,6 +117,7 @@ export class OpenOperations {
       if (name === "not") clearBit(this.failedComparisons, word, bit);
       return;
     }
+
     clearBit(kind.isCas ? this.cas : this.plain, word, bit);
     kind.open.splice(kind.open.indexOf(index), 1);
     if (!kind.isCas && isIdle(kind)) this.plainKinds.splice(this.plainKinds.indexOf(kind), 1);
@@ -131,6 +142,7 @@ export class OpenOperations {
     return reads | ((this.failedComparisons[word] ?? 0) & ~(this.#comparisonsOf[value * this.#readWords + word] ?? 0));
   }
 
+  /** Whether an unknown operation of this kind has been called that the row has not used yet. */
   hasUnknown(row: Int32Array, kind: WriteKind): boolean {
     return kind.cell !== -1 && (row[kind.cell] ?? 0) < kind.called;
   }
@@ -144,27 +156,27 @@ export class OpenOperations {
     return -1;
   }
 
-  /** Can some cas from this value still be linearized? */
+  /** Whether the row can still linearize some cas from this value. */
   casPossible(row: Int32Array, value: number): boolean {
     for (const kind of this.plan.casFrom[value] ?? [])
       if (this.hasUnknown(row, kind) || this.firstOpen(row, kind) !== -1) return true;
     return false;
   }
 
-  /** Must some open cas from this value, other than this one, still be linearized? */
-  casNeeds(row: Int32Array, value: number, other: number): boolean {
+  /** Whether the row must still linearize some open cas from this value, other than `except`. */
+  casNeeds(row: Int32Array, value: number, except: number): boolean {
     for (const kind of this.plan.casFrom[value] ?? []) {
       for (const index of kind.open) {
         const slot = this.#slotOf[index] ?? 0;
-        if (index !== other && ((row[firstWord + (slot >>> 5)] ?? 0) & (1 << slot)) === 0) return true;
+        if (index !== except && ((row[firstWord + (slot >>> 5)] ?? 0) & (1 << slot)) === 0) return true;
       }
     }
     return false;
   }
 
   /**
-   * Whether a chain of cas leads from this value to a required cas or an open read.
-   * It over-approximates, because it covers all configurations. `now` is the key of its cache.
+   * Whether writing this value can be of use, because a chain of cas leads from it to a required cas or an open read.
+   * The answer errs towards true, because it covers all configurations. `now` is the index of the current event.
    */
   isWorth(value: number, now: number): boolean {
     if (this.#worthAt !== now) this.#findWorth();
@@ -176,12 +188,13 @@ export class OpenOperations {
     const worth = this.#worth;
     worth.fill(0);
     const active = this.plan.casKinds.filter(({ open, called }) => open.length > 0 || called > 0);
-    const someNot = this.failedComparisons.some((bits) => bits !== 0);
+    const hasFailedComparison = this.failedComparisons.some((bits) => bits !== 0);
+
     for (let changed = true; changed;) {
       changed = false;
       for (const { open, expected, value } of active) {
         if (worth[expected] === 1) continue;
-        if (open.length === 0 && !someNot && worth[value] !== 1 && !this.#isReadNow(value)) continue;
+        if (open.length === 0 && !hasFailedComparison && worth[value] !== 1 && !this.#isReadNow(value)) continue;
         worth[expected] = 1;
         changed = true;
       }

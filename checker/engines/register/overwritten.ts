@@ -1,11 +1,11 @@
-// Finds a read of a value that was certainly overwritten. Most real violations are of this kind,
-// and one pass finds them in any history. Zones do the same for values that are written once
-// (Gibbons and Korach, 1997).
+// Finds a read of a value that was certainly overwritten. Most real violations are of this kind, and one pass finds
+// them in any history, even if values repeat.
 //
-// A reader needs a writer that was called before the reader returned. No operation that shows
-// another value may lie strictly between them. So take the operations that show another value and
-// returned before the reader's call, and find their latest call. If no writer was open then or
-// later, the value was gone.
+//   |- put 1 -|   |- put 2 -|   |- get → 1 -|
+//
+// A reader needs a writer that was called before the reader returned. No operation that shows (writes or reads) another
+// value may lie strictly between the two. So take the operations that show another value and returned before the
+// reader's call, and find their latest call. If no writer of the value was open then or later, the value was gone.
 import type { Scratch } from "../../common/scratch.js";
 import { casKind, notKind, readKind, writeKind, type RegisterColumns } from "./columns.js";
 import type { Timeline } from "./timeline.js";
@@ -15,13 +15,14 @@ export function findOverwritten(columns: RegisterColumns, timeline: Timeline, sc
   const { count, kind, call, return: returns } = columns;
   const { calls, ends, answered } = timeline;
   const latest = new LatestShown();
-  /** By value: the latest return among its writers called so far. */
+  /** For each value, the latest return among its writers that have been called so far. */
   const written = scratch.float64(columns.values.size).fill(-Infinity);
-  /** By row: a writer of the value that it sees must have been open until at least this time. */
+  /** For each row, the time until which a writer of the value that it sees must have been open. */
   const needed = scratch.float64(count);
+
   let end = 0;
-  for (let place = 0; place <= count; place++) {
-    const row = place < count ? (calls[place] ?? 0) : -1;
+  for (let index = 0; index <= count; index++) {
+    const row = index < count ? (calls[index] ?? 0) : -1;
     const time = row === -1 ? Infinity : (call[row] ?? 0);
     for (; end < answered; end++) {
       const returning = ends[end] ?? 0;
@@ -30,6 +31,7 @@ export function findOverwritten(columns: RegisterColumns, timeline: Timeline, sc
       if (seen !== -1 && isGone(seen, needed[returning] ?? 0, written[seen] ?? 0)) return returning;
       if (kind[returning] !== notKind) latest.show(call[returning] ?? 0, shownBy(columns, returning));
     }
+
     if (row === -1) break;
     needed[row] = latest.otherThan(seenBy(columns, row));
     if (kind[row] === readKind || kind[row] === notKind) continue;
@@ -44,9 +46,10 @@ function isGone(seen: number, needed: number, written: number): boolean {
   return written < needed || (written === -Infinity && seen !== 0);
 }
 
+/** The value that a read returned or a cas found, or -1 for any other row. */
 function seenBy({ kind, value, expected }: RegisterColumns, row: number): number {
-  const what = kind[row];
-  return what === readKind ? (value[row] ?? -1) : what === casKind ? (expected[row] ?? -1) : -1;
+  if (kind[row] === readKind) return value[row] ?? -1;
+  return kind[row] === casKind ? (expected[row] ?? -1) : -1;
 }
 
 /** The value that a read or a write shows. -1 for a cas, which shows two. */

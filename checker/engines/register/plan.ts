@@ -1,9 +1,9 @@
-// Precomputes what the sweep needs for one key: the order of events, the kinds of writes, and the
-// last write and read of each value.
+// Precomputes what the sweep needs for one key: the order of events, the kinds of writes, the slot of each operation,
+// and the last write and read of each value. sweep.ts defines the terms.
 import type { Scratch } from "../../common/scratch.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import { firstWord, wordsFor, type Layout } from "./configurations.js";
-import type { NumberedRegister, RegisterOperation } from "./normalise.js";
+import { observedValue, type NumberedRegister, type RegisterOperation } from "./normalise.js";
 
 /** Writes with equal effect: a plain write of a value, or a cas from one value to another. */
 export interface WriteKind {
@@ -12,60 +12,93 @@ export interface WriteKind {
   readonly value: number;
   /** Unknown operations in order of call. They are interchangeable, so the earliest goes first. */
   readonly unknown: number[];
-  /** The cell that counts the unknown ones used; -1 when there are none. */
+  /** The offset of the cell in a configuration that counts the unknown ones used, or -1 if there are none. */
   cell: number;
-  /** Search state: the unknown ones called so far, and the open completed ones by deadline. */
+  /** How many of the unknown ones have been called. The search changes this. */
   called: number;
+  /** The completed operations of this kind that are open, earliest return first. The search changes this. */
   readonly open: number[];
 }
 
-export type SweepPlan = Readonly<ReturnType<typeof planSweep>>;
+/** Operations are given by their index in `operations`, and moments by an index into `events`. */
+export interface SweepPlan {
+  readonly operations: readonly RegisterOperation[];
+  /** 2 · operation for a call, and one more for a return. Sorted by time, with calls first on ties. */
+  readonly events: Int32Array;
+  /** For each operation, the moment of its return. For an unknown one, the number of events. */
+  readonly deadline: Int32Array;
+  /** The moments of all returns, in order. */
+  readonly returns: Int32Array;
+  /** For each completed operation, its slot among the open writes or among the open reads. */
+  readonly slotOf: Int32Array;
+  /** For each operation, its kind of write, or null for a read. */
+  readonly kindOf: readonly (WriteKind | null)[];
+  readonly casKinds: readonly WriteKind[];
+  /** For each value, all kinds that write it. */
+  readonly writersOf: readonly (readonly WriteKind[])[];
+  /** For each value, the plain kinds that write it. */
+  readonly plainOf: readonly (readonly WriteKind[])[];
+  /** For each value, the kinds of cas that expect it. */
+  readonly casFrom: readonly (readonly WriteKind[])[];
+  /** For each value, the moment of the last call that writes it, or -1. */
+  readonly lastWriter: Int32Array;
+  /** For each value, the moment of the last call that certainly observes it, or -1. */
+  readonly lastObserver: Int32Array;
+  /** Like `lastObserver`, but an unknown cas counts too. */
+  readonly lastPossibleObserver: Int32Array;
+  /** Whether any operation has the kind `not`: a failed cas that does not report the value. */
+  readonly hasNot: boolean;
+  readonly layout: Layout;
+}
 
 /** The plan's arrays are in the scratch memory. */
-export function planSweep({ operations, values }: NumberedRegister, scratch: Scratch) {
-  const count = values.length;
+export function planSweep({ operations, values }: NumberedRegister, scratch: Scratch): SweepPlan {
+  const valueCount = values.length;
   const events = orderEvents(operations, scratch);
-  const { kinds, kindOf } = kindsOf(operations, count);
+  const { kinds, kindOf } = kindsOf(operations, valueCount);
   const deadline = scratch.int32(operations.length).fill(events.length);
-  const lastWriter = scratch.int32(count).fill(-1);
-  const lastObserver = scratch.int32(count).fill(-1);
-  const lastPossibleObserver = scratch.int32(count).fill(-1);
+  const lastWriter = scratch.int32(valueCount).fill(-1);
+  const lastObserver = scratch.int32(valueCount).fill(-1);
+  const lastPossibleObserver = scratch.int32(valueCount).fill(-1);
   const returns = scratch.int32(events.length - operations.length);
   let returned = 0;
   const slotOf = scratch.int32(operations.length);
   const writes = new Slots();
   const reads = new Slots();
   let hasNot = false;
-  for (let at = 0; at < events.length; at++) {
-    const event = events[at] ?? 0;
+
+  for (let eventIndex = 0; eventIndex < events.length; eventIndex++) {
+    const event = events[eventIndex] ?? 0;
     const index = event >> 1;
     const operation = operations[index];
     if (operation === undefined) throw new Error("invariant: an event without an operation");
     const kind = kindOf[index] ?? null;
     const slots = kind === null ? reads : writes;
-    const isOpen = operation.return === Infinity;
+    const isUnknown = operation.return === Infinity;
     if ((event & 1) === 1) {
-      slots.give(slotOf[index] ?? 0);
-      deadline[index] = at;
-      returns[returned++] = at;
+      slots.release(slotOf[index] ?? 0);
+      deadline[index] = eventIndex;
+      returns[returned++] = eventIndex;
       continue;
     }
-    if (!isOpen) slotOf[index] = slots.take();
+
+    if (!isUnknown) slotOf[index] = slots.take();
     if (kind !== null) {
-      lastWriter[operation.value] = at;
-      if (isOpen) kind.unknown.push(index);
+      lastWriter[operation.value] = eventIndex;
+      if (isUnknown) kind.unknown.push(index);
     }
     if (operation.kind === "not") hasNot = true;
-    const observed = operation.kind === "read" ? operation.value : operation.kind === "cas" ? operation.expected : -1;
-    if (observed === -1) continue;
-    lastPossibleObserver[observed] = at;
-    if (operation.required) lastObserver[observed] = at;
+    const observed = observedValue(operation);
+    if (observed === null) continue;
+    lastPossibleObserver[observed] = eventIndex;
+    if (operation.required) lastObserver[observed] = eventIndex;
   }
+
   const writersOf: WriteKind[][] = [];
   const plainOf: WriteKind[][] = [];
   const casFrom: WriteKind[][] = [];
   const casKinds: WriteKind[] = [];
-  for (let value = 0; value < count; value++) {
+  for (let value = 0; value < valueCount; value++) {
     writersOf.push([]);
     plainOf.push([]);
     casFrom.push([]);
@@ -77,33 +110,27 @@ export function planSweep({ operations, values }: NumberedRegister, scratch: Scr
       casFrom[kind.expected]?.push(kind);
     } else plainOf[kind.value]?.push(kind);
   }
+
   return {
     operations,
-    /** 2 · operation, plus 1 for a return. Sorted by time, with calls first on ties. */
     events,
-    /** Positions of returns in `events`: `deadline` by operation, `returns` in time order. */
     deadline,
     returns,
-    /** By completed operation: its slot among the open writes, or among the open reads. */
     slotOf,
-    /** By operation; null for reads. */
     kindOf,
     casKinds,
-    /** By value: all kinds that write it, the plain ones among them, and the cas from it. */
     writersOf,
     plainOf,
     casFrom,
-    /** By value: position in `events` of the last call of an operation that writes it. */
     lastWriter,
-    /** By value: the last call that certainly observes it, and the last that may (an unknown cas). */
     lastObserver,
     lastPossibleObserver,
     hasNot,
-    layout: layOut(writes.used, reads.used, writersOf),
+    layout: layoutFor(writes.used, reads.used, writersOf),
   };
 }
 
-function kindsOf(operations: readonly RegisterOperation[], count: number) {
+function kindsOf(operations: readonly RegisterOperation[], valueCount: number) {
   const known = new Map<number, WriteKind>();
   const kindOf: (WriteKind | null)[] = [];
   for (const operation of operations) {
@@ -112,14 +139,14 @@ function kindsOf(operations: readonly RegisterOperation[], count: number) {
       kindOf.push(null);
       continue;
     }
-    const name = (expected + 1) * count + value;
-    let same = known.get(name);
-    if (same === undefined) {
+    const kindKey = (expected + 1) * valueCount + value;
+    let writeKind = known.get(kindKey);
+    if (writeKind === undefined) {
       const isCas = kind === "cas";
-      same = { isCas, expected, value, unknown: [], cell: -1, called: 0, open: [] };
-      known.set(name, same);
+      writeKind = { isCas, expected, value, unknown: [], cell: -1, called: 0, open: [] };
+      known.set(kindKey, writeKind);
     }
-    kindOf.push(same);
+    kindOf.push(writeKind);
   }
   return { kinds: known.values(), kindOf };
 }
@@ -141,19 +168,21 @@ function orderEvents(operations: readonly RegisterOperation[], scratch: Scratch)
     calls[index] = index;
     if (operation.return !== Infinity) returns[returned++] = index;
   }
+
   sortByTime(calls, callTimes);
   sortByTime(returns, returnTimes, 0, returned);
+
   const events = scratch.int32(count + returned);
-  let at = 0;
+  let eventIndex = 0;
   let end = 0;
-  for (let place = 0; place < count; place++) {
-    const index = calls[place] ?? 0;
+  for (let rank = 0; rank < count; rank++) {
+    const index = calls[rank] ?? 0;
     const call = callTimes[index] ?? 0;
     for (; end < returned && (returnTimes[returns[end] ?? 0] ?? 0) < call; end++)
-      events[at++] = 2 * (returns[end] ?? 0) + 1;
-    events[at++] = 2 * index;
+      events[eventIndex++] = 2 * (returns[end] ?? 0) + 1;
+    events[eventIndex++] = 2 * index;
   }
-  for (; end < returned; end++) events[at++] = 2 * (returns[end] ?? 0) + 1;
+  for (; end < returned; end++) events[eventIndex++] = 2 * (returns[end] ?? 0) + 1;
   return events;
 }
 
@@ -162,24 +191,31 @@ class Slots {
   /** How many distinct slots were used. */
   used = 0;
   readonly #free: number[] = [];
+
   take(): number {
     return this.#free.pop() ?? this.used++;
   }
-  give(slot: number): void {
+
+  release(slot: number): void {
     this.#free.push(slot);
   }
 }
 
-/** Gives each kind of indeterminate operations a cell. */
-function layOut(writes: number, reads: number, writersOf: readonly WriteKind[][]): Layout {
+/** Lays out the row of a configuration for so many slots of writes and reads. Sets the `cell` of each kind. */
+function layoutFor(writes: number, reads: number, writersOf: readonly WriteKind[][]): Layout {
   const writeWords = wordsFor(writes);
   const readWords = wordsFor(reads);
   const counts = firstWord + 2 * (writeWords + readWords);
+
   let cell = counts;
   const targets: number[] = [];
   for (const writers of writersOf) {
     let plain = -1;
-    for (const kind of writers) if (!kind.isCas && kind.unknown.length > 0) plain = kind.cell = cell++;
+    for (const kind of writers) {
+      if (kind.isCas || kind.unknown.length === 0) continue;
+      kind.cell = cell++;
+      plain = kind.cell;
+    }
     const casStart = cell;
     for (const kind of writers) if (kind.isCas && kind.unknown.length > 0) kind.cell = cell++;
     if (plain !== -1 || cell > casStart) targets.push(plain, casStart, cell);

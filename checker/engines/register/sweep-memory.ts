@@ -1,11 +1,22 @@
-// The working memory of a sweep. It is reused, because allocation costs more than a small history.
+// The working memory of a sweep (sweep.ts). Allocating it costs more than judging a small history, so one instance is
+// kept and lent to each sweep in turn.
 import { Scratch } from "../../common/scratch.js";
 import { ConfigurationSet } from "./configurations.js";
 import { WriteLog } from "./write-log.js";
 
-export type SweepMemory = Readonly<ReturnType<typeof newMemory>>;
+export interface SweepMemory {
+  /** The configurations before a return. The depth-first search keeps those of all levels here. */
+  readonly current: ConfigurationSet;
+  /** The configurations after a return, for the breadth-first search. */
+  readonly survivors: ConfigurationSet;
+  /** The configurations in between, in which the returning operation is not linearized yet. */
+  readonly entered: ConfigurationSet;
+  readonly log: WriteLog;
+  /** Holds the arrays of the plan and of the search. */
+  readonly scratch: Scratch;
+}
 
-/** Larger memory is not reused. */
+/** Memory that has grown beyond this size is not kept for the next sweep. */
 const keptBytes = 2 ** 21;
 let pooled: SweepMemory | null = null;
 
@@ -15,13 +26,12 @@ export function borrowMemory(): SweepMemory {
   return memory ?? newMemory();
 }
 
-export function newMemory() {
+export function newMemory(): SweepMemory {
   return {
     current: new ConfigurationSet(),
     survivors: new ConfigurationSet(),
     entered: new ConfigurationSet(),
     log: new WriteLog(),
-    /** For the plan. */
     scratch: new Scratch(),
   };
 }

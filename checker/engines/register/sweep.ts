@@ -1,9 +1,14 @@
-// Searches registers that the no-search engine cannot judge. It extends sets of configurations one
-// return at a time (extension.ts).
+// The search for registers that the engine without a search cannot judge, because their values repeat.
 //
-// Two strategies take turns. Depth first finds a witness quickly, and breadth first ends soonest if
-// there is none. Each resumes where it stopped, so together they cost only a few times as much as
-// the better one.
+// The search "sweeps" through the calls and returns in order of time. It keeps a set of configurations, each of which
+// is one way to linearize the history so far (configurations.ts). At each return, a configuration is extended until the
+// returning operation is linearized (extension.ts), or else it is dropped. Terms that these files share:
+// - An operation is "open" between its call and its return. An "unknown" (indeterminate) one never returns.
+// - A "plain" write is one that is not a cas.
+// - Writes of one "kind" have the same effect: they write the same value, and expect the same value.
+//
+// Two strategies take turns. Depth first finds a linearization quickly, and breadth first ends soonest if there is
+// none. Each resumes where it stopped, so together they cost only a few times as much as the better one.
 import type { Budget } from "../../common/budget.js";
 import type { EngineAnswer } from "../engine.js";
 import { BreadthFirst } from "./breadth-first.js";
@@ -12,21 +17,21 @@ import type { NumberedRegister } from "./normalise.js";
 import { planSweep, type SweepPlan } from "./plan.js";
 import { borrowMemory, giveBack, type SweepMemory } from "./sweep-memory.js";
 
-/** Configurations per operation in the first turn, plus `baseTurn`. Each later turn doubles. */
-const firstTurn = 16;
+/** The first turn visits this many configurations for each operation, plus `baseTurn`. Each later turn doubles that. */
+const firstTurnPerOperation = 16;
 const baseTurn = 1024;
 
 /** Searches for a linearization. Throws BudgetExhausted. Tests may set the first turn's length. */
 export function searchRegister(
   normal: NumberedRegister,
   budget: Budget,
-  first: number = baseTurn + firstTurn * normal.operations.length,
+  firstTurnLength: number = baseTurn + firstTurnPerOperation * normal.operations.length,
 ): EngineAnswer {
   const memory = borrowMemory();
   try {
     const depth = new DepthFirst(planOf(normal, memory), budget, memory);
     budget.measuredBy(() => depth.reached);
-    return depth.run(first) ?? inTurns(normal, budget, depth, first);
+    return depth.run(firstTurnLength) ?? searchInTurns(normal, budget, depth, firstTurnLength);
   } finally {
     giveBack(memory);
   }
@@ -37,12 +42,17 @@ function planOf(normal: NumberedRegister, { scratch }: SweepMemory): SweepPlan {
   return planSweep(normal, scratch);
 }
 
-function inTurns(normal: NumberedRegister, budget: Budget, depth: DepthFirst, first: number): EngineAnswer {
+function searchInTurns(
+  normal: NumberedRegister,
+  budget: Budget,
+  depth: DepthFirst,
+  firstTurnLength: number,
+): EngineAnswer {
   const memory = borrowMemory();
   try {
     const breadth = new BreadthFirst(planOf(normal, memory), budget, memory);
     budget.measuredBy(() => Math.max(depth.reached, breadth.reached));
-    for (let turn = 2 * first; ; turn *= 2) {
+    for (let turn = 2 * firstTurnLength; ; turn *= 2) {
       depth.widen();
       const answer = breadth.run(depth.gaveUp ? Infinity : turn) ?? depth.run(turn);
       if (answer !== null) return answer;

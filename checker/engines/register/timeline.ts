@@ -1,17 +1,18 @@
-// Sorts one key's calls and returns, for the passes that run before a search.
+// Sorts the calls and returns of one key, for the two passes that run before a search: overwritten.ts and greedy.ts.
 import type { Scratch } from "../../common/scratch.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import type { RegisterColumns } from "./columns.js";
 
-/** All rows by call, and the returned rows by return. Calls come first on ties. */
 export interface Timeline {
+  /** All rows, in order of call. */
   readonly calls: Int32Array;
+  /** The answered rows, in order of return. Only the first `answered` entries count. */
   readonly ends: Int32Array;
-  /** The used length of `ends`. */
+  /** The number of answered rows. */
   readonly answered: number;
 }
 
-/** Its arrays are in the scratch memory. */
+/** The arrays of the result are allocated in `scratch`. */
 export function timelineOf({ count, call, return: returns }: RegisterColumns, scratch: Scratch): Timeline {
   const calls = scratch.int32(count);
   const ends = scratch.int32(count);
@@ -20,6 +21,7 @@ export function timelineOf({ count, call, return: returns }: RegisterColumns, sc
     calls[row] = row;
     if (returns[row] !== Infinity) ends[answered++] = row;
   }
+
   sortByTime(calls, call);
   sortByTime(ends, returns, 0, answered);
   return { calls, ends, answered };

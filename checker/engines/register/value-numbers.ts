@@ -1,27 +1,29 @@
-// Numbers the values of a register, so that the engines compare small integers.
+// Gives each distinct value of a register a number, from 0 on, so that the engines compare small integers and not JSON.
+// Most histories write small integers, so those are looked up in an array. All other values go into maps.
 import type { JsonValue } from "../../../history/index.js";
 import type { Scratch } from "../../common/scratch.js";
 import { canonical } from "../../common/values.js";
 
-/** A Map of V8 holds at most 2^24 entries. */
-const mapLimit = 2 ** 23;
+/** A Map of V8 holds at most 2^24 entries, so a further map is begun at this size. */
+const maxMapSize = 2 ** 23;
 
+/** How many entries of the array are zeroed at once. */
 const clearAhead = 1024;
 
 export class ValueNumbers {
   #size = 0;
-  /** By small whole numbers: the value's number + 1, or 0. Most histories write 0, 1, 2, … */
-  readonly #whole: Int32Array;
-  /** The zeroed length of `#whole`. It grows on demand, to avoid a second pass over the memory. */
+  /** Indexed by a small non-negative integer: the number of that value + 1, or 0 if it has none yet. */
+  readonly #smallIntegers: Int32Array;
+  /** How much of that array is zeroed. Scratch memory is dirty, and zeroing it on demand saves a pass over it. */
   #cleared = 0;
-  /** Strings, booleans, null and the other numbers. The last one grows. */
+  /** Strings, booleans, null and the other numbers. New values go into the last map. */
   readonly #primitives: Map<JsonValue, number>[] = [];
   /** Lists and objects, by canonical text. */
   readonly #composites = new Map<string, number>();
 
   /** `operations` is a size hint. The object is valid while the scratch memory is lent. */
   constructor(initial: JsonValue | undefined, operations: number, scratch: Pick<Scratch, "int32">) {
-    this.#whole = scratch.int32(2 * operations + 16);
+    this.#smallIntegers = scratch.int32(2 * operations + 16);
     if (initial !== undefined) this.numberOf(initial);
   }
 
@@ -32,14 +34,15 @@ export class ValueNumbers {
   /** The initial value is number 0; the others count up as they appear. */
   numberOf(value: JsonValue): number {
     if (typeof value === "number") {
-      const whole = value | 0;
-      if (whole !== value || whole < 0 || whole >= this.#whole.length)
+      const integer = value | 0;
+      if (integer !== value || integer < 0 || integer >= this.#smallIntegers.length)
         return this.#primitive(Number.isFinite(value) ? value : null);
-      if (whole >= this.#cleared) this.#clearUpTo(whole);
-      const known = this.#whole[whole] ?? 0;
+
+      if (integer >= this.#cleared) this.#clearUpTo(integer);
+      const known = this.#smallIntegers[integer] ?? 0;
       if (known !== 0) return known - 1;
       this.#size += 1;
-      this.#whole[whole] = this.#size;
+      this.#smallIntegers[integer] = this.#size;
       return this.#size - 1;
     }
     return value === null || typeof value !== "object" ? this.#primitive(value) : this.#composite(value);
@@ -48,16 +51,16 @@ export class ValueNumbers {
   /** The canonical JSON of each value, by number. */
   strings(): string[] {
     const strings = Array.from({ length: this.#size }, () => "");
-    for (const [value, next] of this.#whole.subarray(0, this.#cleared).entries())
-      if (next !== 0) strings[next - 1] = canonical(value);
+    for (const [value, numberPlusOne] of this.#smallIntegers.subarray(0, this.#cleared).entries())
+      if (numberPlusOne !== 0) strings[numberPlusOne - 1] = canonical(value);
     for (const map of this.#primitives) for (const [value, number] of map) strings[number] = canonical(value);
     for (const [text, number] of this.#composites) strings[number] = text;
     return strings;
   }
 
-  #clearUpTo(whole: number): void {
-    const end = Math.min(whole + clearAhead, this.#whole.length);
-    this.#whole.fill(0, this.#cleared, end);
+  #clearUpTo(integer: number): void {
+    const end = Math.min(integer + clearAhead, this.#smallIntegers.length);
+    this.#smallIntegers.fill(0, this.#cleared, end);
     this.#cleared = end;
   }
 
@@ -66,8 +69,12 @@ export class ValueNumbers {
       const known = map.get(value);
       if (known !== undefined) return known;
     }
+
     let newest = this.#primitives.at(-1);
-    if (newest === undefined || newest.size >= mapLimit) this.#primitives.push((newest = new Map()));
+    if (newest === undefined || newest.size >= maxMapSize) {
+      newest = new Map();
+      this.#primitives.push(newest);
+    }
     newest.set(value, this.#size);
     return this.#size++;
   }

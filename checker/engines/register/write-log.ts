@@ -1,66 +1,77 @@
-// Stores the linearized writes of all configurations in one shared tree, newest first. One branch
-// gives the linearization of the whole history.
+// Remembers the order of the writes in each configuration of a sweep (sweep.ts), so that a linearization can be given
+// in the end. Configurations share most of their past, so the writes form one tree: each entry points to the one before
+// it, and a configuration stores only its newest entry. Reads are not logged, because `placeReads` can add them later.
 import { doubled } from "./configurations.js";
 import type { SweepPlan } from "./plan.js";
 
 const minEntries = 1024;
+/** The log is not compacted before it has this many entries. */
+const minCompactedLength = 1 << 16;
 
 export class WriteLog {
-  /** 2 · operation, plus 1 if it went into the gap before the last plain write. */
+  /** For each entry, 2 · operation, plus 1 if the write went into the gap (see extension.ts). */
   #codes: Int32Array = new Int32Array(minEntries);
-  /** Entries count from 1; 0 is the empty log. */
+  /** For each entry, the one before it. Entries count from 1, and 0 is the empty log. */
   #previous: Int32Array = new Int32Array(minEntries);
   #length = 1;
-  #compactAt = 1 << 16;
+  #compactAt = minCompactedLength;
 
   clear(): void {
     this.#length = 1;
-    this.#compactAt = 1 << 16;
+    this.#compactAt = minCompactedLength;
   }
 
   get bytes(): number {
     return 8 * this.#codes.length;
   }
 
+  /** Whether it is time to call `compact`. */
   get isLarge(): boolean {
     return this.#length > this.#compactAt;
   }
 
-  push(operation: number, unseen: boolean, previous: number): number {
+  /** Logs a write after the entry `previous`, and returns the new entry. */
+  push(operation: number, isInGap: boolean, previous: number): number {
     if (this.#length === this.#codes.length) {
       this.#codes = doubled(this.#codes);
       this.#previous = doubled(this.#previous);
     }
-    this.#codes[this.#length] = 2 * operation + (unseen ? 1 : 0);
+    this.#codes[this.#length] = 2 * operation + (isInGap ? 1 : 0);
     this.#previous[this.#length] = previous;
     return this.#length++;
   }
 
-  /** Takes the newest entry back, when it is this one. */
+  /** Frees an entry that no configuration uses. This works only for the newest entry; `compact` frees the others. */
   drop(entry: number): void {
     if (entry === this.#length - 1) this.#length = entry;
   }
 
-  /** Forgets what no branch in `rows` contains, and changes the entries in the rows accordingly. */
+  /**
+   * Frees the entries that no configuration leads to, and renumbers the rest.
+   * `rows` holds `count` configurations of `stride` cells, each with its newest entry at the offset `cell`.
+   */
   compact(rows: Int32Array, stride: number, cell: number, count: number): void {
-    const place = new Int32Array(this.#length);
-    for (let row = 0; row < count; row++) place[rows[row * stride + cell] ?? 0] = 1;
+    // First marks the live entries with 1, and then holds their new numbers.
+    const newEntry = new Int32Array(this.#length);
+    for (let row = 0; row < count; row++) newEntry[rows[row * stride + cell] ?? 0] = 1;
     for (let entry = this.#length - 1; entry > 0; entry--)
-      if (place[entry] === 1) place[this.#previous[entry] ?? 0] = 1;
-    place[0] = 0;
+      if (newEntry[entry] === 1) newEntry[this.#previous[entry] ?? 0] = 1;
+    newEntry[0] = 0;
+
     let kept = 1;
     for (let entry = 1; entry < this.#length; entry++) {
-      if (place[entry] === 0) continue;
+      if (newEntry[entry] === 0) continue;
       this.#codes[kept] = this.#codes[entry] ?? 0;
-      this.#previous[kept] = place[this.#previous[entry] ?? 0] ?? 0;
-      place[entry] = kept++;
+      this.#previous[kept] = newEntry[this.#previous[entry] ?? 0] ?? 0;
+      newEntry[entry] = kept++;
     }
+
     for (let row = 0; row < count; row++) {
-      const at = row * stride + cell;
-      rows[at] = place[rows[at] ?? 0] ?? 0;
+      const offset = row * stride + cell;
+      rows[offset] = newEntry[rows[offset] ?? 0] ?? 0;
     }
     this.#length = kept;
-    this.#compactAt = Math.max(1 << 16, 2 * kept);
+    this.#compactAt = Math.max(minCompactedLength, 2 * kept);
   }
 
   /** The writes of a branch in the order in which they took effect. */
@@ -68,38 +79,39 @@ export class WriteLog {
     let count = 0;
     for (let entry = newest; entry !== 0; entry = this.#previous[entry] ?? 0) count += 1;
     const codes = new Int32Array(count);
-    for (let entry = newest, at = count; entry !== 0; entry = this.#previous[entry] ?? 0)
-      codes[--at] = this.#codes[entry] ?? 0;
+    for (let entry = newest, index = count; entry !== 0; entry = this.#previous[entry] ?? 0)
+      codes[--index] = this.#codes[entry] ?? 0;
+
     // A write in the gap goes before the last plain write that precedes it in the log.
     const order = new Int32Array(count);
     let end = 0;
-    for (let at = 0; at < count;) {
-      const appended = codes[at] ?? 0;
-      let segment = at + 1;
+    for (let index = 0; index < count;) {
+      const appended = codes[index] ?? 0;
+      let segmentEnd = index + 1;
       const isPlain = plan.kindOf[appended >> 1]?.isCas === false;
       if (isPlain) {
-        for (; segment < count && !startsSlot(plan, codes[segment] ?? 0); segment++);
-        for (let other = at + 1; other < segment; other++)
-          if (((codes[other] ?? 0) & 1) === 1) order[end++] = (codes[other] ?? 0) >> 1;
+        while (segmentEnd < count && !isAppendedPlainWrite(plan, codes[segmentEnd] ?? 0)) segmentEnd += 1;
+        for (let later = index + 1; later < segmentEnd; later++)
+          if (((codes[later] ?? 0) & 1) === 1) order[end++] = (codes[later] ?? 0) >> 1;
       }
       order[end++] = appended >> 1;
-      for (let other = at + 1; other < segment; other++)
-        if (((codes[other] ?? 0) & 1) === 0) order[end++] = (codes[other] ?? 0) >> 1;
-      at = segment;
+      for (let later = index + 1; later < segmentEnd; later++)
+        if (((codes[later] ?? 0) & 1) === 0) order[end++] = (codes[later] ?? 0) >> 1;
+      index = segmentEnd;
     }
     return order;
   }
 }
 
-function startsSlot(plan: SweepPlan, code: number): boolean {
+function isAppendedPlainWrite(plan: SweepPlan, code: number): boolean {
   return (code & 1) === 0 && plan.kindOf[code >> 1]?.isCas === false;
 }
 
 /**
- * Places the reads between correctly ordered writes. Returns positions in the input.
- * In order of call, each read takes the earliest gap that its value and interval allow, and that is
- * not before the gap of a returned read. This succeeds if any placement does, because no read goes
- * later than necessary.
+ * Places the reads between correctly ordered writes, and returns the linearization as positions in the input.
+ * Here a gap is any place between two writes: gap g is before `writes[g]`. In order of call, each read takes the
+ * earliest gap that its value and interval allow, and that is not before the gap of a returned read. This succeeds if
+ * any placement does, because no read goes later than necessary.
  */
 export function placeReads({ operations, events, kindOf }: SweepPlan, writes: Int32Array): readonly number[] {
   const latestCall = new Float64Array(writes.length + 1);
@@ -110,34 +122,39 @@ export function placeReads({ operations, events, kindOf }: SweepPlan, writes: In
     latestCall[gap] = Math.max(latestCall[gap - 1] ?? 0, operations[writes[gap - 1] ?? 0]?.call ?? 0);
   for (let gap = writes.length - 1; gap >= 0; gap--)
     minReturn[gap] = Math.min(minReturn[gap + 1] ?? 0, operations[writes[gap] ?? 0]?.return ?? 0);
+
+  // The reads of each gap form a linked list, from `first` through `next` to `last`.
   const gapOf = new Int32Array(operations.length);
   const first = new Int32Array(writes.length + 1).fill(-1);
   const last = new Int32Array(writes.length + 1).fill(-1);
   const next = new Int32Array(operations.length).fill(-1);
-  let open = 0;
-  let floor = 0;
+  let firstAllowedGap = 0;
+  let gapOfReturnedReads = 0;
   for (const event of events) {
     const index = event >> 1;
     const read = operations[index];
     if (read === undefined || kindOf[index] !== null) continue;
     if ((event & 1) === 1) {
-      floor = Math.max(floor, gapOf[index] ?? 0);
+      gapOfReturnedReads = Math.max(gapOfReturnedReads, gapOf[index] ?? 0);
       continue;
     }
-    while ((minReturn[open] ?? 0) < read.call) open += 1;
-    let gap = Math.max(open, floor);
+
+    while ((minReturn[firstAllowedGap] ?? 0) < read.call) firstAllowedGap += 1;
+    let gap = Math.max(firstAllowedGap, gapOfReturnedReads);
     for (; (latestCall[gap] ?? Infinity) <= read.return; gap++) {
       const value = gap === 0 ? 0 : (operations[writes[gap - 1] ?? 0]?.value ?? -1);
       if ((value === read.value) === (read.kind === "read")) break;
     }
     if (gap > writes.length || (latestCall[gap] ?? 0) > read.return)
       throw new Error("invariant: a read that was linearized fits nowhere between the writes");
+
     gapOf[index] = gap;
     const before = last[gap] ?? -1;
     if (before === -1) first[gap] = index;
     else next[before] = index;
     last[gap] = index;
   }
+
   const order: number[] = [];
   for (let gap = 0; gap <= writes.length; gap++) {
     for (let read = first[gap] ?? -1; read !== -1; read = next[read] ?? -1)

@@ -1,6 +1,7 @@
-// The verifier's own definitions of the isolation levels. They say what a transaction sees, as in
-// Cerone, Bernardi and Gotsman, "A Framework for Transactional Consistency Models with Atomic
-// Visibility" (2015). The engines define the same levels by the cycles that they forbid.
+// The verifier's own definitions of the isolation levels. Each says which other transactions a transaction must see, as
+// in Cerone, Bernardi and Gotsman, "A Framework for Transactional Consistency Models with Atomic Visibility" (2015).
+// The engines define the same levels by the cycles that they forbid, as Adya and Elle do. Because the two definitions
+// are independent, a mistake in one of them shows up as a disagreement.
 import type { IsolationLevel } from "../../common/isolation.js";
 
 /**
@@ -30,8 +31,9 @@ export interface Definition {
   /** A transaction follows those that returned before its call: its own client's, or all. */
   readonly follows?: "session" | "real time";
   /**
-   * A session guarantee orders only the writes of each key. A client's step of the later kind must
-   * not lie before a step of the earlier kind in one of its earlier transactions.
+   * Set for the four session guarantees, which order only the writes of each key. The pair names two kinds of step
+   * (reads or writes) in successive transactions of one client. The version of the later step must not be older than
+   * that of the earlier step. For example, `["write", "read"]` is read your writes.
    */
   readonly guarantee?: readonly [earlier: "read" | "write", later: "read" | "write"];
 }

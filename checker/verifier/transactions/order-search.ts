@@ -1,33 +1,37 @@
-// Searches all orders of a few events for one that meets some constraints. It first takes what a constraint
-// forces, and then tries each option of an open constraint. So a plain cycle needs no search.
+// Decides whether a few events have an order that meets some constraints, each of the form "a before b, or c before d".
+// It works like a simple SAT solver. First it adds every pair that is the last possible option of a constraint. Then it
+// branches on the options of a constraint that is still open. So a plain cycle is found without any branching.
 
-/** Events are any numbers. */
+/** Says that one event precedes another. Any numbers can serve as events. */
 export type Before = readonly [earlier: number, later: number];
 
 export interface Constraint {
-  /** One of these must hold. If there is none, the constraint cannot be met. */
+  /** At least one of the options must hold, so a constraint without options cannot be met. */
   readonly options: readonly Before[];
   /** The constraint applies only if the chosen options imply this. */
   readonly when?: Before;
 }
 
-/** By event: a bit for each event that follows it. */
+/** A transitive partial order. For each event, it has a bit set of the events that follow it. */
 type Order = bigint[];
 
-/** Returns null if the search takes more than `maxWork` looks at a constraint or an event. */
+/**
+ * Whether such an order exists. Returns null if the search takes more than `maxWork` looks at a constraint or event.
+ */
 export function hasOrder(constraints: readonly Constraint[], maxWork: number): boolean | null {
   const events = [...new Set(constraints.flatMap(({ options, when = [] }) => [...options.flat(), ...when]))];
   const rows = new Map(events.map((event, row) => [event, row]));
   const bits = new Map(events.map((event, row) => [event, 1n << BigInt(row)]));
-  const after = (order: Order, event: number): bigint => order[rows.get(event) ?? 0] ?? 0n;
+  const successorsOf = (order: Order, event: number): bigint => order[rows.get(event) ?? 0] ?? 0n;
   const bit = (event: number): bigint => bits.get(event) ?? 0n;
-  const holds = (order: Order, [earlier, later]: Before): boolean => (after(order, earlier) & bit(later)) !== 0n;
+  const holds = (order: Order, [earlier, later]: Before): boolean => (successorsOf(order, earlier) & bit(later)) !== 0n;
   let work = 0;
 
+  /** The order with one more pair, and with all pairs that follow from it. */
   const extended = (order: Order, [earlier, later]: Before): Order => {
     work += order.length;
     const from = bit(earlier);
-    const added = bit(later) | after(order, later);
+    const added = bit(later) | successorsOf(order, later);
     return order.map((following, row) =>
       events[row] === earlier || (following & from) !== 0n ? following | added : following,
     );
@@ -35,8 +39,9 @@ export function hasOrder(constraints: readonly Constraint[], maxWork: number): b
 
   const search = (order: Order, open: readonly Constraint[]): boolean | null => {
     let choice: readonly Before[] | undefined;
-    for (let before: Order | undefined; before !== order;) {
-      before = order;
+    // Add the forced pairs until the order no longer changes.
+    for (let previousOrder: Order | undefined; previousOrder !== order;) {
+      previousOrder = order;
       choice = undefined;
       const unmet: Constraint[] = [];
       for (const constraint of open) {
@@ -44,6 +49,7 @@ export function hasOrder(constraints: readonly Constraint[], maxWork: number): b
         if (constraint.options.some((option) => holds(order, option))) continue;
         unmet.push(constraint);
         if (constraint.when !== undefined && !holds(order, constraint.when)) continue;
+
         const possible = constraint.options.filter(
           ([earlier, later]) => earlier !== later && !holds(order, [later, earlier]),
         );
@@ -53,6 +59,7 @@ export function hasOrder(constraints: readonly Constraint[], maxWork: number): b
       }
       open = unmet;
     }
+
     if (choice === undefined) return true;
     for (const option of choice) {
       const found = search(extended(order, option), open);
@@ -60,6 +67,7 @@ export function hasOrder(constraints: readonly Constraint[], maxWork: number): b
     }
     return false;
   };
+
   return search(
     events.map(() => 0n),
     constraints,

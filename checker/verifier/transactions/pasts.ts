@@ -1,14 +1,17 @@
-// Checks that no read is older than a write which its transaction must see. What a client must see
-// only grows, so each session visits a transaction at most once.
+// For the isolation levels at which a transaction must see certain others (its "past", see `View` in definitions.ts),
+// checks that none of its reads is older than a write of that past.
+//
+// The past of a client only grows. So the transactions of a session are checked in order, and what the session has seen
+// is kept, so that it visits each other transaction at most once. A session is named by its first transaction.
 import { outcomeCodes } from "../../../history/index.js";
 import type { View } from "./definitions.js";
 import { column, Refusal, type Replay } from "./replay.js";
 
-/** Throws a Refusal. The reads must already be known to show earlier commits. */
+/** Throws a Refusal if a read misses such a write. The reads must already be known to show earlier commits. */
 export function checkPasts(replay: Replay, sees: View, previousInSession: Int32Array): void {
   const { count, outcome } = replay.history;
   const nextInSession = column(count);
-  // By transaction: the first commit that it misses, or a later transaction of its session.
+  // For each transaction, the position of the first commit that it or a later transaction of its session misses.
   const horizons = new Int32Array(count);
   for (let reader = count - 1; reader >= 0; reader--) {
     const previous = previousInSession[reader] ?? -1;
@@ -17,11 +20,16 @@ export function checkPasts(replay: Replay, sees: View, previousInSession: Int32A
     const next = nextInSession[reader] ?? -1;
     horizons[reader] = Math.min(firstMissedBy(replay, reader), next < 0 ? replay.order.length : (horizons[next] ?? 0));
   }
+
   const past = new Past(replay, sees, previousInSession);
-  for (const first of replay.order)
-    for (let reader = previousInSession[first] === -1 ? first : -1; reader >= 0; reader = nextInSession[reader] ?? -1)
-      // All that a transaction must see commits before it.
-      if ((horizons[reader] ?? 0) < (replay.commitAt[reader] ?? 0)) past.check(first, reader, horizons[reader] ?? 0);
+  for (const first of replay.order) {
+    if (previousInSession[first] !== -1) continue;
+    for (let reader = first; reader >= 0; reader = nextInSession[reader] ?? -1) {
+      // All that a transaction must see commits before it, so one that misses no earlier commit needs no check.
+      const horizon = horizons[reader] ?? 0;
+      if (horizon < (replay.commitAt[reader] ?? 0)) past.check(first, reader, horizon);
+    }
+  }
 }
 
 /** The position of the first commit that one of the transaction's reads does not show. */
@@ -33,13 +41,15 @@ function firstMissedBy(replay: Replay, reader: number): number {
   return first;
 }
 
+/** What the current session has seen. Entries carry the name of their session, so the next one needs no reset. */
 class Past {
-  /** By transaction, by value and by key: the latest session that saw it. */
+  /** For each transaction, value and key, the latest session that saw it. */
   readonly #seenBy: Int32Array;
   readonly #valueSeenBy: Int32Array;
   readonly #keySeenBy: Int32Array;
-  /** By key: the position of the latest commit of it that this session saw. */
+  /** For each key, the position of its latest commit that the session saw. */
   readonly #newest: Int32Array;
+  /** The transactions that the session must see, and whose writes are not noted yet. */
   readonly #pending: number[] = [];
 
   constructor(
@@ -53,7 +63,7 @@ class Past {
     this.#newest = column(replay.history.keyCount);
   }
 
-  /** From this reader on, the session misses no commit before `horizon`, so those need no visit. */
+  /** Checks the reads of one transaction. The session misses no commit before `horizon`, so those need no visit. */
   check(session: number, reader: number, horizon: number): void {
     const { replay } = this;
     const { firstStep, key } = replay.history;
@@ -61,6 +71,7 @@ class Past {
     if (!isStepwise) this.#addSources(session, reader);
     // A transaction without steps must leave nothing pending for the next session.
     this.#seePending(session, reader, horizon);
+
     for (let step = firstStep[reader] ?? 0; step < (firstStep[reader + 1] ?? 0); step++) {
       if (isStepwise) this.#addSourcesOfStep(session, step);
       this.#seePending(session, reader, horizon);
@@ -72,17 +83,18 @@ class Past {
   #seePending(session: number, reader: number, horizon: number): void {
     const { replay } = this;
     const { firstStep, isWrite, key } = replay.history;
-    for (let seen; (seen = this.#pending.pop()) !== undefined;) {
+    for (let seen = this.#pending.pop(); seen !== undefined; seen = this.#pending.pop()) {
       if (seen < 0 || seen === reader || this.#seenBy[seen] === session) continue;
       this.#seenBy[seen] = session;
-      const at = replay.commitAt[seen] ?? 0;
-      if (at < horizon) continue;
+      const committedAt = replay.commitAt[seen] ?? 0;
+      if (committedAt < horizon) continue;
+
       if (this.sees === "past" || this.sees === "rivals") this.#addSources(session, seen);
       for (let step = firstStep[seen] ?? 0; step < (firstStep[seen + 1] ?? 0); step++) {
         const written = key[step] ?? 0;
-        if (isWrite[step] === 0 || this.#newestOf(session, written) > at) continue;
+        if (isWrite[step] === 0 || this.#newestOf(session, written) > committedAt) continue;
         this.#keySeenBy[written] = session;
-        this.#newest[written] = at;
+        this.#newest[written] = committedAt;
       }
     }
   }
@@ -91,6 +103,7 @@ class Past {
     return this.#keySeenBy[key] === session ? (this.#newest[key] ?? -1) : -1;
   }
 
+  /** Adds to `#pending` the transactions that this one read from, and the previous one of its session. */
   #addSources(session: number, transaction: number): void {
     const { firstStep } = this.replay.history;
     this.#pending.push(this.previousInSession[transaction] ?? -1);
@@ -105,8 +118,9 @@ class Past {
       if (this.sees === "rivals") this.#pending.push(writer[previous[this.replay.valueOfStep(step)] ?? 0] ?? -1);
       return;
     }
-    for (let at = (firstValue[step + 1] ?? 0) - 1; at >= (firstValue[step] ?? 0); at--) {
-      const value = values[at] ?? 0;
+
+    for (let index = (firstValue[step + 1] ?? 0) - 1; index >= (firstValue[step] ?? 0); index--) {
+      const value = values[index] ?? 0;
       // A session that saw an element also saw those before it.
       if (this.#valueSeenBy[value] === session) break;
       this.#valueSeenBy[value] = session;

@@ -1,4 +1,6 @@
-// Applies the writes of a history in a given order of commits. In all columns, -1 means none.
+// Applies the writes of a history in a given order of commits, and notes when each value was written and replaced.
+// verify-order.ts then checks the reads against that. A "position" is an index into the order, and a "step" is one read
+// or write of a transaction. In all arrays, -1 means none.
 import { outcomeCodes, type TransactionHistory } from "../../../history/index.js";
 
 /** Says why an order does not prove the level. */
@@ -8,18 +10,24 @@ export class Refusal extends Error {
   }
 }
 
+/** An array in which every entry is -1. */
 export function column(length: number): Int32Array {
   return new Int32Array(length).fill(-1);
 }
 
-/** The committed values of a key form a chain. It begins with the number `valueCount + key`. */
+/**
+ * The committed values of a key form a chain, in the order of their commits.
+ * The chain begins with the number `valueCount + key`, which stands for the key's initial state.
+ */
 export class Replay {
-  /** By transaction: positions in the order. They are equal at a level without snapshots. */
+  /**
+   * For each transaction, the positions of its snapshot and its commit. They are equal at a level without snapshots.
+   */
   readonly snapshotAt: Int32Array;
   readonly commitAt: Int32Array;
-  /** By value, whether or not its writer commits. */
+  /** For each value, the transaction that writes it, whether or not that commits. */
   readonly writer: Int32Array;
-  /** By value: the position of its commit, and its neighbours in the chain. */
+  /** For each value, the position of its commit, and its neighbours in the chain. */
   readonly writtenAt: Int32Array;
   readonly next: Int32Array;
   readonly previous: Int32Array;
@@ -37,18 +45,23 @@ export class Replay {
     this.writtenAt = column(valueCount + keyCount);
     this.next = column(valueCount + keyCount);
     this.previous = column(valueCount);
+
     const latest = column(keyCount).map((_, key) => valueCount + key);
-    for (let at = 0; at < order.length; at++) {
-      const transaction = order[at] ?? -1;
+    for (let position = 0; position < order.length; position++) {
+      const transaction = order[position] ?? -1;
       if (this.commitAt[transaction] !== -1) throw new Refusal(transaction, "commits twice or does not exist");
       if (outcome[transaction] === outcomeCodes.fail) throw new Refusal(transaction, "failed, but is in the order");
-      if (hasSnapshots && this.snapshotAt[transaction] === -1) this.snapshotAt[transaction] = at;
-      else this.#end(transaction, at, latest);
+      if (hasSnapshots && this.snapshotAt[transaction] === -1) this.snapshotAt[transaction] = position;
+      else this.#end(transaction, position, latest);
     }
-    for (let transaction = -1; (transaction = this.commitAt.indexOf(-1, transaction + 1)) >= 0;) {
+
+    // The transactions that do not commit in the order are aborted.
+    for (let transaction = 0; transaction < count; transaction++) {
+      if (this.commitAt[transaction] !== -1) continue;
       if (outcome[transaction] === outcomeCodes.ok) throw new Refusal(transaction, "succeeded, but does not commit");
       this.#end(transaction, -1, latest);
     }
+
     if (history.version !== null) this.#checkVersions(history.version);
   }
 
@@ -65,25 +78,28 @@ export class Replay {
     return next < 0 ? this.order.length : (this.writtenAt[next] ?? -1);
   }
 
-  /** Commits a transaction at a position, or aborts it at -1. */
-  #end(transaction: number, at: number, latest: Int32Array): void {
+  /** Commits a transaction at a position, or aborts it if that is -1. `latest` has the last value of each key. */
+  #end(transaction: number, position: number, latest: Int32Array): void {
     const { firstStep, isWrite, key } = this.history;
-    this.commitAt[transaction] = at;
+    this.commitAt[transaction] = position;
     for (let step = firstStep[transaction] ?? 0; step < (firstStep[transaction + 1] ?? 0); step++) {
       if (isWrite[step] === 0) continue;
       const value = this.valueOfStep(step);
       if (this.writer[value] !== -1) throw new Refusal(transaction, "writes a value that is not unique");
       this.writer[value] = transaction;
-      if (at < 0) continue;
+      if (position < 0) continue;
+
       const before = latest[key[step] ?? 0] ?? 0;
       if (this.writer[before] !== transaction && (this.writtenAt[before] ?? 0) > (this.snapshotAt[transaction] ?? 0))
         throw new Refusal(transaction, "writes a key that changed after its snapshot");
-      this.writtenAt[value] = at;
+      this.writtenAt[value] = position;
       this.previous[value] = before;
-      this.next[before] = latest[key[step] ?? 0] = value;
+      this.next[before] = value;
+      latest[key[step] ?? 0] = value;
     }
   }
 
+  /** The database's version numbers must not fall along a chain. A transaction's intermediate values do not count. */
   #checkVersions(version: Float64Array): void {
     for (const first of this.next.subarray(this.history.valueCount)) {
       let largest = -Infinity;

@@ -1,4 +1,6 @@
-// Checks the certificate of an isolation level. It shares no code with the engines.
+// Checks the certificate for an isolation level that holds. The certificate is an order of the commits, which an engine
+// has found. This file replays it (replay.ts), and checks each read against the level's definition (definitions.ts). It
+// shares no code with the engines.
 import { outcomeCodes, type TransactionHistory } from "../../../history/index.js";
 import type { IsolationLevel } from "../../common/isolation.js";
 import { definitions, type View } from "./definitions.js";
@@ -16,6 +18,7 @@ export function verifyOrder(history: TransactionHistory, level: IsolationLevel, 
   const { sees, follows, guarantee } = definitions[level];
   if (guarantee !== undefined) return "a session guarantee has no certificate";
   if (follows === "real time" && history.time === "none") return "the history does not record real time";
+
   try {
     const replay = new Replay(history, order, sees === "snapshot");
     const previousInSession = follows === undefined ? column(history.count) : checkSessions(replay);
@@ -30,7 +33,9 @@ export function verifyOrder(history: TransactionHistory, level: IsolationLevel, 
   }
 }
 
-/** Returns, by transaction, the client's last one that was acknowledged before it. */
+/**
+ * Checks the order within each session. Returns, for each transaction, its client's last acknowledged one before it.
+ */
 function checkSessions({ history: { count, process, outcome }, snapshotAt, commitAt }: Replay): Int32Array {
   const previous = column(count);
   const latest = new Map<number | undefined, number>();
@@ -48,8 +53,8 @@ function checkSessions({ history: { count, process, outcome }, snapshotAt, commi
 
 function checkRealTime({ history: { callNs, returnNs }, order }: Replay): void {
   let latestCallNs = -Infinity;
-  for (let at = 0; at < order.length; at++) {
-    const transaction = order[at] ?? 0;
+  for (let position = 0; position < order.length; position++) {
+    const transaction = order[position] ?? 0;
     if ((returnNs[transaction] ?? 0) < latestCallNs)
       throw new Refusal(transaction, "follows a transaction that was called after its return");
     latestCallNs = Math.max(latestCallNs, callNs[transaction] ?? 0);
@@ -58,59 +63,70 @@ function checkRealTime({ history: { callNs, returnNs }, order }: Replay): void {
 
 function checkReads(replay: Replay, sees: View): void {
   const { count, keyCount, valueCount, firstStep, isWrite, key } = replay.history;
-  const latestWrite = column(keyCount).map((_, one) => valueCount + one);
-  const faultOf = sees === "anything" ? dirtyReads(replay) : committedReads(replay, sees);
+  const latestWrite = column(keyCount).map((_, keyNumber) => valueCount + keyNumber);
+  const mistakeOf = sees === "anything" ? dirtyReads(replay) : committedReads(replay, sees);
+
   for (let transaction = 0; transaction < count; transaction++) {
     for (let step = firstStep[transaction] ?? 0; step < (firstStep[transaction + 1] ?? 0); step++) {
       if (isWrite[step] === 1) {
         latestWrite[key[step] ?? 0] = replay.valueOfStep(step);
         continue;
       }
-      const own = latestWrite[key[step] ?? 0] ?? 0;
-      const hasWritten = replay.writer[own] === transaction;
-      if (hasWritten && replay.valueOfStep(step) !== own) throw new Refusal(transaction, "misses its own write");
-      const fault = faultOf(transaction, step, hasWritten);
-      if (fault !== null) throw new Refusal(transaction, `reads ${fault}`);
+
+      const latestValue = latestWrite[key[step] ?? 0] ?? 0;
+      const hasWritten = replay.writer[latestValue] === transaction;
+      if (hasWritten && replay.valueOfStep(step) !== latestValue)
+        throw new Refusal(transaction, "misses its own write");
+      const mistake = mistakeOf(transaction, step, hasWritten);
+      if (mistake !== null) throw new Refusal(transaction, `reads ${mistake}`);
     }
   }
 }
 
+/** Says what is wrong with the step `read`, or returns null. `hasWritten`: its transaction wrote the key before. */
 type ReadCheck = (reader: number, read: number, hasWritten: boolean) => string | null;
 
+/** The check for the levels at which a read may show only committed values. */
 function committedReads(replay: Replay, sees: View): ReadCheck {
   const { model, firstValue, values, valueCount, key } = replay.history;
   const { next, writtenAt, snapshotAt } = replay;
   const isList = model === "list-append";
   const mustBeLatest = sees === "snapshot" || sees === "everything";
+
   return (reader, read, hasWritten) => {
     let value = valueCount + (key[read] ?? 0);
-    for (let at = firstValue[read] ?? 0, end = firstValue[read + 1] ?? 0; at < end; at++) {
-      if (isList && next[value] !== values[at]) return "a list that the commits do not build";
-      value = values[at] ?? 0;
+    for (let index = firstValue[read] ?? 0, end = firstValue[read + 1] ?? 0; index < end; index++) {
+      if (isList && next[value] !== values[index]) return "a list that the commits do not build";
+      value = values[index] ?? 0;
     }
     if (hasWritten) return null;
+
     const from = writtenAt[value] ?? -1;
     const until = replay.replacedAt(value);
-    const now = snapshotAt[reader] ?? 0;
-    if (from >= now || (from < 0 && value < valueCount)) return "a value that is not committed";
+    const readAt = snapshotAt[reader] ?? 0;
+    if (from >= readAt || (from < 0 && value < valueCount)) return "a value that is not committed";
     if (from === until) return "an intermediate value";
-    return mustBeLatest && until < now ? "an old value" : null;
+    return mustBeLatest && until < readAt ? "an old value" : null;
   };
 }
 
-/** A list may also hold appends that do not commit, but each at one place in all reads. */
+/**
+ * The check for read uncommitted. A list may hold appends that do not commit, but each at the same index in all reads.
+ */
 function dirtyReads({ history, next, writer, writtenAt }: Replay): ReadCheck {
   const { model, firstValue, values, valueCount, key } = history;
+  // For each element of a list, the one that reads have shown directly after it.
   const shownAfter = column(next.length);
   const isShown = new Uint8Array(valueCount);
   return (reader, read, hasWritten) => {
     let before = valueCount + (key[read] ?? 0);
     let committed = before;
-    for (let at = firstValue[read] ?? 0; at < (firstValue[read + 1] ?? 0); at++) {
-      const value = values[at] ?? 0;
+    for (let index = firstValue[read] ?? 0; index < (firstValue[read + 1] ?? 0); index++) {
+      const value = values[index] ?? 0;
       const hasFailed = writtenAt[value] === -1;
       if (writer[value] === -1) return "a value that is not written";
       if (writer[value] === reader ? !hasWritten : writer[before] === reader) return "its own write in the wrong place";
+
       if (model !== "list-append") continue;
       if (shownAfter[before] === -1 && isShown[value] === 0) shownAfter[before] = value;
       if (shownAfter[before] !== value || (!hasFailed && next[committed] !== value))
