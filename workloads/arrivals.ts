@@ -1,38 +1,56 @@
-// Decides when operations are due. An open loop follows the seed, even if the system lags. A closed
-// loop stops sending while the system stalls, which hides the stall (coordinated omission).
+// Decides when the operations of a load are due. The moment at which an operation becomes due is its "arrival", as in
+// queueing theory. There are three sources of arrivals:
+//
+// - `OpenLoop` draws all times from the seed, and keeps to them even if the system lags.
+// - `ClosedLoop` lets each thread pause after its answer. Such a load stops sending while the system stalls, which
+//   hides the stall from the latencies (coordinated omission).
+// - `Saturation` starts an operation as soon as a thread is free.
+//
+// All times are milliseconds since the load began.
 import type { Random } from "../common/index.js";
 
-/** An operation that is due, and the threads that may carry it out; at least one. */
+/** An operation that is due. */
 export interface Arrival {
-  /** Equal only for the operations of one burst. */
+  /** When the operation became due. The operations of one burst share this time. */
   readonly intendedMs: number;
+  /** The free threads that may carry the operation out. There is at least one. */
   readonly threads: readonly number[];
 }
 
 export interface ArrivalSource {
-  /** Queues all arrivals that are due by now. Continues past the end only with `keepGoing`. */
+  /** Queues all arrivals that are due by now. Arrivals continue past the end of the load only with `keepGoing`. */
   advance(nowMs: number, keepGoing: boolean): void;
+
   /** Takes the earliest due arrival that one of these threads can serve, or null. */
   take(freeThreads: readonly number[]): Arrival | null;
+
   /** Reports that the thread has finished its arrival. */
   completed(thread: number, nowMs: number): void;
+
   /** When the next arrival is due; null if that depends on a completion. */
   readonly nextMs: number | null;
+
+  /** How many arrivals were given up because no thread became free for them in time. */
   readonly dropped: number;
 }
 
-/** The factor of the rate at a time, and when it changes next. */
+/** For a rate that changes in phases: the factor by which the rate is multiplied at a time, and when that phase ends. */
 export type RateAt = (atMs: number) => { readonly factor: number; readonly untilMs: number };
 
-/** The end of a gap that starts at `fromMs`, with time scaled by the rate's factor. */
+/**
+ * Returns the end of a gap between two arrivals. `gapMs` is its length at the normal rate. The gap passes twice as fast
+ * in a phase with the factor 2, and not at all in a phase with the factor 0.
+ */
 function afterGap(fromMs: number, gapMs: number, rate: RateAt | null): number {
   if (rate === null) return fromMs + gapMs;
+
   let atMs = fromMs;
   let leftMs = gapMs;
-  // This ends because each round has a phase with a rate above 0.
+  // The loop ends because the phases repeat, and the options require one of them to have a rate above 0.
   for (;;) {
     const { factor, untilMs } = rate(atMs);
     const lengthMs = untilMs - atMs;
+
     if (factor > 0 && leftMs <= lengthMs * factor) return atMs + leftMs / factor;
     leftMs -= lengthMs * factor;
     atMs = untilMs;
@@ -40,12 +58,13 @@ function afterGap(fromMs: number, gapMs: number, rate: RateAt | null): number {
 }
 
 /** An open loop: a Poisson stream, of single operations or of bursts, with a bounded backlog. */
-export class Arrivals implements ArrivalSource {
+export class OpenLoop implements ArrivalSource {
+  /** The times of the arrivals that wait for a free thread, oldest first. */
   readonly #backlog: number[] = [];
   nextMs: number;
   dropped = 0;
 
-  /** Arrivals beyond a backlog of `limit` are dropped and counted. `burst` arrive at once. */
+  /** `burst` operations arrive at once. Arrivals that find `limit` others in the backlog are dropped and counted. */
   constructor(
     readonly random: Random,
     readonly meanGapMs: number,
@@ -54,22 +73,23 @@ export class Arrivals implements ArrivalSource {
     readonly rate: RateAt | null = null,
     readonly burst = 1,
   ) {
-    this.nextMs = this.#after(0);
+    this.nextMs = this.#drawArrivalAfter(0);
   }
 
-  #after(fromMs: number): number {
+  #drawArrivalAfter(fromMs: number): number {
     return afterGap(fromMs, this.random.exponential(this.meanGapMs * this.burst), this.rate);
   }
 
   advance(nowMs: number, keepGoing = false): void {
     const endMs = keepGoing ? Number.POSITIVE_INFINITY : this.endMs;
     while (this.nextMs <= nowMs && this.nextMs < endMs) {
-      for (let one = 0; one < this.burst; one += 1) {
+      for (let count = 0; count < this.burst; count += 1) {
         if (this.#backlog.length < this.limit) this.#backlog.push(this.nextMs);
         else this.dropped += 1;
       }
-      this.nextMs = this.#after(this.nextMs);
+      this.nextMs = this.#drawArrivalAfter(this.nextMs);
     }
+
     if (nowMs >= endMs) {
       // Arrivals that still wait at the end of the load count as dropped.
       this.dropped += this.#backlog.length;
@@ -79,6 +99,7 @@ export class Arrivals implements ArrivalSource {
 
   take(freeThreads: readonly number[]): Arrival | null {
     if (freeThreads.length === 0) return null;
+
     const intendedMs = this.#backlog.shift();
     return intendedMs === undefined ? null : { intendedMs, threads: freeThreads };
   }
@@ -88,7 +109,7 @@ export class Arrivals implements ArrivalSource {
   }
 }
 
-/** A closed loop: each thread pauses after its answer. Instant answers give the full rate. */
+/** A closed loop: each thread pauses after its answer. The load reaches its full rate only if answers take no time. */
 export class ClosedLoop implements ArrivalSource {
   /** When each thread is due; Infinity while it is at work. */
   readonly #dueMs: number[];
@@ -109,15 +130,16 @@ export class ClosedLoop implements ArrivalSource {
   }
 
   take(freeThreads: readonly number[]): Arrival | null {
-    let first: Arrival | null = null;
+    let earliest: Arrival | null = null;
     for (const thread of freeThreads) {
       const intendedMs = this.#dueMs[thread] ?? Infinity;
-      if (intendedMs <= this.#nowMs && (first === null || intendedMs < first.intendedMs))
-        first = { intendedMs, threads: [thread] };
+      if (intendedMs <= this.#nowMs && (earliest === null || intendedMs < earliest.intendedMs))
+        earliest = { intendedMs, threads: [thread] };
     }
-    const [thread] = first?.threads ?? [];
+
+    const [thread] = earliest?.threads ?? [];
     if (thread !== undefined) this.#dueMs[thread] = Infinity;
-    return first;
+    return earliest;
   }
 
   completed(thread: number, nowMs: number): void {
@@ -130,10 +152,11 @@ export class ClosedLoop implements ArrivalSource {
   }
 }
 
-/** As much as the system takes: each free thread starts its next operation at once. Only a phase of rate 0 is a pause. */
+/** Sends as much as the system takes: each free thread starts its next operation at once, except in a phase of rate 0. */
 export class Saturation implements ArrivalSource {
   readonly dropped = 0;
   #nowMs = 0;
+  /** When the current burst began. */
   #lastMs = -Infinity;
   #leftInBurst = 0;
 
@@ -148,10 +171,12 @@ export class Saturation implements ArrivalSource {
 
   take(freeThreads: readonly number[]): Arrival | null {
     if (freeThreads.length === 0 || this.nextMs !== null) return null;
+
     if (this.#leftInBurst === 0) {
       this.#lastMs = this.#nowMs;
       this.#leftInBurst = this.burst;
     }
+
     this.#leftInBurst -= 1;
     return { intendedMs: this.#lastMs, threads: freeThreads };
   }

@@ -1,5 +1,8 @@
-// One counter per key, changed by cas. Totals recur (5 → 6 → 5), so a cas that runs twice, or that
-// two nodes grant, finds the value it expects. Only the sum reveals it.
+// The workload `counter`, for a store that has only get, put and cas. Each key holds a total. To add an amount, a
+// client reads the total and replaces it by cas. objects.ts explains how the total is stored.
+//
+// Clients also subtract, so totals recur (5 → 6 → 5). A cas that runs twice, or that two nodes grant, is therefore
+// likely to find the value that it expects, and only the sum reveals it.
 import { checkCounter, countsOf, sequencesOf, type CheckerResult, type Recorded } from "../checker/index.js";
 import type { Operation } from "../history/index.js";
 import { derivedOf, judgeDerived } from "./derived.js";
@@ -9,23 +12,38 @@ import { objectWorkload } from "./object-workload.js";
 import { share, wholeNumber } from "./options.js";
 import type { Workload } from "./workload.js";
 
-const totalOf = (text: string): number | null => (/^-?\d+$/.test(text) ? Number(text) : null);
+const wholeNumberPattern = /^-?\d+$/;
 
-/** Derives the counters' history of `add` and `get`. Omits each cas that certainly failed. */
-export function counterHistory(operations: Iterable<Operation>, countIn = totalOf): readonly Operation[] {
-  return transitionsOf(operations, countIn).flatMap((one) => {
-    const call = one.isRead ? { function: "get", input: null } : { function: "add", input: one.to - one.from };
-    return one.effect === "none" ? [] : derivedOf([one], { ...call, output: one.to });
-  });
+const parseTotal = (text: string): number | null => (wholeNumberPattern.test(text) ? Number(text) : null);
+
+/**
+ * Derives a history of `add` and `get` from the operations on the store. Omits each cas that certainly failed.
+ * `parseCount` finds the count in the content of an object, and returns null if the object is no counter.
+ */
+export function counterHistory(operations: Iterable<Operation>, parseCount = parseTotal): readonly Operation[] {
+  return transitionsOf(operations, parseCount)
+    .filter(({ effect }) => effect !== "none")
+    .map((transition) => {
+      const { isRead, from, to } = transition;
+      const call = isRead ? { function: "get", input: null } : { function: "add", input: to - from };
+      return derivedOf([transition], { ...call, output: to });
+    });
 }
 
 function check(run: Recorded): CheckerResult {
   const derived = counterHistory(sequencesOf(run).operations);
-  const { ok, info } = countsOf(derived.filter((operation) => operation.function === "add"));
   const counter = checkCounter(derived, 0);
-  const message = `${ok} additions to counters were acknowledged and ${info} are indeterminate; ${derived.length - ok - info} times a total was seen.`;
+
+  const { ok, info } = countsOf(derived.filter((operation) => operation.function === "add"));
+  const reads = derived.length - ok - info;
+  const message = `${ok} additions to counters were acknowledged and ${info} are indeterminate; ${reads} times a total was seen.`;
   const details = { adds_ok: ok, adds_unknown: info, counter: counter.details ?? null };
-  return judgeDerived("counter", [counter], { done: ok, what: "addition to a counter", message, details });
+  return judgeDerived("counter", [counter], {
+    acknowledged: ok,
+    changeName: "addition to a counter",
+    message,
+    details,
+  });
 }
 
 export const counter: Workload = objectWorkload({
@@ -38,16 +56,18 @@ export const counter: Workload = objectWorkload({
     share("subtract_share", 0.4, "share of changes that subtract"),
     wholeNumber("max_amount", 2, [1, 1000], "the largest amount of one change"),
   ],
-  empty: () => "0",
+  initialContent: () => "0",
   checker: { name: "counter", question: "whether each total fits the additions so far", check },
-  writer({ random, own }) {
+  writer({ random, numberOption }) {
     return (key, known) => {
-      const sign = random.chance(own("subtract_share")) ? -1 : 1;
-      const amount = sign * random.integer(1, own("max_amount"));
-      const add: Change = ({ made, rest }) => {
-        const total = totalOf(rest);
-        return total === null ? null : objectText(made, `${total + amount}`);
+      const sign = random.chance(numberOption("subtract_share")) ? -1 : 1;
+      const amount = sign * random.integer(1, numberOption("max_amount"));
+      const add: Change = ({ objectId, content }) => {
+        const total = parseTotal(content);
+        return total === null ? null : objectText(objectId, `${total + amount}`);
       };
+
+      // Half of the tasks skip the read, and expect the value that was last seen.
       return swap(key, add, random.chance(0.5) ? known : null);
     };
   },

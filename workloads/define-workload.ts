@@ -1,10 +1,11 @@
-// Workloads that users define. A user chooses the next operation; Minos provides arrivals, keys,
-// pinned threads and final reads.
+// Workloads that users define. The user writes a function that chooses the next operation, and names a checker. Minos
+// adds the rest of a workload: it decides when operations are due, suggests keys, pins each thread to a node, and
+// reads all keys at the end. Definitions may come from JavaScript, so this file also checks what the types promise.
 import { createRandom, type Random } from "../common/index.js";
 import { type JsonValue, type Operation } from "../history/index.js";
 import { assertChecker, judgesRegisters, linearizable, type Checker } from "../checker/index.js";
-import type { NodeName, Signature } from "../cluster/index.js";
-import { generatedWorkload, nextStep, withoutStaleReads, type Beginning } from "./generated-workload.js";
+import type { ClientRequest, NodeName, Signature } from "../cluster/index.js";
+import { generatedWorkload, nextStep, withoutStaleReads, type LoadContext } from "./generated-workload.js";
 import type { Generator, GeneratorUpdate } from "./generator.js";
 import { arrivalsOf, burstOption, pickerOf, shapeOptions } from "./load-shape.js";
 import { limitsOfTransactions } from "./transactions.js";
@@ -12,17 +13,18 @@ import type { MissedBugs, Workload } from "./workload.js";
 
 /** What a client may look at when it chooses its next operation. */
 export interface Choice {
-  /** Seeded. A workload must not use any other source of randomness. */
+  /** Random numbers from the run's seed. A workload must not use any other source of randomness. */
   readonly random: Random;
-  /** The suggested key: first each key once, then by the plan's key distribution. A burst shares one. */
+  /** The suggested key: first each key once, then by the plan's key distribution. A burst of operations shares one. */
   readonly key: string;
-  /** Earlier operations on `key`. Write when it is 0: an unwritten key shows nothing. */
+  /** The number of earlier operations on `key`. Write when it is 0, because a read of an unwritten key shows nothing. */
   readonly asked: number;
+  /** All keys of the run. */
   readonly keys: readonly string[];
   readonly thread: number;
   /** The node that the thread is pinned to. */
   readonly node: NodeName;
-  /** Earlier operations in the whole run; useful for unique values. */
+  /** The number of earlier operations in the whole run, which is useful for unique values. */
   readonly count: number;
 }
 
@@ -33,7 +35,7 @@ export interface Chosen {
   readonly key?: string;
 }
 
-/** One run's load. */
+/** Chooses the operations of one run. */
 export interface DefinedLoad {
   /** Chooses the next operation from `choice` and earlier answers. Its key is the suggested one by default. */
   next(choice: Choice): Chosen;
@@ -46,9 +48,9 @@ export interface WorkloadDefinition {
   /** Lowercase letters, digits and dashes. */
   readonly name: string;
   readonly description?: string;
-  /** The system's functions that it calls. A run is unknown unless each succeeds at least once. */
+  /** The system's functions that the workload calls. A run is unknown unless each succeeds at least once. */
   readonly functions: readonly string[];
-  /** Those of them that change nothing. Without `get` among the functions, it is required and may be empty. */
+  /** The functions that change nothing. If `get` is not among `functions`, this list is required, and may be empty. */
   readonly reads?: readonly string[];
   /**
    * By function: whether an `ok` has had an effect, such as `({ output }) => output === true`. A run is unknown if 20
@@ -64,133 +66,193 @@ export interface WorkloadDefinition {
   /** `linearizable(model)`, your own checker, or `all` of several. Default: `linearizable("cas-register")`. */
   readonly checker?: Checker;
   /**
-   * The bugs that it misses, such as `{ "stale-reads": "Reads may be old." }`. Default: none if the checker
+   * The bugs that the workload misses, such as `{ "stale-reads": "Reads may be old." }`. Default: none if the checker
    * has a model, and else `lost-writes`. Give `{}` if your checker notices the loss of an acknowledged write.
    */
   readonly notTested?: MissedBugs;
 }
 
-const fields = "name description functions reads effects buffered begin finalReads checker notTested".split(" ");
-const ownChecker =
+const knownFields = "name description functions reads effects buffered begin finalReads checker notTested".split(" ");
+const workloadNamePattern = /^[a-z][a-z0-9-]*$/;
+/** The history's EDN file writes the name of each function as a keyword, which limits its characters. */
+const functionNamePattern = /^[a-z][\w-]*$/i;
+
+const whyLostWritesAreUntested =
   "The workload has a checker of its own, and its `notTested` does not say whether that notices a lost write.";
 
 /**
  * Creates a workload from your choice of the next operation. Minos adds the times, the keys and the
  * final reads. Throws an Error that says what is wrong with the definition.
+ *
+ * @example
+ * ```ts
+ * import { defineWorkload, linearizable } from "minos-suite";
+ *
+ * const mostlyReads = defineWorkload({
+ *   name: "mostly-reads",
+ *   functions: ["get", "put"],
+ *   begin: () => ({
+ *     next: ({ random, asked, count }) =>
+ *       asked === 0 || random.chance(0.1) ? { function: "put", input: count } : { function: "get" },
+ *   }),
+ *   checker: linearizable("cas-register"),
+ * });
+ * ```
  */
 export function defineWorkload(definition: WorkloadDefinition): Workload {
   const { name, description = name, functions, reads = ["get"], checker = linearizable("cas-register") } = definition;
-  const problem = problemOf(definition, reads, checker);
+  const problem = problemOfDefinition(definition, reads, checker);
   if (problem !== null) throw new Error(`the workload ${name} ${problem}`);
-  const defaultReads = (keys: readonly string[]) =>
-    reads.slice(0, 1).flatMap((read) => keys.map((key) => ({ function: read, key })));
-  const readsOf = (given: readonly JsonValue[]) => {
-    const keys = given.map(String);
-    const chosen = definition.finalReads === undefined ? defaultReads(keys) : definition.finalReads(keys);
-    // Without them, a loss in the last fault would go unseen.
-    if (!Array.isArray(chosen) || (chosen.length === 0 && keys.length > 0 && reads.length > 0))
-      throw new Error(
-        `"finalReads" of the workload ${name} must return a list of at least one read; without it, each key is read`,
-      );
-    return chosen.map((one: Chosen) => requestOf(definition, one, keys, keys[0] ?? ""));
+
+  const readsOf = (keys: readonly JsonValue[]) => finalReadsOf(definition, keys.map(String));
+  const traits = {
+    name,
+    description,
+    functions,
+    reads,
+    checker,
+    readsOf,
+    requirementsBeyond: judgesRegisters(checker) ? {} : withoutStaleReads(),
+    signatures: new Map(functions.map((functionName) => [functionName, signatureOf(functionName, definition)])),
+    notTested: definition.notTested ?? bugsMissedBy(checker),
+    // Minos does not know what a user's function leaves of an earlier write, so it assumes that nothing is left.
+    overwrites: functions.filter((functionName) => !reads.includes(functionName) && functionName !== "cas"),
   };
-  const requirementsBeyond = judgesRegisters(checker) ? {} : withoutStaleReads();
-  const about = { name, description, functions, reads, checker, readsOf, requirementsBeyond };
-  const evidence = {
-    signatures: new Map(functions.map((one) => [one, signatureOf(one, definition)])),
-    notTested: definition.notTested ?? missedBy(checker),
-    // Minos does not know what the other functions leave of an earlier write.
-    overwrites: functions.filter((one) => !reads.includes(one) && one !== "cas"),
-  };
-  return generatedWorkload({ ...about, ...evidence }, [...shapeOptions, burstOption], (beginning) => ({
-    load: loadOf(definition, beginning),
-    declared: { functions, reads, finalReads: readsOf(beginning.keys) },
+
+  return generatedWorkload(traits, [...shapeOptions, burstOption], (context) => ({
+    load: createLoad(definition, context),
+    declared: { functions, reads, finalReads: readsOf(context.keys) },
   }));
 }
 
-/** The bugs that a checker is taken to miss, unless its workload says otherwise. */
-function missedBy({ model, functions }: Checker) {
-  if (model === "list-append" || model === "rw-register") return limitsOfTransactions(model).notTested;
-  return model === undefined && functions === undefined ? { "lost-writes": ownChecker } : {};
+/** The requests that each node must answer after the faults. Throws if the definition's own list is unusable. */
+function finalReadsOf(definition: WorkloadDefinition, keys: readonly string[]): readonly ClientRequest[] {
+  const { name, reads = ["get"] } = definition;
+  const [firstRead] = reads;
+  const defaultReads = firstRead === undefined ? [] : keys.map((key) => ({ function: firstRead, key }));
+  const chosen = definition.finalReads === undefined ? defaultReads : definition.finalReads(keys);
+
+  // Without final reads, a write that the last fault destroyed would go unnoticed.
+  const needsReads = keys.length > 0 && reads.length > 0;
+  if (!Array.isArray(chosen) || (chosen.length === 0 && needsReads)) {
+    throw new Error(
+      `"finalReads" of the workload ${name} must return a list of at least one read; without it, each key is read`,
+    );
+  }
+
+  return chosen.map((read: Chosen) => requestOf(definition, read, keys, keys[0] ?? ""));
 }
 
+/** The bugs that a checker is taken to miss, unless its workload says otherwise. */
+function bugsMissedBy({ model, functions }: Checker) {
+  if (model === "list-append" || model === "rw-register") return limitsOfTransactions(model).notTested;
+
+  const isUnknownToMinos = model === undefined && functions === undefined;
+  return isUnknownToMinos ? { "lost-writes": whyLostWritesAreUntested } : {};
+}
+
+/** What the definition says about one of its functions. */
 function signatureOf(name: string, { effects = {}, buffered = [] }: WorkloadDefinition): Signature {
-  const isIn = Object.hasOwn(effects, name) ? effects[name] : undefined;
+  const hadEffect = Object.hasOwn(effects, name) ? effects[name] : undefined;
   return {
-    ...(isIn === undefined ? {} : { effect: { did: "had an effect", isIn: (operation) => isIn(operation) } }),
+    ...(hadEffect === undefined ? {} : { effect: { did: "had an effect", isIn: (operation) => hadEffect(operation) } }),
     ...(buffered.includes(name) ? { buffered: true } : {}),
   };
 }
 
-/** Checks what the types promise, because a caller in JavaScript has none. */
-function problemOf(definition: WorkloadDefinition, reads: readonly string[], checker: Checker): string | null {
-  const { name, functions, begin, finalReads = begin, effects = {}, buffered = [] } = definition;
-  const stranger = Object.keys(definition).find((field) => !fields.includes(field));
-  if (stranger !== undefined) return `has the field "${stranger}"; known are ${fields.join(", ")}`;
-  if (typeof name !== "string" || !/^[a-z][a-z0-9-]*$/.test(name))
+/** Returns the end of a sentence that begins with "the workload NAME", or null if the definition is sound. */
+function problemOfDefinition(
+  definition: WorkloadDefinition,
+  reads: readonly string[],
+  checker: Checker,
+): string | null {
+  const { name, functions, begin, finalReads, effects = {}, buffered = [] } = definition;
+
+  const unknownField = Object.keys(definition).find((field) => !knownFields.includes(field));
+  if (unknownField !== undefined) return `has the field "${unknownField}"; known are ${knownFields.join(", ")}`;
+  if (typeof name !== "string" || !workloadNamePattern.test(name))
     return "needs a name of lowercase letters, digits and dashes";
   if (typeof begin !== "function") return 'has no function "begin"';
-  if (typeof finalReads !== "function") return 'needs a function as "finalReads"';
-  // The history's EDN file writes each name as a keyword.
-  if (!Array.isArray(functions) || functions.length === 0 || !functions.every((one) => /^[a-z][\w-]*$/i.test(one)))
+  if (finalReads !== undefined && typeof finalReads !== "function") return 'needs a function as "finalReads"';
+
+  const isFunctionName = (text: string): boolean => functionNamePattern.test(text);
+  if (!Array.isArray(functions) || functions.length === 0 || !functions.every(isFunctionName))
     return 'needs a list of "functions", with names of letters, digits, - and _';
-  if (!Array.isArray(reads) || !reads.every((read) => functions.includes(read)))
+
+  const isListed = (functionName: string): boolean => functions.includes(functionName);
+  if (!Array.isArray(reads) || !reads.every(isListed))
     return `needs "reads": the list of those among ${functions.join(", ")} that change nothing`;
-  if (!Object.entries(effects).every(([one, isIn]) => functions.includes(one) && typeof isIn === "function"))
+  if (!Object.entries(effects).every(([functionName, test]) => isListed(functionName) && typeof test === "function"))
     return `needs "effects" to give some of ${functions.join(", ")} a function that takes an operation`;
-  if (!Array.isArray(buffered) || !buffered.every((one) => functions.includes(one)))
+  if (!Array.isArray(buffered) || !buffered.every(isListed))
     return `needs "buffered" to be a list of some of ${functions.join(", ")}`;
-  if (reads.length === 0 && functions.includes("get")) return 'calls "get", so "reads" must not be empty';
+  if (reads.length === 0 && isListed("get")) return 'calls "get", so "reads" must not be empty';
+
   assertChecker(checker, `the "checker" of the workload ${name}`);
-  const foreign = functions.find((one) => checker.functions?.includes(one) === false);
-  if (foreign === undefined) return null;
-  return `calls "${foreign}", but its checker judges only ${checker.functions?.join(", ")}; give it another "checker"`;
+  const unjudged = functions.find((functionName) => checker.functions?.includes(functionName) === false);
+  if (unjudged === undefined) return null;
+  return `calls "${unjudged}", but its checker judges only ${checker.functions?.join(", ")}; give it another "checker"`;
 }
 
+/** Fills in the defaults of what the user's code chose. Throws if the choice does not fit the definition or the run. */
 function requestOf(definition: WorkloadDefinition, chosen: Chosen, keys: readonly string[], defaultKey: string) {
   const { name, functions, reads = ["get"] } = definition;
-  const { function: called, key = defaultKey, input = null, ...rest } = chosen;
-  const [stranger] = Object.keys(rest);
-  if (stranger !== undefined)
-    throw new Error(`the workload ${name} chose the field "${stranger}"; known are function, input, key`);
-  if (!functions.includes(called))
-    throw new Error(`the workload ${name} chose "${called}", which is not one of its functions`);
-  if ("input" in chosen && chosen.input === undefined && !reads.includes(called))
+  const { function: functionName, key = defaultKey, input = null, ...otherFields } = chosen;
+
+  const [unknownField] = Object.keys(otherFields);
+  if (unknownField !== undefined)
+    throw new Error(`the workload ${name} chose the field "${unknownField}"; known are function, input, key`);
+  if (!functions.includes(functionName))
+    throw new Error(`the workload ${name} chose "${functionName}", which is not one of its functions`);
+
+  const hasUndefinedInput = "input" in chosen && chosen.input === undefined;
+  if (hasUndefinedInput && !reads.includes(functionName)) {
     throw new Error(
-      `the workload ${name} chose "${called}" with the input undefined; give it a value, or null for none`,
+      `the workload ${name} chose "${functionName}" with the input undefined; give it a value, or null for none`,
     );
+  }
   if (!keys.includes(key))
     throw new Error(`the workload ${name} chose the key ${JSON.stringify(key)}, which is not one of the run's keys`);
-  return { function: called, key, input };
+
+  return { function: functionName, key, input };
 }
 
-function loadOf(definition: WorkloadDefinition, { keys, options: given, seed, own }: Beginning): Generator {
+/** Creates the generator that asks the user's code for an operation whenever one is due. */
+function createLoad(definition: WorkloadDefinition, { keys, options, seed, numberOption }: LoadContext): Generator {
   const load = definition.begin();
   const random = createRandom(seed, definition.name);
   const choices = random.fork("choices");
-  const arrivals = arrivalsOf(random.fork("arrivals"), given, own("burst"));
-  const pick = pickerOf(given);
-  const asked = new Map(keys.map((key) => [key, 0]));
+  const arrivals = arrivalsOf(random.fork("arrivals"), options, numberOption("burst"));
+  const pick = pickerOf(options);
+
+  const countsByKey = new Map(keys.map((key) => [key, 0]));
   let count = 0;
   /** The operations of a burst get one key. Otherwise they would hardly overlap on a fast system. */
   let burst: { readonly intendedMs: number; readonly key: string } | null = null;
-  const keyAt = (intendedMs: number): string => {
-    if (burst?.intendedMs !== intendedMs || own("burst") === 1) burst = { intendedMs, key: pick(choices, keys) };
+
+  const drawKey = (intendedMs: number): string => {
+    if (burst?.intendedMs !== intendedMs || numberOption("burst") === 1)
+      burst = { intendedMs, key: pick(choices, keys) };
     return burst.key;
   };
+
   const choose = (thread: number, intendedMs: number) => {
-    const node = given.nodes[thread % given.nodes.length];
+    const node = options.nodes[thread % options.nodes.length];
     if (node === undefined) throw new Error("a run has nodes");
-    const key = keys.find((one) => asked.get(one) === 0) ?? keyAt(intendedMs);
-    const chosen = load.next({ random: choices, key, asked: asked.get(key) ?? 0, keys, thread, node, count });
+
+    const unusedKey = keys.find((candidate) => countsByKey.get(candidate) === 0);
+    const key = unusedKey ?? drawKey(intendedMs);
+    const chosen = load.next({ random: choices, key, asked: countsByKey.get(key) ?? 0, keys, thread, node, count });
     count += 1;
+
     const request = requestOf(definition, chosen, keys, key);
-    asked.set(request.key, (asked.get(request.key) ?? 0) + 1);
+    countsByKey.set(request.key, (countsByKey.get(request.key) ?? 0) + 1);
     return request;
   };
+
   return {
     next: (context) =>
-      nextStep(arrivals, given.timeLimitMs, context, ({ threads, intendedMs }) => {
+      nextStep(arrivals, options.timeLimitMs, context, ({ threads, intendedMs }) => {
         const thread = choices.pick(threads);
         return { thread, ...choose(thread, intendedMs), intendedMs, phase: "load" };
       }),

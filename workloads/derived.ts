@@ -1,38 +1,44 @@
-// Derives the history of sets, counters and locks from the operations on the store. A derived
-// operation keeps the index of the store operation that decided it, so violations point into the
-// run.
+// Some workloads build sets, counters and locks out of get, put and cas (objects.ts). The recorded history then has only
+// those three functions, but the checkers of sets and counters need operations such as `add`. This file helps to
+// derive that second history from the first:
+//
+//   recorded:  get → "7:1,2"   cas "7:1,2" → "7:1,2,3"
+//   derived:   get → [1, 2]    add 3
+//
+// A derived operation keeps the index of the recorded operation that decided it, so violations point into the run.
 import { all, linearizable, resultOf, unknownReason, type Checker, type CheckerResult } from "../checker/index.js";
 import type { JsonValue, Operation, Outcome } from "../history/index.js";
 import type { Transition } from "./objects.js";
 
-/** Checks the registers below the objects too. `minos check` judges only these. */
+/** Adds the check that the keys which hold the objects are linearizable registers. `minos check` repeats only that. */
 export const overRegisters = (checker: Checker): Checker => ({
   ...all(linearizable("cas-register"), checker),
   model: "cas-register",
 });
 
-/** One try of a derived operation: an operation of the store that may have carried it out. */
+/** One attempt at a derived operation: a recorded operation that may have carried it out. */
 type Attempt = Transition<unknown>;
 
-/** `ok` if any try succeeded, else `info` if any is unknown, else `fail`. */
+/** Returns `ok` if any attempt succeeded, else `info` if any is indeterminate, else `fail`. */
 function outcomeOf(attempts: readonly Attempt[]): Outcome {
   if (attempts.some(({ effect }) => effect === "done")) return "ok";
   return attempts.some(({ effect }) => effect === "unknown") ? "info" : "fail";
 }
 
 /**
- * Merges tries into one operation. It spans from the first call that may have worked to the return
- * of the one that did. Throws without a try.
+ * Merges attempts into one operation. The operation lasts from the first call that may have worked to the return
+ * of the attempt that did. Throws if there is no attempt.
  */
 export function derivedOf(
   attempts: readonly Attempt[],
   call: Pick<Operation, "function" | "input" | "output">,
 ): Operation {
   const outcome = outcomeOf(attempts);
-  const able = outcome === "fail" ? attempts : attempts.filter(({ effect }) => effect !== "none");
-  const [first] = able;
-  const decisive = able.find(({ effect }) => effect === "done") ?? able.at(-1);
+  const candidates = outcome === "fail" ? attempts : attempts.filter(({ effect }) => effect !== "none");
+  const [first] = candidates;
+  const decisive = candidates.find(({ effect }) => effect === "done") ?? candidates.at(-1);
   if (first === undefined || decisive === undefined) throw new Error("a derived operation needs at least one try");
+
   return {
     ...decisive.operation,
     ...call,
@@ -44,13 +50,15 @@ export function derivedOf(
   };
 }
 
-/** The key in the store of a derived object. */
+/** The key of a derived operation is the pair [key in the store, id of the object]. Returns the key in the store. */
 const keyOf = (derived: JsonValue): JsonValue => (Array.isArray(derived) ? (derived[0] ?? null) : derived);
 
+/** What a workload says about its derived history, besides the violations. */
 export interface DerivedCounts {
   /** The number of acknowledged changes. With none there is nothing to judge. */
-  readonly done: number;
-  readonly what: string;
+  readonly acknowledged: number;
+  /** What a message calls one change, such as "addition to a set". */
+  readonly changeName: string;
   /** What was judged, in a sentence for the report. */
   readonly message: string;
   readonly details: { readonly [name: string]: JsonValue };
@@ -60,12 +68,13 @@ export interface DerivedCounts {
 export function judgeDerived(
   workload: string,
   results: readonly Pick<CheckerResult, "violations">[],
-  { done, what, message, details }: DerivedCounts,
+  { acknowledged, changeName, message, details }: DerivedCounts,
 ): CheckerResult {
   const violations = results
     .flatMap((result) => result.violations)
     .map((violation) => ({ ...violation, key: keyOf(violation.key) }));
-  const unknown =
-    done > 0 ? [] : [unknownReason("function-fails", `${workload}: no ${what} was acknowledged`, "nothing-to-judge")];
+
+  const nothingToJudge = `${workload}: no ${changeName} was acknowledged`;
+  const unknown = acknowledged > 0 ? [] : [unknownReason("function-fails", nothingToJudge, "nothing-to-judge")];
   return { ...resultOf(workload, violations, details, unknown), message };
 }

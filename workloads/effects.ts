@@ -1,20 +1,24 @@
-// What counts as an effect, for the functions that several workloads share, and the parts to declare others with.
+// A client that answers every request with `ok` and does nothing could pass many checkers: its reads find nothing, and
+// its cas never matches. So a run is valid only if each function of the workload had an effect. Each function declares
+// an `Effect`, which tells whether an operation had one (`isIn`), and optionally whether it should have had one
+// (`wasDue`). This file has the effects that several workloads share, and helpers to declare others.
 import { isRefusedCas, isTransaction, keysWritten, type Effect } from "../checker/index.js";
 import { canonical, fieldOf, type JsonValue, type Operation, type Sequence } from "../history/index.js";
 
-/** Limits the search around one operation. What lies further away counts as absent. */
+/** The search around an operation looks at this many others at most. What lies further away counts as absent. */
 const maxDistance = 2_000;
 
-/** The nearest operation on the same key that fits: before this one with the step -1, and after it with 1. */
+/** Finds the nearest operation on the same key that matches. The direction -1 searches backwards, and 1 forwards. */
 export function nearest(
   { index, key }: Operation,
-  all: Sequence<Operation>,
-  step: -1 | 1,
-  fits: (other: Operation) => boolean,
+  operations: Sequence<Operation>,
+  direction: -1 | 1,
+  matches: (candidate: Operation) => boolean,
 ): Operation | undefined {
-  for (let at = index + step; at >= 0 && Math.abs(at - index) <= maxDistance; at += step) {
-    const other = all.at(at);
-    if (other === undefined || (fits(other) && canonical(other.key) === canonical(key))) return other;
+  for (let next = index + direction; next >= 0 && Math.abs(next - index) <= maxDistance; next += direction) {
+    const candidate = operations.at(next);
+    if (candidate === undefined) return undefined;
+    if (matches(candidate) && canonical(candidate.key) === canonical(key)) return candidate;
   }
   return undefined;
 }
@@ -26,27 +30,29 @@ export const precedes = (first: Operation | undefined, second: Operation): first
 const holdsSomething = (value: JsonValue): boolean =>
   value !== null && (typeof value !== "object" || Object.values(value).some(holdsSomething));
 
-/** For a function that may answer null, an empty list, or a map of empty lists. */
-export const returns = (what: string): Effect => ({
-  did: `returned ${what}`,
+/** The effect of a function that finds nothing if it answers null, an empty list, or a map of empty lists. */
+export const returns = (noun: string): Effect => ({
+  did: `returned ${noun}`,
   isIn: ({ output }) => holdsSomething(output),
 });
 
-/** For a function that answers `false` or `null` if it refuses. */
+/** The effect of a function that answers `false` or `null` if it refuses. `did` names the effect in messages. */
 export const unlessAnswer = (refusal: false | null, did: string): Effect => ({
   did,
   isIn: ({ output }) => output !== refusal,
 });
 
-/** A cas may rightly miss for long, so only those count that expect the latest value. */
+/** The effect of cas. A cas may rightly miss for a long time, so it is due only if it expects the latest put's value. */
 export const swaps: Effect = {
   did: "swapped a value",
   isIn: (cas) => !isRefusedCas(cas),
-  wasDue(cas, all) {
-    const put = nearest(cas, all, -1, (one) => one.function === "put" && one.outcome !== "fail");
+  wasDue(cas, operations) {
+    const put = nearest(cas, operations, -1, ({ function: name, outcome }) => name === "put" && outcome !== "fail");
     return precedes(put, cas) && canonical(put.input) === canonical(fieldOf(cas.input, "expected") ?? null);
   },
 };
 
-const writes = (operation: Operation): boolean => isTransaction(operation) && keysWritten(operation).length > 0;
-export const commitsWrite: Effect = { did: "committed a write", isIn: writes, wasDue: writes };
+const hasWrite = (operation: Operation): boolean => isTransaction(operation) && keysWritten(operation).length > 0;
+
+/** The effect of a transaction. One that only reads is not expected to have any. */
+export const commitsWrite: Effect = { did: "committed a write", isIn: hasWrite, wasDue: hasWrite };

@@ -1,8 +1,9 @@
-// Reads each key through each node at the end of a run, which exposes a node that diverged.
+// The final reads of a run. After all faults have ended, each key is read through each node. This exposes a write that
+// was lost late in the run, and a node whose copy differs from the others.
 import type { ClientRequest, JsonValue } from "../cluster/index.js";
 import { getOf, type Generator, type GeneratorStep } from "./generator.js";
 
-/** Delay before an unanswered request is retried. */
+/** The delay before a request that was not answered `ok` is sent again. */
 export const retryAfterMs = 100;
 
 export const getsOf = (keys: readonly JsonValue[]): readonly ClientRequest[] => keys.map(getOf);
@@ -13,8 +14,8 @@ export function finalRead(request: ClientRequest, thread: number, nowMs: number)
 }
 
 /**
- * Reads until each node has answered each request `ok` or `boundMs` has passed. Thread t belongs to
- * node t mod `nodes`. Skips the nodes in `without`.
+ * Creates a generator that reads until each node has answered each request with `ok`, or `boundMs` has passed. Thread t
+ * talks to the node with the index t modulo the number of nodes. The nodes in `without` get no request.
  */
 export function finalReads(
   requests: readonly ClientRequest[],
@@ -22,31 +23,36 @@ export function finalReads(
   boundMs: number,
   without: ReadonlySet<string> = new Set(),
 ): Generator {
+  // For each node, the requests that are still to be sent.
   const pending = nodes.map((node) =>
     without.has(node) ? [] : requests.map((request) => ({ request, notBeforeMs: 0 })),
   );
-  let open = 0;
+  let openRequests = 0;
 
   return {
     next({ nowMs, freeThreads }): GeneratorStep {
-      if (nowMs >= boundMs || (open === 0 && pending.every((reads) => reads.length === 0))) return { type: "done" };
+      const isAllRead = openRequests === 0 && pending.every((reads) => reads.length === 0);
+      if (nowMs >= boundMs || isAllRead) return { type: "done" };
+
       let soonestMs = boundMs;
       for (const thread of freeThreads) {
         const reads = pending[thread % nodes.length] ?? [];
-        const due = reads.findIndex((read) => read.notBeforeMs <= nowMs);
-        const read = reads[due];
+        const dueIndex = reads.findIndex((read) => read.notBeforeMs <= nowMs);
+        const read = reads[dueIndex];
         if (read === undefined) {
           for (const { notBeforeMs } of reads) soonestMs = Math.min(soonestMs, notBeforeMs);
           continue;
         }
-        reads.splice(due, 1);
-        open += 1;
+
+        reads.splice(dueIndex, 1);
+        openRequests += 1;
         return finalRead(read.request, thread, nowMs);
       }
       return { type: "wait", untilMs: soonestMs };
     },
+
     update({ nowMs, operation, reply }) {
-      open -= 1;
+      openRequests -= 1;
       if (reply.outcome === "ok") return;
       pending[operation.thread % nodes.length]?.push({ request: operation, notBeforeMs: nowMs + retryAfterMs });
     },

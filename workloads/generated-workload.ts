@@ -1,4 +1,8 @@
-// Shared by all generated workloads: a table of options, spread keys, and final reads.
+// The common frame of the workloads that draw their operations from the seed, which are nearly all. Such a workload
+// supplies a table of its options and a function that creates the load of one run. `generatedWorkload` adds the
+// validation of the options, keys that are spread over the groups, and the default final reads.
+//
+// The rest of the file has helpers for the generators of these workloads.
 import { getOrCreate, type WorkloadSetup } from "../checker/index.js";
 import type { Random } from "../common/index.js";
 import type { JsonValue } from "../history/index.js";
@@ -6,61 +10,76 @@ import type { Arrival, ArrivalSource } from "./arrivals.js";
 import { finalReads, getsOf } from "./final-reads.js";
 import type { Generator, GeneratorContext, GeneratorStep, PlannedOperation } from "./generator.js";
 import { spreadKeys } from "./keys.js";
-import { commonProblems, valueOf, type OwnOption } from "./options.js";
+import { commonProblems, valueOf, type OptionDeclaration } from "./options.js";
 import type { Workload, WorkloadOptions, WorkloadRun } from "./workload.js";
 
-export interface Beginning {
+/** Returns the value of one of the workload's numeric options, or its default. Throws for an unknown name. */
+export type NumberOption = (name: string) => number;
+
+/** What a workload gets to create the load of one run. */
+export interface LoadContext {
+  /** The keys with which the run starts, spread evenly over the groups. */
   readonly keys: readonly string[];
   readonly options: WorkloadOptions;
   readonly seed: number;
-  /** Reads a numeric option of the workload. */
-  readonly own: (name: string) => number;
+  readonly numberOption: NumberOption;
 }
 
-interface Begun {
+/** What a workload creates for one run. */
+interface RunParts {
   readonly load: Generator;
-  /** Default: the declared ones, or a `get` of each key, through each node. */
+  /** By default, the requests in `declared`, or else a `get` of each key, are sent through each node. */
   readonly finalReads?: WorkloadRun["finalReads"];
+  /** Tells the checkers which functions the load calls, which of them only read, and which final reads to expect. */
   readonly declared?: NonNullable<WorkloadSetup["declared"]>;
-  /** The final keys, if the load creates new ones. */
+  /** Returns the current keys, for a load that creates new ones. */
   readonly keys?: () => readonly JsonValue[];
 }
 
-/** Builds a workload. `more` finds further problems with its options. */
+/**
+ * Builds a workload from its fixed traits, the table of its options, and a function that is called once for each run.
+ * `crossCheck` finds problems with combinations of options, and is called only if each option is valid by itself.
+ */
 export function generatedWorkload(
-  about: Omit<Workload, "ownOptions" | "ownFaults" | "problems" | "create">,
-  table: readonly OwnOption[],
-  begin: (beginning: Beginning) => Begun,
-  more: (own: Beginning["own"]) => readonly string[] = () => [],
+  traits: Omit<Workload, "ownOptions" | "ownFaults" | "problems" | "create">,
+  table: readonly OptionDeclaration[],
+  createRun: (context: LoadContext) => RunParts,
+  crossCheck: (numberOption: NumberOption) => readonly string[] = () => [],
 ): Workload {
-  const ownOf = (options: WorkloadOptions) => {
-    const known = new Map<string, number>();
-    return (name: string) => getOrCreate(known, name, () => Number(valueOf(table, options.own, name)));
+  const numberOptionOf = (options: WorkloadOptions): NumberOption => {
+    // Generators ask for options on each operation, so the values are cached.
+    const cache = new Map<string, number>();
+    return (name) => getOrCreate(cache, name, () => Number(valueOf(table, options.own, name)));
   };
+
   const problems = (options: WorkloadOptions): readonly string[] => {
-    const common = commonProblems(about.name, table, options);
-    return common.length > 0 ? common : more(ownOf(options));
+    const common = commonProblems(traits.name, table, options);
+    return common.length > 0 ? common : crossCheck(numberOptionOf(options));
   };
+
   return {
-    ...about,
+    ...traits,
     ownOptions: table,
     ownFaults: null,
     problems,
     create(options, seed) {
-      const wrong = problems(options);
-      if (wrong.length > 0) throw new Error(wrong.join("; "));
-      const spread = spreadKeys(options.keys, options.groups, options.groupOfKey);
-      const begun = begin({ keys: spread, options, seed, own: ownOf(options) });
-      const { load, keys = () => spread, declared } = begun;
-      const reads = () => declared?.finalReads ?? getsOf(keys());
+      const messages = problems(options);
+      if (messages.length > 0) throw new Error(messages.join("; "));
+
+      const initialKeys = spreadKeys(options.keys, options.groups, options.groupOfKey);
+      const parts = createRun({ keys: initialKeys, options, seed, numberOption: numberOptionOf(options) });
+      const { load, keys = () => initialKeys, declared } = parts;
+      const defaultFinalReads: WorkloadRun["finalReads"] = (boundMs, without) =>
+        finalReads(declared?.finalReads ?? getsOf(keys()), options.nodes, boundMs, without);
+
       return {
         get keys() {
           return keys();
         },
         load,
-        finalReads: begun.finalReads ?? ((boundMs, without) => finalReads(reads(), options.nodes, boundMs, without)),
+        finalReads: parts.finalReads ?? defaultFinalReads,
         setup: {
-          keys: spread,
+          keys: initialKeys,
           ...(declared === undefined ? {} : { declared }),
           options: Object.fromEntries(table.map(({ name }) => [name, valueOf(table, options.own, name)])),
         },
@@ -69,49 +88,70 @@ export function generatedWorkload(
   };
 }
 
-/** Waives the requirements that count the reads which could detect a stale value. */
+/** Waives the test-strength requirements that count the reads which could detect a stale value. */
 export const withoutStaleReads = (reason = "Minos can test the detection of stale values only on a register") => ({
   exposing_read_share: reason,
   exposing_reads_near_faults: reason,
 });
 
-/** The next step of a load: an operation from `ahead`, else a due arrival, else a wait. */
+/**
+ * Returns the next step of a load that ends at `endMs`. An operation from `continueTask` comes first, because it needs
+ * no arrival. Otherwise `choose` turns a due arrival into an operation. If nothing is due, the load waits.
+ */
 export function nextStep(
   arrivals: ArrivalSource,
   endMs: number,
   { nowMs, freeThreads, keepGoing = false }: GeneratorContext,
   choose: (arrival: Arrival) => PlannedOperation,
-  ahead: () => PlannedOperation | null = () => null,
+  continueTask: () => PlannedOperation | null = () => null,
 ): GeneratorStep {
   arrivals.advance(nowMs, keepGoing);
   const timeIsUp = nowMs >= endMs;
   if (timeIsUp && !keepGoing) return { type: "done" };
-  const first = ahead();
-  if (first !== null) return { type: "operation", operation: first };
+
+  const continuation = continueTask();
+  if (continuation !== null) return { type: "operation", operation: continuation };
+
   const arrival = arrivals.take(freeThreads);
   if (arrival !== null) return { type: "operation", operation: choose(arrival) };
+
   const { nextMs } = arrivals;
   return { type: "wait", untilMs: timeIsUp ? nextMs : Math.min(nextMs ?? Infinity, endMs) };
 }
 
-/** Each node's first thread only reads, if it has several: writers hang on an isolated leader. */
-export const readsOnly = (thread: number, { nodes, concurrency, allThreadsWrite = false }: WorkloadOptions): boolean =>
-  !allThreadsWrite && thread < nodes.length && concurrency >= 2 * nodes.length;
+/**
+ * Whether a thread is kept for reads, as the first thread of each node is if every node has several. Writes hang on an
+ * isolated leader, so without this rule no thread would be left to get a stale value from it.
+ */
+export function isReadOnlyThread(
+  thread: number,
+  { nodes, concurrency, allThreadsWrite = false }: WorkloadOptions,
+): boolean {
+  const isFirstOfNode = thread < nodes.length;
+  const nodesHaveSeveralThreads = concurrency >= 2 * nodes.length;
+  return !allThreadsWrite && isFirstOfNode && nodesHaveSeveralThreads;
+}
 
-/** Picks a node with a free thread uniformly, if possible not the `avoided` one. Prefers its read-only thread. */
-export function readerAmong(
+/**
+ * Picks one of the free `threads` for a read. First draws a node among those with a free thread, if possible not
+ * `avoidedNode`. Then takes that node's read-only thread if it is free, or else any other. Nodes are indices.
+ */
+export function pickReader(
   threads: readonly number[],
-  avoided: number | undefined,
+  avoidedNode: number | undefined,
   nodeOf: (thread: number) => number,
   random: Random,
   options: WorkloadOptions,
 ): number {
   const nodes: number[] = [];
   for (const thread of threads) {
-    const one = nodeOf(thread);
-    if (!nodes.includes(one) && nodes.push(one) === options.nodes.length) break;
+    const node = nodeOf(thread);
+    if (nodes.includes(node)) continue;
+    nodes.push(node);
+    if (nodes.length === options.nodes.length) break;
   }
-  const node = random.pick(nodes.filter((one) => one !== avoided || nodes.length === 1));
-  const there = threads.filter((thread) => nodeOf(thread) === node);
-  return there.find((thread) => readsOnly(thread, options)) ?? random.pick(there);
+
+  const chosenNode = random.pick(nodes.filter((node) => node !== avoidedNode || nodes.length === 1));
+  const threadsOfNode = threads.filter((thread) => nodeOf(thread) === chosenNode);
+  return threadsOfNode.find((thread) => isReadOnlyThread(thread, options)) ?? random.pick(threadsOfNode);
 }

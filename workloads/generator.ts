@@ -1,18 +1,20 @@
-// The interface between a workload's generator and the run loop.
+// The interface between a workload's generator and the run loop. As in Jepsen, a generator decides which thread sends
+// which operation, and when. A generator does no I/O and reads no clock: the run loop tells it the time and the
+// answers, so the same generator works in real and in virtual time.
 import type { ClientReply, ClientRequest, JsonValue, NodeName } from "../cluster/index.js";
 import type { Phase } from "../history/index.js";
 
 /** The input of `Generator.next`. Times are milliseconds since the load (or phase) began. */
 export interface GeneratorContext {
   readonly nowMs: number;
-  /** Threads without an open operation, ascending from 0. Thread t is pinned to node t mod n. */
+  /** The threads without an open operation, in ascending order. With n nodes, thread t is pinned to node t mod n. */
   readonly freeThreads: readonly number[];
   /**
    * True while late faults are active or pending after the time limit. A timed load continues until
    * this is false, so that no fault hits an idle system.
    */
   readonly keepGoing?: boolean;
-  /** A fault asks for a moment without writes. A load may ignore this. */
+  /** True while a fault asks for a moment without writes. A load may ignore this. */
   readonly writesRest?: boolean;
 }
 
@@ -22,16 +24,16 @@ export interface PlannedOperation extends ClientRequest {
   /** The scheduled start, on the clock of `nowMs`. Latency is measured from here. */
   readonly intendedMs: number;
   readonly phase: Phase;
-  /** For roaming clients: the thread reconnects to this node. */
+  /** The node to which the thread reconnects for this operation. Only loads whose clients change nodes set it. */
   readonly node?: NodeName;
 }
 
 export type GeneratorStep =
-  /** To be invoked at once; ask again right away. */
+  /** The run loop is to invoke the operation at once, and then ask again. */
   | { readonly type: "operation"; readonly operation: PlannedOperation }
-  /** Ask again at `untilMs` or after the next completion (null: only after a completion). */
+  /** The run loop is to ask again at `untilMs` or after the next completion. With null, only after a completion. */
   | { readonly type: "wait"; readonly untilMs: number | null }
-  /** Nothing more, ever. Operations may still be open. */
+  /** The generator has no more operations. Earlier ones may still be open. */
   | { readonly type: "done" };
 
 /** The completion of an operation. */

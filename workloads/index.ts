@@ -1,14 +1,15 @@
-// A workload is a seeded generator of operations, and a checker that judges their answers.
-// Generators are pure state machines. The run loop in campaign/ drives them.
+// A workload is a seeded generator of operations, and a checker that judges their answers. workload.ts has its
+// interface, and registry.ts lists the built-in ones. Generators are pure state machines (generator.ts), which the run
+// loop in run/ drives.
 export { defineWorkload, type WorkloadDefinition } from "./define-workload.js";
 export { nearest, precedes } from "./effects.js";
 export { finalReads, getsOf } from "./final-reads.js";
 export * from "./generator.js";
-export { generatedWorkload, type Beginning } from "./generated-workload.js";
+export { generatedWorkload, type LoadContext } from "./generated-workload.js";
 export { burstOption, shapeOptions } from "./load-shape.js";
 export { checkOffsetLog, offsetLog } from "./log/checker.js";
 export { formOf } from "./native/form.js";
-export { wholeNumber, type OwnOption } from "./options.js";
+export { wholeNumber, type OptionDeclaration } from "./options.js";
 export { hasWrites, keysChanged, onlyReads, type Functions } from "./reads-and-writes.js";
 export { once, TaskLoad, type Task, type TaskSource } from "./task-load.js";
 export { limitsOfTransactions, stepOptions, Transactions } from "./transactions.js";

@@ -1,4 +1,5 @@
-// Spreads keys evenly over the groups. A hash alone might leave a group idle.
+// Chooses the names of keys: `k0`, `k1`, and so on. A sharded system assigns each key to one group of nodes, usually by
+// a hash. The first few names might leave a group idle, so names are skipped until all groups have an equal share.
 import type { GroupLayout, JsonValue } from "../cluster/index.js";
 
 /** How many names to try. A system that maps none of them to some group has a bug. */
@@ -13,39 +14,47 @@ export function spreadKeys(
   groups: readonly GroupLayout[],
   groupOfKey: (key: JsonValue) => number,
 ): readonly string[] {
-  const room = new Map(groups.map(({ group }) => [group, Math.ceil(count / groups.length)]));
+  const maxKeysInGroup = Math.ceil(count / groups.length);
+  const remainder = count % Math.max(1, groups.length);
+  const roomByGroup = new Map(groups.map(({ group }) => [group, maxKeysInGroup]));
+
   const keys: string[] = [];
   for (let candidate = 0; candidate < maxCandidates && keys.length < count; candidate += 1) {
     const key = `k${candidate}`;
     const group = groupOfKey(key);
-    const left = groups.length === 0 ? 1 : (room.get(group) ?? 0);
-    if (left === 0) continue;
-    // Only `remainder` groups may have an extra key.
-    const fuller = [...room.values()].filter((value) => value === 0).length;
-    const remainder = count % Math.max(1, groups.length);
-    if (groups.length > 0 && remainder > 0 && left === 1 && fuller >= remainder) continue;
-    room.set(group, left - 1);
+    const room = groups.length === 0 ? 1 : (roomByGroup.get(group) ?? 0);
+    if (room === 0) continue;
+
+    // If the keys do not divide evenly, only `remainder` groups may reach the maximum.
+    const fullGroups = [...roomByGroup.values()].filter((keysLeft) => keysLeft === 0).length;
+    const wouldBeExtraKey = remainder > 0 && room === 1;
+    if (wouldBeExtraKey && fullGroups >= remainder) continue;
+
+    roomByGroup.set(group, room - 1);
     keys.push(key);
   }
+
   if (keys.length < count) throw new Error(`${count} keys cannot be spread evenly over ${groups.length} groups`);
   return keys;
 }
 
-/** Splits keys into chains of this length. The last one may be shorter. */
+/** Splits keys into consecutive lists of this length. The last one may be shorter. */
 export const chainsOf = <Key>(keys: readonly Key[], length: number): readonly (readonly Key[])[] =>
-  Array.from({ length: Math.ceil(keys.length / length) }, (_, at) => keys.slice(at * length, (at + 1) * length));
+  Array.from({ length: Math.ceil(keys.length / length) }, (_, index) =>
+    keys.slice(index * length, (index + 1) * length),
+  );
 
-/** Returns a function that gives the next unused name in the group of a key. */
+/** For loads that replace keys: returns a function that gives the next unused name in the same group as a key. */
 export function keySuccessors(
   keys: readonly string[],
   groupOfKey: (key: JsonValue) => number,
 ): (key: string) => string {
-  let last = Math.max(0, ...keys.map((key) => Number(key.slice(1))));
+  let lastNumber = Math.max(0, ...keys.map((key) => Number(key.slice(1))));
   return (key) => {
     const group = groupOfKey(key);
     for (let tries = 0; tries < maxCandidates; tries += 1) {
-      last += 1;
-      if (groupOfKey(`k${last}`) === group) return `k${last}`;
+      lastNumber += 1;
+      if (groupOfKey(`k${lastNumber}`) === group) return `k${lastNumber}`;
     }
     throw new Error(`none of ${maxCandidates} names belongs to group ${group}`);
   };

@@ -1,9 +1,10 @@
-// The shape of a load: when operations are due, and which keys they go to.
+// The shape of a load: when operations are due, and which keys they go to. This file declares the options that decide
+// the shape, and turns their values into a source of arrivals (arrivals.ts) and a function that picks keys.
 import * as v from "valibot";
 import type { Random } from "../common/index.js";
 import type { JsonValue } from "../history/index.js";
-import { Arrivals, ClosedLoop, Saturation, type ArrivalSource, type RateAt } from "./arrivals.js";
-import { oneOf, valueOf, wholeNumber, type OwnOption } from "./options.js";
+import { OpenLoop, ClosedLoop, Saturation, type ArrivalSource, type RateAt } from "./arrivals.js";
+import { oneOf, valueOf, wholeNumber, type OptionDeclaration } from "./options.js";
 import type { WorkloadOptions } from "./workload.js";
 
 const maxPhases = 100;
@@ -42,7 +43,7 @@ export const shapeOptions = [
       "a list of `{for_ms, rate}` that repeats during the load; rate is a factor of the plan's rate, and 0 is a pause",
     problem: phasesProblem,
   },
-] as const satisfies readonly OwnOption[];
+] as const satisfies readonly OptionDeclaration[];
 
 const maxInBurst = 20;
 
@@ -54,47 +55,61 @@ export const burstOption = wholeNumber(
   "number of operations that start at the same time on one key, from different clients (only with an open loop); the rate stays the same",
 );
 
-/** The rate over time; null without phases, when it is constant. */
+/** Returns the rate over time for phases that repeat in a cycle. Without phases the rate is constant, and this is null. */
 function rateOf(phases: v.InferOutput<typeof phasesSchema>): RateAt | null {
   if (phases.length === 0) return null;
-  const roundMs = phases.reduce((sum, { for_ms }) => sum + for_ms, 0);
+  const cycleMs = phases.reduce((sum, { for_ms }) => sum + for_ms, 0);
   return (atMs) => {
-    const round = Math.floor(atMs / roundMs);
-    let endMs = round * roundMs;
+    const cycle = Math.floor(atMs / cycleMs);
+    let endMs = cycle * cycleMs;
     for (const { for_ms, rate } of phases) {
       endMs += for_ms;
       if (atMs < endMs) return { factor: rate, untilMs: endMs };
     }
-    // Rounding put it at the end of the round: the next one begins.
-    return { factor: phases[0]?.rate ?? 1, untilMs: endMs + (phases[0]?.for_ms ?? roundMs) };
+    // Only a rounding error leads here: the time is at the very end of a cycle, so the next cycle begins.
+    return { factor: phases[0]?.rate ?? 1, untilMs: endMs + (phases[0]?.for_ms ?? cycleMs) };
   };
 }
 
 /** Creates the arrivals that the options describe, `burst` at a time. */
 export function arrivalsOf(random: Random, options: WorkloadOptions, burst = 1): ArrivalSource {
-  const { ratePerS, timeLimitMs, concurrency, own } = options;
-  const rate = rateOf(v.parse(phasesSchema, valueOf(shapeOptions, own, "phases")));
+  const { ratePerS, timeLimitMs, concurrency, own: values } = options;
+  const rate = rateOf(v.parse(phasesSchema, valueOf(shapeOptions, values, "phases")));
   if (ratePerS === Infinity) return new Saturation(rate, burst);
-  if (valueOf(shapeOptions, own, "loop") === "closed")
-    return new ClosedLoop(random, (1000 * concurrency) / ratePerS, concurrency, rate);
+
+  if (valueOf(shapeOptions, values, "loop") === "closed") {
+    const meanPauseMs = (1000 * concurrency) / ratePerS;
+    return new ClosedLoop(random, meanPauseMs, concurrency, rate);
+  }
+
   // With a backlog of one per thread, an arrival starts at most about one operation late.
-  return new Arrivals(random, 1000 / ratePerS, timeLimitMs, concurrency, rate, burst);
+  return new OpenLoop(random, 1000 / ratePerS, timeLimitMs, concurrency, rate, burst);
 }
 
-/** A hot key is one of the first tenth, and four of five operations go to one of them. */
-const hotKeys = 0.1;
-const hotShare = 0.8;
+/** In the distribution `hot`, this share of the keys is hot. The hot keys are the first in the list. */
+const hotKeyShare = 0.1;
+/** The share of the operations that go to a hot key. */
+const hotOperationShare = 0.8;
 
-/** Draws one of the items by the distribution that the options name. */
-export function pickerOf(options: WorkloadOptions): <T>(random: Random, items: readonly T[]) => T {
+/** Draws one of the items. */
+export type Picker = <T>(random: Random, items: readonly T[]) => T;
+
+const pickUniformly: Picker = (random, items) => random.pick(items);
+
+const pickByZipf: Picker = (random, items) =>
+  random.pickWeighted(items.map((item, rank) => [item, 1 / (rank + 1)] as const));
+
+const pickMostlyHot: Picker = (random, items) => {
+  const hotCount = Math.max(1, Math.floor(items.length * hotKeyShare));
+  const cold = items.slice(hotCount);
+  const picksHot = cold.length === 0 || random.chance(hotOperationShare);
+  return random.pick(picksHot ? items.slice(0, hotCount) : cold);
+};
+
+/** Returns the picker for the option `key_distribution`. */
+export function pickerOf(options: WorkloadOptions): Picker {
   const distribution = valueOf(shapeOptions, options.own, "key_distribution");
-  if (distribution === "zipf")
-    return (random, items) => random.pickWeighted(items.map((item, rank) => [item, 1 / (rank + 1)] as const));
-  if (distribution === "hot")
-    return (random, items) => {
-      const hot = Math.max(1, Math.floor(items.length * hotKeys));
-      const cold = items.slice(hot);
-      return random.pick(cold.length === 0 || random.chance(hotShare) ? items.slice(0, hot) : cold);
-    };
-  return (random, items) => random.pick(items);
+  if (distribution === "zipf") return pickByZipf;
+  if (distribution === "hot") return pickMostlyHot;
+  return pickUniformly;
 }

@@ -1,7 +1,12 @@
-// Locks by cas, with fencing tokens. Keys come in pairs: a lock `token:owner` and a guarded counter
-// `token,count`. A client takes the lock with the next token, reads it back, writes the counter and
-// releases the lock. Clients break a lock that is held too long, because its owner's answer may be
-// lost. The token then stops an owner that was only slow.
+// The workload `mutex` builds locks with fencing tokens out of cas. Keys come in pairs: a lock, which holds
+// `token:owner`, and a counter that the lock guards, which holds `token,count`. (objects.ts adds a prefix to both.)
+// A client takes the lock with the next token, reads it back, writes the counter and releases the lock:
+//
+//   lock     4:   →   5:c9   →   (read)   →              →   5:
+//   counter  4,17                             5,18
+//
+// An owner may never release its lock, for instance because the answer to its cas was lost. So clients break a lock
+// that is held too long. If the owner was only slow, the newer token in the counter stops its write.
 import {
   checkCounter,
   describeAnswers,
@@ -24,23 +29,29 @@ import { checkRising } from "./rising.js";
 import type { Workload } from "./workload.js";
 
 interface Lock {
+  /** The fencing token, which rises by one each time the lock is taken. */
   readonly token: number;
-  /** Empty: free. */
+  /** The client that holds the lock, or "" while the lock is free. */
   readonly owner: string;
 }
+
+/** The counter that a lock guards. */
 interface Guarded {
   /** The token of the last write. */
   readonly token: number;
   readonly count: number;
 }
 
-function lockIn(text: string): Lock | null {
-  const found = /^(\d+):(\w*)$/.exec(text);
+const lockPattern = /^(\d+):(\w*)$/;
+const guardedPattern = /^(\d+),(\d+)$/;
+
+function parseLock(text: string): Lock | null {
+  const found = lockPattern.exec(text);
   return found === null ? null : { token: Number(found[1]), owner: found[2] ?? "" };
 }
 
-function guardedIn(text: string): Guarded | null {
-  const found = /^(\d+),(\d+)$/.exec(text);
+function parseGuarded(text: string): Guarded | null {
+  const found = guardedPattern.exec(text);
   return found === null ? null : { token: Number(found[1]), count: Number(found[2]) };
 }
 
@@ -53,22 +64,26 @@ const isAcquire = ({ from, to }: LockStep): boolean => from.owner === "" && to.o
 /** Breaking a lock counts as a release. */
 const isRelease = ({ from, to }: LockStep): boolean => from.owner !== "" && to.owner === "";
 
-/** When an owner surely held a lock: from its acquire's return to the first possible release. */
+/** The time in which an owner surely held a lock: from its acquire's return to the first call that may have released it. */
 interface Holding {
   readonly acquire: LockStep;
   readonly fromNs: number;
   readonly untilNs: number;
 }
 
+/** The holdings of one lock, in the order in which they began. */
 function holdingsOf(acquires: readonly LockStep[], releases: readonly LockStep[]): readonly Holding[] {
-  const released = new Map<string, number>();
-  for (const { from, effect, operation } of releases)
-    if (effect !== "none") released.set(from.owner, Math.min(released.get(from.owner) ?? Infinity, operation.callNs));
+  const firstReleaseNs = new Map<string, number>();
+  for (const { from, effect, operation } of releases) {
+    if (effect === "none") continue;
+    firstReleaseNs.set(from.owner, Math.min(firstReleaseNs.get(from.owner) ?? Infinity, operation.callNs));
+  }
+
   return acquires
     .map((acquire) => ({
       acquire,
       fromNs: acquire.operation.returnNs ?? Infinity,
-      untilNs: released.get(acquire.to.owner) ?? Infinity,
+      untilNs: firstReleaseNs.get(acquire.to.owner) ?? Infinity,
     }))
     .filter(({ fromNs, untilNs }) => fromNs < untilNs)
     .toSorted((one, other) => one.fromNs - other.fromNs);
@@ -76,15 +91,15 @@ function holdingsOf(acquires: readonly LockStep[], releases: readonly LockStep[]
 
 /** The latest holding that began before the operation, if it covers the whole operation. */
 function heldDuring(holdings: readonly Holding[], { callNs, returnNs }: Operation): Holding | null {
-  const begun = countWhile(holdings.length, (at) => (holdings[at]?.fromNs ?? Infinity) < callNs);
+  const begun = countWhile(holdings.length, (index) => (holdings[index]?.fromNs ?? Infinity) < callNs);
   const holding = holdings[begun - 1];
   return holding !== undefined && (returnNs ?? Infinity) < holding.untilNs ? holding : null;
 }
 
 const maxShown = 5;
 
-/** The last part of the fingerprint, by class. */
-const shapes = {
+/** The last part of a violation's fingerprint, by the class of the violation. */
+const fingerprintEnds = {
   "forked CAS": "two owners",
   "lock held twice": "two owners",
   "stale read": "owner not seen",
@@ -93,88 +108,107 @@ const shapes = {
 /** Finds up to five cases of two owners at once, or of a read that missed the owner. */
 function checkLock(steps: readonly LockStep[]): readonly Violation[] {
   const violations: Violation[] = [];
-  const found = (kind: keyof typeof shapes, operation: Operation, but: string, by: Operation): void => {
+  const report = (kind: keyof typeof fingerprintEnds, operation: Operation, remark: string, acquire: Operation) => {
     if (violations.length >= maxShown) return;
-    const message = `${describeAnswers(operation, by).join(", though ")} ${but}.`;
-    violations.push(violationAt(kind, ["mutex", shapes[kind]], [by, operation], message));
+    const message = `${describeAnswers(operation, acquire).join(", though ")} ${remark}.`;
+    violations.push(violationAt(kind, ["mutex", fingerprintEnds[kind]], [acquire, operation], message));
   };
+
   const acquires = steps.filter((step) => isAcquire(step) && step.effect === "done");
   const holdings = holdingsOf(acquires, steps.filter(isRelease));
-  const tokens = new Map<number, Operation>();
+
+  const acquireByToken = new Map<number, Operation>();
   for (const { operation, to } of acquires) {
-    const same = tokens.get(to.token);
-    if (same !== undefined) found("forked CAS", operation, "and was given the same token", same);
-    tokens.set(to.token, same ?? operation);
+    const sameToken = acquireByToken.get(to.token);
+    if (sameToken !== undefined) report("forked CAS", operation, "and was given the same token", sameToken);
+    acquireByToken.set(to.token, sameToken ?? operation);
+
     const held = heldDuring(holdings, operation);
-    if (held !== null && same === undefined)
-      found("lock held twice", operation, "and the lock had not been released", held.acquire.operation);
+    if (held !== null && sameToken === undefined)
+      report("lock held twice", operation, "and the lock had not been released", held.acquire.operation);
   }
+
   for (const { operation, to } of steps.filter(({ isRead }) => isRead)) {
     const held = heldDuring(holdings, operation);
     if (held !== null && held.acquire.to.owner !== to.owner)
-      found("stale read", operation, "and held the lock all the while", held.acquire.operation);
+      report("stale read", operation, "and held the lock all the while", held.acquire.operation);
   }
+
   return violations;
 }
 
 function check(run: Recorded) {
   const { operations } = sequencesOf(run);
-  const steps = transitionsOf(operations, lockIn);
+  const steps = transitionsOf(operations, parseLock);
   const locks = grouped(steps, ({ object }) => JSON.stringify(object));
-  const tokens = transitionsOf(operations, (text) => lockIn(text)?.token ?? null);
-  const fences = transitionsOf(operations, (text) => guardedIn(text)?.token ?? null);
-  const guarded = counterHistory(operations, (text) => guardedIn(text)?.count ?? null);
+  const lockTokens = transitionsOf(operations, (text) => parseLock(text)?.token ?? null);
+  const guardedTokens = transitionsOf(operations, (text) => parseGuarded(text)?.token ?? null);
+  const guarded = counterHistory(operations, (text) => parseGuarded(text)?.count ?? null);
+  const results = [
+    { violations: [...locks.values()].flatMap(checkLock) },
+    checkRising("mutex", "stale read", "with token", lockTokens),
+    checkRising("mutex", "resurrected write", "with token", guardedTokens),
+    checkCounter(guarded, 0),
+  ];
+
   const count = (isKind: typeof isAcquire, effect: LockStep["effect"]): number =>
     steps.filter((step) => isKind(step) && step.effect === effect).length;
   const acquired = count(isAcquire, "done");
+  const released = count(isRelease, "done");
   const written = guarded.filter((operation) => operation.function === "add" && operation.outcome === "ok").length;
-  const results = [
-    { violations: [...locks.values()].flatMap(checkLock) },
-    checkRising("mutex", "stale read", "with token", tokens),
-    checkRising("mutex", "resurrected write", "with token", fences),
-    checkCounter(guarded, 0),
-  ];
-  const message = `Locks were taken ${acquired} times and released ${count(isRelease, "done")} times; ${written} writes were made under their tokens.`;
+  const message = `Locks were taken ${acquired} times and released ${released} times; ${written} writes were made under their tokens.`;
   const details = {
     acquired,
     acquires_unknown: count(isAcquire, "unknown"),
-    released: count(isRelease, "done"),
+    released,
     releases_unknown: count(isRelease, "unknown"),
     guarded_writes: written,
   };
-  return judgeDerived("mutex", results, { done: acquired, what: "lock", message, details });
+  return judgeDerived("mutex", results, { acknowledged: acquired, changeName: "lock", message, details });
 }
 
-/** What clients remember of a lock: who holds it, and since when that was seen. */
-interface Memory {
+/** What the clients remember of a lock that is held: its stored text, and when they first saw that text. */
+interface Sighting {
   readonly text: string;
   readonly sinceMs: number;
 }
 
-/** Whether clients have seen this text in the lock for too long. */
+/** Notes that a client saw this text in the lock at `seenMs`, and tells whether the text has been there for too long. */
 type IsOverdue = (text: string, seenMs: number) => boolean;
 
 /** Acquires a lock, reads it back, writes the guarded key, and releases the lock. */
 function* underLock(lockKey: string, guardedKey: string | null, owner: string, isOverdue: IsOverdue): Steps {
   /** The lock as this client's last cas leaves it. */
-  let mine = { made: 0, token: 0, owner: "" };
-  const take: Change = ({ made, rest }, seenMs) => {
-    const lock = lockIn(rest);
-    if (lock === null || (lock.owner !== "" && !isOverdue(objectText(made, rest), seenMs))) return null;
-    mine = lock.owner === "" ? { made, token: lock.token + 1, owner } : { made, token: lock.token, owner: "" };
-    return objectText(made, lockText(mine));
+  let written = { objectId: 0, token: 0, owner: "" };
+  const take: Change = ({ objectId, content }, seenMs) => {
+    const lock = parseLock(content);
+    if (lock === null) return null;
+
+    const isFree = lock.owner === "";
+    if (!isFree && !isOverdue(objectText(objectId, content), seenMs)) return null;
+
+    // The client takes a free lock with the next token, and breaks an overdue one.
+    written = isFree ? { objectId, token: lock.token + 1, owner } : { objectId, token: lock.token, owner: "" };
+    return objectText(objectId, lockText(written));
   };
-  const write: Change = ({ made, rest }) => {
-    const guarded = guardedIn(rest);
+
+  const write: Change = ({ objectId, content }) => {
+    const guarded = parseGuarded(content);
     // A later token means that this client's lock was broken, so it must not write.
-    if (guarded === null || guarded.token > mine.token) return null;
-    return objectText(made, guardedText({ token: mine.token, count: guarded.count + 1 }));
+    if (guarded === null || guarded.token > written.token) return null;
+    return objectText(objectId, guardedText({ token: written.token, count: guarded.count + 1 }));
   };
+
+  const hasSwapped = yield* swap(lockKey, take);
   // A client that only broke the lock leaves it free.
-  if (!(yield* swap(lockKey, take)) || mine.owner === "") return;
+  if (!hasSwapped || written.owner === "") return;
+
   yield getOf(lockKey);
   if (guardedKey !== null) yield* swap(guardedKey, write);
-  yield casOf(lockKey, objectText(mine.made, lockText(mine)), objectText(mine.made, lockText({ ...mine, owner: "" })));
+
+  const held = objectText(written.objectId, lockText(written));
+  const free = objectText(written.objectId, lockText({ ...written, owner: "" }));
+  yield casOf(lockKey, held, free);
 }
 
 export const mutex: Workload = objectWorkload({
@@ -191,29 +225,33 @@ export const mutex: Workload = objectWorkload({
       "other clients break a lock that one owner has held for this long",
     ),
   ],
-  empty: (place) => (place % 2 === 0 ? lockText({ token: 0, owner: "" }) : guardedText({ token: 0, count: 0 })),
+  initialContent: (keyIndex) =>
+    keyIndex % 2 === 0 ? lockText({ token: 0, owner: "" }) : guardedText({ token: 0, count: 0 }),
   checker: {
     name: "mutex",
     question:
       "whether two owners held a lock at once, a token fell, an old owner wrote after a new one, or a guarded write was lost",
     check,
   },
-  writer({ objects, keys, own }) {
-    const memory = new Map<string, Memory>();
-    let clients = 0;
+  writer({ objects, keys, numberOption }) {
+    const sightings = new Map<string, Sighting>();
+    let clientCount = 0;
     return (key) => {
-      const place = Math.floor(keys.indexOf(key) / 2) * 2;
-      const [lockKey = key, guardedKey] = keys.slice(place, place + 2);
-      clients += 1;
+      // Locks have the even indices among the keys, and each guards the key that follows it.
+      const lockIndex = Math.floor(keys.indexOf(key) / 2) * 2;
+      const [lockKey = key, guardedKey] = keys.slice(lockIndex, lockIndex + 2);
+      clientCount += 1;
       if (!objects.has(lockKey)) return [getOf(key)].values();
+
       const isOverdue: IsOverdue = (text, seenMs) => {
-        const known = memory.get(lockKey);
-        if (known?.text === text) return seenMs - known.sinceMs >= own("break_after_ms");
-        memory.set(lockKey, { text, sinceMs: seenMs });
+        const sighting = sightings.get(lockKey);
+        if (sighting?.text === text) return seenMs - sighting.sinceMs >= numberOption("break_after_ms");
+        sightings.set(lockKey, { text, sinceMs: seenMs });
         return false;
       };
-      const guards = guardedKey !== undefined && objects.has(guardedKey) ? guardedKey : null;
-      return underLock(lockKey, guards, `c${clients}`, isOverdue);
+
+      const usableGuardedKey = guardedKey !== undefined && objects.has(guardedKey) ? guardedKey : null;
+      return underLock(lockKey, usableGuardedKey, `c${clientCount}`, isOverdue);
     };
   },
 });

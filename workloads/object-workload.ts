@@ -1,44 +1,52 @@
-// Shared by the workloads of sets, counters, locks and chains. Puts create each object, and many
-// threads read and swap it. Minos judges both the store's history and the derived history.
+// The common frame of the workloads that build objects out of get, put and cas: `set`, `counter`, `mutex`, `unique-ids`
+// and `monotonic`. objects.ts explains how an object is stored.
+//
+// The load first creates each object with puts. After that, each task (task-load.ts) either reads an object, or runs
+// the workload's writer on it. Minos judges both the recorded history and the one that derived.ts derives from it.
 import { overRegisters } from "./derived.js";
 import type { Checker } from "../checker/index.js";
 import type { ClientRequest } from "../cluster/index.js";
 import type { Random } from "../common/index.js";
 import type { JsonValue } from "../history/index.js";
-import { generatedWorkload, type Beginning } from "./generated-workload.js";
+import { generatedWorkload, type LoadContext, type NumberOption } from "./generated-workload.js";
 import { getOf } from "./generator.js";
 import { chainsOf } from "./keys.js";
 import { pickerOf, shapeOptions } from "./load-shape.js";
-import { formOption, sayingForm } from "./native/form.js";
+import { formOption, withFormMessage } from "./native/form.js";
 import { answerOf, objectText, type Answer } from "./objects.js";
-import { share, type OwnOption } from "./options.js";
+import { share, type OptionDeclaration } from "./options.js";
 import { TaskLoad, type Task, type TaskSource } from "./task-load.js";
 import type { Workload } from "./workload.js";
 
-/** `Steps`, or a fixed list of requests. */
+/** The requests of one task: either `Steps`, which depend on the answers, or a fixed list. */
 type Program = Iterator<ClientRequest, unknown, Answer>;
 
-/** Changes the object in `keys`. `key` is the first of them, and `known` the last answer that showed it. */
+/** Changes the object that is stored in `keys`. `key` is the first of them, and `known` the last answer for that key. */
 type Writer = (key: string, known: Answer | null, keys: readonly string[]) => Program;
 
 interface Specification extends Pick<Workload, "name" | "description" | "prefers" | "native"> {
-  /** Default of the share of tasks that only read. */
+  /** The default share of tasks that only read. */
   readonly readShare: number;
-  readonly options: readonly OwnOption[];
+  readonly options: readonly OptionDeclaration[];
   /** How many keys one object spans. Default: 1. */
-  readonly keysOfObject?: (own: Beginning["own"]) => number;
-  /** What a new object holds, by its place among the objects. */
-  readonly empty: (place: number) => string;
+  readonly keysOfObject?: (numberOption: NumberOption) => number;
+  /** Returns the content of a new object, given its index among the objects. */
+  readonly initialContent: (index: number) => string;
   /** Judges the objects. The answers of the store must be linearizable too. */
   readonly checker: Checker;
-  /** Losers retry at once, so tasks overlap on a key however fast the system is. */
+  /**
+   * Set if clients that lose a cas retry at once, so that tasks overlap on a key however fast the system is. Otherwise
+   * the workload waives the requirement of concurrent operations.
+   */
   readonly isContended?: true;
-  writer(context: Beginning & { readonly random: Random; readonly objects: Objects }): Writer;
+  /** Called once for each run. */
+  writer(context: LoadContext & { readonly random: Random; readonly objects: Objects }): Writer;
 }
 
-const byCas = "The workload built its objects from get, put and cas.";
-const oneAfterTheOther = "whether tasks overlap on a key depends on the speed of the system";
+const casFormMessage = "The workload built its objects from get, put and cas.";
+const whyTasksMayNotOverlap = "whether tasks overlap on a key depends on the speed of the system";
 
+/** Builds a workload whose objects are stored in registers. */
 export function objectWorkload(specification: Specification): Workload {
   const { name, description, checker, prefers, native } = specification;
   const table = [
@@ -47,19 +55,21 @@ export function objectWorkload(specification: Specification): Workload {
     ...(native === undefined ? [] : [formOption]),
     ...shapeOptions,
   ];
-  const about = {
+
+  const traits = {
     name,
     description,
     ...(native === undefined
       ? { checker: overRegisters(checker) }
-      : { checker: sayingForm(overRegisters(checker), byCas), native }),
+      : { checker: withFormMessage(overRegisters(checker), casFormMessage), native }),
     functions: ["get", "put", "cas"],
     ...(prefers === undefined ? {} : { prefers }),
-    ...(specification.isContended === true ? {} : { requirementsBeyond: { mean_concurrency: oneAfterTheOther } }),
+    ...(specification.isContended === true ? {} : { requirementsBeyond: { mean_concurrency: whyTasksMayNotOverlap } }),
   };
-  return generatedWorkload(about, table, (beginning) => {
-    const source = (random: Random): TaskSource => new Objects(specification, beginning, random);
-    return { load: new TaskLoad(source, beginning, name, beginning.own("read_share")) };
+
+  return generatedWorkload(traits, table, (loadContext) => {
+    const source = (random: Random): TaskSource => new Objects(specification, loadContext, random);
+    return { load: new TaskLoad(source, loadContext, name, loadContext.numberOption("read_share")) };
   });
 }
 
@@ -67,6 +77,7 @@ export function objectWorkload(specification: Specification): Workload {
 function taskOf(program: Program, onAnswer: (answer: Answer | null, key: JsonValue) => void): Task {
   const first = program.next();
   if (first.done === true) throw new Error("a task needs at least one step");
+
   return {
     first: first.value,
     after(reply, step, nowMs) {
@@ -78,73 +89,83 @@ function taskOf(program: Program, onAnswer: (answer: Answer | null, key: JsonVal
   };
 }
 
-interface Stored {
+/** An object, and how far the puts that create it have come. */
+interface StoredObject {
   readonly keys: readonly string[];
-  state: "missing" | "being made" | "there";
+  state: "missing" | "creating" | "created";
 }
 
 /** Creates the objects of a run, tracks which exist, and draws the tasks that read and change them. */
 class Objects implements TaskSource {
-  readonly #all: readonly Stored[];
+  readonly #objects: readonly StoredObject[];
   /** The last answer with a text, for each key. */
-  readonly #known = new Map<JsonValue, Answer>();
-  readonly #pick: (objects: readonly Stored[]) => Stored;
+  readonly #lastAnswers = new Map<JsonValue, Answer>();
+  readonly #pick: (objects: readonly StoredObject[]) => StoredObject;
   readonly #writer: Writer;
-  #last = 0;
+  #lastObjectId = 0;
 
   constructor(
     private readonly specification: Specification,
-    beginning: Beginning,
+    loadContext: LoadContext,
     random: Random,
   ) {
-    const chains = chainsOf(beginning.keys, specification.keysOfObject?.(beginning.own) ?? 1);
-    this.#all = chains.map((keys) => ({ keys, state: "missing" }));
-    const pick = pickerOf(beginning.options);
+    const chains = chainsOf(loadContext.keys, specification.keysOfObject?.(loadContext.numberOption) ?? 1);
+    this.#objects = chains.map((keys) => ({ keys, state: "missing" }));
+
+    const pick = pickerOf(loadContext.options);
     this.#pick = (objects) => pick(random, objects);
-    this.#writer = specification.writer({ ...beginning, random, objects: this });
+    this.#writer = specification.writer({ ...loadContext, random, objects: this });
   }
 
-  /** The number of the next object. */
-  nextNumber(): number {
-    return (this.#last += 1);
+  /** Returns an id that no object of this run has had. */
+  nextObjectId(): number {
+    this.#lastObjectId += 1;
+    return this.#lastObjectId;
   }
 
+  /** Whether the object in this key has been created. */
   has(key: string): boolean {
-    return this.#all.some(({ keys, state }) => state === "there" && keys.includes(key));
+    return this.#objects.some(({ keys, state }) => state === "created" && keys.includes(key));
   }
 
-  /** Reads an object backwards, from its last key or from the one just written. */
+  /** Reads the keys of an object in reverse order. Begins at the key that was just written, or else at the last one. */
   read(written: JsonValue | null): Task {
     const isWritten = (key: string): boolean => key === written;
-    const { keys } = this.#all.find((one) => one.keys.some(isWritten)) ?? this.#pick(this.#all);
-    const wanted = written === null ? keys : keys.slice(0, keys.findIndex(isWritten) + 1);
-    return this.#watched(wanted.toReversed().map(getOf).values());
+    const { keys } = this.#objects.find((object) => object.keys.some(isWritten)) ?? this.#pick(this.#objects);
+    const keysToRead = written === null ? keys : keys.slice(0, keys.findIndex(isWritten) + 1);
+    return this.#recordingTask(keysToRead.toReversed().map(getOf).values());
   }
 
+  /** Creates a missing object if there is one, and otherwise changes an existing one. */
   write(): Task {
-    const missing = this.#all.find(({ state }) => state === "missing");
-    if (missing !== undefined) return this.#make(missing);
-    const there = this.#all.filter(({ state }) => state === "there");
+    const missing = this.#objects.find(({ state }) => state === "missing");
+    if (missing !== undefined) return this.#create(missing);
+
+    const existing = this.#objects.filter(({ state }) => state === "created");
     // No object exists yet, so read instead.
-    if (there.length === 0) return this.read(null);
-    const { keys } = this.#pick(there);
+    if (existing.length === 0) return this.read(null);
+
+    const { keys } = this.#pick(existing);
     const [key = ""] = keys;
-    return this.#watched(this.#writer(key, this.#known.get(key) ?? null, keys));
+    return this.#recordingTask(this.#writer(key, this.#lastAnswers.get(key) ?? null, keys));
   }
 
-  /** Puts one number into all keys of the object. If a put is not acknowledged, a later task starts over. */
-  #make(object: Stored): Task {
-    object.state = "being made";
-    const input = objectText(this.nextNumber(), this.specification.empty(this.#all.indexOf(object)));
-    return taskOf(object.keys.map((key) => ({ function: "put", key, input })).values(), (answer, key) => {
+  /** Puts the same new id into all keys of the object. If a put is not acknowledged, a later task starts over. */
+  #create(object: StoredObject): Task {
+    object.state = "creating";
+    const input = objectText(this.nextObjectId(), this.specification.initialContent(this.#objects.indexOf(object)));
+    const puts = object.keys.map((key) => ({ function: "put", key, input }));
+
+    return taskOf(puts.values(), (answer, key) => {
       if (answer === null) object.state = "missing";
-      else if (key === object.keys.at(-1)) object.state = "there";
+      else if (key === object.keys.at(-1)) object.state = "created";
     });
   }
 
-  #watched(program: Program): Task {
+  /** Runs a program, and remembers what its answers show, so that later writers can skip their read. */
+  #recordingTask(program: Program): Task {
     return taskOf(program, (answer, key) => {
-      if (typeof answer?.seen === "string") this.#known.set(key, answer);
+      if (typeof answer?.seen === "string") this.#lastAnswers.set(key, answer);
     });
   }
 }

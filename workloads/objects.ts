@@ -1,33 +1,42 @@
-// Stores a set, counter or lock as a string in one key. A cas replaces the string.
-// Each string begins with the unique number of the put that created the object (`7:…`). A put with
-// an indeterminate outcome may take effect late and legally erase later additions. The number shows that
-// this is a different object, so checkers do not report a loss.
+// Stores an object, such as a set, a counter or a lock, as a string in one key. A client changes the object by replacing
+// the string with cas. The string is `objectId:content`. For example, `7:1,2,3` is a set with three elements.
+//
+// Each put that creates an object gives it a new id. The id is needed because a put with an indeterminate outcome may
+// take effect late, and legally erase later additions. The id then shows that the key holds a different object, so
+// checkers do not report a loss.
+//
+// The first half of this file helps clients to change objects. The second half finds their changes in a history.
 import type { ClientReply, ClientRequest, JsonValue } from "../cluster/index.js";
 import { fieldOf, type Operation } from "../history/index.js";
 import { getOf } from "./generator.js";
 
 /** A parsed object string. */
 export interface ObjectText {
-  readonly made: number;
-  /** What follows the number. */
-  readonly rest: string;
+  readonly objectId: number;
+  readonly content: string;
 }
+
+const objectPattern = /^(\d+):(.*)$/;
 
 /** Parses an object string; null for any other value. */
 function parseObject(value: JsonValue | undefined): ObjectText | null {
   if (typeof value !== "string") return null;
-  const found = /^(\d+):(.*)$/.exec(value);
-  return found === null ? null : { made: Number(found[1]), rest: found[2] ?? "" };
+  const found = objectPattern.exec(value);
+  return found === null ? null : { objectId: Number(found[1]), content: found[2] ?? "" };
 }
 
-export const objectText = (made: number, rest: string): string => `${made}:${rest}`;
+export const objectText = (objectId: number, content: string): string => `${objectId}:${content}`;
 
-export const numberIn = (text: string): number | null => (/^\d+$/.test(text) ? Number(text) : null);
+/** Parses the content of an object that holds a natural number; null for any other content. */
+export const parseNumber = (text: string): number | null => (/^\d+$/.test(text) ? Number(text) : null);
 
-/** What an `ok` answer says: the key's value after the step, whether the step wrote it, and when. */
+/** What an `ok` answer to get, put or cas says about its key. */
 export interface Answer {
+  /** The value of the key after the operation. */
   readonly seen: JsonValue;
+  /** Whether the operation wrote that value. */
   readonly swapped: boolean;
+  /** When the answer arrived. */
   readonly atMs: number;
 }
 
@@ -44,8 +53,8 @@ export const casOf = (key: string, expected: JsonValue, next: JsonValue): Client
 export type Change = (object: ObjectText, seenMs: number) => string | null;
 
 /**
- * Reads a key and applies `change` by cas; returns whether it did. `known` saves the read. Retries
- * only after a mismatch: after an indeterminate operation, a second cas could apply the change twice.
+ * Reads a key and applies `change` by cas; returns whether it did. With `known`, an earlier answer for the key, the read
+ * is skipped. Retries only after a mismatch: after an indeterminate operation, a second cas could apply the change twice.
  */
 export function* swap(key: string, change: Change, known: Answer | null = null): Steps<boolean> {
   const casAfter = ({ seen, atMs }: Answer): ClientRequest | null => {
@@ -53,7 +62,9 @@ export function* swap(key: string, change: Change, known: Answer | null = null):
     const next = object === null ? null : change(object, atMs);
     return next === null ? null : casOf(key, seen, next);
   };
-  let step: ClientRequest | null = (known === null ? null : casAfter(known)) ?? getOf(key);
+
+  const casWithoutRead = known === null ? null : casAfter(known);
+  let step: ClientRequest | null = casWithoutRead ?? getOf(key);
   while (step !== null) {
     const answer: Answer = yield step;
     if (answer.swapped) return true;
@@ -62,7 +73,7 @@ export function* swap(key: string, change: Change, known: Answer | null = null):
   return false;
 }
 
-/** Null unless the step was ok. */
+/** Interprets the reply to a get, put or cas. Returns null unless its outcome is `ok`. */
 export function answerOf({ outcome, output }: ClientReply, step: ClientRequest, atMs: number): Answer | null {
   if (outcome !== "ok") return null;
   if (step.function === "get") return { seen: output, swapped: false, atMs };
@@ -72,20 +83,26 @@ export function answerOf({ outcome, output }: ClientReply, step: ClientRequest, 
     : { seen: fieldOf(output, "observed") ?? null, swapped: false, atMs };
 }
 
-/** An operation of the store saw a state of an object, or tried a cas between two of its states. */
+/** What a recorded operation says about an object: it saw a state, or it tried to get from one state to another by cas. */
 export interface Transition<State> {
   readonly operation: Operation;
-  /** Names the object: its key and its number. */
-  readonly object: readonly [key: JsonValue, made: number];
-  /** A get, a refused cas, or a put's previous value. Its effect is `done`, and its states are equal. */
+  /** Identifies the object. */
+  readonly object: readonly [key: JsonValue, objectId: number];
+  /**
+   * True if the operation only saw a state: a get, a refused cas, or a put that returns the previous value. The effect
+   * of a read is `done`, and `from` equals `to`.
+   */
   readonly isRead: boolean;
-  /** `none`: it certainly changed nothing. */
+  /** Whether the transition certainly happened (`done`), may have happened (`unknown`), or certainly did not (`none`). */
   readonly effect: "done" | "unknown" | "none";
   readonly from: State;
   readonly to: State;
 }
 
-/** The transitions of all objects whose text `stateOf` can parse, in the order of the operations. */
+/**
+ * The transitions of all objects whose content `stateOf` can parse, in the order of the operations. A refused cas gives
+ * two: a read of the value that it found, and a change without effect.
+ */
 export function transitionsOf<State>(
   operations: Iterable<Operation>,
   stateOf: (text: string) => State | null,
@@ -95,21 +112,29 @@ export function transitionsOf<State>(
     const { function: name, key, input, output, outcome } = operation;
     const add = (isRead: boolean, effect: Transition<State>["effect"], ...values: (JsonValue | undefined)[]): void => {
       const [before, after] = values.map(parseObject);
-      if (before == null || after?.made !== before.made) return;
-      const from = stateOf(before.rest);
-      const to = stateOf(after.rest);
+      // A cas that replaces an object with a new one is a transition of neither.
+      if (before == null || after?.objectId !== before.objectId) return;
+
+      const from = stateOf(before.content);
+      const to = stateOf(after.content);
       if (from !== null && to !== null)
-        transitions.push({ operation, object: [key, before.made], isRead, effect, from, to });
+        transitions.push({ operation, object: [key, before.objectId], isRead, effect, from, to });
     };
+
     const isSwapped = name === "cas" && outcome === "ok" && fieldOf(output, "status") === "ok";
-    const seen = name === "get" ? output : fieldOf(output, name === "put" ? "previous" : "observed");
-    if (outcome === "ok" && !isSwapped) add(true, "done", seen, seen);
-    const effect = outcome === "info" ? "unknown" : isSwapped ? "done" : "none";
-    if (name === "cas") add(false, effect, fieldOf(input, "expected"), fieldOf(input, "new"));
+    if (outcome === "ok" && !isSwapped) {
+      const seenField = name === "put" ? "previous" : "observed";
+      const seen = name === "get" ? output : fieldOf(output, seenField);
+      add(true, "done", seen, seen);
+    }
+    if (name === "cas") {
+      const definiteEffect = isSwapped ? "done" : "none";
+      add(false, outcome === "info" ? "unknown" : definiteEffect, fieldOf(input, "expected"), fieldOf(input, "new"));
+    }
   }
   return transitions;
 }
 
-/** The cas among the transitions that had this effect. */
-export const swapsThat = <One extends Transition<unknown>>(all: readonly One[], effect: One["effect"]): One[] =>
-  all.filter((one) => !one.isRead && one.effect === effect);
+/** The transitions that are no reads, and had this effect. */
+export const swapsWithEffect = <T extends Transition<unknown>>(transitions: readonly T[], effect: T["effect"]): T[] =>
+  transitions.filter((transition) => !transition.isRead && transition.effect === effect);

@@ -1,4 +1,5 @@
-// Unique messages go through a queue, which is drained in the end.
+// The workload `queue`. Clients enqueue unique numbers and dequeue them. At the end of the run they drain the queue, so
+// that an acknowledged message which never came out is known to be lost.
 import { anyAnswer, atLeastOnceQueue, validateDeliveryOperation } from "../checker/index.js";
 import type { Random } from "../common/index.js";
 import type { JsonValue } from "../history/index.js";
@@ -11,7 +12,7 @@ import { once, TaskLoad, type TaskSource } from "./task-load.js";
 import type { Workload } from "./workload.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "./generator.js";
 
-// The workload has no `reads`, because only the drain calls `is-empty`. During a run, a dequeue is its probe.
+// `reads` is left out here, because only the drain calls `is-empty`. During the load, dequeues take the place of reads.
 const { functions, signatures } = declareFunctions({
   enqueue: plainWrite("enqueue"),
   dequeue: { effect: returns("a message"), buffered: true, stores: () => [], answer: answersValue },
@@ -42,34 +43,39 @@ export const queue: Workload = generatedWorkload(
     share("dequeue_share", 0.4, "share of dequeues; below a half, the queue holds messages that a fault can destroy"),
     ...shapeOptions,
   ],
-  (beginning) => {
-    const { keys, options, own } = beginning;
+  (loadContext) => {
+    const { keys, options, numberOption } = loadContext;
     const pick = pickerOf(options);
     let lastMessage = 0;
     const source = (random: Random): TaskSource => ({
       read: (key) => once("dequeue", null, key ?? pick(random, keys)),
-      write: () => once("enqueue", (lastMessage += 1), pick(random, keys)),
+      write() {
+        lastMessage += 1;
+        return once("enqueue", lastMessage, pick(random, keys));
+      },
     });
     return {
-      load: new TaskLoad(source, beginning, "queue", own("dequeue_share")),
+      load: new TaskLoad(source, loadContext, "queue", numberOption("dequeue_share")),
       finalReads: (boundMs, without) => new Drain(keys, options.nodes, boundMs, without),
     };
   },
 );
 
-// Empties queues at the end of a run, in rounds. First, each thread dequeues until it gets nothing.
-// Then one thread asks whether the queue is empty. It asks alone, so no other holds a message.
-
-/** Gives the system time to take messages back from dead consumers. */
+/** The pause after a queue was not empty. The system gets time to take messages back from dead consumers. */
 const retryAfterMs = 250;
 
-/** Ends when each queue was empty through each node not in `without`, or after `boundMs`. */
+/**
+ * Empties the queues at the end of a run, in rounds. In a round, each thread first dequeues from one queue until it gets
+ * nothing. Then one thread asks whether that queue is empty. No other request is open then, so no other client holds a
+ * message. The drain ends when each queue was empty through each node not in `without`, or after `boundMs`.
+ */
 class Drain implements Generator {
-  /** Thread t belongs to node t mod n. The first entry is the subject of this round. */
+  /** The rounds to come, beginning with the current one: the queue, and the thread that asks whether it is empty. */
   readonly #pending: { readonly key: JsonValue; readonly thread: number }[];
   /** Threads that got nothing in this round. */
   readonly #finished = new Set<number>();
-  #open = 0;
+  #openRequests = 0;
+  /** The current round does not begin before this time. */
   #roundFromMs = 0;
 
   constructor(
@@ -78,6 +84,7 @@ class Drain implements Generator {
     private readonly boundMs: number,
     private readonly without: ReadonlySet<string> = new Set(),
   ) {
+    // Thread t talks to node t mod n, so the first n threads reach each node once.
     const threads = [...nodes.keys()].filter((thread) => this.#takesPart(thread));
     this.#pending = keys.flatMap((key) => threads.map((thread) => ({ key, thread })));
   }
@@ -90,20 +97,28 @@ class Drain implements Generator {
     const [round] = this.#pending;
     if (round === undefined || nowMs >= this.boundMs) return { type: "done" };
     if (nowMs < this.#roundFromMs) return { type: "wait", untilMs: this.#roundFromMs };
-    const thread = freeThreads.find((one) => this.#takesPart(one) && !this.#finished.has(one));
-    if (thread === undefined && this.#open > 0) return { type: "wait", untilMs: null };
-    this.#open += 1;
-    const step = thread === undefined ? { function: "is-empty" } : { function: "dequeue", thread };
-    return { type: "operation", operation: { ...round, ...step, input: null, intendedMs: nowMs, phase: "final-read" } };
+
+    const thread = freeThreads.find((free) => this.#takesPart(free) && !this.#finished.has(free));
+    if (thread === undefined && this.#openRequests > 0) return { type: "wait", untilMs: null };
+
+    this.#openRequests += 1;
+    const step =
+      thread === undefined ? { thread: round.thread, function: "is-empty" } : { thread, function: "dequeue" };
+    return {
+      type: "operation",
+      operation: { key: round.key, ...step, input: null, intendedMs: nowMs, phase: "final-read" },
+    };
   }
 
   update({ nowMs, operation: { function: name, key, thread }, reply }: GeneratorUpdate): void {
-    this.#open -= 1;
+    this.#openRequests -= 1;
     const answer = reply.outcome === "ok" ? reply.output : null;
     if (name === "dequeue") {
       if (answer === null) this.#finished.add(thread);
       return;
     }
+
+    // The answer to `is-empty` ends the round. Unless the queue was empty, the round is repeated after the others.
     this.#finished.clear();
     this.#pending.shift();
     if (answer === true) return;

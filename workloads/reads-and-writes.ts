@@ -5,16 +5,23 @@ import { transactionFunction, type Operation } from "../history/index.js";
 import { builtInSignatures } from "./registry.js";
 import type { Workload } from "./workload.js";
 
+/** The fields of a workload that describe its functions. */
 export type Functions = Pick<Workload, "functions" | "reads" | "overwrites" | "signatures">;
 
 /** The keys that an acknowledged operation has changed. */
-export const keysChanged = (one: Pick<Operation, "function" | "key" | "input" | "output">, { reads }: Functions) =>
-  isRefusedCas(one) ? [] : keysWritten(one, reads);
+export const keysChanged = (
+  operation: Pick<Operation, "function" | "key" | "input" | "output">,
+  { reads }: Functions,
+) => (isRefusedCas(operation) ? [] : keysWritten(operation, reads));
 
+/** Whether any function of the workload changes something. */
 export const hasWrites = ({ functions, reads = ["get"] }: Functions): boolean =>
   functions.some((name) => !reads.includes(name));
 
-/** A guess from the request, good enough to time a fault. No verdict depends on it. */
+/**
+ * Guesses from a request alone whether it only reads: it has no input, calls a built-in read, or is a transaction of
+ * reads. The guess is good enough to time a fault, and no verdict depends on it.
+ */
 export function onlyReads({ function: name, input }: ClientRequest): boolean {
   if (name !== transactionFunction || !Array.isArray(input))
     return input === null || builtInSignatures.get(name)?.reads !== undefined;

@@ -1,53 +1,64 @@
-// Generates get, put and cas over several keys. `register.ts` explains the design.
+// The generator of the register workloads. For each arrival it chooses a get, a put or a cas, and a key and a thread for
+// it. register.ts explains why the load looks as it does. Three terms recur here:
+//
+// - A key with a "small domain" takes only a few values, such as A, B and C. All other keys get unique numbers.
+// - A "follow-up" is a read of a key that was just written, through another node than the write.
+// - A "retired" key has been replaced by a new one. Clients still read it, but start no more writes to it.
 import { grouped } from "../checker/index.js";
 import type { NodeName } from "../cluster/index.js";
 import { createRandom, type Random } from "../common/index.js";
 import { type JsonValue } from "../history/index.js";
 import type { Arrival, ArrivalSource } from "./arrivals.js";
-import { nextStep, readerAmong, readsOnly, type Beginning } from "./generated-workload.js";
+import { nextStep, pickReader, isReadOnlyThread, type LoadContext, type NumberOption } from "./generated-workload.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate, PlannedOperation } from "./generator.js";
 import { keySuccessors } from "./keys.js";
-import { arrivalsOf, pickerOf } from "./load-shape.js";
+import { arrivalsOf, pickerOf, type Picker } from "./load-shape.js";
 import { answerOf } from "./objects.js";
-import type { OwnOption } from "./options.js";
+import type { OptionDeclaration } from "./options.js";
 import type { WorkloadOptions } from "./workload.js";
 
 /** The parameters in which register workloads differ. */
 export interface RegisterShape {
-  /** Names the random stream. */
+  /** The name of the workload, which also labels its stream of random numbers. */
   readonly name: string;
   /** The values of a small-domain key, in the order in which cas cycles through them. */
   readonly domain: readonly string[];
-  /** Chance that a cas expects the newest value. The others cause mismatches on purpose. */
+  /** The chance that a cas expects the newest value. The others cause mismatches on purpose. */
   readonly expectNewest: number;
-  /** The chance of changing nodes before an operation; errors always cause a change. Default: pinned. */
-  readonly roam?: OwnOption;
-  /** After so many operations, a new key of the same group replaces a key. Default: never. */
-  readonly retire?: OwnOption;
+  /**
+   * The option with the chance that a client changes nodes before an operation. After an error it always does. Without
+   * this option, each client stays on its node.
+   */
+  readonly roam?: OptionDeclaration;
+  /** The option with the number of operations after which a key retires. Without this option, no key does. */
+  readonly retire?: OptionDeclaration;
 }
 
 /** How many recent values of a key are kept for cas to expect. */
 const maxRecent = 4;
-/** Keys just written that wait for a read through another node. */
+/** At most this many writes wait for their follow-up. Older ones are forgotten. */
 const maxFollowUps = 32;
-/** Retired keys that are still read now and then, and how often. */
+/** The load keeps reading this many of the most recently retired keys. */
 const maxRetired = 16;
+/** The chance that a read goes to a retired key, unless a burst or a follow-up decides its key. */
 const retiredReadShare = 0.05;
 
 interface KeyState {
   readonly key: string;
   readonly smallDomain: boolean;
-  /** Newest last. Never null, because an absent value cannot be swapped. */
+  /** The values that answers showed, newest last. Null is left out, because an absent value cannot be swapped. */
   readonly recent: JsonValue[];
+  /** Whether the first put of the key has been sent. */
   written: boolean;
-  /** A write was acknowledged. */
+  /** Whether any write was acknowledged. */
   acknowledged: boolean;
+  /** The number of operations so far, which decides when the key retires. */
   operations: number;
 }
 
-const fresh = (key: string, small: boolean): KeyState => ({
+const newKeyState = (key: string, smallDomain: boolean): KeyState => ({
   key,
-  smallDomain: small,
+  smallDomain,
   recent: [],
   written: false,
   acknowledged: false,
@@ -57,39 +68,45 @@ const fresh = (key: string, small: boolean): KeyState => ({
 export class RegisterLoad implements Generator {
   readonly #random: Random;
   readonly #arrivals: ArrivalSource;
-  readonly #pick: <T>(random: Random, items: readonly T[]) => T;
-  readonly #states: KeyState[];
+  readonly #pick: Picker;
+  /** The keys that have not retired. */
+  readonly #activeKeys: KeyState[];
+  /** All keys, including the retired ones. */
   readonly #byKey: Map<JsonValue, KeyState>;
   readonly #retired: KeyState[] = [];
   readonly #followUps: { readonly state: KeyState; readonly node: number }[] = [];
-  readonly #own: Beginning["own"];
+  readonly #numberOption: NumberOption;
   readonly #options: WorkloadOptions;
-  /** The node that each thread asks. */
-  readonly #at: number[];
+  /** For each thread, the index of the node that it talks to. */
+  readonly #nodeByThread: number[];
   readonly #successorOf: (key: string) => string;
+  /** The last unique value that was written. */
   #lastValue = 0;
+  /** Whether each active key has had its first put. This saves a search for each operation. */
   #isAllWritten = false;
   /** When the last burst was due, and the key that it is on. */
   #burst: { readonly intendedMs: number; readonly state: KeyState } | null = null;
 
   constructor(
-    { keys, options, seed, own }: Beginning,
+    { keys, options, seed, numberOption }: LoadContext,
     private readonly shape: RegisterShape,
   ) {
     const random = createRandom(seed, shape.name);
     this.#random = random.fork("choices");
-    this.#arrivals = arrivalsOf(random.fork("arrivals"), options, own("burst"));
+    this.#arrivals = arrivalsOf(random.fork("arrivals"), options, numberOption("burst"));
     this.#pick = pickerOf(options);
-    this.#own = own;
+    this.#numberOption = numberOption;
     this.#options = options;
-    const small = smallDomainKeys(keys, options, own("small_domain_share"));
-    this.#states = keys.map((key, place) => {
+
+    const small = smallDomainKeys(keys, options, numberOption("small_domain_share"));
+    this.#activeKeys = keys.map((key, index) => {
       // Stagger the counts, so that the keys do not all retire at once.
-      const used = shape.retire === undefined ? 0 : Math.floor((place * own(shape.retire.name)) / keys.length);
-      return { ...fresh(key, small.has(key)), operations: used };
+      const used = shape.retire === undefined ? 0 : Math.floor((index * numberOption(shape.retire.name)) / keys.length);
+      return { ...newKeyState(key, small.has(key)), operations: used };
     });
-    this.#byKey = new Map(this.#states.map((state) => [state.key, state]));
-    this.#at = Array.from({ length: options.concurrency }, (_, thread) => thread % options.nodes.length);
+
+    this.#byKey = new Map(this.#activeKeys.map((state) => [state.key, state]));
+    this.#nodeByThread = Array.from({ length: options.concurrency }, (_, thread) => thread % options.nodes.length);
     this.#successorOf = keySuccessors(keys, options.groupOfKey);
   }
 
@@ -106,98 +123,117 @@ export class RegisterLoad implements Generator {
 
   #choose({ intendedMs, threads: freeThreads }: Arrival): PlannedOperation {
     const random = this.#random;
-    const burst = this.#burst?.intendedMs === intendedMs ? this.#burst.state : null;
-    // A retired key is only read.
-    const burstOnLive = burst !== null && this.#states.includes(burst) ? burst : null;
+    const burstKey = this.#burst?.intendedMs === intendedMs ? this.#burst.state : null;
     const plan = (thread: number, state: KeyState, name: string, input: JsonValue): PlannedOperation => {
-      this.#burst = this.#own("burst") > 1 ? { intendedMs, state } : null;
-      this.#count(state);
+      this.#burst = this.#numberOption("burst") > 1 ? { intendedMs, state } : null;
+      this.#countOperation(state);
       const operation = { thread, function: name, key: state.key, input, intendedMs, phase: "load" as const };
       return this.shape.roam === undefined ? operation : { ...operation, ...this.#roam(thread, this.shape.roam) };
     };
+
+    // One number decides the function: the range from 0 to 1 has the share of get, then that of cas, then that of put.
     const draw = random.unit();
-    const writers = freeThreads.filter((thread) => !readsOnly(thread, this.#options));
-    const unwritten = this.#isAllWritten ? undefined : this.#states.find((state) => !state.written);
+    const readShare = this.#numberOption("read_share");
+    const writers = freeThreads.filter((thread) => !isReadOnlyThread(thread, this.#options));
+    const unwritten = this.#isAllWritten ? undefined : this.#activeKeys.find((state) => !state.written);
     this.#isAllWritten = unwritten === undefined;
-    // If only read-only threads are free, a write becomes a read. Reads reveal most just then.
-    if (writers.length === 0 || (unwritten === undefined && draw < this.#own("read_share"))) {
-      const followUp =
-        burst === null && random.chance(this.#own("follow_up_share")) ? this.#followUps.pop() : undefined;
-      const nodeOf = (one: number): number => this.#nodeOf(one);
-      const thread = readerAmong(freeThreads, followUp?.node, nodeOf, random, this.#options);
-      return plan(thread, burst ?? followUp?.state ?? this.#toRead(), "get", null);
+
+    // If only read-only threads are free, a write becomes a read. Writes are hanging then, so a stale read is most likely.
+    const wantsRead = unwritten === undefined && draw < readShare;
+    if (writers.length === 0 || wantsRead) {
+      const wantsFollowUp = burstKey === null && random.chance(this.#numberOption("follow_up_share"));
+      const followUp = wantsFollowUp ? this.#followUps.pop() : undefined;
+      const reader = pickReader(freeThreads, followUp?.node, (free) => this.#nodeOf(free), random, this.#options);
+      return plan(reader, burstKey ?? followUp?.state ?? this.#drawKeyToRead(), "get", null);
     }
+
     const thread = random.pick(writers);
     if (unwritten !== undefined) {
       unwritten.written = true;
-      return plan(thread, unwritten, "put", this.#valueFor(unwritten));
+      return plan(thread, unwritten, "put", this.#valueToPut(unwritten));
     }
-    const state = burstOnLive ?? this.#pick(random, this.#states);
-    const expected = draw < this.#own("read_share") + this.#own("cas_share") ? this.#expectedOf(state) : null;
-    if (expected === null) return plan(thread, state, "put", this.#valueFor(state));
-    return plan(thread, state, "cas", { expected, new: this.#successor(state, expected) });
+
+    // The key of a burst may be retired, and is then not written.
+    const staysOnBurstKey = burstKey !== null && this.#activeKeys.includes(burstKey);
+    const state = staysOnBurstKey ? burstKey : this.#pick(random, this.#activeKeys);
+    const wantsCas = draw < readShare + this.#numberOption("cas_share");
+    const expected = wantsCas ? this.#drawExpected(state) : null;
+    if (expected === null) return plan(thread, state, "put", this.#valueToPut(state));
+    return plan(thread, state, "cas", { expected, new: this.#valueToSwapIn(state, expected) });
   }
 
   #nodeOf(thread: number): number {
-    return this.#at[thread] ?? thread % this.#options.nodes.length;
+    return this.#nodeByThread[thread] ?? thread % this.#options.nodes.length;
   }
 
-  #moveOn(thread: number): void {
-    const nodes = this.#options.nodes.length;
-    if (this.shape.roam === undefined || nodes < 2) return;
-    this.#at[thread] = (this.#nodeOf(thread) + this.#random.integer(1, nodes - 1)) % nodes;
+  /** Moves a thread to a random other node, if the clients of this workload roam. */
+  #changeNode(thread: number): void {
+    const nodeCount = this.#options.nodes.length;
+    if (this.shape.roam === undefined || nodeCount < 2) return;
+    this.#nodeByThread[thread] = (this.#nodeOf(thread) + this.#random.integer(1, nodeCount - 1)) % nodeCount;
   }
 
-  /** The node that a roaming client asks. */
-  #roam(thread: number, roam: OwnOption): { readonly node?: NodeName } {
-    if (this.#random.chance(this.#own(roam.name))) this.#moveOn(thread);
+  /** Lets a roaming client change nodes by chance, and returns the node that it talks to afterwards. */
+  #roam(thread: number, roam: OptionDeclaration): { readonly node?: NodeName } {
+    if (this.#random.chance(this.#numberOption(roam.name))) this.#changeNode(thread);
     const node = this.#options.nodes[this.#nodeOf(thread)];
     return node === undefined ? {} : { node };
   }
 
-  /** Mostly a key in use; now and then one that is retired, which must not change any more. */
-  #toRead(): KeyState {
+  /** Mostly returns an active key, and now and then a retired one, whose value must not change any more. */
+  #drawKeyToRead(): KeyState {
     if (this.#retired.length > 0 && this.#random.chance(retiredReadShare)) return this.#random.pick(this.#retired);
-    return this.#pick(this.#random, this.#states);
+    return this.#pick(this.#random, this.#activeKeys);
   }
 
   /** Counts an operation. Retires the key at its limit, once a write was acknowledged. */
-  #count(state: KeyState): void {
+  #countOperation(state: KeyState): void {
     const { retire } = this.shape;
     state.operations += 1;
-    if (retire === undefined || state.operations < this.#own(retire.name) || !state.acknowledged) return;
-    const place = this.#states.indexOf(state);
-    if (place === -1) return;
-    const born = fresh(this.#successorOf(state.key), state.smallDomain);
-    this.#states[place] = born;
+    if (retire === undefined || state.operations < this.#numberOption(retire.name) || !state.acknowledged) return;
+
+    const index = this.#activeKeys.indexOf(state);
+    if (index === -1) return;
+
+    const replacement = newKeyState(this.#successorOf(state.key), state.smallDomain);
+    this.#activeKeys[index] = replacement;
     this.#isAllWritten = false;
-    this.#byKey.set(born.key, born);
+    this.#byKey.set(replacement.key, replacement);
+
     this.#retired.push(state);
     if (this.#retired.length > maxRetired) this.#retired.shift();
   }
 
-  /** A recently seen value; null if there is none. */
-  #expectedOf(state: KeyState): JsonValue {
+  /** Draws the value that a cas expects. Returns null if no answer has shown a value of the key yet. */
+  #drawExpected(state: KeyState): JsonValue {
     const newest = state.recent.at(-1) ?? null;
     if (newest === null || this.#random.chance(this.shape.expectNewest)) return newest;
     return this.#random.pick(state.smallDomain ? this.shape.domain : state.recent);
   }
 
-  #valueFor(state: KeyState): JsonValue {
-    return state.smallDomain ? this.#random.pick(this.shape.domain) : (this.#lastValue += 1);
+  #valueToPut(state: KeyState): JsonValue {
+    return state.smallDomain ? this.#random.pick(this.shape.domain) : this.#uniqueValue();
   }
 
-  #successor(state: KeyState, expected: JsonValue): JsonValue {
-    if (!state.smallDomain) return (this.#lastValue += 1);
+  #uniqueValue(): number {
+    this.#lastValue += 1;
+    return this.#lastValue;
+  }
+
+  /** The new value of a cas. In a small domain, that is the next value of the cycle. */
+  #valueToSwapIn(state: KeyState, expected: JsonValue): JsonValue {
+    if (!state.smallDomain) return this.#uniqueValue();
+
     const { domain } = this.shape;
-    const place = domain.findIndex((value) => value === expected);
-    return domain[(place + 1) % domain.length] ?? null;
+    const index = domain.findIndex((value) => value === expected);
+    return domain[(index + 1) % domain.length] ?? null;
   }
 
   update({ nowMs, operation, reply }: GeneratorUpdate): void {
     this.#arrivals.completed(operation.thread, nowMs);
     const answer = answerOf(reply, operation, nowMs);
-    if (answer === null) return this.#moveOn(operation.thread);
+    if (answer === null) return this.#changeNode(operation.thread);
+
     const state = this.#byKey.get(operation.key);
     if (state === undefined) return;
     const { seen: value, swapped } = answer;
@@ -205,6 +241,7 @@ export class RegisterLoad implements Generator {
       state.recent.push(value);
       if (state.recent.length > maxRecent) state.recent.shift();
     }
+
     if (!swapped) return;
     state.acknowledged = true;
     this.#followUps.push({ state, node: this.#nodeOf(operation.thread) });
@@ -216,7 +253,7 @@ export class RegisterLoad implements Generator {
   }
 }
 
-/** Takes the first keys of each group, so that every group gets both sorts of keys. */
+/** Chooses the keys with a small domain. They are the first of each group, so that every group gets both sorts of keys. */
 function smallDomainKeys(keys: readonly string[], options: WorkloadOptions, share: number): ReadonlySet<string> {
   const byGroup = grouped(keys, options.groupOfKey);
   return new Set([...byGroup.values()].flatMap((inGroup) => inGroup.slice(0, Math.floor(inGroup.length * share))));

@@ -12,9 +12,9 @@
 //
 // `register` does all of this. The other workloads add or stress one aspect.
 import { allowsStaleReads, linearizable } from "../checker/index.js";
-import { generatedWorkload, type Beginning } from "./generated-workload.js";
+import { generatedWorkload, type NumberOption } from "./generated-workload.js";
 import { burstOption, shapeOptions } from "./load-shape.js";
-import { share, wholeNumber, type OwnOption } from "./options.js";
+import { share, wholeNumber, type OptionDeclaration } from "./options.js";
 import { RegisterLoad, type RegisterShape } from "./register-load.js";
 import type { Workload } from "./workload.js";
 
@@ -22,53 +22,61 @@ import type { Workload } from "./workload.js";
 export const smallDomain = ["A", "B", "C"] as const;
 
 interface RegisterSpecification extends RegisterShape, Pick<Workload, "description" | "prefers"> {
-  /** Defaults of the shares. */
-  readonly reads: number;
-  /** Null: it never calls cas. */
-  readonly cas: number | null;
-  readonly small: number;
+  /** The default share of gets among the operations. */
+  readonly readShare: number;
+  /** The default share of cas among the operations, or null for a workload that never calls cas. */
+  readonly casShare: number | null;
+  /** The default share of keys whose values come from `domain`. */
+  readonly smallDomainShare: number;
 }
 
 function registerWorkload(specification: RegisterSpecification): Workload {
-  const { name, description, prefers, roam, retire, cas } = specification;
-  const table: readonly OwnOption[] = [
-    share("read_share", specification.reads, "share of gets among the operations"),
-    ...(cas === null ? [] : [share("cas_share", cas, "share of cas; what remains is put")]),
-    share("small_domain_share", specification.small, "share of keys whose values come from a small domain"),
+  const { name, description, prefers, roam, retire, casShare } = specification;
+  const table: readonly OptionDeclaration[] = [
+    share("read_share", specification.readShare, "share of gets among the operations"),
+    ...(casShare === null ? [] : [share("cas_share", casShare, "share of cas; what remains is put")]),
+    share("small_domain_share", specification.smallDomainShare, "share of keys whose values come from a small domain"),
     share("follow_up_share", 0.5, "share of gets that read a key just written, through another node"),
     ...(roam === undefined ? [] : [roam]),
     ...(retire === undefined ? [] : [retire]),
     ...shapeOptions,
     burstOption,
   ];
-  const withCas = (own: Beginning["own"]): Beginning["own"] =>
-    cas === null ? (option) => (option === "cas_share" ? 0 : own(option)) : own;
+
+  // A workload without cas lacks the option `cas_share`, but the generator asks for it.
+  const withCasShare = (numberOption: NumberOption): NumberOption => {
+    if (casShare !== null) return numberOption;
+    return (option) => (option === "cas_share" ? 0 : numberOption(option));
+  };
+
   return generatedWorkload(
     {
       name,
       description,
       checker: linearizable("cas-register"),
-      functions: cas === null ? ["get", "put"] : ["get", "put", "cas"],
+      functions: casShare === null ? ["get", "put"] : ["get", "put", "cas"],
       ...(retire === undefined ? {} : { createsKeys: true }),
       ...(prefers === undefined ? {} : { prefers }),
-      ...(specification.small === 1 ? { repeatsValues: true } : {}),
+      ...(specification.smallDomainShare === 1 ? { repeatsValues: true } : {}),
     },
     table,
-    (beginning) => {
+    (loadContext) => {
       // A model that ignores real time compares the reads of a process with its own writes, so each must make both.
-      const allWrite = allowsStaleReads(beginning.options.consistency) && { allThreadsWrite: true };
-      const options = { ...beginning.options, ...allWrite };
-      const load = new RegisterLoad({ ...beginning, options, own: withCas(beginning.own) }, specification);
+      const allThreadsWrite = allowsStaleReads(loadContext.options.consistency);
+      const options = allThreadsWrite ? { ...loadContext.options, allThreadsWrite } : loadContext.options;
+      const numberOption = withCasShare(loadContext.numberOption);
+
+      const load = new RegisterLoad({ ...loadContext, options, numberOption }, specification);
       return retire === undefined ? { load } : { load, keys: () => load.keys };
     },
-    (own) =>
-      own("read_share") + withCas(own)("cas_share") > 1
+    (numberOption) =>
+      numberOption("read_share") + withCasShare(numberOption)("cas_share") > 1
         ? ["workload options read_share and cas_share are more than 1 together"]
         : [],
   );
 }
 
-const standardMix = { reads: 0.45, cas: 0.3, small: 0.5, domain: smallDomain, expectNewest: 0.85 };
+const standardMix = { readShare: 0.45, casShare: 0.3, smallDomainShare: 0.5, domain: smallDomain, expectNewest: 0.85 };
 
 export const register = registerWorkload({
   name: "register",
@@ -82,9 +90,9 @@ export const readWrite = registerWorkload({
   description:
     "Like `register`, for a system without cas. No value is written twice, so each read shows which write it saw.",
   ...standardMix,
-  reads: 0.6,
-  cas: null,
-  small: 0,
+  readShare: 0.6,
+  casShare: null,
+  smallDomainShare: 0,
 });
 
 export const registerSmall = registerWorkload({
@@ -92,9 +100,9 @@ export const registerSmall = registerWorkload({
   description:
     "Each key has only two values: cas switches between A and B, and puts write either. Almost every request would also succeed a second time. So a request that runs twice or late usually takes effect, and the history can show it.",
   prefers: { keys: 4 },
-  reads: 0.4,
-  cas: 0.5,
-  small: 1,
+  readShare: 0.4,
+  casShare: 0.5,
+  smallDomainShare: 1,
   domain: ["A", "B"],
   expectNewest: 0.85,
 });
@@ -104,9 +112,9 @@ export const casContention = registerWorkload({
   description:
     "Many clients compete for a few keys, almost only with cas. Each expects the value that it saw last, and writes a new one. If several expect the same value, only one may succeed.",
   prefers: { keys: 2 },
-  reads: 0.15,
-  cas: 0.8,
-  small: 0,
+  readShare: 0.15,
+  casShare: 0.8,
+  smallDomainShare: 0,
   domain: smallDomain,
   expectNewest: 0.95,
 });

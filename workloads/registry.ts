@@ -1,4 +1,4 @@
-// The workloads by name.
+// Lists the built-in workloads, and finds one that fits a system. A new workload needs one line in `builtInWorkloads`.
 import type { Signatures, System } from "../cluster/index.js";
 import { counter } from "./counter.js";
 import { log } from "./log/workload.js";
@@ -40,7 +40,7 @@ export const builtInWorkloads = {
   scenario3,
 } as const;
 
-/** The same, by the names that plans use. */
+/** The built-in workloads by the names that plans use, such as "list-append". */
 export const workloads: ReadonlyMap<string, Workload> = new Map(
   Object.values(builtInWorkloads).map((workload) => [workload.name, workload]),
 );
@@ -53,15 +53,22 @@ export const builtInSignatures: Signatures = new Map([
 
 /** The signatures of a run. What a workload declares of a function adds to what Minos knows of that name. */
 export function signaturesOf({ signatures = new Map() }: Pick<Workload, "signatures">): Signatures {
-  const own = [...signatures].map(([name, one]) => [name, { ...builtInSignatures.get(name), ...one }] as const);
-  return new Map([...builtInSignatures, ...own]);
+  const merged = new Map(builtInSignatures);
+  for (const [name, signature] of signatures) merged.set(name, { ...builtInSignatures.get(name), ...signature });
+  return merged;
 }
 
-/** The most general ones first. */
+/** The workloads to try first for a system, beginning with the most general one. */
 const preferred = [register, readWrite, listAppend, queue, log, bank];
 
-/** The first of these workloads that calls only the system's functions, and brings no faults of its own. */
-export const fittingWorkload = (among: readonly Workload[], system: Pick<System, "functions">): Workload | undefined =>
-  [...preferred.filter((one) => among.includes(one)), ...among].find(
-    (one) => one.ownFaults === null && formOf(one, system).functions.every((name) => system.functions.includes(name)),
-  );
+/** Finds a candidate that calls only functions of the system, and brings no faults of its own. */
+export function fittingWorkload(
+  candidates: readonly Workload[],
+  system: Pick<System, "functions">,
+): Workload | undefined {
+  const fits = (workload: Workload): boolean =>
+    workload.ownFaults === null && formOf(workload, system).functions.every((name) => system.functions.includes(name));
+
+  const preferredCandidates = preferred.filter((workload) => candidates.includes(workload));
+  return preferredCandidates.find(fits) ?? candidates.find(fits);
+}

@@ -1,62 +1,94 @@
-// Checks numbers that only rise, such as ids, tokens and versions. An operation must not see less
-// than an answer that came before its call. This takes one pass in time order, and no search.
-import { describeAnswers, grouped, violationAt, type ViolationClass } from "../checker/index.js";
+// Checks numbers that only rise, such as ids, tokens and versions. An operation must not see a lower number than one that
+// an answer had shown before the operation was called. The check takes one pass in time order, and needs no search.
+import { describeAnswers, grouped, violationAt, type Violation, type ViolationClass } from "../checker/index.js";
 import type { Transition } from "./objects.js";
 
-/** Observations of different objects are not compared. */
+/** An operation that saw or raised the number of an object. Observations of different objects are not compared. */
 interface Observation extends Transition<number> {
-  /** The key's place in its object; default: 0. A number seen here also bounds all lower positions. */
+  /**
+   * For an object with several keys, the position of this key. Default: 0. Keys are raised in the order of their
+   * positions, so a number that is seen here is also a lower bound for all lower positions.
+   */
   readonly position?: number;
 }
 
-const maxShown = 5;
+/** An observation, and the one with the highest number among those that had returned before its call. */
+interface Comparison {
+  readonly observation: Observation;
+  readonly bound: Observation;
+}
+
+interface RisingResult {
+  readonly violations: readonly Violation[];
+  /** The number of observations that had an earlier one to be compared with. */
+  readonly compared: number;
+}
+
+const maxViolationsPerObject = 5;
 
 /**
- * Reports up to five violations of class `kind` per object. Only operations that took effect count.
- * `compared` counts the observations that began after another of their object.
+ * Reports the observations that saw too low a number, as violations of the class `kind`. Only operations that took
+ * effect count. `numberLabel` stands before the number in a message, such as "with token".
  */
-export function checkRising(checker: string, kind: ViolationClass, what: string, observations: readonly Observation[]) {
+export function checkRising(
+  checker: string,
+  kind: ViolationClass,
+  numberLabel: string,
+  observations: readonly Observation[],
+): RisingResult {
   const done = observations.filter(({ effect }) => effect === "done");
-  const objects = [...grouped(done, ({ object }) => JSON.stringify(object)).values()].map(withHighestBefore);
-  const violations = objects
-    .flatMap((pairs) => pairs.filter(([{ from }, known]) => from < known.to).slice(0, maxShown))
-    .map(([{ operation, from }, known]) => {
-      const [answer = "", before = ""] = describeAnswers(operation, known.operation);
-      const message = `${answer}, ${what} ${from}, though ${before}: it was ${known.to} by then.`;
-      return violationAt(kind, [checker, "less"], [known.operation, operation], message);
-    });
-  return { violations, compared: objects.reduce((sum, pairs) => sum + pairs.length, 0) };
+  const byObject = grouped(done, ({ object }) => JSON.stringify(object));
+
+  const violations: Violation[] = [];
+  let compared = 0;
+  for (const ofObject of byObject.values()) {
+    const comparisons = comparisonsOf(ofObject);
+    compared += comparisons.length;
+
+    const tooLow = comparisons.filter(({ observation, bound }) => observation.from < bound.to);
+    for (const { observation, bound } of tooLow.slice(0, maxViolationsPerObject)) {
+      const [answer = "", earlierAnswer = ""] = describeAnswers(observation.operation, bound.operation);
+      const message = `${answer}, ${numberLabel} ${observation.from}, though ${earlierAnswer}: it was ${bound.to} by then.`;
+      violations.push(violationAt(kind, [checker, "less"], [bound.operation, observation.operation], message));
+    }
+  }
+  return { violations, compared };
 }
 
-const returned = ({ operation }: Observation): number => operation.returnNs ?? Infinity;
+const returnNsOf = ({ operation }: Observation): number => operation.returnNs ?? Infinity;
 
 /** Pairs each observation of one object with the highest answer before its call, if there is one. */
-function withHighestBefore(observations: readonly Observation[]) {
+function comparisonsOf(observations: readonly Observation[]): readonly Comparison[] {
   const byCall = observations.toSorted((one, other) => one.operation.callNs - other.operation.callNs);
-  const byReturn = observations.toSorted((one, other) => returned(one) - returned(other));
+  const byReturn = observations.toSorted((one, other) => returnNsOf(one) - returnNsOf(other));
+
   /** The highest answer so far at each position. */
   const maxima: (Observation | undefined)[] = [];
-  const pairs: (readonly [Observation, known: Observation])[] = [];
-  let next = 0;
+  const comparisons: Comparison[] = [];
+  let returnIndex = 0;
   for (const observation of byCall) {
-    for (; next < byReturn.length; next += 1) {
-      const answered = byReturn[next];
+    for (; returnIndex < byReturn.length; returnIndex += 1) {
+      const answered = byReturn[returnIndex];
       // Operations that touch in time count as concurrent.
-      if (answered === undefined || returned(answered) >= observation.operation.callNs) break;
-      const before = maxima[answered.position ?? 0];
-      if (before === undefined || answered.to > before.to) maxima[answered.position ?? 0] = answered;
+      if (answered === undefined || returnNsOf(answered) >= observation.operation.callNs) break;
+
+      const position = answered.position ?? 0;
+      const maximum = maxima[position];
+      if (maximum === undefined || answered.to > maximum.to) maxima[position] = answered;
     }
-    const known = highest(maxima, observation.position ?? 0);
-    if (known !== undefined) pairs.push([observation, known]);
+
+    const bound = highestFrom(maxima, observation.position ?? 0);
+    if (bound !== undefined) comparisons.push({ observation, bound });
   }
-  return pairs;
+  return comparisons;
 }
 
-function highest(maxima: readonly (Observation | undefined)[], from: number): Observation | undefined {
-  let best: Observation | undefined;
-  for (let position = from; position < maxima.length; position += 1) {
-    const known = maxima[position];
-    if (known !== undefined && (best === undefined || known.to > best.to)) best = known;
+/** The highest answer at this position or a later one. */
+function highestFrom(maxima: readonly (Observation | undefined)[], firstPosition: number): Observation | undefined {
+  let highest: Observation | undefined;
+  for (let position = firstPosition; position < maxima.length; position += 1) {
+    const maximum = maxima[position];
+    if (maximum !== undefined && (highest === undefined || maximum.to > highest.to)) highest = maximum;
   }
-  return best;
+  return highest;
 }

@@ -1,5 +1,9 @@
-// The three scenarios of the store's original course project. The steps on a key follow each other, so linearizability
-// leaves only their expected answers. The checkers here add that each step was answered.
+// Three fixed scenarios, taken from the course project on which the included store is based. A scenario is a list of
+// "chains". A chain is a few steps on one key, such as a put and then a get. Chains run in parallel, and the steps of a
+// chain run in order.
+//
+// No two steps on a key overlap, so linearizability allows only the expected answers. The checkers here add that each
+// step was answered at all.
 import { overRegisters } from "./derived.js";
 import {
   canonical,
@@ -20,28 +24,31 @@ import { getOf, type Generator, type GeneratorStep } from "./generator.js";
 import { casOf } from "./objects.js";
 import type { Workload, WorkloadOptions } from "./workload.js";
 
+/** The integers from `first` to `last`, both included. */
 const range = (first: number, last: number): readonly number[] =>
   Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
 
 const put = (key: number, value: number): ClientRequest => ({ function: "put", key: `${key}`, input: value });
 const get = (key: number): ClientRequest => getOf(`${key}`);
 
-/** The steps without an answer that `counts`, each with its tries. */
+/** Finds the steps that have no `ok` answer which `counts` accepts. Returns each with all operations that tried it. */
 function unanswered(chains: Script["chains"], run: Recorded, counts = (_answered: Operation) => true) {
   return chains.flat().flatMap(({ function: name, key, input }) => {
     const tries = toArray(sequencesOf(run).operations).filter(
-      (one) => one.function === name && one.key === key && canonical(one.input) === canonical(input),
+      (operation) =>
+        operation.function === name && operation.key === key && canonical(operation.input) === canonical(input),
     );
-    const isAnswered = tries.some((one) => one.outcome === "ok" && counts(one));
-    return isAnswered ? [] : { name, key, asked: `${name} of key ${JSON.stringify(key)}`, tries };
+    const isAnswered = tries.some((attempt) => attempt.outcome === "ok" && counts(attempt));
+    return isAnswered ? [] : { name, key, description: `${name} of key ${JSON.stringify(key)}`, tries };
   });
 }
 
+/** The result is unknown if a step was never answered. */
 function judgeChains(checker: string, chains: Script["chains"], run: Recorded): CheckerResult {
-  const unknown = unanswered(chains, run).map(({ asked, tries }) =>
+  const unknown = unanswered(chains, run).map(({ description, tries }) =>
     unknownReason(
       "function-fails",
-      `${checker}: ${asked} was never answered (${tries.length} tries).`,
+      `${checker}: ${description} was never answered (${tries.length} tries).`,
       "nothing-to-judge",
     ),
   );
@@ -52,19 +59,20 @@ interface Scenario extends Partial<Pick<Workload, "ownFaults" | "problems"> & Pi
   readonly name: string;
   readonly description: string;
   readonly chains: Script["chains"];
+  /** Replaces the default check that each step was answered. */
   readonly check?: Checker["check"];
 }
 
 function scenarioWorkload(scenario: Scenario): Workload {
   const { name, description, chains, startMsOf = () => 0 } = scenario;
   const keys = [...new Set(chains.flat().map((step) => step.key))];
-  const problems = (options: WorkloadOptions): readonly string[] => [
-    ...Object.keys(options.own).map((option) => `workload ${name} has no option "${option}"`),
-    ...(options.concurrency < options.nodes.length
-      ? [`concurrency ${options.concurrency} is less than the ${options.nodes.length} nodes`]
-      : []),
-    ...(scenario.problems?.(options) ?? []),
-  ];
+  const problems = (options: WorkloadOptions): readonly string[] => {
+    const messages = Object.keys(options.own).map((option) => `workload ${name} has no option "${option}"`);
+    if (options.concurrency < options.nodes.length)
+      messages.push(`concurrency ${options.concurrency} is less than the ${options.nodes.length} nodes`);
+    return [...messages, ...(scenario.problems?.(options) ?? [])];
+  };
+
   return {
     name,
     description,
@@ -74,7 +82,7 @@ function scenarioWorkload(scenario: Scenario): Workload {
     prefers: { keys: keys.length, nodes: 6 },
     // Without a schedule of its own a scenario runs undisturbed.
     ownFaults: scenario.ownFaults ?? (() => []),
-    // Every step, and the final reads through each node.
+    // A run must complete every step, and the final read of each key through each node.
     requirements: () => ({ completedOperations: chains.flat().length, operationsPerNode: keys.length }),
     problems,
     create(options) {
@@ -103,30 +111,36 @@ export const scenario2 = scenarioWorkload({
   }),
 });
 
-/** Operations start well over four election timeouts after the kill, when a new leader exists. */
 const killAtMs = 500;
 const deadForMs = 7_000;
+/** Operations start well over four election timeouts after the kill, when a new leader exists. */
 const operationsFromMs = 3_500;
 
 const scenario3Chains = range(30, 40).map((key) => [put(key, key), get(key)]);
-/** A kill tests nothing before the first acknowledged write, so these come at once. */
+/** A kill tests nothing before the first acknowledged write, so these puts are sent as soon as the load begins. */
 const earlyChains = range(41, 46).map((key) => [put(key, key)]);
 
-/** Also proves the kill from two sources, because the original scenario silently killed no node. */
-function judgeScenario3(history: Recorded): CheckerResult {
+/**
+ * Requires that each step was answered while the node was dead. A scenario whose kill silently failed would pass, so two
+ * sources must show the kill: the confirmation of the fault, and the exit of the node.
+ */
+function judgeScenario3(run: Recorded): CheckerResult {
   const unknown = (message: string) =>
     resultOf("scenario-3", [], undefined, [unknownReason("fault-unconfirmed", message)]);
-  const { others } = sequencesOf(history);
+
+  const { others } = sequencesOf(run);
   const kill = faultSpans(others).find(({ kind, confirmedOn }) => kind === "kill" && confirmedOn !== null);
   if (kill === undefined) return unknown("scenario-3: no node was seen to die, so nothing was shown.");
+
   const exited = others.flatMap((event) => (event.type === "node" && event.what === "exited" ? event.node : []));
   const missing = kill.targets.filter((node) => !exited.includes(node));
   if (missing.length > 0)
     return unknown(`scenario-3: ${missing.join(", ")} was killed, but no exit of it was reported.`);
+
   const whileDead = ({ callNs, returnNs }: Operation): boolean =>
     callNs >= (kill.confirmedOn ?? 0) && (returnNs ?? 0) <= (kill.healRequested ?? Infinity);
-  const violations = unanswered(scenario3Chains, history, whileDead).map(({ name, key, asked, tries }) => {
-    const message = `${asked} was not answered while the node was dead, although a quorum lived${withCommonestError(tries)}.`;
+  const violations = unanswered(scenario3Chains, run, whileDead).map(({ name, key, description, tries }) => {
+    const message = `${description} was not answered while the node was dead, although a quorum lived${withCommonestError(tries)}.`;
     return { ...violationAt("unavailable", ["scenario-3", name], [], message), key };
   });
   return resultOf("scenario-3", violations);
@@ -140,33 +154,36 @@ export const scenario3 = scenarioWorkload({
   startMsOf: (chain) => (chain < scenario3Chains.length ? operationsFromMs : 0),
   check: judgeScenario3,
   ownFaults: () => [{ kind: "kill", target: { by: "leader", group: 0 }, at_ms: killAtMs, for_ms: deadForMs }],
-  problems: (options) => [
-    ...(options.timeLimitMs < killAtMs + deadForMs
-      ? [`scenario-3 needs a time limit of at least ${(killAtMs + deadForMs) / 1000} s`]
-      : []),
-    ...(options.groups.some(({ members }) => members.length < 3)
-      ? ["scenario-3 needs groups of at least three, so that a quorum outlives the kill"]
-      : []),
-  ],
+  problems({ timeLimitMs, groups }) {
+    const messages: string[] = [];
+    const restartAtMs = killAtMs + deadForMs;
+    if (timeLimitMs < restartAtMs) messages.push(`scenario-3 needs a time limit of at least ${restartAtMs / 1000} s`);
+    if (groups.some(({ members }) => members.length < 3))
+      messages.push("scenario-3 needs groups of at least three, so that a quorum outlives the kill");
+    return messages;
+  },
 });
 
-// Runs short chains of operations. Chains run in parallel, steps in order.
-
+/** The load of a scenario. */
 interface Script {
   readonly chains: readonly (readonly ClientRequest[])[];
-  /** The chain with this number starts no earlier. */
+  /** Returns the earliest start of the chain with this index. */
   readonly startMsOf: (chain: number) => number;
   /** Unfinished chains are abandoned at this time. */
   readonly endMs: number;
 }
 
+/** The progress of one chain. */
 interface Chain {
   readonly steps: readonly ClientRequest[];
+  /** The index of the chain in its script. */
   readonly number: number;
-  at: number;
+  /** The index of the current step. */
+  stepIndex: number;
+  /** How often the current step has been tried without success. */
   tries: number;
   notBeforeMs: number;
-  /** The thread of its open operation. */
+  /** The thread that has sent the current step and waits for its answer, if any. */
   thread: number | null;
 }
 
@@ -174,11 +191,11 @@ interface Chain {
  * Creates the generator of a script. A failed step is retried through another node. So is an indeterminate get or
  * put, because both are idempotent here. An indeterminate cas ends its chain.
  */
-function scriptLoad(script: Script, nodes: number): Generator {
+function scriptLoad(script: Script, nodeCount: number): Generator {
   const chains: Chain[] = script.chains.map((steps, number) => ({
     steps,
     number,
-    at: 0,
+    stepIndex: 0,
     tries: 0,
     notBeforeMs: script.startMsOf(number),
     thread: null,
@@ -186,34 +203,42 @@ function scriptLoad(script: Script, nodes: number): Generator {
 
   return {
     next({ nowMs, freeThreads }): GeneratorStep {
-      const open = chains.filter((chain) => chain.at < chain.steps.length);
-      if (open.length === 0 || nowMs >= script.endMs) return { type: "done" };
+      const unfinished = chains.filter((chain) => chain.stepIndex < chain.steps.length);
+      if (unfinished.length === 0 || nowMs >= script.endMs) return { type: "done" };
+
       let soonestMs = script.endMs;
-      for (const chain of open) {
+      for (const chain of unfinished) {
         if (chain.thread !== null) continue;
         if (chain.notBeforeMs > nowMs) {
           soonestMs = Math.min(soonestMs, chain.notBeforeMs);
           continue;
         }
-        const step = chain.steps[chain.at];
+
+        const step = chain.steps[chain.stepIndex];
         // Each step, and each try of it, asks another node.
-        const thread = freeThreads.find((one) => one % nodes === (chain.number + chain.at + chain.tries) % nodes);
+        const thread = freeThreads.find(
+          (free) => free % nodeCount === (chain.number + chain.stepIndex + chain.tries) % nodeCount,
+        );
         if (step === undefined || thread === undefined) continue;
+
         chain.thread = thread;
         return { type: "operation", operation: { thread, ...step, intendedMs: nowMs, phase: "load" } };
       }
       return { type: "wait", untilMs: soonestMs };
     },
+
     update({ nowMs, operation, reply }) {
       const chain = chains.find((candidate) => candidate.thread === operation.thread);
       if (chain === undefined) return;
+
       chain.thread = null;
       if (reply.outcome === "ok") {
-        chain.at += 1;
+        chain.stepIndex += 1;
         chain.tries = 0;
         return;
       }
-      if (reply.outcome === "info" && operation.function === "cas") chain.at = chain.steps.length;
+
+      if (reply.outcome === "info" && operation.function === "cas") chain.stepIndex = chain.steps.length;
       chain.tries += 1;
       chain.notBeforeMs = nowMs + retryAfterMs;
     },

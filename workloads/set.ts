@@ -1,5 +1,6 @@
-// One grow-only set per key, changed by cas. A lost cas, a stale read, and a cas that two nodes
-// granted each show as a missing element.
+// The workload `set`, for a store that has only get, put and cas. Each key holds a set that only grows, as a list of
+// numbers with commas (objects.ts). To add an element, a client reads the set and replaces it by cas. A lost cas, a
+// stale read, and a cas that two nodes granted each show as a missing element.
 import { checkMonotonic, checkSet, countsOf, grouped, sequencesOf, type Recorded } from "../checker/index.js";
 import type { Operation } from "../history/index.js";
 import { derivedOf, judgeDerived } from "./derived.js";
@@ -11,35 +12,44 @@ import type { Workload } from "./workload.js";
 
 const elementsOf = (text: string): readonly number[] => (text === "" ? [] : text.split(",").map(Number));
 
-/** The element that a swap adds; null if it is not an addition. */
+/** The element that a cas from one content to another adds; null if the cas is not an addition. */
 function addedBy(from: string, to: string): number | null {
-  const before = from === "" ? "" : `${from},`;
-  if (!to.startsWith(before)) return null;
-  const element = Number(to.slice(before.length));
-  return to.length > before.length && Number.isSafeInteger(element) ? element : null;
+  const prefix = from === "" ? "" : `${from},`;
+  if (!to.startsWith(prefix)) return null;
+
+  const element = Number(to.slice(prefix.length));
+  return to.length > prefix.length && Number.isSafeInteger(element) ? element : null;
 }
 
-/** The history of the sets: `add` of an element, and `get` of all. */
+/** Derives the history of the sets from the operations on the store: `add` of an element, and `get` of all elements. */
 export function setHistory(operations: Iterable<Operation>): readonly Operation[] {
-  const all = transitionsOf(operations, String);
-  const reads = all.flatMap((one) =>
-    one.isRead ? derivedOf([one], { function: "get", input: null, output: elementsOf(one.to) }) : [],
+  const transitions = transitionsOf(operations, String);
+  const reads = transitions
+    .filter(({ isRead }) => isRead)
+    .map((read) => derivedOf([read], { function: "get", input: null, output: elementsOf(read.to) }));
+
+  // A client retries its cas after a mismatch, so several attempts may belong to the addition of one element.
+  const attempts = transitions
+    .map((transition) => ({ ...transition, added: addedBy(transition.from, transition.to) }))
+    .filter(({ added }) => added !== null);
+  const attemptsByElement = grouped(attempts, ({ object, added }) => JSON.stringify([object, added]));
+  const adds = [...attemptsByElement.values()].map((ofElement) =>
+    derivedOf(ofElement, { function: "add", input: ofElement[0]?.added ?? null, output: null }),
   );
-  const tries = all.map((one) => ({ ...one, added: addedBy(one.from, one.to) })).filter(({ added }) => added !== null);
-  const adds = [...grouped(tries, ({ object, added }) => JSON.stringify([object, added])).values()].map((own) =>
-    derivedOf(own, { function: "add", input: own[0]?.added ?? null, output: null }),
-  );
+
   return [...reads, ...adds];
 }
 
 function check(run: Recorded) {
   const derived = setHistory(sequencesOf(run).operations);
-  const { ok, info, fail } = countsOf(derived.filter((operation) => operation.function === "add"));
   const set = checkSet(derived, null);
+
+  const { ok, info, fail } = countsOf(derived.filter((operation) => operation.function === "add"));
+  const reads = derived.length - ok - info - fail;
   const sets = new Set(derived.map(({ key }) => JSON.stringify(key))).size;
-  const message = `${ok} additions to ${sets} sets were acknowledged, ${info} are indeterminate and ${fail} were refused; ${derived.length - ok - info - fail} times a set was seen.`;
+  const message = `${ok} additions to ${sets} sets were acknowledged, ${info} are indeterminate and ${fail} were refused; ${reads} times a set was seen.`;
   const details = { adds_ok: ok, adds_unknown: info, adds_refused: fail, sets, set: set.details ?? null };
-  const counts = { done: ok, what: "addition to a set", message, details };
+  const counts = { acknowledged: ok, changeName: "addition to a set", message, details };
   return judgeDerived("set", [set, checkMonotonic(derived)], counts);
 }
 
@@ -52,17 +62,21 @@ export const set: Workload = objectWorkload({
   options: [
     wholeNumber("max_elements", 60, [1, 1000], "number of elements after which a new set replaces the old one"),
   ],
-  empty: () => "",
+  initialContent: () => "",
   checker: { name: "set", question: "whether an element is lost, stale or from nowhere", check },
-  writer({ random, objects, own }) {
+  writer({ random, objects, numberOption }) {
     let lastElement = 0;
     return (key, known) => {
-      const element = (lastElement += 1);
+      lastElement += 1;
+      const element = lastElement;
       const grow: Change = (object) => {
-        const elements = elementsOf(object.rest);
-        if (elements.length >= own("max_elements")) return objectText(objects.nextNumber(), "");
-        return objectText(object.made, [...elements, element].join(","));
+        const elements = elementsOf(object.content);
+        // A full set is replaced by a new, empty one, so that the values stay short.
+        if (elements.length >= numberOption("max_elements")) return objectText(objects.nextObjectId(), "");
+        return objectText(object.objectId, [...elements, element].join(","));
       };
+
+      // Half of the tasks skip the read, and expect the value that was last seen.
       return swap(key, grow, random.chance(0.5) ? known : null);
     };
   },

@@ -1,23 +1,25 @@
-// Declares the functions of workloads, and those of registers and transactions, which most of them share.
+// A signature tells Minos about one function of a client: whether it only reads, which values it stores, which answers
+// are well-formed, and what counts as its effect (effects.ts). This file has helpers to declare signatures, and the
+// signatures of get, put, cas and transactions, which most workloads share.
 import { anyAnswer } from "../checker/index.js";
 import type { Signature } from "../cluster/index.js";
 import { fieldOf, transactionFunction, type JsonValue } from "../history/index.js";
 import { commitsWrite, returns, swaps } from "./effects.js";
 
-/** A built-in function must say what counts as its effect. */
+/** Signatures by the name of their function. Unlike a user's, a built-in function must say what counts as its effect. */
 export type DeclaredFunctions = Readonly<Record<string, Signature & Required<Pick<Signature, "effect">>>>;
 
-/** The fields of a workload that follow from one row for each of its functions. */
-export function declareFunctions(rows: DeclaredFunctions) {
-  const functions = Object.keys(rows);
-  const reads = functions.filter((name) => rows[name]?.reads !== undefined);
-  return { functions, reads, signatures: new Map(Object.entries(rows)) };
+/** Returns the fields of a workload that follow from the signatures of its functions. */
+export function declareFunctions(signatures: DeclaredFunctions) {
+  const functions = Object.keys(signatures);
+  const reads = functions.filter((name) => signatures[name]?.reads !== undefined);
+  return { functions, reads, signatures: new Map(Object.entries(signatures)) };
 }
 
-/** For an answer that is one of the written values. */
+/** Checks the form of an answer that should be one of the written values. */
 export const answersValue: NonNullable<Signature["answer"]> = (output, written) => written.problemOfValue(output);
 
-/** A function that stores its input, and answers nothing. */
+/** The signature of a function that stores its input, and answers nothing. */
 export const plainWrite = (name: string): DeclaredFunctions[string] => ({
   effect: anyAnswer,
   stores: (input) => [input],

@@ -1,9 +1,13 @@
-// A load of multi-step tasks. One thread runs the steps of a task, each chosen from the last
-// answer. For example, adding to a set is a get, a cas, and a retry after each mismatch.
+// A generator for loads that consist of tasks. A task is a sequence of requests that one thread sends, each chosen from
+// the answer to the one before. For example, adding to a set is a get, a cas, and another cas after each mismatch.
+//
+// `TaskLoad` decides when a task starts, on which thread, and whether it reads or writes. The workload's `TaskSource`
+// supplies the tasks themselves. Some reads are "follow-ups": they read a key that was just written, through another
+// node, which catches a node that answers from an old copy.
 import type { ClientReply, ClientRequest, JsonValue } from "../cluster/index.js";
 import { createRandom, type Random } from "../common/index.js";
 import type { ArrivalSource } from "./arrivals.js";
-import { nextStep, readerAmong, readsOnly, type Beginning } from "./generated-workload.js";
+import { nextStep, pickReader, isReadOnlyThread, type LoadContext } from "./generated-workload.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate, PlannedOperation } from "./generator.js";
 import { arrivalsOf } from "./load-shape.js";
 import type { WorkloadOptions } from "./workload.js";
@@ -19,8 +23,9 @@ export interface Task {
 }
 
 export interface TaskSource {
-  /** A read-only task for `thread`. A given `key` was just written through another node. */
+  /** Creates a read-only task for `thread`. For a follow-up, `key` is the key to read. With null, the source chooses. */
   read(key: JsonValue | null, thread: number): Task;
+  /** Creates a task that changes something. */
   write(): Task;
 }
 
@@ -30,14 +35,16 @@ export const once = (name: string, input: JsonValue = null, key: JsonValue = nul
   after: () => null,
 });
 
-/** Keys just written that wait for a read through another node. */
+/** At most this many writes wait for their follow-up. Older ones are forgotten. */
 const maxFollowUps = 32;
+/** The chance that a read is a follow-up, if a write waits for one. */
 const followUpShare = 0.5;
 /** A task gives up after this many steps. */
 const maxSteps = 20;
 
-interface Underway {
+interface RunningTask {
   readonly task: Task;
+  /** The number of its current step, counted from 1. */
   steps: number;
   /** The step that waits for its thread, and when it became due. */
   next: { readonly step: ClientRequest; readonly dueMs: number } | null;
@@ -47,14 +54,14 @@ export class TaskLoad implements Generator {
   readonly #random: Random;
   readonly #arrivals: ArrivalSource;
   readonly #source: TaskSource;
-  readonly #underway = new Map<number, Underway>();
+  readonly #taskByThread = new Map<number, RunningTask>();
   readonly #followUps: { readonly key: JsonValue; readonly node: number }[] = [];
   readonly #options: WorkloadOptions;
 
-  /** `label` names the random stream. */
+  /** `label` names the stream of random numbers. `readShare` is the share of tasks that only read. */
   constructor(
-    source: (random: Random) => TaskSource,
-    { options, seed }: Beginning,
+    createSource: (random: Random) => TaskSource,
+    { options, seed }: LoadContext,
     label: string,
     private readonly readShare: number,
     burst = 1,
@@ -62,68 +69,75 @@ export class TaskLoad implements Generator {
     const random = createRandom(seed, label);
     this.#random = random.fork("threads");
     this.#arrivals = arrivalsOf(random.fork("arrivals"), options, burst);
-    this.#source = source(random.fork("choices"));
+    this.#source = createSource(random.fork("choices"));
     this.#options = options;
   }
 
   next(context: GeneratorContext): GeneratorStep {
     const { freeThreads } = context;
-    const idle = freeThreads.filter((thread) => !this.#underway.has(thread));
+    const threadsWithoutTask = freeThreads.filter((thread) => !this.#taskByThread.has(thread));
     return nextStep(
       this.#arrivals,
       this.#options.timeLimitMs,
-      { ...context, freeThreads: idle },
-      ({ threads, intendedMs }) => this.#begin(threads, intendedMs),
-      () => this.#goOn(freeThreads),
+      { ...context, freeThreads: threadsWithoutTask },
+      ({ threads, intendedMs }) => this.#chooseTask(threads, intendedMs),
+      () => this.#continueTask(freeThreads),
     );
   }
 
   /** The next step of a task whose thread is free again. */
-  #goOn(freeThreads: readonly number[]): PlannedOperation | null {
+  #continueTask(freeThreads: readonly number[]): PlannedOperation | null {
     for (const thread of freeThreads) {
-      const underway = this.#underway.get(thread);
-      if (underway?.next == null) continue;
-      const { step, dueMs } = underway.next;
-      underway.next = null;
-      return planned(thread, step, dueMs);
+      const running = this.#taskByThread.get(thread);
+      if (running?.next == null) continue;
+
+      const { step, dueMs } = running.next;
+      running.next = null;
+      return plannedOperation(thread, step, dueMs);
     }
     return null;
   }
 
-  #begin(threads: readonly number[], intendedMs: number): PlannedOperation {
+  #chooseTask(threads: readonly number[], intendedMs: number): PlannedOperation {
     const random = this.#random;
-    const writers = threads.filter((thread) => !readsOnly(thread, this.#options));
+    const writers = threads.filter((thread) => !isReadOnlyThread(thread, this.#options));
     const wantsRead = random.chance(this.readShare);
-    // If only read-only threads are free, a write becomes a read. Reads reveal most just then.
+
+    // If only read-only threads are free, a write becomes a read. Writes are hanging then, so a stale read is most likely.
     if (writers.length > 0 && !wantsRead) {
       const thread = random.pick(writers);
       return this.#start(thread, this.#source.write(), intendedMs);
     }
+
     const followUp = random.chance(followUpShare) ? this.#followUps.pop() : undefined;
     const nodeOf = (thread: number): number => thread % this.#options.nodes.length;
-    const thread = readerAmong(threads, followUp?.node, nodeOf, random, this.#options);
+    const thread = pickReader(threads, followUp?.node, nodeOf, random, this.#options);
     return this.#start(thread, this.#source.read(followUp?.key ?? null, thread), intendedMs);
   }
 
   #start(thread: number, task: Task, intendedMs: number): PlannedOperation {
-    this.#underway.set(thread, { task, steps: 1, next: null });
-    return planned(thread, task.first, intendedMs);
+    this.#taskByThread.set(thread, { task, steps: 1, next: null });
+    return plannedOperation(thread, task.first, intendedMs);
   }
 
   update({ nowMs, operation, reply }: GeneratorUpdate): void {
     const { thread } = operation;
-    const underway = this.#underway.get(thread);
-    if (underway === undefined) throw new Error(`thread ${thread} answered without a task`);
-    if (reply.outcome === "ok" && operation.function !== "get") this.#wrote(operation);
-    const step = underway.task.after(reply, operation, nowMs);
-    underway.steps += 1;
-    if (step === null || underway.steps > maxSteps) {
-      this.#underway.delete(thread);
+    const running = this.#taskByThread.get(thread);
+    if (running === undefined) throw new Error(`thread ${thread} answered without a task`);
+
+    if (reply.outcome === "ok" && operation.function !== "get") this.#queueFollowUp(operation);
+
+    const step = running.task.after(reply, operation, nowMs);
+    running.steps += 1;
+    if (step === null || running.steps > maxSteps) {
+      this.#taskByThread.delete(thread);
       this.#arrivals.completed(thread, nowMs);
-    } else underway.next = { step, dueMs: nowMs };
+    } else {
+      running.next = { step, dueMs: nowMs };
+    }
   }
 
-  #wrote({ key, thread }: PlannedOperation): void {
+  #queueFollowUp({ key, thread }: PlannedOperation): void {
     this.#followUps.push({ key, node: thread % this.#options.nodes.length });
     if (this.#followUps.length > maxFollowUps) this.#followUps.shift();
   }
@@ -133,6 +147,6 @@ export class TaskLoad implements Generator {
   }
 }
 
-function planned(thread: number, step: ClientRequest, intendedMs: number): PlannedOperation {
+function plannedOperation(thread: number, step: ClientRequest, intendedMs: number): PlannedOperation {
   return { thread, function: step.function, key: step.key, input: step.input, intendedMs, phase: "load" };
 }

@@ -1,11 +1,15 @@
-// Transactions over lists or registers. Source of both workloads: Kingsbury and Alvaro, "Elle:
-// Inferring Isolation Anomalies from Experimental Observations" (2020).
+// The workloads `list-append` and `rw-register`. Each operation is a transaction of a few steps, such as
+// [["r", "k0", null], ["append", "k1", 7]]. All keys of a transaction belong to one group, and no value is written to a
+// key twice. After a number of writes a key "retires": a new key takes its place, so that lists stay short.
+//
+// Source of both workloads: Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations"
+// (2020).
 import { grouped, isolation } from "../checker/index.js";
 import type { ClientRequest } from "../cluster/index.js";
 import type { Random } from "../common/index.js";
 import { transactionFunction, type JsonValue, type MicroOperation, type TransactionModel } from "../history/index.js";
 import { finalReads } from "./final-reads.js";
-import { generatedWorkload, withoutStaleReads, type Beginning } from "./generated-workload.js";
+import { generatedWorkload, withoutStaleReads, type LoadContext } from "./generated-workload.js";
 import { chainsOf, keySuccessors } from "./keys.js";
 import { burstOption, pickerOf, shapeOptions } from "./load-shape.js";
 import { share, wholeNumber } from "./options.js";
@@ -14,9 +18,13 @@ import type { MissedBugs, Workload, WorkloadOptions } from "./workload.js";
 
 const maxSteps = 64;
 const keysInFinalRead = 16;
-/** A lost update needs transactions that write what they have read. Random keys rarely do that. */
+/**
+ * The chance that a write goes to a key that its transaction has read. A lost update needs such transactions, and random
+ * keys rarely give them.
+ */
 const updateShare = 0.4;
 
+/** The options that decide what the transactions look like. */
 export const stepOptions = [
   wholeNumber("min_steps", 1, [1, maxSteps], "fewest reads and writes in a transaction"),
   wholeNumber("max_steps", 4, [1, maxSteps], "most reads and writes in a transaction"),
@@ -38,14 +46,19 @@ const transactionOf = (input: readonly MicroOperation[]): ClientRequest => ({
   input,
 });
 
+/** The final reads: transactions that each read a few keys of one group. */
 function readsOf(keys: readonly JsonValue[], { groupOfKey }: WorkloadOptions): readonly ClientRequest[] {
-  const parts = [...grouped(keys, groupOfKey).values()].flatMap((own) => chainsOf(own, keysInFinalRead));
+  const parts = [...grouped(keys, groupOfKey).values()].flatMap((keysOfGroup) =>
+    chainsOf(keysOfGroup, keysInFinalRead),
+  );
   return parts.map((part) => transactionOf(part.map((key) => ["r", key, null])));
 }
 
 interface KeyState {
   readonly key: string;
+  /** The values of a key count up from 1. */
   lastValue: number;
+  /** The number of acknowledged writes. */
   acknowledged: number;
 }
 
@@ -54,7 +67,7 @@ interface GroupKeys {
   readonly retired: KeyState[];
 }
 
-const unwritten = (key: string): KeyState => ({ key, lastValue: 0, acknowledged: 0 });
+const newKeyState = (key: string): KeyState => ({ key, lastValue: 0, acknowledged: 0 });
 
 /** Draws transactions, each over the keys of one group. */
 export class Transactions {
@@ -62,14 +75,15 @@ export class Transactions {
   readonly #successorOf: (key: string) => string;
 
   constructor(
+    /** The step that writes: an append to a list, or a write to a register. */
     private readonly action: "append" | "w",
-    private readonly beginning: Beginning,
+    private readonly loadContext: LoadContext,
     /** Turns a key such as `k3` into what the system takes. */
     private readonly keyOf: (key: string) => string | number = (key) => key,
   ) {
-    const { keys, options } = beginning;
-    this.#groups = [...grouped(keys, options.groupOfKey).values()].map((own) => ({
-      inUse: own.map(unwritten),
+    const { keys, options } = loadContext;
+    this.#groups = [...grouped(keys, options.groupOfKey).values()].map((keysOfGroup) => ({
+      inUse: keysOfGroup.map(newKeyState),
       retired: [],
     }));
     this.#successorOf = keySuccessors(keys, options.groupOfKey);
@@ -79,7 +93,10 @@ export class Transactions {
     return this.#groups.flatMap(({ retired, inUse }) => [...retired, ...inUse].map(({ key }) => key));
   }
 
-  /** The keys that require a write and a read. A new key may be unwritten, but a whole group may not. */
+  /**
+   * The keys of which a run must show a write and a read. A new key may still be unwritten, so only written keys count.
+   * But if a whole group has none, all its keys do, and the run falls short.
+   */
   get requiredKeys(): readonly string[] {
     return this.#groups.flatMap(({ retired, inUse }) => {
       const written = [...retired, ...inUse].filter(({ acknowledged }) => acknowledged > 0);
@@ -87,17 +104,18 @@ export class Transactions {
     });
   }
 
+  /** Creates the `TaskSource` of the load. */
   readonly source = (random: Random) => ({
     read: () => this.#draw(random, true),
     write: () => this.#draw(random, false),
   });
 
-  /** A transaction of these steps. Each names its key by its place among the first group's keys in use. */
-  scripted(steps: readonly (readonly [action: "read" | "write", place: number])[]): Task {
+  /** Creates a transaction of fixed steps. Each step names its key by an index into the first group's keys in use. */
+  scripted(steps: readonly (readonly [action: "read" | "write", keyIndex: number])[]): Task {
     const [group = { inUse: [], retired: [] }] = this.#groups;
     const written: KeyState[] = [];
-    const input = steps.flatMap(([action, place]): readonly MicroOperation[] => {
-      const state = group.inUse[place % group.inUse.length];
+    const input = steps.flatMap(([action, keyIndex]): readonly MicroOperation[] => {
+      const state = group.inUse[keyIndex % group.inUse.length];
       if (state === undefined) return [];
       if (action === "write") written.push(state);
       return [this.#step(state, action === "read")];
@@ -106,25 +124,31 @@ export class Transactions {
   }
 
   #draw(random: Random, isReadOnly: boolean): Task {
-    const { own, options } = this.beginning;
+    const { numberOption, options } = this.loadContext;
     const pick = pickerOf(options);
     const group = random.pick(this.#groups);
-    const length = random.integer(own("min_steps"), own("max_steps"));
-    const read: KeyState[] = [];
+    const length = random.integer(numberOption("min_steps"), numberOption("max_steps"));
+
+    const keysRead: KeyState[] = [];
     const written: KeyState[] = [];
-    const steps = Array.from({ length }, (_, place): MicroOperation => {
-      const mustWrite = place === length - 1 && written.length === 0;
-      const isRead = isReadOnly || (!mustWrite && random.chance(own("read_share")));
-      const isUpdate = !isRead && read.length > 0 && random.chance(updateShare);
-      const state = isUpdate ? random.pick(read) : pick(random, group.inUse);
-      (isRead ? read : written).push(state);
+    const steps = Array.from({ length }, (_, index): MicroOperation => {
+      const mustWrite = index === length - 1 && written.length === 0;
+      const isRead = isReadOnly || (!mustWrite && random.chance(numberOption("read_share")));
+      const isUpdate = !isRead && keysRead.length > 0 && random.chance(updateShare);
+      const state = isUpdate ? random.pick(keysRead) : pick(random, group.inUse);
+      if (isRead) keysRead.push(state);
+      else written.push(state);
       return this.#step(state, isRead);
     });
+
     return this.#task(group, steps, written);
   }
 
   #step(state: KeyState, isRead: boolean): MicroOperation {
-    return isRead ? ["r", this.keyOf(state.key), null] : [this.action, this.keyOf(state.key), (state.lastValue += 1)];
+    if (isRead) return ["r", this.keyOf(state.key), null];
+
+    state.lastValue += 1;
+    return [this.action, this.keyOf(state.key), state.lastValue];
   }
 
   #task(group: GroupKeys, steps: readonly MicroOperation[], written: readonly KeyState[]): Task {
@@ -137,19 +161,24 @@ export class Transactions {
     };
   }
 
+  /** Counts an acknowledged write, and retires the key at its limit. */
   #acknowledge({ inUse, retired }: GroupKeys, state: KeyState): void {
     state.acknowledged += 1;
-    if (state.acknowledged !== this.beginning.own("retire_after")) return;
-    inUse[inUse.indexOf(state)] = unwritten(this.#successorOf(state.key));
+    if (state.acknowledged !== this.loadContext.numberOption("retire_after")) return;
+
+    inUse[inUse.indexOf(state)] = newKeyState(this.#successorOf(state.key));
     retired.push(state);
   }
 }
 
-const replaced = "transactions must meet contended_transactions instead";
+const whyWaived = "transactions must meet contended_transactions instead";
 
 const levelsWithRealTime = ["strict-serializable", "strong-snapshot-isolation"];
 
-/** What transactions cannot see. `checksDurability`: the final reads must show each acknowledged write, at any level. */
+/**
+ * Returns the fields of a workload that say which bugs its transactions cannot reveal. `checksDurability` means that the
+ * final reads must show each acknowledged write, at any isolation level.
+ */
 export function limitsOfTransactions(model: TransactionModel, checksDurability = model === "list-append") {
   const notTested = (level = "strict-serializable"): MissedBugs => {
     if (levelsWithRealTime.includes(level)) return {};
@@ -172,20 +201,27 @@ function transactionWorkload(name: TransactionModel, action: "append" | "w", des
       ...limitsOfTransactions(name),
       createsKeys: true,
       readsOf,
-      requirementsBeyond: { mean_concurrency: replaced, ...withoutStaleReads(replaced) },
+      requirementsBeyond: { mean_concurrency: whyWaived, ...withoutStaleReads(whyWaived) },
     },
     table,
-    (beginning) => {
-      const { options, own } = beginning;
-      const transactions = new Transactions(action, beginning);
+    (loadContext) => {
+      const { options, numberOption } = loadContext;
+      const transactions = new Transactions(action, loadContext);
       return {
-        load: new TaskLoad(transactions.source, beginning, name, own("read_only_share"), own("burst")),
+        load: new TaskLoad(
+          transactions.source,
+          loadContext,
+          name,
+          numberOption("read_only_share"),
+          numberOption("burst"),
+        ),
         keys: () => transactions.requiredKeys,
         finalReads: (boundMs, without) =>
           finalReads(readsOf(transactions.allKeys, options), options.nodes, boundMs, without),
       };
     },
-    (own) => (own("min_steps") > own("max_steps") ? ["workload option min_steps is more than max_steps"] : []),
+    (numberOption) =>
+      numberOption("min_steps") > numberOption("max_steps") ? ["workload option min_steps is more than max_steps"] : [],
   );
 }
 

@@ -1,37 +1,52 @@
-// One id sequence per key. A client that increments it by cas owns the new id. Nearly every
-// operation is a contended cas, and an id granted twice is an obvious violation.
+// The workload `unique-ids`, for a store that has only get, put and cas. Each key holds the last id of a sequence
+// (objects.ts). A client that increments it by cas owns the new id. Nearly every operation is a contended cas, and an id
+// that is granted twice is an obvious violation.
 import { describeAnswers, getOrCreate, sequencesOf, violationAt } from "../checker/index.js";
 import type { Recorded, Violation } from "../checker/index.js";
 import { judgeDerived } from "./derived.js";
-import { numberIn, objectText, swap, swapsThat, transitionsOf, type Change, type Transition } from "./objects.js";
+import {
+  parseNumber,
+  objectText,
+  swap,
+  swapsWithEffect,
+  transitionsOf,
+  type Change,
+  type Transition,
+} from "./objects.js";
 import { nativeIds } from "./native/collections.js";
 import { objectWorkload } from "./object-workload.js";
 import { checkRising } from "./rising.js";
 import type { Workload } from "./workload.js";
 
-const maxShown = 5;
+const maxViolations = 5;
 
 type Id = Transition<number>;
 
 function check(run: Recorded) {
-  const ids = transitionsOf(sequencesOf(run).operations, numberIn);
-  const granted = swapsThat(ids, "done");
-  const unknown = swapsThat(ids, "unknown").length;
-  const rising = checkRising("unique-ids", "stale read", "from", [...granted, ...ids.filter(({ isRead }) => isRead)]);
+  const ids = transitionsOf(sequencesOf(run).operations, parseNumber);
+  const granted = swapsWithEffect(ids, "done");
+  const unknown = swapsWithEffect(ids, "unknown").length;
+  const reads = ids.filter(({ isRead }) => isRead);
+  const rising = checkRising("unique-ids", "stale read", "from", [...granted, ...reads]);
   const twice = grantedTwice(granted);
-  const message = `${granted.length} ids were handed out, ${new Set(granted.map(nameOf)).size} of them different; ${unknown} tries are indeterminate.`;
+
+  const different = new Set(granted.map(identityOf)).size;
+  const message = `${granted.length} ids were handed out, ${different} of them different; ${unknown} tries are indeterminate.`;
   const details = { ids: granted.length, unknown, compared: rising.compared };
-  return judgeDerived("unique-ids", [twice, rising], { done: granted.length, what: "id", message, details });
+  const counts = { acknowledged: granted.length, changeName: "id", message, details };
+  return judgeDerived("unique-ids", [twice, rising], counts);
 }
 
-const nameOf = ({ object, to }: Id): string => JSON.stringify([object, to]);
+/** Ids need only be unique within their sequence, so the sequence is a part of their identity. */
+const identityOf = ({ object, to }: Id): string => JSON.stringify([object, to]);
 
 function grantedTwice(granted: readonly Id[]): { readonly violations: readonly Violation[] } {
   const owners = new Map<string, Id>();
   const violations: Violation[] = [];
   for (const id of granted) {
-    const first = getOrCreate(owners, nameOf(id), () => id);
-    if (first === id || violations.length >= maxShown) continue;
+    const first = getOrCreate(owners, identityOf(id), () => id);
+    if (first === id || violations.length >= maxViolations) continue;
+
     const message = `Id ${id.to} was handed out twice: ${describeAnswers(first.operation, id.operation).join(", and ")}.`;
     violations.push(violationAt("forked CAS", ["unique-ids", "twice"], [first.operation, id.operation], message));
   }
@@ -45,7 +60,7 @@ export const uniqueIds: Workload = objectWorkload({
   native: nativeIds,
   readShare: 0.15,
   options: [],
-  empty: () => "0",
+  initialContent: () => "0",
   prefers: { keys: 4 },
   isContended: true,
   checker: {
@@ -54,10 +69,12 @@ export const uniqueIds: Workload = objectWorkload({
     check,
   },
   writer({ random }) {
-    const raise: Change = ({ made, rest }) => {
-      const last = numberIn(rest);
-      return last === null ? null : objectText(made, `${last + 1}`);
+    const raise: Change = ({ objectId, content }) => {
+      const last = parseNumber(content);
+      return last === null ? null : objectText(objectId, `${last + 1}`);
     };
+
+    // Most tasks skip the read, and expect the value that was last seen.
     return (key, known) => swap(key, raise, random.chance(0.8) ? known : null);
   },
 });

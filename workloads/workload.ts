@@ -1,4 +1,6 @@
-// A workload: what clients do, and what makes its answers right or wrong.
+// A workload says what the clients do, and what makes their answers right or wrong. A `Workload` is a fixed description.
+// For each run, its `create` returns a `WorkloadRun` with two generators: the load, which runs during the faults, and
+// the final reads, which follow after the system has recovered.
 import type { Checker, RequirementsBeyond, IsolationLevel, WorkloadSetup } from "../checker/index.js";
 import type { ClientRequest, GroupLayout, NodeName, Signatures } from "../cluster/index.js";
 import { transactionFunction, type JsonValue, type Operation } from "../history/index.js";
@@ -6,19 +8,20 @@ import type { Generator } from "./generator.js";
 
 /** Everything a workload may depend on besides the seed. */
 export interface WorkloadOptions {
-  /** Those that get clients (`System.servers`). Faults target the members of `groups`. */
+  /** The nodes that get clients (`System.servers`). Faults target the members of `groups`. */
   readonly nodes: readonly NodeName[];
   readonly groups: readonly GroupLayout[];
-  /** `System.groupOfKey` with these groups. */
+  /** Returns the number of the group that serves a key. */
   readonly groupOfKey: (key: JsonValue) => number;
-  /** Threads; at least the number of nodes, so that the final reads reach every node. */
+  /** The number of threads. It is at least the number of nodes, so that the final reads reach every node. */
   readonly concurrency: number;
+  /** The number of keys. */
   readonly keys: number;
-  /** No thread is kept for reads. Default: false. */
+  /** If true, no thread is kept for reads only. Default: false. */
   readonly allThreadsWrite?: boolean;
-  /** The model that the run requires, if its plan names one. */
+  /** The consistency model that the run requires, if its plan names one. */
   readonly consistency?: string | undefined;
-  /** Mean arrivals a second over all threads; open loop. Infinity for `--rate max`. */
+  /** The mean number of operations that become due in a second, over all threads. Infinity for `--rate max`. */
   readonly ratePerS: number;
   readonly timeLimitMs: number;
   readonly operationTimeoutMs: number;
@@ -28,6 +31,7 @@ export interface WorkloadOptions {
   readonly own: { readonly [name: string]: JsonValue };
 }
 
+/** The state of a workload in one run. */
 export interface WorkloadRun {
   /** The run's keys, including any created so far. The final reads cover all of them. */
   readonly keys: readonly JsonValue[];
@@ -38,55 +42,64 @@ export interface WorkloadRun {
   readonly setup?: WorkloadSetup | undefined;
 }
 
+/** The least work that a run must have done to be valid. */
 export interface WorkloadRequirements {
   readonly completedOperations: number;
   readonly operationsPerNode: number;
 }
 
 /**
- * A sentence for each id, which every run lists as not tested. With `lost-writes`, no fault tests recovery, fsyncs
- * or disks either. docs/verdict.md#what-a-run-has-tested has the other ids of Minos, and you may add your own.
+ * The bugs that a workload cannot find: for each id, such as `stale-reads`, a sentence that says why. Every run lists
+ * them as not tested. With `lost-writes`, no fault tests recovery, fsyncs or disks either.
+ * docs/verdict.md#what-a-run-has-tested has the other ids of Minos, and you may add your own.
  */
 export type MissedBugs = Readonly<Record<string, string>>;
 
 export interface Workload {
   readonly name: string;
   readonly description: string;
-  /** Judges its answers. */
+  /** Judges the history of a run. */
   readonly checker: Checker;
+  /** The functions of the client that the workload calls. */
   readonly functions: readonly string[];
   /** The functions that change nothing. Default: `get`. */
   readonly reads?: readonly string[];
   /** The functions that replace a value without showing it, and so hide the loss of an earlier write. Default: `put`. */
   readonly overwrites?: readonly string[];
-  /** The bugs that its checker misses. A function gets the consistency model of the run. Default: none. */
+  /** The bugs that the checker misses. A function gets the consistency model of the run. Default: none. */
   readonly notTested?: MissedBugs | ((consistency: string | undefined) => MissedBugs);
-  /** What its own functions store and answer, and what counts as their effect. `declareFunctions` gives this, `functions` and `reads`. */
+  /** What the functions store and answer, and what counts as their effect. `declareFunctions` creates this field. */
   readonly signatures?: Signatures;
   /**
    * What is wrong with the form of an operation in a file, or null. With this and a checker that has a `model`,
    * `minos check` judges the stored histories of a built-in workload.
    */
   readonly problemOfOperation?: (operation: Operation) => string | null;
-  /** Its form for a system whose client has functions for these objects. `formOf` chooses. */
+  /** A variant that calls a system's own functions, such as `set-add`, in place of cas. `formOf` chooses between both. */
   readonly native?: Workload;
   /** The workload creates keys while it runs, so they are known only at the end. */
   readonly createsKeys?: boolean;
   /** The requests that read these keys at the end. Default: a `get` of each. */
   readonly readsOf?: (keys: readonly JsonValue[], options: WorkloadOptions) => readonly ClientRequest[];
-  /** Its final reads depend on their answers. So they also follow listed operations, in place of `readsOf`. */
+  /**
+   * Set if the final reads depend on their own answers, so that no fixed list can stand for them. A run that replays a
+   * list of operations then also ends with the workload's final reads, in place of `readsOf`.
+   */
   readonly hasOwnFinalReads?: true;
-  /** A request is legal only after certain answers. So no list can replace its load: it could accuse a correct system. */
+  /**
+   * Set if a request is legal only after certain answers. A fixed list of operations must then not replace the load,
+   * because it could accuse a correct system.
+   */
   readonly dependsOnAnswers?: true;
-  /** It writes the same few values, so a few indeterminate writes explain every read. A hunt does not draw it. */
+  /** Set if the load writes the same few values, so that a few indeterminate writes explain every read. Hunts skip it. */
   readonly repeatsValues?: boolean;
-  /** Its checker accuses a system with a weaker level. A hunt draws it only if the system claims this one. */
+  /** The weakest isolation level that passes the checker. A hunt draws the workload only if the system claims it. */
   readonly needsIsolation?: IsolationLevel;
-  /** Its own options: default and meaning of each. */
+  /** The options that only this workload has, with the default and the meaning of each. */
   readonly ownOptions: readonly { readonly name: string; readonly default: JsonValue; readonly meaning: string }[];
   /** Overrides the plan's defaults, but not the user's choices. */
   readonly prefers?: { readonly keys?: number; readonly nodes?: number };
-  /** A fixed schedule (faults as JSON) that replaces the drawn one; null: the plan decides. */
+  /** Returns a fixed schedule (faults as JSON) that replaces the drawn one. With null, the plan decides the faults. */
   readonly ownFaults: ((options: WorkloadOptions) => readonly JsonValue[]) | null;
   /** The minimum work of a meaningful run, if that does not follow from rate and time. */
   readonly requirements?: (options: WorkloadOptions) => WorkloadRequirements;
@@ -94,6 +107,7 @@ export interface Workload {
   readonly requirementsBeyond?: RequirementsBeyond;
   /** Returns one sentence for each problem with the options. */
   problems(options: WorkloadOptions): readonly string[];
+  /** Creates the generators of one run. */
   create(options: WorkloadOptions, seed: number): WorkloadRun;
 }
 

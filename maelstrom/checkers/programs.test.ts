@@ -10,10 +10,8 @@ import { checkReplies, measureMessages } from "./replies.js";
 type Case = readonly [claim: string, rows: readonly Row[], expected: string | boolean];
 
 describe("an eventual set", () => {
-  const [add, addToo]: readonly [Row, Row] = [
-    [0, "add", 1],
-    [0, "add", 2],
-  ];
+  const add: Row = [0, "add", 1];
+  const addToo: Row = [0, "add", 2];
   test.each<Case>([
     ["may be stale during the load, and repeat elements", [add, [1, "get", null, []], ...last([1], [1, 1])], true],
     ["may drop an unanswered addition everywhere", [[0, "add", 1, null, "info"], ...last([], [])], true],
@@ -124,10 +122,8 @@ test("ids differ by their text, also beyond 53 bits", () => {
 });
 
 describe("replies", () => {
-  const [silent, fine]: readonly [Row, Row] = [
-    [0, "add", 1, null, "info"],
-    [1, "add", 2],
-  ];
+  const silent: Row = [0, "add", 1, null, "info"];
+  const fine: Row = [1, "add", 2];
   const detail = { mistake: "no-reply", message: "n0 did not answer", thread: 0 };
   const complaint = { type: "node", node: "n0", what: "protocol-error", expected: false, time: 5e9, detail } as const;
   test.each([

@@ -152,8 +152,8 @@ export const kafka = programWorkload(
     converges: true,
     overlaps: true,
   },
-  ({ options, own }) => {
-    const logs = new Logs(options.keys, own(retireAfter.name));
+  ({ options, numberOption }) => {
+    const logs = new Logs(options.keys, numberOption(retireAfter.name));
     return {
       source: logs.source,
       readShare: 0.5,

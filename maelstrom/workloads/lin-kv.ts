@@ -81,8 +81,8 @@ export const linKv = programWorkload(
     overlaps: true,
     options: [freezeAfter],
   },
-  ({ options, own }) => ({
-    source: (random) => registers(random, options.keys, own(freezeAfter.name)),
-    readShare: own(freezeAfter.name) === 0 ? 0.4 : 0.55,
+  ({ options, numberOption }) => ({
+    source: (random) => registers(random, options.keys, numberOption(freezeAfter.name)),
+    readShare: numberOption(freezeAfter.name) === 0 ? 0.4 : 0.55,
   }),
 );

@@ -10,9 +10,9 @@ import {
   shapeOptions,
   TaskLoad,
   wholeNumber,
-  type Beginning,
+  type LoadContext,
   type Generator,
-  type OwnOption,
+  type OptionDeclaration,
   type TaskSource,
   type Workload,
   type WorkloadOptions,
@@ -46,7 +46,7 @@ interface About
     Pick<ProgramWorkload, "name" | "description" | "checker" | "calls">,
     Partial<Pick<ProgramWorkload, "timeoutMs" | "needsTopology" | "converges" | "dependsOnAnswers">>,
     Pick<Workload, "reads" | "overwrites" | "notTested"> {
-  readonly options?: readonly OwnOption[];
+  readonly options?: readonly OptionDeclaration[];
   /** What counts as the effect of each function that no other workload has. */
   readonly effects?: Readonly<Record<string, Effect>>;
   /** Requests start in pairs, because a fast program would never see two at once. */
@@ -68,18 +68,18 @@ export function programWorkload(
     converges = false,
     ...about
   }: About,
-  begin: (beginning: Beginning) => ProgramLoad,
+  begin: (loadContext: LoadContext) => ProgramLoad,
 ): ProgramWorkload {
   const requirements = (asked: WorkloadOptions) => ({ completedOperations: minCompleted(asked), operationsPerNode: 0 });
   const table = [...options, ...shapeOptions, { ...burstOption, default: overlaps ? 2 : 1 }];
   const signatures = new Map(Object.entries(effects).map(([name, effect]) => [name, { effect }]));
   const head = { ...about, functions: Object.keys(calls), signatures, checker: explained(about.checker), requirements };
-  const workload = generatedWorkload(head, table, (beginning) => {
-    const { source, readShare, endsWith, finalReads: last = () => finalReads([], [], 0) } = begin(beginning);
-    const allWrite = { ...beginning, options: { ...beginning.options, allThreadsWrite: true } };
-    const load = new TaskLoad(source, allWrite, about.name, readShare, beginning.own("burst"));
+  const workload = generatedWorkload(head, table, (loadContext) => {
+    const { source, readShare, endsWith, finalReads: last = () => finalReads([], [], 0) } = begin(loadContext);
+    const allWrite = { ...loadContext, options: { ...loadContext.options, allThreadsWrite: true } };
+    const load = new TaskLoad(source, allWrite, about.name, readShare, loadContext.numberOption("burst"));
     return {
-      load: endsWith === undefined ? load : endingWith(endsWith, load, beginning.options),
+      load: endsWith === undefined ? load : endingWith(endsWith, load, loadContext.options),
       keys: () => [],
       finalReads: last,
     };

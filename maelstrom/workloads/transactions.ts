@@ -2,7 +2,7 @@
 import { isolation } from "../../checker/index.js";
 import type { Random } from "../../common/index.js";
 import type { TransactionModel } from "../../history/index.js";
-import { limitsOfTransactions, stepOptions, Transactions, type Beginning, type Task } from "../../workloads/index.js";
+import { limitsOfTransactions, stepOptions, Transactions, type LoadContext, type Task } from "../../workloads/index.js";
 import { calls } from "../cluster/calls.js";
 import { atOnce, inTurn, programWorkload, retireAfter, type ProgramLoad } from "./load.js";
 
@@ -13,12 +13,14 @@ const crossingShare = 0.15;
 /** In a shorter load, it may happen that no two transactions meet. */
 const fewTransactions = 100;
 
-function loadOf(action: "append" | "w", beginning: Beginning): ProgramLoad {
-  const { options } = beginning;
-  const own = (name: string): number =>
-    action === "append" && name === retireAfter.name ? Math.min(longestList, beginning.own(name)) : beginning.own(name);
-  const transactions = new Transactions(action, { ...beginning, own }, (key) => Number(key.slice(1)));
-  const allows = (steps: number): boolean => own("min_steps") <= steps && steps <= own("max_steps");
+function loadOf(action: "append" | "w", loadContext: LoadContext): ProgramLoad {
+  const { options } = loadContext;
+  const numberOption = (name: string): number =>
+    action === "append" && name === retireAfter.name
+      ? Math.min(longestList, loadContext.numberOption(name))
+      : loadContext.numberOption(name);
+  const transactions = new Transactions(action, { ...loadContext, numberOption }, (key) => Number(key.slice(1)));
+  const allows = (steps: number): boolean => numberOption("min_steps") <= steps && steps <= numberOption("max_steps");
   const crossing = (place: number): Task =>
     transactions.scripted([
       ["write", place],
@@ -39,7 +41,7 @@ function loadOf(action: "append" | "w", beginning: Beginning): ProgramLoad {
     atOnce(Array.from({ length: threads }, () => transactions.scripted(actions.map((one) => [one, 0])).first));
   return {
     source,
-    readShare: own("read_only_share"),
+    readShare: numberOption("read_only_share"),
     // So a short load ends with updates of one key through all nodes at once, and then with reads of it.
     finalReads: () => (writes < fewTransactions && allows(2) ? inTurn(each("read", "write"), each("read")) : inTurn()),
   };
@@ -57,7 +59,7 @@ const transactionsOver = (model: TransactionModel, action: "append" | "w", descr
       options: stepOptions.map((option) => (option.name === retireAfter.name ? retireAfter : option)),
       overlaps: true,
     },
-    (beginning) => loadOf(action, beginning),
+    (loadContext) => loadOf(action, loadContext),
   );
 
 export const listAppend = transactionsOver("list-append", "append", "Transactions read lists and append to them.");

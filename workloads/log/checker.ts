@@ -1,4 +1,11 @@
-// The checker of logs with offsets. The anomalies are those of "Jepsen: Redpanda 21.10.1" (2022).
+// The checker of Kafka-like logs, in which `send` appends a message and returns its offset, and `poll` reads from an
+// offset. The anomalies are those of "Jepsen: Redpanda 21.10.1" (2022). The check has three stages:
+//
+// 1. logs.ts collects all answers, and finds those that contradict each other.
+// 2. transactions.ts judges what only the whole history shows about transactions.
+// 3. coverage.ts and transaction-coverage.ts ask whether the polls have shown every message that they must show.
+//
+// Each stage reports to anomalies.ts, which writes the violations.
 import {
   endOf,
   getOrCreate,
@@ -11,11 +18,11 @@ import {
   type Recorded,
 } from "../../checker/index.js";
 import { countWhile, plural } from "../../common/index.js";
-import { itemAt, filter } from "../../history/index.js";
+import { itemAt, filter, type Operation } from "../../history/index.js";
 import { judgeCoverage } from "./coverage.js";
 import { isPolled } from "./log.js";
 import { Logs } from "./logs.js";
-import { offsetLogName as name } from "./mistakes.js";
+import { offsetLogName as name } from "./anomalies.js";
 import { judgeFinalPolls, judgeUnplaced } from "./transaction-coverage.js";
 import { judgeTransactions } from "./transactions.js";
 import { entriesOf } from "./operations.js";
@@ -23,27 +30,34 @@ import { entriesOf } from "./operations.js";
 export function checkOffsetLog(run: Recorded): CheckerResult {
   const logs = new Logs(sequencesOf(run).operations).catchUp();
   if (logs.problem !== null) return resultOf(name, [], undefined, [unknownReason("answers-malformed", logs.problem)]);
+
   judgeCommits(logs);
-  const whole = judgeTransactions(logs);
+  const ofTransactions = judgeTransactions(logs);
   judgeUnplaced(logs);
   const isConsistent = logs.violations.length === 0;
-  const end = logs.maxSteps >= 0 ? judgeFinalPolls(logs, run) : null;
-  const unknownReasons = [...(end?.unknown ?? []), ...judgeCoverage(logs, run), ...whole.unknown];
-  const warnings = [...whole.warnings, ...(end?.warnings ?? [])];
-  const shown = logs.all.map(({ records }) => records.filter((one) => one.isAcknowledged && isPolled(one)).length);
-  const total = shown.reduce((sum, count) => sum + count, 0);
-  const read = shown.filter((count) => count > 0).length;
-  if (total === 0 && unknownReasons.length === 0)
+
+  const ofFinalPolls = logs.hasTransactions ? judgeFinalPolls(logs, run) : null;
+  const unknownReasons = [...(ofFinalPolls?.unknown ?? []), ...judgeCoverage(logs, run), ...ofTransactions.unknown];
+  const warnings = [...ofTransactions.warnings, ...(ofFinalPolls?.warnings ?? [])];
+
+  const polledByLog = logs.all.map(
+    ({ records }) => records.filter((record) => record.isAcknowledged && isPolled(record)).length,
+  );
+  const polledMessages = polledByLog.reduce((sum, count) => sum + count, 0);
+  const polledLogs = polledByLog.filter((count) => count > 0).length;
+  if (polledMessages === 0 && unknownReasons.length === 0)
     unknownReasons.push(unknownReason("no-observation", "no send was acknowledged"));
+
   return {
     ...resultOf(name, logs.violations, undefined, isConsistent ? unknownReasons : []),
-    message: `Polls showed ${plural(total, "acknowledged message")} in ${plural(read, "log")}.`,
+    message: `Polls showed ${plural(polledMessages, "acknowledged message")} in ${plural(polledLogs, "log")}.`,
     ...(warnings.length === 0 ? {} : { warnings }),
-    // Without a contradiction, the violation rests on a time limit.
+    // If no answers contradict each other, a violation only says that a message did not appear within a time limit.
     ...(isConsistent && logs.violations.length > 0 ? { isBoundByTime: true } : {}),
   };
 }
 
+/** The state of the check for each history that is still growing, so that each answer is read only once. */
 const growing = new WeakMap<object, Logs>();
 
 /**
@@ -62,26 +76,48 @@ export const offsetLog = withModel(name, {
   },
 });
 
-/** Maelstrom's committed offsets. One may be old, but it must not let a new consumer skip a message. */
-function judgeCommits(logs: Logs): void {
-  const commits = new Map<string, { readonly callNs: number; readonly highest: number }[]>();
-  for (const { function: name, outcome, input, callNs } of logs.ofKind("commit")) {
-    if (name !== "commit" || outcome === "fail") continue;
+/** The call of a commit, and the highest offset of one log that this commit or an earlier one has named. */
+interface Commit {
+  readonly callNs: number;
+  readonly highest: number;
+}
+
+/** For each log, the commits that may have taken effect, in the order of their calls. */
+function commitsByKey(logs: Logs): ReadonlyMap<string, readonly Commit[]> {
+  const byKey = new Map<string, Commit[]>();
+  for (const { function: functionName, outcome, input, callNs } of logs.ofKind("commit")) {
+    if (functionName !== "commit" || outcome === "fail") continue;
+
     for (const [key, offset] of entriesOf(input)) {
-      const own = getOrCreate(commits, key, () => []);
-      own.push({ callNs, highest: Math.max(Number(offset), own.at(-1)?.highest ?? -Infinity) });
+      const commits = getOrCreate(byKey, key, () => []);
+      commits.push({ callNs, highest: Math.max(Number(offset), commits.at(-1)?.highest ?? -Infinity) });
     }
   }
-  for (const list of filter(logs.ofKind("commit"), (one) => one.function === "list-committed" && one.outcome === "ok"))
-    for (const [key, listed] of entriesOf(list.output)) {
-      const own = commits.get(key) ?? [];
-      const begun = countWhile(own.length, (at) => itemAt(own, at).callNs <= (list.returnNs ?? Infinity));
-      const highest = own[begun - 1]?.highest ?? -1;
-      const next = logs.logOf(key).from(highest + 1);
+  return byKey;
+}
+
+/**
+ * Judges the committed offsets of Maelstrom's workload. An offset that `list-committed` returns may be old, but it must
+ * not be so high that a new consumer would skip a message.
+ */
+function judgeCommits(logs: Logs): void {
+  const byKey = commitsByKey(logs);
+  const isListing = ({ function: functionName, outcome }: Operation): boolean =>
+    functionName === "list-committed" && outcome === "ok";
+
+  for (const listing of filter(logs.ofKind("commit"), isListing)) {
+    const returnNs = listing.returnNs ?? Infinity;
+    for (const [key, listed] of entriesOf(listing.output)) {
+      const commits = byKey.get(key) ?? [];
+      const begun = countWhile(commits.length, (index) => itemAt(commits, index).callNs <= returnNs);
+      const highest = commits[begun - 1]?.highest ?? -1;
+      const uncommitted = logs.logOf(key).recordFrom(highest + 1);
       // Some programs list the first offset that is not committed, so the listed one is not skipped.
-      if (next === undefined || typeof listed !== "number" || listed <= next.offset) continue;
+      if (uncommitted === undefined || typeof listed !== "number" || listed <= uncommitted.offset) continue;
+
       const committed = highest < 0 ? "no client had committed any" : `clients had committed at most ${highest}`;
-      const message = `${nodeOf(list)} lists offset ${listed} as committed (${endOf(list)}), but ${committed}. A new consumer would skip offset ${next.offset}.`;
-      logs.mistakes.commit(logs.logOf(key), list, message);
+      const message = `${nodeOf(listing)} lists offset ${listed} as committed (${endOf(listing)}), but ${committed}. A new consumer would skip offset ${uncommitted.offset}.`;
+      logs.anomalies.reportWrongCommit(logs.logOf(key), listing, message);
     }
+  }
 }

@@ -1,5 +1,6 @@
-// Whether the polls have shown all that they must. A poll may be stale or short, so a message that
-// they do not reach is lost only if they still end before it after a long time.
+// Judges whether the polls have shown every message that they must show. A poll may be stale, or return only a few
+// messages. So a message that no poll reaches is not yet known to be lost, and makes the result unknown. The message
+// counts as lost only if a poll that should begin with it is still empty after a long time.
 import {
   unknownReason,
   grouped,
@@ -16,100 +17,135 @@ import { isPolled, type Log, type LogRecord } from "./log.js";
 import type { Logs } from "./logs.js";
 import { batchesOf } from "./operations.js";
 
-/** As long as Maelstrom lets its nodes converge. */
+/** How long a message may stay invisible before it counts as lost. Maelstrom lets its nodes converge for as long. */
 export const patienceNs = 10e9;
 
-/** What one final poll covers of one log. */
-interface Stretch {
+/** The offsets of one log that one final poll covers. */
+interface PolledRange {
   readonly log: Log;
+  /** The poll, without its output. */
   readonly poll: Operation;
+  /** The offset that the poll asked for. */
   readonly from: number;
-  /** The last offset that it shows, if any. */
+  /** The last offset that the poll shows, if any. */
   readonly last: number | undefined;
 }
 
-interface Ending {
+/** The final reads of a history. */
+interface FinalPhase {
   readonly logs: Logs;
+  /** The whole history. */
   readonly operations: Sequence<Operation>;
-  /** When the final reads began. */
+  /** When the final reads began. Infinity if the history has none. */
   readonly beganNs: number;
-  /** The index of their first operation. */
-  readonly first: number;
-  readonly stretches: ReadonlyMap<Log, readonly Stretch[]>;
+  /** The index of the first operation of the final reads. */
+  readonly firstIndex: number;
+  readonly ranges: ReadonlyMap<Log, readonly PolledRange[]>;
 }
 
-/** Returns the unknown reasons, and adds a lost message to the mistakes. */
+/** Returns the reasons why the result is unknown, and reports a lost message to `logs.anomalies`. */
 export function judgeCoverage(logs: Logs, run: Recorded): readonly UnknownReason[] {
+  const phase = finalPhaseOf(logs, run);
+  const pollsEachNode = phase.beganNs !== Infinity && run.finalReads !== false && !logs.hasMultiLogPolls;
+  return pollsEachNode ? judgeEachNode(phase, run) : judgeAnyPoll(phase);
+}
+
+function finalPhaseOf(logs: Logs, run: Recorded): FinalPhase {
   const { operations, others } = sequencesOf(run);
   const beganNs = startOfPhase(others, "final-read") ?? Infinity;
-  const first = countWhile(operations.length, (index) => (operations.at(index)?.callNs ?? 0) < beganNs);
-  const stretches: Stretch[] = [];
-  for (let index = first, poll; (poll = operations.at(index)) !== undefined; index++)
-    for (const { key, from, pairs } of poll.function === "poll" ? batchesOf(poll) : [])
-      if (from !== null)
-        stretches.push({ log: logs.logOf(key), poll: { ...poll, output: null }, from, last: pairs.at(-1)?.[0] });
-  const ending = { logs, operations, beganNs, first, stretches: grouped(stretches, ({ log }) => log) };
-  const readsAll = beganNs !== Infinity && run.finalReads !== false && !logs.hasPollsOfSeveral;
-  return readsAll ? throughEachNode(ending, run) : throughAnyPoll(ending);
+  const firstIndex = countWhile(operations.length, (index) => (operations.at(index)?.callNs ?? 0) < beganNs);
+
+  const ranges: PolledRange[] = [];
+  for (let index = firstIndex; index < operations.length; index++) {
+    const poll = operations.at(index);
+    if (poll?.function !== "poll") continue;
+
+    for (const { key, from, pairs } of batchesOf(poll)) {
+      if (from === null) continue;
+      ranges.push({ log: logs.logOf(key), poll: { ...poll, output: null }, from, last: pairs.at(-1)?.[0] });
+    }
+  }
+  return { logs, operations, beganNs, firstIndex, ranges: grouped(ranges, ({ log }) => log) };
 }
 
-/** The rule of Jepsen and Maelstrom: some poll must show each acknowledged message. */
-function throughAnyPoll(ending: Ending): readonly UnknownReason[] {
-  const unseen = ending.logs.all.flatMap((log) =>
+/** Applies the rule of Jepsen and Maelstrom: some poll must show each acknowledged message. */
+function judgeAnyPoll(phase: FinalPhase): readonly UnknownReason[] {
+  const unseen = phase.logs.all.flatMap((log) =>
     log.records.filter((record) => record.isAcknowledged && !isPolled(record)).map((record) => ({ log, record })),
   );
-  const [oldest] = unseen.toSorted((one, other) => one.record.by - other.record.by);
+  const [oldest] = unseen.toSorted((one, other) => one.record.operationIndex - other.record.operationIndex);
   if (oldest === undefined) return [];
+
+  // Only the node that acknowledged the message is certain to know of it.
   const { log, record } = oldest;
-  const node = ending.operations.at(record.by)?.node;
-  const own = ending.stretches.get(log)?.filter(({ poll }) => poll.node === node && poll.outcome === "ok");
-  judgeUnseen(ending.logs, record, own ?? [], ending.beganNs);
-  const message = `no poll shows ${unseen.length} of the acknowledged messages, such as ${named(log, record)}: they are lost, or very late`;
+  const node = phase.operations.at(record.operationIndex)?.node;
+  const rangesOfNode = phase.ranges.get(log)?.filter(({ poll }) => poll.node === node && poll.outcome === "ok");
+  judgeUnseen(phase.logs, record, rangesOfNode ?? [], phase.beganNs);
+
+  const message = `no poll shows ${unseen.length} of the acknowledged messages, such as ${describeRecord(log, record)}: they are lost, or very late`;
   return [{ code: "not-settled", message }];
 }
 
-/** The final polls through each node must show each message that was acknowledged, or polled before them. */
-function throughEachNode(ending: Ending, run: Recorded): readonly UnknownReason[] {
+/** Applies the rule of Minos' runs: each node's final polls must show each message that was acknowledged or polled before. */
+function judgeEachNode(phase: FinalPhase, run: Recorded): readonly UnknownReason[] {
   const { nodes = [], clientsRoute, onlyLeaderServes } = run;
-  const readers = clientsRoute === true || onlyLeaderServes === true || nodes.length === 0 ? [null] : nodes;
+  // If the client cannot choose the node that answers, all polls count together. Null stands for any node.
+  const cannotAskEachNode = clientsRoute === true || onlyLeaderServes === true || nodes.length === 0;
+  const requiredNodes = cannotAskEachNode ? [null] : nodes;
   const hadTime = run.isUnsettled !== true && (run.interrupted ?? null) === null;
-  const gaps = ending.logs.all.flatMap((log) => {
-    const all = ending.stretches.get(log) ?? [];
-    const required = log.records.filter(({ isAcknowledged, by }) => isAcknowledged || by < ending.first);
-    const unseen = firstOutside(all, required);
+
+  const reasons: UnknownReason[] = [];
+  for (const log of phase.logs.all) {
+    const ranges = phase.ranges.get(log) ?? [];
+    const required = log.records.filter(
+      ({ isAcknowledged, operationIndex }) => isAcknowledged || operationIndex < phase.firstIndex,
+    );
+
+    const unseen = firstUncovered(ranges, required);
     if (unseen !== undefined && hadTime) {
-      const seenNs = ending.operations.at(unseen.by)?.returnNs ?? Infinity;
-      judgeUnseen(ending.logs, unseen, all, Math.max(ending.beganNs, seenNs));
+      const seenNs = phase.operations.at(unseen.operationIndex)?.returnNs ?? Infinity;
+      judgeUnseen(phase.logs, unseen, ranges, Math.max(phase.beganNs, seenNs));
     }
-    return readers.flatMap((node) => {
-      const own = all.filter(({ poll }) => node === null || poll.node === node);
-      const record = firstOutside(own, required);
-      return record === undefined ? [] : { log, node, own, record };
-    });
-  });
-  return gaps.slice(0, 1).map(({ log, node, own, record }) => {
-    const through = node === null ? "" : ` through ${node}`;
-    const error = withCommonestError(own.map(({ poll }) => poll));
-    return unknownReason("final-reads-missing", `the final polls${through} do not reach ${named(log, record)}${error}`);
-  });
+
+    for (const node of requiredNodes) {
+      // One example is enough.
+      if (reasons.length > 0) break;
+
+      const rangesOfNode = ranges.filter(({ poll }) => node === null || poll.node === node);
+      const record = firstUncovered(rangesOfNode, required);
+      if (record === undefined) continue;
+
+      const through = node === null ? "" : ` through ${node}`;
+      const error = withCommonestError(rangesOfNode.map(({ poll }) => poll));
+      const message = `the final polls${through} do not reach ${describeRecord(log, record)}${error}`;
+      reasons.push(unknownReason("final-reads-missing", message));
+    }
+  }
+  return reasons;
 }
 
-/** The first of these ascending records that no stretch covers. */
-function firstOutside(stretches: readonly Stretch[], records: readonly LogRecord[]): LogRecord | undefined {
-  const ahead = stretches.toSorted((one, other) => other.from - one.from);
-  let reach = -Infinity;
+/** The first record that lies in none of the ranges. The records must be in the order of their offsets. */
+function firstUncovered(ranges: readonly PolledRange[], records: readonly LogRecord[]): LogRecord | undefined {
+  // Sorted so that `pop` gives the range that begins first.
+  const remaining = ranges.toSorted((one, other) => other.from - one.from);
+  let coveredUpTo = -Infinity;
+
   return records.find(({ offset }) => {
-    while (reach < offset && (ahead.at(-1)?.from ?? Infinity) <= offset) reach = ahead.pop()?.last ?? reach;
-    return reach < offset;
+    while (coveredUpTo < offset && (remaining.at(-1)?.from ?? Infinity) <= offset) {
+      coveredUpTo = remaining.pop()?.last ?? coveredUpTo;
+    }
+    return coveredUpTo < offset;
   });
 }
 
-function judgeUnseen(logs: Logs, record: LogRecord, stretches: readonly Stretch[], sinceNs: number): void {
-  const latest = stretches.findLast(({ from }) => from <= record.offset);
-  // A poll that returns something may only be slow.
+/** Reports a record as lost if the last poll that began at or before it was empty, `patienceNs` or more after `sinceNs`. */
+function judgeUnseen(logs: Logs, record: LogRecord, ranges: readonly PolledRange[], sinceNs: number): void {
+  const latest = ranges.findLast(({ from }) => from <= record.offset);
+  // If that poll returned messages, the consumer may only be slow.
   if (latest?.poll.outcome !== "ok" || latest.last !== undefined) return;
-  if (latest.poll.callNs - sinceNs >= patienceNs) logs.mistakes.unseen(latest.log, record, latest.poll);
+
+  if (latest.poll.callNs - sinceNs >= patienceNs) logs.anomalies.reportNeverPolled(latest.log, record, latest.poll);
 }
 
-const named = ({ key }: Log, { value, offset }: LogRecord): string =>
+const describeRecord = ({ key }: Log, { value, offset }: LogRecord): string =>
   `${show(value)} at offset ${offset} of key ${show(key)}`;

@@ -1,9 +1,14 @@
-// Finds a cycle of dependencies and real time in linear time, by Kahn's topological sort.
+// Finds a cycle among the dependencies of transactions and their order in real time, in linear time.
+//
+// The search is Kahn's topological sort, which visits an operation after all that it depends on. Real time needs no
+// edges: each operation gets the earliest time at which it can commit, which is the latest call among itself and all
+// that it depends on. If that time is after its return, the dependencies contradict real time. If the sort cannot visit
+// all operations, the dependencies have a cycle by themselves.
 import type { JsonValue } from "../../history/index.js";
 import type { Log } from "./log.js";
 import type { Logs } from "./logs.js";
 
-/** Because of this message, the operation with the index `from` commits before `to`. */
+/** Because of the message `value` in `log`, the operation with the index `from` commits before that with the index `to`. */
 export interface Dependency {
   readonly from: number;
   readonly to: number;
@@ -11,49 +16,67 @@ export interface Dependency {
   readonly value: JsonValue;
 }
 
-/** Returns a chain that ends where it began, or in an operation that had returned before its first was called. */
+/**
+ * Returns a chain of dependencies that ends where it began, or in an operation that had returned before the chain's
+ * first was called. Returns null if there is no such chain.
+ */
 export function cycleOf(edges: readonly Dependency[], { callsNs, returnsNs }: Logs): readonly Dependency[] | null {
-  // The edges that leave an operation form a list. It begins at `first`, goes on at `next`, and ends with -1.
-  const first = new Int32Array(callsNs.length).fill(-1);
-  const next = new Int32Array(edges.length);
-  const waiting = new Int32Array(callsNs.length);
-  for (let place = edges.length - 1, edge; (edge = edges[place]); place--) {
-    next[place] = first[edge.from] ?? -1;
-    first[edge.from] = place;
-    waiting[edge.to] = (waiting[edge.to] ?? 0) + 1;
+  // The edges that leave an operation form a linked list of indices into `edges`, which ends with -1.
+  const firstEdge = new Int32Array(callsNs.length).fill(-1);
+  const nextEdge = new Int32Array(edges.length);
+  /** By operation: the number of edges into it that the sort has yet to follow. */
+  const inDegree = new Int32Array(callsNs.length);
+  for (let edgeIndex = edges.length - 1; edgeIndex >= 0; edgeIndex--) {
+    const edge = edges[edgeIndex];
+    if (edge === undefined) break;
+    nextEdge[edgeIndex] = firstEdge[edge.from] ?? -1;
+    firstEdge[edge.from] = edgeIndex;
+    inDegree[edge.to] = (inDegree[edge.to] ?? 0) + 1;
   }
-  const earliestNs = new Float64Array(callsNs);
-  /** By operation: the place of the dependency that holds it back. */
+
+  const earliestCommitNs = new Float64Array(callsNs);
+  /** By operation: the index of the edge that delays its commit the most. */
   const causes = new Int32Array(callsNs.length).fill(-1);
   const causeOf = (index: number): Dependency | undefined => edges[causes[index] ?? -1];
-  const free = edges.filter(({ from }, place) => first[from] === place && waiting[from] === 0).map(({ from }) => from);
-  for (const index of free) {
-    const sinceNs = earliestNs[index] ?? 0;
-    if (sinceNs > (returnsNs[index] ?? Infinity)) return chainTo(index, causeOf);
-    for (let place = first[index] ?? -1, edge; place >= 0 && (edge = edges[place]); place = next[place] ?? -1) {
-      if (sinceNs > (earliestNs[edge.to] ?? 0)) {
-        earliestNs[edge.to] = sinceNs;
-        causes[edge.to] = place;
+
+  // The queue begins with each operation that has edges out and none in. It grows while the loop runs.
+  const queue = edges
+    .filter(({ from }, edgeIndex) => firstEdge[from] === edgeIndex && inDegree[from] === 0)
+    .map(({ from }) => from);
+  for (const index of queue) {
+    const commitNs = earliestCommitNs[index] ?? 0;
+    if (commitNs > (returnsNs[index] ?? Infinity)) return chainTo(index, causeOf);
+
+    for (let edgeIndex = firstEdge[index] ?? -1; edgeIndex >= 0; edgeIndex = nextEdge[edgeIndex] ?? -1) {
+      const edge = edges[edgeIndex];
+      if (edge === undefined) break;
+      if (commitNs > (earliestCommitNs[edge.to] ?? 0)) {
+        earliestCommitNs[edge.to] = commitNs;
+        causes[edge.to] = edgeIndex;
       }
-      waiting[edge.to] = (waiting[edge.to] ?? 0) - 1;
-      if (waiting[edge.to] === 0) free.push(edge.to);
+      inDegree[edge.to] = (inDegree[edge.to] ?? 0) - 1;
+      if (inDegree[edge.to] === 0) queue.push(edge.to);
     }
   }
-  const isStuck = ({ from }: Dependency): boolean => (waiting[from] ?? 0) > 0;
-  const stuck = edges.find(isStuck);
-  if (stuck === undefined) return null;
+
+  // An edge that the sort never followed lies on a cycle or behind one, so walking back along such edges finds it.
+  const isUnfollowed = ({ from }: Dependency): boolean => (inDegree[from] ?? 0) > 0;
+  const unfollowed = edges.find(isUnfollowed);
+  if (unfollowed === undefined) return null;
+
   causes.fill(-1);
-  for (const [place, edge] of edges.entries()) if (isStuck(edge)) causes[edge.to] = place;
-  return chainTo(stuck.to, causeOf);
+  for (const [edgeIndex, edge] of edges.entries()) if (isUnfollowed(edge)) causes[edge.to] = edgeIndex;
+  return chainTo(unfollowed.to, causeOf);
 }
 
-/** Walks back to an operation without a cause, or once around a cycle. */
+/** Walks back from an operation to one without a cause, or once around a cycle. Returns the edges in forward order. */
 function chainTo(last: number, causeOf: (index: number) => Dependency | undefined): readonly Dependency[] {
   const chain: Dependency[] = [];
-  const places = new Map<number, number>();
+  const positionInChain = new Map<number, number>();
   for (let edge = causeOf(last); edge !== undefined; edge = causeOf(edge.from)) {
-    if (places.has(edge.to)) return chain.slice(places.get(edge.to)).reverse();
-    places.set(edge.to, chain.push(edge) - 1);
+    if (positionInChain.has(edge.to)) return chain.slice(positionInChain.get(edge.to)).reverse();
+    positionInChain.set(edge.to, chain.length);
+    chain.push(edge);
   }
   return chain.reverse();
 }

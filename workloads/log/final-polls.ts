@@ -1,5 +1,8 @@
-// Reads each log from its start through each node. An empty poll may be stale, so it proves no end.
-// Each log therefore gets a last message. A poll that reaches it must skip or replace a lost tail.
+// The final reads of the workload `log`, which read each log from its start through each node.
+//
+// An empty poll may be stale, so it does not prove that the log ends there. Each log therefore gets a last message, with
+// an offset at least as high as any that is known. A node that has lost the tail of a log can show that message only by
+// skipping or replacing the lost ones, and the checker sees both.
 import type { ClientRequest, JsonValue } from "../../cluster/index.js";
 import { finalRead, retryAfterMs } from "../final-reads.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../generator.js";
@@ -8,30 +11,34 @@ import { isOffset, offsetAfter, pollOf } from "./operations.js";
 /** A log that has lost its tail may need several messages to grow beyond it. */
 const maxLastMessages = 100;
 
+/** The end of one log, which all of its readers share. */
 interface End {
   readonly key: JsonValue;
   /** The highest offset that the polls must reach. */
   offset: number;
-  /** 0 once a last message has that offset. */
+  /** How many more last messages may be stored. This drops to 0 as soon as one has reached `offset`. */
   sendsLeft: number;
+  /** Whether the send of a last message is open. Only one reader sends at a time. */
   isSending: boolean;
 }
 
-/** One node's way through one log. */
+/** The progress of reading one log through one node. */
 interface Reader {
   readonly end: End;
+  /** The index of the node. */
   readonly node: number;
+  /** The offset of the next poll. */
   from: number;
-  /** Infinity while its operation is open. */
+  /** The earliest time of the next request. Infinity while a request is open. */
   dueMs: number;
-  /** It sends and polls in turn, so that a log that takes no message is still read. */
+  /** Whether the last request was a send. A reader sends and polls in turn, so a log that refuses sends is still read. */
   hasJustSent: boolean;
 }
 
 export class FinalPolls implements Generator {
   #readers: readonly Reader[];
-  readonly #open = new Map<number, Reader>();
-  #sent = 0;
+  readonly #readerByThread = new Map<number, Reader>();
+  #sentCount = 0;
 
   /** `highest` has the highest known offset of each log, or -1. The nodes in `without` get no request. */
   constructor(
@@ -42,25 +49,30 @@ export class FinalPolls implements Generator {
   ) {
     this.#readers = [...highest].flatMap(([key, offset]) => {
       const end = { key, offset, sendsLeft: maxLastMessages, isSending: false };
-      return nodes.flatMap((name, node) =>
-        without.has(name) ? [] : { end, node, from: 0, dueMs: 0, hasJustSent: false },
-      );
+      return nodes
+        .map((_, node) => ({ end, node, from: 0, dueMs: 0, hasJustSent: false }))
+        .filter(({ node }) => !without.has(nodes[node] ?? ""));
     });
   }
 
   next({ nowMs, freeThreads }: GeneratorContext): GeneratorStep {
     this.#readers = this.#readers.filter(({ end, from }) => end.sendsLeft > 0 || from <= end.offset);
     if (nowMs >= this.boundMs || this.#readers.length === 0) return { type: "done" };
-    const threads = this.nodes.map((_, node) => freeThreads.find((one) => one % this.nodes.length === node));
-    // The longest wait comes first, so that a stuck log does not block the others.
+
+    const freeThreadByNode = this.nodes.map((_, node) => freeThreads.find((free) => free % this.nodes.length === node));
+
+    // The reader that has waited longest comes first, so that a stuck log does not block the others.
     let reader: Reader | undefined;
-    for (const one of this.#readers)
-      if (threads[one.node] !== undefined && one.dueMs < (reader?.dueMs ?? this.boundMs)) reader = one;
-    const thread = reader && threads[reader.node];
+    for (const candidate of this.#readers) {
+      const hasThread = freeThreadByNode[candidate.node] !== undefined;
+      if (hasThread && candidate.dueMs < (reader?.dueMs ?? this.boundMs)) reader = candidate;
+    }
+    const thread = reader && freeThreadByNode[reader.node];
     if (reader === undefined || thread === undefined) return { type: "wait", untilMs: this.boundMs };
     if (reader.dueMs > nowMs) return { type: "wait", untilMs: reader.dueMs };
+
     reader.dueMs = Infinity;
-    this.#open.set(thread, reader);
+    this.#readerByThread.set(thread, reader);
     return finalRead(this.#requestOf(reader), thread, nowMs);
   }
 
@@ -68,22 +80,28 @@ export class FinalPolls implements Generator {
     const { end } = reader;
     reader.hasJustSent = end.sendsLeft > 0 && !end.isSending && !reader.hasJustSent;
     if (!reader.hasJustSent) return pollOf(end.key, reader.from);
+
     end.isSending = true;
-    return { function: "send", key: end.key, input: `last${(this.#sent += 1)}` };
+    this.#sentCount += 1;
+    return { function: "send", key: end.key, input: `last${this.#sentCount}` };
   }
 
   update({ nowMs, operation, reply }: GeneratorUpdate): void {
-    const reader = this.#open.get(operation.thread);
+    const reader = this.#readerByThread.get(operation.thread);
     if (reader === undefined) throw new Error(`thread ${operation.thread} answered without a request`);
+
     const { end, from } = reader;
     const output = reply.outcome === "ok" ? reply.output : null;
     if (reader.hasJustSent) end.isSending = false;
     else reader.from = offsetAfter(from, output);
+
     const isStored = reader.hasJustSent && isOffset(output);
     if (isStored) {
       end.sendsLeft = output >= end.offset ? 0 : end.sendsLeft - 1;
       end.offset = Math.max(end.offset, output);
     }
-    reader.dueMs = isStored || reader.from > from ? nowMs : nowMs + retryAfterMs;
+
+    const hasProgressed = isStored || reader.from > from;
+    reader.dueMs = hasProgressed ? nowMs : nowMs + retryAfterMs;
   }
 }

@@ -1,48 +1,57 @@
-// What the answers say about one log. It names operations by their index, and keeps none of them.
+// What the answers of a history say about one log: which values were sent to it, and which value is at which offset.
+// To save memory, these structures refer to operations by their index in the history, except in the rare `Unplaced`.
 import { ByValue } from "../../checker/index.js";
 import { countWhile } from "../../common/index.js";
 import { type JsonValue, type Operation } from "../../history/index.js";
 
-/** An answer that puts a value at an offset. */
+/** An answer, to a send or a poll, that puts a value at an offset. */
 export interface Observation {
   readonly offset: number;
   readonly value: JsonValue;
-  readonly by: number;
+  /** The index of the operation that got the answer. */
+  readonly operationIndex: number;
 }
 
+/** The attempt to append one value. */
 export interface Send {
+  /** The index of the operation that sent the value. */
   readonly index: number;
   readonly callNs: number;
+  /** Whether the operation certainly failed. */
   isRefused: boolean;
-  /** The first answer that placed its value. */
+  /** The first answer that gave the value an offset, if any did. */
   seen: Observation | null;
 }
 
-/** The first sighting of an offset, and what later answers add to it. */
+/** The first observation of an offset, and what later answers add to it. */
 export interface LogRecord extends Observation {
   readonly send: Send;
   isAcknowledged: boolean;
-  /** A poll says that no record lies between this offset and the record's own. Infinity before any poll. */
+  /**
+   * Offsets may have holes. A poll that shows this record also claims that the hole before it is empty: there is no
+   * record from the offset `gapFrom` up to this one. This is the widest such claim, and Infinity before any poll.
+   */
   gapFrom: number;
-  /** That poll. */
-  gapBy: number;
+  /** The index of the poll that made the claim in `gapFrom`. */
+  gapPollIndex: number;
 }
 
-/** A committed message whose offset no answer gives. */
+/** A message that a committed transaction sent, but to which no answer gives an offset. */
 export interface Unplaced {
   readonly value: JsonValue;
   readonly send: Operation;
-  /** It was in the log by this time. */
+  /** The message was in the log by this time. */
   readonly doneNs: number;
 }
 
 export const isPolled = ({ gapFrom }: LogRecord): boolean => gapFrom !== Infinity;
 
 export class Log {
+  /** By value, which is unique within a log. */
   readonly sends = new ByValue<Send>();
-  /** In the order of their offsets. */
+  /** The known records, in the order of their offsets. */
   readonly records: LogRecord[] = [];
-  /** By offset: an acknowledged send that found another value there. */
+  /** By offset: a send that was acknowledged with an offset whose record already had another value. */
   readonly rivals = new Map<number, Observation>();
   /** By process: its last acknowledged send. */
   readonly lastSent = new Map<number, Observation>();
@@ -50,18 +59,19 @@ export class Log {
 
   constructor(readonly key: JsonValue) {}
 
-  /** The number of records below an offset. A right `guess` saves the search. */
-  placeOf(offset: number, guess = this.records.length): number {
-    if ((guess === 0 || this.#offsetAt(guess - 1) < offset) && offset <= this.#offsetAt(guess)) return guess;
-    return countWhile(this.records.length, (place) => this.#offsetAt(place) < offset);
+  /** The index in `records` at which an offset is or belongs. A right `guess` saves the binary search. */
+  positionOf(offset: number, guess = this.records.length): number {
+    const isGuessRight = (guess === 0 || this.#offsetAt(guess - 1) < offset) && offset <= this.#offsetAt(guess);
+    if (isGuessRight) return guess;
+    return countWhile(this.records.length, (position) => this.#offsetAt(position) < offset);
   }
 
   /** The first record at or after an offset. */
-  from(offset: number): LogRecord | undefined {
-    return this.records[this.placeOf(offset)];
+  recordFrom(offset: number): LogRecord | undefined {
+    return this.records[this.positionOf(offset)];
   }
 
-  #offsetAt(place: number): number {
-    return this.records[place]?.offset ?? Infinity;
+  #offsetAt(position: number): number {
+    return this.records[position]?.offset ?? Infinity;
   }
 }

@@ -1,45 +1,67 @@
-// Finds the answers that contradict each other. No later event can undo such a contradiction, so the
-// same code judges a growing history. It takes each answer once.
+// Collects what the answers of a history say about all logs (log.ts), and finds the answers that contradict each other:
+// two values at one offset, a poll that skips a known message, a value that nobody sent, and so on.
+//
+// No later event can undo such a contradiction, so the same code judges a history that is still growing. Each call of
+// `catchUp` takes only the answers that are new.
 import { addTo, ByValue, listOf, show, type Violation } from "../../checker/index.js";
 import { guardLimits, itemAt, logTransaction, lazySequence } from "../../history/index.js";
 import type { JsonValue, LogBatch, Operation, Sequence } from "../../history/index.js";
 import type { Dependency } from "./cycles.js";
 import { Log, type LogRecord, type Send, type Observation } from "./log.js";
-import { Mistakes } from "./mistakes.js";
+import { Anomalies } from "./anomalies.js";
 import { answerOf, batchesOf, readsOneLog, sendsOf, validateLogOperation } from "./operations.js";
 
-/**
- * What the checks of a whole history need again: Maelstrom's operations on committed offsets, and the
- * transactions that send, do so without success, get messages, move their consumer, are final polls, or lack an answer.
- */
-type Kind = "commit" | "sending" | "undecided" | "polling" | "moving" | "final" | "partial";
+/** The kinds of operations that later stages of the check need again. All but "commit" are kinds of transactions. */
+type Kind =
+  /** Maelstrom's `commit` and `list-committed`. */
+  | "commit"
+  /** Sends at least one message. */
+  | "sending"
+  /** Sends at least one message, and did not end with `ok`. */
+  | "undecided"
+  /** Got messages from a poll. */
+  | "polling"
+  /** Has a poll with a recorded position of its consumer, which may have jumped. */
+  | "moving"
+  /** Belongs to Jepsen's final polls. */
+  | "final"
+  /** Has a poll whose answer the file lacks. */
+  | "partial";
 
 export class Logs {
-  readonly mistakes: Mistakes;
-  /** By index. The return of an operation that was open at its first reading stays Infinity. */
+  readonly anomalies: Anomalies;
+  /** The time of each call, by the index of its operation. */
   readonly callsNs: number[] = [];
+  /** The time of each return. It stays Infinity for an operation that was still open when its call was read. */
   readonly returnsNs: number[] = [];
-  /** The most steps of a transaction. -1 without a transaction. */
+  /** The number of steps in the longest transaction, or -1 if there is no transaction. */
   maxSteps = -1;
   /** When the last transaction that sends ended, or began if it is indeterminate. */
   lastSendNs = -Infinity;
-  /** Some transaction belongs to a consumer group. */
-  hasMembers = false;
-  /** From each send to the transactions that polled it, and began before it returned. */
+  /** Whether any transaction belongs to a consumer group. */
+  hasConsumerGroup = false;
+  /** The dependencies from each send to the transactions that polled its message, and began before the send returned. */
   readonly overlapping: Dependency[] = [];
-  readonly #places = new Map<Kind, number[]>();
-  /** Why the history cannot be judged. */
+  /** Why the history cannot be judged, or null if it can. */
   problem: string | null = null;
-  /** Some poll has the form of Jepsen and Maelstrom. */
-  hasPollsOfSeveral = false;
+  /** Whether any poll reads several logs at once, as those of Jepsen and Maelstrom do. */
+  hasMultiLogPolls = false;
+
+  readonly #indicesByKind = new Map<Kind, number[]>();
   readonly #logs = new ByValue<Log>();
-  /** How many calls, and how many answers, have been read. */
-  #called = 0;
-  #taken = 0;
+  /** How many calls have been read. `#sendOf` may read calls ahead of the answers. */
+  #callsRead = 0;
+  /** How many operations have been looked at for their answer. */
+  #answersRead = 0;
+  /** The indices of the operations that had no answer yet when they were looked at. */
   #open: number[] = [];
 
   constructor(readonly operations: Sequence<Operation>) {
-    this.mistakes = new Mistakes(operations);
+    this.anomalies = new Anomalies(operations);
+  }
+
+  get hasTransactions(): boolean {
+    return this.maxSteps >= 0;
   }
 
   get all(): readonly Log[] {
@@ -47,7 +69,7 @@ export class Logs {
   }
 
   get violations(): readonly Violation[] {
-    return this.problem === null ? this.mistakes.violations : [];
+    return this.problem === null ? this.anomalies.violations : [];
   }
 
   logOf(key: JsonValue): Log {
@@ -55,163 +77,217 @@ export class Logs {
   }
 
   at(index: number): Operation {
-    return this.mistakes.at(index);
+    return this.anomalies.at(index);
   }
 
+  /** Whether the operation with the index `first` had not yet returned when that with the index `second` was called. */
   overlaps(first: number, second: number): boolean {
     return (this.returnsNs[first] ?? Infinity) >= (this.callsNs[second] ?? 0);
   }
 
   ofKind(kind: Kind): Sequence<Operation> {
-    const places = this.#places.get(kind) ?? [];
-    return lazySequence(places.length, (at) => this.at(itemAt(places, at)));
+    const indices = this.#indicesByKind.get(kind) ?? [];
+    return lazySequence(indices.length, (position) => this.at(itemAt(indices, position)));
   }
 
-  /** Takes what has happened since the last call. Throws OutOfMemory. */
+  /** Reads what has happened since the last call. Throws OutOfMemory. */
   catchUp(): this {
-    for (const index of this.#open.splice(0)) this.#take(index);
-    for (; this.#taken < this.operations.length; guardLimits()) this.#take(this.#taken++);
+    for (const index of this.#open.splice(0)) this.#readOperation(index);
+
+    while (this.#answersRead < this.operations.length) {
+      this.#readOperation(this.#answersRead);
+      this.#answersRead += 1;
+      guardLimits();
+    }
     return this;
   }
 
-  #take(index: number): void {
+  #readOperation(index: number): void {
     const operation = this.operations.at(index);
     if (operation === undefined || this.problem !== null) return;
+
     const { outcome, output } = operation;
-    const refusal = validateLogOperation(operation);
-    if (index === this.#called) this.#noteCall(operation, refusal);
-    if (refusal !== null)
-      this.problem = `${refusal}; operation ${index} has the input ${show(operation.input)} and the output ${show(output)}`;
-    else if (outcome === "info" && operation.returnEvent === null) this.#open.push(index);
-    else {
-      for (const { key, value, offset } of sendsOf(operation))
-        if (outcome === "fail") this.#refused(this.logOf(key), value);
-        else if (outcome === "ok" && offset !== null)
-          this.#acknowledged(operation, this.logOf(key), { offset, value, by: index });
-      // A consumer takes no part in a transaction, so its answers count whatever the outcome.
-      for (const batch of batchesOf(operation)) this.#polled(operation, batch);
+    const problem = validateLogOperation(operation);
+    if (index === this.#callsRead) this.#readCall(operation, problem);
+    if (problem !== null) {
+      this.problem = `${problem}; operation ${index} has the input ${show(operation.input)} and the output ${show(output)}`;
+      return;
     }
+    if (outcome === "info" && operation.returnEvent === null) {
+      this.#open.push(index);
+      return;
+    }
+
+    for (const { key, value, offset } of sendsOf(operation)) {
+      if (outcome === "fail") this.#readRefusal(this.logOf(key), value);
+      else if (outcome === "ok" && offset !== null)
+        this.#readAcknowledgement(operation, this.logOf(key), { offset, value, operationIndex: index });
+    }
+    // A consumer takes no part in a transaction, so its answers count whatever the outcome.
+    for (const batch of batchesOf(operation)) this.#readBatch(operation, batch);
   }
 
-  #noteCall(operation: Operation, refusal: string | null): void {
+  /** Notes the times, the kinds and the sends of the next operation. `problem` is what is wrong with its form. */
+  #readCall(operation: Operation, problem: string | null): void {
     const { function: name, index, callNs, returnNs } = operation;
-    const place = this.#called++;
-    this.callsNs[place] = callNs;
-    this.returnsNs[place] = returnNs ?? Infinity;
-    if (name === logTransaction && refusal !== null) return;
+    const position = this.#callsRead;
+    this.#callsRead += 1;
+    this.callsNs[position] = callNs;
+    this.returnsNs[position] = returnNs ?? Infinity;
+    if (name === logTransaction && problem !== null) return;
+
     const sent = sendsOf(operation);
-    if (name === "poll") this.hasPollsOfSeveral ||= !readsOneLog(operation);
-    else if (name === logTransaction) {
-      const { batches, finalKeys, isPartial, isMember = false } = answerOf(operation);
-      this.maxSteps = Math.max(this.maxSteps, listOf(operation.input).length);
-      this.hasMembers ||= isMember;
-      if (sent.length > 0) this.lastSendNs = Math.max(this.lastSendNs, returnNs ?? callNs);
-      if (sent.length > 0) addTo(this.#places, "sending", place);
-      if (sent.length > 0 && operation.outcome !== "ok") addTo(this.#places, "undecided", place);
-      if (batches.length > 0) addTo(this.#places, "polling", place);
-      if (batches.some(({ position }) => position !== undefined)) addTo(this.#places, "moving", place);
-      if (finalKeys !== undefined) addTo(this.#places, "final", place);
-      if (isPartial === true) addTo(this.#places, "partial", place);
-    } else if (name !== "send") addTo(this.#places, "commit", place);
-    for (const { key, value: input } of sent) {
+    if (name === "poll") this.hasMultiLogPolls ||= !readsOneLog(operation);
+    else if (name === logTransaction) this.#classifyTransaction(operation, position, sent.length > 0);
+    else if (name !== "send") addTo(this.#indicesByKind, "commit", position);
+
+    for (const { key, value } of sent) {
       const { sends } = this.logOf(key);
-      if (sends.get(input) === undefined) sends.set(input, { index, callNs, isRefused: false, seen: null });
-      else this.problem = `each value of a log must be unique, but ${show(input)} is sent twice to key ${show(key)}`;
+      if (sends.get(value) === undefined) sends.set(value, { index, callNs, isRefused: false, seen: null });
+      else this.problem = `each value of a log must be unique, but ${show(value)} is sent twice to key ${show(key)}`;
     }
   }
 
-  /** A poll may show a send that was called after it, so this looks ahead. */
+  #classifyTransaction(transaction: Operation, index: number, hasSends: boolean): void {
+    const { batches, finalKeys, isPartial, isMember = false } = answerOf(transaction);
+    this.maxSteps = Math.max(this.maxSteps, listOf(transaction.input).length);
+    this.hasConsumerGroup ||= isMember;
+
+    if (hasSends) {
+      this.lastSendNs = Math.max(this.lastSendNs, transaction.returnNs ?? transaction.callNs);
+      addTo(this.#indicesByKind, "sending", index);
+      if (transaction.outcome !== "ok") addTo(this.#indicesByKind, "undecided", index);
+    }
+    if (batches.length > 0) addTo(this.#indicesByKind, "polling", index);
+    if (batches.some(({ position }) => position !== undefined)) addTo(this.#indicesByKind, "moving", index);
+    if (finalKeys !== undefined) addTo(this.#indicesByKind, "final", index);
+    if (isPartial === true) addTo(this.#indicesByKind, "partial", index);
+  }
+
+  /**
+   * Finds the send of a value. Operations are read in the order of their calls, and a poll may show a send that was called
+   * after it. So this reads further calls if it must, up to `untilNs`, the return of the poll.
+   */
   #sendOf(log: Log, value: JsonValue, untilNs: number): Send | undefined {
     for (;;) {
       const send = log.sends.get(value);
-      const next = send === undefined ? this.operations.at(this.#called) : undefined;
+      const next = send === undefined ? this.operations.at(this.#callsRead) : undefined;
       if (next === undefined || next.callNs > untilNs) return send;
-      this.#noteCall(next, validateLogOperation(next));
+      this.#readCall(next, validateLogOperation(next));
     }
   }
 
-  #refused(log: Log, value: JsonValue): void {
+  #readRefusal(log: Log, value: JsonValue): void {
     const send = log.sends.get(value);
     if (send === undefined) return;
     send.isRefused = true;
-    if (send.seen !== null) this.mistakes.refused(log, send.index, send.seen);
+    if (send.seen !== null) this.anomalies.reportFailedSendSeen(log, send.index, send.seen);
   }
 
-  #acknowledged(send: Operation, log: Log, observation: Observation): void {
-    const record = this.place(log, observation);
+  #readAcknowledgement(send: Operation, log: Log, observation: Observation): void {
+    const record = this.observeSend(log, observation);
     if (record?.send.index === send.index) record.isAcknowledged = true;
     else log.rivals.set(observation.offset, observation);
-    // Later polls may give the offsets of a transaction.
-    if (send.function === "send") this.follow(log, send.process, observation);
+
+    // The order of a transaction's sends is checked at the end, because later polls may give further offsets.
+    if (send.function === "send") this.checkSendOrder(log, send.process, observation);
   }
 
-  /** Takes the offset that a committed send was given. */
-  place(log: Log, observation: Observation): LogRecord | null {
-    return this.#see(log, log.placeOf(observation.offset), observation, Infinity);
+  /** Records the offset that a committed send was given. */
+  observeSend(log: Log, observation: Observation): LogRecord | null {
+    return this.#observe(log, log.positionOf(observation.offset), observation, Infinity);
   }
 
-  /** Takes the next message of a process. */
-  follow(log: Log, process: number, observation: Observation): void {
-    const before = log.lastSent.get(process);
+  /** Takes the next message that a process has sent to a log. Its offset must not be below that of the one before. */
+  checkSendOrder(log: Log, process: number, observation: Observation): void {
+    const previous = log.lastSent.get(process);
     log.lastSent.set(process, observation);
-    if (before !== undefined && before.offset > observation.offset) this.mistakes.sendOrder(log, before, observation);
+    if (previous !== undefined && previous.offset > observation.offset)
+      this.anomalies.reportSendOrder(log, previous, observation);
   }
 
-  #polled({ function: name, index: by, returnNs }: Operation, { key, from, pairs }: LogBatch): void {
-    const first = pairs[0]?.[0];
-    if (first === undefined) return;
+  /** Takes the messages that a poll got from one log. */
+  #readBatch({ function: name, index: operationIndex, returnNs }: Operation, { key, from, pairs }: LogBatch): void {
+    const firstOffset = pairs[0]?.[0];
+    if (firstOffset === undefined) return;
+
     const log = this.logOf(key);
-    const falls = pairs.findIndex((pair, at) => at > 0 && pair[0] <= (pairs[at - 1]?.[0] ?? Infinity));
-    let gapFrom = from ?? first;
-    if (falls >= 0) this.mistakes.pollOrder(log, by, falls);
-    else if (first < gapFrom) this.mistakes.pollStart(log, by, first);
-    let place = log.records.length - 1;
+    const unorderedIndex = pairs.findIndex(
+      (pair, index) => index > 0 && pair[0] <= (pairs[index - 1]?.[0] ?? Infinity),
+    );
+    const isUnordered = unorderedIndex >= 0;
+    // The poll claims that there is no record from this offset up to its next message.
+    let gapFrom = from ?? firstOffset;
+    if (isUnordered) this.anomalies.reportPollOrder(log, operationIndex, unorderedIndex);
+    else if (firstOffset < gapFrom) this.anomalies.reportEarlyPollStart(log, operationIndex, firstOffset);
+
+    let position = log.records.length - 1;
     for (const { 0: offset, 1: value } of pairs) {
-      // A poll out of order may show the records of a gap elsewhere.
-      if (falls >= 0) gapFrom = offset;
-      place = log.placeOf(offset, place + 1);
-      const record = this.#see(log, place, { offset, value, by }, returnNs ?? Infinity);
+      // A poll that is out of order may show the records of a gap elsewhere, so it makes no claim about gaps.
+      if (isUnordered) gapFrom = offset;
+      position = log.positionOf(offset, position + 1);
+      const record = this.#observe(log, position, { offset, value, operationIndex }, returnNs ?? Infinity);
+
       const send = record === null || record.value === value ? record?.send : log.sends.get(value);
-      if (name === logTransaction && send !== undefined && this.overlaps(send.index, by))
-        this.overlapping.push({ from: send.index, to: by, log, value });
-      const before = place > 0 ? log.records[place - 1] : undefined;
-      if (before !== undefined && before.offset >= gapFrom) this.mistakes.skip(log, log.from(gapFrom) ?? before, by);
+      if (name === logTransaction && send !== undefined && this.overlaps(send.index, operationIndex))
+        this.overlapping.push({ from: send.index, to: operationIndex, log, value });
+
+      const previous = position > 0 ? log.records[position - 1] : undefined;
+      if (previous !== undefined && previous.offset >= gapFrom)
+        this.anomalies.reportSkip(log, log.recordFrom(gapFrom) ?? previous, operationIndex);
+
       if (record !== null && gapFrom < record.gapFrom) {
         record.gapFrom = gapFrom;
-        record.gapBy = by;
+        record.gapPollIndex = operationIndex;
       }
       gapFrom = offset + 1;
     }
   }
 
-  /** Returns the record at the sighting's offset, which has this place. Null if no client sent the value. */
-  #see(log: Log, place: number, observation: Observation, untilNs: number): LogRecord | null {
-    const { offset, value, by } = observation;
-    let record = log.records[place];
+  /**
+   * Compares an observation with all earlier ones, and returns the record at its offset. `position` is where that record
+   * is or belongs in `log.records`. Returns null if no client had sent the value by `untilNs`.
+   */
+  #observe(log: Log, position: number, observation: Observation, untilNs: number): LogRecord | null {
+    const { offset, value, operationIndex } = observation;
+    let record = log.records[position];
     const send = record?.value === value ? record.send : this.#sendOf(log, value, untilNs);
     if (send === undefined || send.callNs > untilNs) {
-      this.mistakes.stranger(log, observation);
+      this.anomalies.reportUnsentValue(log, observation);
       return null;
     }
-    if (send.isRefused) this.mistakes.refused(log, send.index, observation);
+    if (send.isRefused) this.anomalies.reportFailedSendSeen(log, send.index, observation);
+
     if (record?.offset !== offset) {
-      if (record !== undefined && record.gapFrom <= offset) this.mistakes.skip(log, observation, record.gapBy);
-      record = { offset, value, by, send, isAcknowledged: false, gapFrom: Infinity, gapBy: by };
-      if (place === log.records.length) log.records.push(record);
-      else log.records.splice(place, 0, record);
+      // The offset is new, and `record` is its successor. A poll of that one may have claimed that nothing is here.
+      if (record !== undefined && record.gapFrom <= offset)
+        this.anomalies.reportSkip(log, observation, record.gapPollIndex);
+      record = {
+        offset,
+        value,
+        operationIndex,
+        send,
+        isAcknowledged: false,
+        gapFrom: Infinity,
+        gapPollIndex: operationIndex,
+      };
+      if (position === log.records.length) log.records.push(record);
+      else log.records.splice(position, 0, record);
     }
-    if (record.send !== send) this.mistakes.twoValues(log, record, observation);
-    const displaced = by === send.index ? undefined : displacedBy(send, record, log);
-    if (displaced !== undefined) this.mistakes.replaced(log, displaced, observation);
+
+    if (record.send !== send) this.anomalies.reportTwoValues(log, record, observation);
+    const displaced = operationIndex === send.index ? undefined : displacedBy(send, record, log);
+    if (displaced !== undefined) this.anomalies.reportReplaced(log, displaced, observation);
+
     send.seen ??= record.send === send ? record : observation;
-    if (send.seen.offset !== offset) this.mistakes.twoOffsets(log, send.seen, observation);
+    if (send.seen.offset !== offset) this.anomalies.reportTwoOffsets(log, send.seen, observation);
     return record;
   }
 }
 
-/** Another send that was acknowledged with the offset of this record. */
+/** Finds a send other than `send` that was acknowledged with the offset of this record. */
 function displacedBy(send: Send, record: LogRecord, { rivals }: Log): Observation | undefined {
-  if (record.send !== send && record.isAcknowledged) return { ...record, by: record.send.index };
+  if (record.send !== send && record.isAcknowledged) return { ...record, operationIndex: record.send.index };
   const rival = rivals.size === 0 ? undefined : rivals.get(record.offset);
-  return rival?.by === send.index ? undefined : rival;
+  return rival?.operationIndex === send.index ? undefined : rival;
 }

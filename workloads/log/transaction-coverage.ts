@@ -1,155 +1,246 @@
-// Whether polls could have found the messages of transactions that they do not show. Jepsen ends a
-// test with final polls: after the last send, consumers go back to the beginning of all logs.
+// Looks for lost messages in a history of transactions from Jepsen's Kafka workload. A message that no poll shows is
+// lost only if the polls could have found it, and this file has two ways to prove that:
+//
+// - `judgeUnplaced`: polls show, without a gap, the messages that were sent before and after it.
+// - `judgeFinalPolls`: Jepsen ends a test with final polls, in which consumers go back to the beginning of all logs.
+//   These polls reached the end of the log, and waited there for long enough.
 import { endOf, grouped, nodeOf, sequencesOf, show, unhealedFault } from "../../checker/index.js";
 import type { Recorded, UnknownReason } from "../../checker/index.js";
 import { countWhile, plural } from "../../common/index.js";
-import { itemAt, toArray, lazySequence, type Operation } from "../../history/index.js";
+import { itemAt, toArray, lazySequence, type JsonValue, type Operation } from "../../history/index.js";
 import { patienceNs } from "./coverage.js";
-import { isPolled, type Log } from "./log.js";
+import { isPolled, type Log, type LogRecord } from "./log.js";
 import type { Logs } from "./logs.js";
 import { answerOf, sendsOf } from "./operations.js";
 import { lacksSeeks, type Remarks } from "./transactions.js";
 
 /**
- * The polls of Kafka are also empty while a log has no leader, and while a transaction before them is
- * open. This is twice the default time-out of a transaction.
+ * Kafka's polls are also empty while a log has no leader, and while a transaction with a lower offset is open. If either
+ * may be the case, the final polls must wait this long, which is twice the default time-out of a transaction.
  */
 const longPatienceNs = 120e9;
 
-/** A send without an offset lies between the sends before and after it. It is lost if polls show all between them. */
+/**
+ * Judges the committed messages whose offset no answer gives. Such a message lies after those whose sends had returned
+ * before its own began, and before those whose sends began after it. It is lost if polls show all records in between.
+ */
 export function judgeUnplaced(logs: Logs): void {
   for (const log of logs.all.filter(({ unplaced }) => unplaced.length > 0)) {
-    let sinceNs = -Infinity;
-    let next = 0;
-    /** The longest time of which the polls show all messages, and the poll that shows the last. */
-    let span = { sinceNs: 0, untilNs: 0, poll: -1 };
-    for (const record of log.records) {
-      if (record.gapFrom > next) sinceNs = Infinity;
-      next = record.offset + 1;
-      const { callNs, index } = record.send;
-      if (callNs - sinceNs >= span.untilNs - span.sinceNs && callNs > span.untilNs)
-        span = { sinceNs, untilNs: callNs, poll: record.gapBy };
-      sinceNs = Math.min(sinceNs, logs.returnsNs[index] ?? Infinity);
-    }
+    const span = longestPolledSpan(logs, log);
     const lost = log.unplaced.find(({ send, doneNs }) => span.sinceNs < send.callNs && doneNs < span.untilNs);
     if (lost === undefined) continue;
-    const poll = logs.at(span.poll);
-    const why = `${nodeOf(poll)} showed a later message (${endOf(poll)}), and polls leave no room for it before that`;
-    logs.mistakes.unplaced(log, lost, poll, why);
+
+    const poll = logs.at(span.pollIndex);
+    const reason = `${nodeOf(poll)} showed a later message (${endOf(poll)}), and polls leave no room for it before that`;
+    logs.anomalies.reportLostUnplaced(log, lost, poll, reason);
   }
 }
 
+/** A period such that polls show every message which was sent within it. */
+interface PolledSpan {
+  readonly sinceNs: number;
+  readonly untilNs: number;
+  /** The poll that shows the message whose send ends the period. */
+  readonly pollIndex: number;
+}
+
+function longestPolledSpan(logs: Logs, log: Log): PolledSpan {
+  let longest: PolledSpan = { sinceNs: 0, untilNs: 0, pollIndex: -1 };
+  // The earliest return of a send in the current series of records between which polls leave no room.
+  let sinceNs = -Infinity;
+  let nextOffset = 0;
+
+  for (const record of log.records) {
+    const mayFollowUnknownRecord = record.gapFrom > nextOffset;
+    if (mayFollowUnknownRecord) sinceNs = Infinity;
+    nextOffset = record.offset + 1;
+
+    const { callNs, index } = record.send;
+    if (callNs - sinceNs >= longest.untilNs - longest.sinceNs && callNs > longest.untilNs)
+      longest = { sinceNs, untilNs: callNs, pollIndex: record.gapPollIndex };
+    sinceNs = Math.min(sinceNs, logs.returnsNs[index] ?? Infinity);
+  }
+  return longest;
+}
+
 /** A consumer in the final polls. */
-interface Reader {
+interface Consumer {
+  /** The logs that the consumer reads. */
   readonly keys: ReadonlySet<string>;
-  /** By log: the highest offset that it got. */
+  /** By log: the last offset that the consumer got. */
   readonly reached: Map<Log, number>;
+  /** Whether the file shows that the consumer went back to the beginning of its logs. */
   readonly isAfterSeek: boolean;
-  /** When it began, or last got a message. */
+  /** When the consumer began, or last got a message. */
   activeNs: number;
-  /** Its last empty poll since then. */
-  empty: Operation | null;
+  /** The last empty poll since `activeNs`. */
+  emptyPoll: Operation | null;
+}
+
+/** How far one poll got in one log. */
+interface BatchEnd {
+  readonly key: JsonValue;
+  readonly lastOffset: number;
+  readonly callNs: number;
+}
+
+/** What the history shows about the end of the test. */
+interface EndOfTest {
+  readonly logs: Logs;
+  readonly consumers: readonly Consumer[];
+  /** When the last send and the last event of the runner, such as a fault, were over. */
+  readonly quietNs: number;
+  readonly hasFaults: boolean;
+  /** A message about a fault that was never healed, or null. */
+  readonly unhealed: string | null;
+  /** By log: how far each poll got that began after `quietNs`. */
+  readonly latePolls: ReadonlyMap<Log, readonly BatchEnd[]>;
+  /** By log: the sends of transactions that may still be open. */
+  readonly undecidedSends: ReadonlyMap<Log, readonly { readonly offset: number | null }[]>;
 }
 
 /**
- * Final polls go on until they have found all messages, or until the test gives up. So an empty one at their end is a
- * final read, and what lies behind it is lost. But they must have waited if Kafka has another reason for an empty poll.
+ * Final polls go on until they have found all messages, or until the test gives up. So an empty poll at their end is a
+ * final read, and a message beyond it is lost. But if Kafka may have another reason for an empty poll, the consumer must
+ * have waited for a while. Otherwise the result is unknown.
  */
 export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
-  const readers = readersOf(logs);
+  const end = endOfTest(logs, run);
+  const hasSeek = end.consumers.some((consumer) => consumer.isAfterSeek);
+
+  const unknown: UnknownReason[] = [];
+  let unjudgedCount = 0;
+  for (const log of logs.all) {
+    const reached = end.consumers.reduce((max, consumer) => Math.max(max, consumer.reached.get(log) ?? -1), -1);
+    const tail = log.records.slice(log.positionOf(reached + 1));
+    unjudgedCount += tail.filter((record) => (isPolled(record) ? hasSeek : !record.isAcknowledged)).length;
+    unjudgedCount += log.unplaced.filter(({ send }) => send.outcome !== "ok").length;
+
+    const message = judgeTail(end, log, tail, reached);
+    if (message !== null) unknown.push({ code: "not-settled", message });
+  }
+
+  const unseen = logs.all.flatMap(({ key, unplaced }) =>
+    unplaced.filter(({ send }) => send.outcome === "ok").map(({ value }) => `${show(value)} of key ${show(key)}`),
+  );
+  if (unseen.length > 0) {
+    const message = `no poll shows ${unseen.length} of the messages that were acknowledged without an offset, such as ${unseen[0]}: they are lost, or very late`;
+    unknown.push({ code: "not-settled", message });
+  }
+
+  const warning = `not judged: the last polls do not reach ${plural(unjudgedCount, "message")} that only other polls prove to be committed`;
+  return { warnings: unjudgedCount === 0 ? [] : [warning], unknown: unknown.slice(0, 1) };
+}
+
+function endOfTest(logs: Logs, run: Recorded): EndOfTest {
+  const consumers = finalConsumersOf(logs);
   const { others } = sequencesOf(run);
   const fault = others.findLast((event) => event.type === "runner");
   const unhealed = unhealedFault(others);
   const quietNs = Math.max(logs.lastSendNs, fault?.time ?? 0);
-  // Only a few seconds of the wait may come before a consumer's start or its last message.
-  const waitedNs = ({ empty, activeNs }: Reader) =>
-    (empty?.callNs ?? -1) - Math.max(quietNs, activeNs - patienceNs / 2);
+
   const polls = logs.ofKind("polling");
-  const begun = countWhile(polls.length, (at) => itemAt(polls, at).callNs <= quietNs);
-  const latePolls = toArray(
-    lazySequence(polls.length - begun, (at) => endsOfBatches(itemAt(polls, begun + at))),
-  ).flat();
-  const late = grouped(latePolls, ({ key }) => logs.logOf(key));
-  const undecided = grouped(toArray(logs.ofKind("undecided")).flatMap(undecidedIn(logs)), ({ key }) => logs.logOf(key));
-  const hasSeek = readers.some((one) => one.isAfterSeek);
-  const unknown: UnknownReason[] = [];
-  let unread = 0;
-  for (const log of logs.all) {
-    const reached = readers.reduce((max, one) => Math.max(max, one.reached.get(log) ?? -1), -1);
-    const tail = log.records.slice(log.placeOf(reached + 1));
-    unread += tail.filter((record) => (isPolled(record) ? hasSeek : !record.isAcknowledged)).length;
-    unread += log.unplaced.filter(({ send }) => send.outcome !== "ok").length;
-    // No open transaction hides a message that an earlier poll showed.
-    const record = tail.find(isPolled) ?? tail[0];
-    const unplaced = log.unplaced[0];
-    const missing = record ?? unplaced;
-    if (missing === undefined) continue;
-    const mayBeOpen =
-      (record === undefined || !isPolled(record)) &&
-      (undecided.get(log) ?? []).some(({ offset }) => (offset ?? Infinity) > reached);
-    const neededNs = (reader: Reader): number => {
-      if ((mayBeOpen && logs.maxSteps > 1) || (fault !== undefined && reached < 0)) return longPatienceNs;
-      // The first polls of a new consumer are often empty.
-      return mayBeOpen || reader.reached.size === 0 ? patienceNs : 0;
-    };
-    // A consumer has not come to the end of the log if another is further, or if a later poll shows that there is more.
-    const further = late.get(log)?.findLast(({ last }) => last > reached);
-    const sinceNs = Math.max(further?.callNs ?? 0, record === undefined ? (unplaced?.doneNs ?? 0) : 0);
-    const name = typeof log.key === "string" ? log.key : JSON.stringify(log.key);
-    const [reader] = readers
-      .filter((one) => (one.empty?.callNs ?? -1) >= sinceNs && one.keys.has(name))
-      .filter((one) => (one.reached.get(log) ?? -1) === reached && (one.isAfterSeek || one.reached.size > 0))
-      .toSorted((one, other) => waitedNs(other) - neededNs(other) - (waitedNs(one) - neededNs(one)));
-    if (reader?.empty == null) continue;
-    const empty = `the final polls of ${nodeOf(reader.empty)} are empty before ${show(missing.value)} of key ${show(log.key)}`;
-    const early = `the file does not show that they went on for ${neededNs(reader) / 1e9} s after the load and the faults`;
-    const whyEarly = unhealed ?? early;
-    if (!reader.isAfterSeek || waitedNs(reader) < neededNs(reader) || unhealed !== null)
-      unknown.push({ code: "not-settled", message: `${empty}, but ${reader.isAfterSeek ? whyEarly : lacksSeeks}` });
-    else if (record !== undefined) logs.mistakes.unseen(log, record, reader.empty);
-    else if (unplaced !== undefined) {
-      const why = `the final polls of ${nodeOf(reader.empty)} have read to the end of the log (${endOf(reader.empty)})`;
-      logs.mistakes.unplaced(log, unplaced, reader.empty, why);
-    }
-  }
-  const unseen = logs.all.flatMap(({ key, unplaced }) =>
-    unplaced.flatMap(({ send, value }) => (send.outcome === "ok" ? `${show(value)} of key ${show(key)}` : [])),
-  );
-  const message = `no poll shows ${unseen.length} of the messages that were acknowledged without an offset, such as ${unseen[0]}: they are lost, or very late`;
-  if (unseen.length > 0) unknown.push({ code: "not-settled", message });
-  const warning = `not judged: the last polls do not reach ${plural(unread, "message")} that only other polls prove to be committed`;
-  return { warnings: unread === 0 ? [] : [warning], unknown: unknown.slice(0, 1) };
+  const firstLate = countWhile(polls.length, (index) => itemAt(polls, index).callNs <= quietNs);
+  const lateEnds = lazySequence(polls.length - firstLate, (index) => endsOfBatches(itemAt(polls, firstLate + index)));
+  const latePolls = grouped(toArray(lateEnds).flat(), ({ key }) => logs.logOf(key));
+
+  const undecided = toArray(logs.ofKind("undecided")).flatMap((transaction) => undecidedSendsOf(logs, transaction));
+  const undecidedSends = grouped(undecided, ({ key }) => logs.logOf(key));
+
+  return { logs, consumers, quietNs, hasFaults: fault !== undefined, unhealed, latePolls, undecidedSends };
 }
 
-/** How far an operation has polled each log. */
-const endsOfBatches = (poll: Operation) =>
-  answerOf(poll).batches.map(({ key, pairs }) => ({ key, last: pairs.at(-1)?.[0] ?? -1, callNs: poll.callNs }));
+/**
+ * Judges the messages of one log that the final polls did not get: `tail`, the records beyond the offset `reached`, and
+ * those without an offset. Reports one of them if it is lost. Returns a message if the file cannot prove the loss.
+ */
+function judgeTail(end: EndOfTest, log: Log, tail: readonly LogRecord[], reached: number): string | null {
+  // A message that an earlier poll showed is the best example, because no open transaction can hide it.
+  const record = tail.find(isPolled) ?? tail[0];
+  const unplaced = log.unplaced[0];
+  const missing = record ?? unplaced;
+  if (missing === undefined) return null;
 
-/** The sends of a transaction that may still be open. Even an abort may not have reached the log. */
-const undecidedIn = (logs: Logs) => (transaction: Operation) => {
+  const wasPolled = record !== undefined && isPolled(record);
+  const undecided = end.undecidedSends.get(log) ?? [];
+  const mayBeHiddenByOpenTransaction = !wasPolled && undecided.some(({ offset }) => (offset ?? Infinity) > reached);
+  const mayLackLeader = end.hasFaults && reached < 0;
+  const neededNs = (consumer: Consumer): number => {
+    if ((mayBeHiddenByOpenTransaction && end.logs.maxSteps > 1) || mayLackLeader) return longPatienceNs;
+    // The first polls of a new consumer are often empty.
+    return mayBeHiddenByOpenTransaction || consumer.reached.size === 0 ? patienceNs : 0;
+  };
+  // At most half of the usual patience may have passed before a consumer's start or its last message.
+  const waitedNs = ({ emptyPoll, activeNs }: Consumer): number =>
+    (emptyPoll?.callNs ?? -1) - Math.max(end.quietNs, activeNs - patienceNs / 2);
+  const surplusNs = (consumer: Consumer): number => waitedNs(consumer) - neededNs(consumer);
+
+  // A consumer has not come to the end of the log if another is further, or if a later poll shows that there is more.
+  const furtherPoll = end.latePolls.get(log)?.findLast(({ lastOffset }) => lastOffset > reached);
+  const storedNs = record === undefined ? (unplaced?.doneNs ?? 0) : 0;
+  const sinceNs = Math.max(furtherPoll?.callNs ?? 0, storedNs);
+  const keyText = typeof log.key === "string" ? log.key : JSON.stringify(log.key);
+  const isAtEnd = (consumer: Consumer): boolean => {
+    const hasLateEmptyPoll = (consumer.emptyPoll?.callNs ?? -1) >= sinceNs;
+    const isFurthest = (consumer.reached.get(log) ?? -1) === reached;
+    const hasBegun = consumer.isAfterSeek || consumer.reached.size > 0;
+    return hasLateEmptyPoll && consumer.keys.has(keyText) && isFurthest && hasBegun;
+  };
+  const [witness] = end.consumers.filter(isAtEnd).toSorted((one, other) => surplusNs(other) - surplusNs(one));
+  if (witness?.emptyPoll == null) return null;
+
+  const { emptyPoll } = witness;
+  const areEmpty = `the final polls of ${nodeOf(emptyPoll)} are empty before ${show(missing.value)} of key ${show(log.key)}`;
+  if (!witness.isAfterSeek) return `${areEmpty}, but ${lacksSeeks}`;
+  if (end.unhealed !== null) return `${areEmpty}, but ${end.unhealed}`;
+  if (waitedNs(witness) < neededNs(witness))
+    return `${areEmpty}, but the file does not show that they went on for ${neededNs(witness) / 1e9} s after the load and the faults`;
+
+  if (record !== undefined) {
+    end.logs.anomalies.reportNeverPolled(log, record, emptyPoll);
+  } else if (unplaced !== undefined) {
+    const reason = `the final polls of ${nodeOf(emptyPoll)} have read to the end of the log (${endOf(emptyPoll)})`;
+    end.logs.anomalies.reportLostUnplaced(log, unplaced, emptyPoll, reason);
+  }
+  return null;
+}
+
+const endsOfBatches = (poll: Operation): readonly BatchEnd[] =>
+  answerOf(poll).batches.map(({ key, pairs }) => ({ key, lastOffset: pairs.at(-1)?.[0] ?? -1, callNs: poll.callNs }));
+
+/**
+ * The sends of a transaction that did not end with `ok`, unless an answer has shown one of them. The transaction may
+ * then still be open, because even an abort may not have reached the log.
+ */
+function undecidedSendsOf(logs: Logs, transaction: Operation) {
   const sends = sendsOf(transaction);
   return sends.every(({ key, value }) => logs.logOf(key).sends.get(value)?.seen === null) ? sends : [];
-};
+}
 
-function readersOf(logs: Logs): readonly Reader[] {
-  const readers: Reader[] = [];
-  const current = new Map<number, Reader>();
+/** Follows the final polls. A poll that names its keys starts a new consumer for its process. */
+function finalConsumersOf(logs: Logs): readonly Consumer[] {
+  const consumers: Consumer[] = [];
+  const byProcess = new Map<number, Consumer>();
   for (const poll of logs.ofKind("final")) {
     const { finalKeys: keys, isAfterSeek = false, batches } = answerOf(poll);
-    if (keys !== undefined && keys.length > 0) {
+    if (keys === undefined) continue;
+
+    if (keys.length > 0) {
       const reached = new Map<Log, number>();
-      const activeNs = poll.callNs;
-      const reader = { keys: new Set(keys), reached, isAfterSeek, activeNs, empty: null };
-      current.set(poll.process, reader);
-      readers.push(reader);
+      const started = { keys: new Set(keys), reached, isAfterSeek, activeNs: poll.callNs, emptyPoll: null };
+      byProcess.set(poll.process, started);
+      consumers.push(started);
     }
-    const reader = current.get(poll.process);
-    if (keys === undefined || reader === undefined) continue;
-    for (const { key, pairs } of batches) reader.reached.set(logs.logOf(key), pairs.at(-1)?.[0] ?? -1);
+    const consumer = byProcess.get(poll.process);
+    if (consumer === undefined) continue;
+
+    for (const { key, pairs } of batches) consumer.reached.set(logs.logOf(key), pairs.at(-1)?.[0] ?? -1);
     if (batches.length > 0) {
-      reader.activeNs = poll.callNs;
-      reader.empty = null;
-    } else if (poll.outcome === "ok") reader.empty = poll;
+      consumer.activeNs = poll.callNs;
+      consumer.emptyPoll = null;
+    } else if (poll.outcome === "ok") {
+      consumer.emptyPoll = poll;
+    }
   }
-  return readers;
+  return consumers;
 }

@@ -11,8 +11,10 @@ function edn(rows: string): string {
   const lines = rows.split("; ").flatMap((row) => {
     const [steps = "", fields = ""] = row.split(" | ");
     const [process = "", type = "", ...words] = steps.split(" ");
-    const line = (kind: string, name: string, value: string) =>
-      `{:time ${(nowMs += 1) * 1e6} :type :${kind} :process ${process} :f :${name} :value [${value}] ${fields}}\n`;
+    const line = (kind: string, name: string, value: string) => {
+      nowMs += 1;
+      return `{:time ${nowMs * 1e6} :type :${kind} :process ${process} :f :${name} :value [${value}] ${fields}}\n`;
+    };
     if (process === "wait") nowMs += 1000 * Number(type);
     if (process === "wait" || process === ":nemesis") return process === "wait" ? [] : line("info", type, "");
     if (/^(?:assign|subscribe|crash|debug)/.test(type))

@@ -1,4 +1,7 @@
-// Judges what only the whole history shows about transactions, for consumers at Kafka's `read_committed`.
+// Judges what only the whole history shows about transactions on logs: which indeterminate ones were committed, whether
+// a consumer group passed over a message, and whether a poll saw a message before its commit. Such histories come from
+// Jepsen's Kafka workload, and consumers are taken to run at Kafka's isolation level `read_committed`.
+//
 // The anomalies, and what Kafka allows, are those of "Jepsen: Redpanda 21.10.1" and "Bufstream 0.1.0".
 import { endOf, nodeOf, show, type UnknownReason } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
@@ -8,130 +11,200 @@ import { isPolled, type Log, type LogRecord } from "./log.js";
 import type { Logs } from "./logs.js";
 import { answerOf, sendsOf } from "./operations.js";
 
+/** What a stage of the check has to say besides violations. */
 export interface Remarks {
+  /** Oddities that were seen and not judged. */
   readonly warnings: readonly string[];
   readonly unknown: readonly UnknownReason[];
 }
 
+/** Why a file in a poorer format than Jepsen's history.edn leaves a question open. */
 export const lacksSeeks = "this format does not record seeks and rebalances: pass history.edn";
 
-/** Adds contradictions to the mistakes. Returns what it saw and did not judge. */
+/** Reports contradictions to `logs.anomalies`, and returns what it could not judge. */
 export function judgeTransactions(logs: Logs): Remarks {
-  if (logs.maxSteps < 0) return { warnings: [], unknown: [] };
-  for (const transaction of logs.ofKind("sending")) settle(logs, transaction);
-  if (logs.hasMembers) judgeGroup(logs);
-  const moves = toArray(logs.ofKind("moving")).flatMap((poll) =>
-    answerOf(poll).batches.flatMap(({ key, from, pairs, position, isUnclear }) => {
-      if (position === undefined) return [];
-      const first = pairs[0]?.[0] ?? position;
-      const isMove = first < position || (logs.logOf(key).from(position)?.offset ?? first) < (from ?? first);
-      return isMove
-        ? { isUnclear, example: `${nodeOf(poll)} at offset ${first} of key ${show(key)} (${endOf(poll)})` }
-        : [];
-    }),
-  );
-  const allowed = moves.filter((one) => !one.isUnclear);
-  const unclear = moves.find((one) => one.isUnclear);
-  const moved = `not judged: ${plural(allowed.length, "poll")} skipped messages or went back, as Kafka allows in a consumer group and after an abort, such as that of ${allowed[0]?.example}`;
-  const lacking = `a poll of ${unclear?.example} skips messages or goes back, and ${lacksSeeks}`;
+  if (!logs.hasTransactions) return { warnings: [], unknown: [] };
+
+  for (const transaction of logs.ofKind("sending")) recordCommittedSends(logs, transaction);
+  if (logs.hasConsumerGroup) judgeConsumerGroup(logs);
+  const jumps = jumpsOf(logs);
+
+  const warnings: string[] = [];
   // Maelstrom's history.edn has `[:poll]` in place of some answers.
   const unanswered = toArray(logs.ofKind("partial")).filter(({ outcome }) => outcome === "ok");
-  const unlisted = `not judged: the file lacks the answers of ${plural(unanswered.length, "poll")} with the outcome ok; the history.txt of the same test may have them`;
-  return {
-    warnings: [
-      ...(unanswered.length === 0 ? [] : [unlisted]),
-      ...(allowed.length === 0 || logs.violations.length > 0 ? [] : [moved]),
-      ...judgeCycles(logs),
-    ],
-    unknown: unclear === undefined ? [] : [{ code: "not-applicable", message: lacking }],
-  };
+  if (unanswered.length > 0) {
+    warnings.push(
+      `not judged: the file lacks the answers of ${plural(unanswered.length, "poll")} with the outcome ok; the history.txt of the same test may have them`,
+    );
+  }
+  const allowed = jumps.filter(({ isUnclear }) => !isUnclear);
+  if (allowed.length > 0 && logs.violations.length === 0) {
+    warnings.push(
+      `not judged: ${plural(allowed.length, "poll")} skipped messages or went back, as Kafka allows in a consumer group and after an abort, such as that of ${allowed[0]?.description}`,
+    );
+  }
+  warnings.push(...judgeCycles(logs));
+
+  const unclear = jumps.find(({ isUnclear }) => isUnclear);
+  if (unclear === undefined) return { warnings, unknown: [] };
+  const message = `a poll of ${unclear.description} skips messages or goes back, and ${lacksSeeks}`;
+  return { warnings, unknown: [{ code: "not-applicable", message }] };
 }
 
-/** A poll of one message proves that all of an indeterminate transaction was committed. */
-function settle(logs: Logs, transaction: Operation): void {
-  const { outcome, returnNs, process } = transaction;
-  const steps = sendsOf(transaction).map(({ key, value, offset }) => ({ value, offset, log: logs.logOf(key) }));
-  const seen = steps.map(({ log, value }) => log.sends.get(value)?.seen).find((one) => one !== null);
-  if (outcome === "fail" || (outcome === "info" && seen === undefined)) return;
-  for (const { log, value, offset } of steps) {
-    const send = log.sends.get(value);
-    if (send === undefined) continue;
-    if (outcome === "info" && offset !== null) logs.place(log, { offset, value, by: send.index });
-    if (send.seen === null) {
-      const doneNs = returnNs ?? logs.at(seen?.by ?? send.index).returnNs ?? Infinity;
-      log.unplaced.push({ value, send: transaction, doneNs });
-      continue;
+/** A poll that did not go on where its consumer had stopped. */
+interface Jump {
+  /** Whether the file lacks the events that could tell if the jump was allowed. */
+  readonly isUnclear: boolean;
+  readonly description: string;
+}
+
+function jumpsOf(logs: Logs): readonly Jump[] {
+  const jumps: Jump[] = [];
+  for (const poll of logs.ofKind("moving")) {
+    for (const { key, from, pairs, position, isUnclear = false } of answerOf(poll).batches) {
+      if (position === undefined) continue;
+
+      const firstOffset = pairs[0]?.[0] ?? position;
+      const goesBack = firstOffset < position;
+      const skips = !goesBack && (logs.logOf(key).recordFrom(position)?.offset ?? firstOffset) < (from ?? firstOffset);
+      if (!goesBack && !skips) continue;
+
+      const description = `${nodeOf(poll)} at offset ${firstOffset} of key ${show(key)} (${endOf(poll)})`;
+      jumps.push({ isUnclear, description });
     }
-    const record = log.from(send.seen.offset);
-    if (record?.send === send) record.isAcknowledged = outcome === "ok";
-    logs.follow(log, process, send.seen);
   }
+  return jumps;
 }
 
 /**
- * A group goes on where one of its members stopped. So it has lost a message if it was before that
- * message, a member begins behind it, and no poll shows it. Any other consumer may begin at the end.
+ * Records the sends of a transaction if it was committed. For an indeterminate transaction, a poll of any one of its
+ * messages proves that all of them were committed.
  */
-function judgeGroup(logs: Logs): void {
-  const lowest = new Map<Log, number>();
-  /** By the first message of a poll. Null if some poll was free to begin there. */
-  const starts = new Map<LogRecord, { readonly log: Log; readonly poll: number; readonly since: number } | null>();
-  const partial = logs.ofKind("partial").at(0);
+function recordCommittedSends(logs: Logs, transaction: Operation): void {
+  const { outcome, returnNs, process } = transaction;
+  const messages = sendsOf(transaction).map(({ key, value, offset }) => ({ value, offset, log: logs.logOf(key) }));
+  const proof = messages.map(({ log, value }) => log.sends.get(value)?.seen).find((seen) => seen !== null);
+  if (outcome === "fail" || (outcome === "info" && proof === undefined)) return;
+
+  for (const { log, value, offset } of messages) {
+    const send = log.sends.get(value);
+    if (send === undefined) continue;
+
+    if (outcome === "info" && offset !== null) logs.observeSend(log, { offset, value, operationIndex: send.index });
+    if (send.seen === null) {
+      const doneNs = returnNs ?? logs.at(proof?.operationIndex ?? send.index).returnNs ?? Infinity;
+      log.unplaced.push({ value, send: transaction, doneNs });
+      continue;
+    }
+
+    const record = log.recordFrom(send.seen.offset);
+    if (record?.send === send) record.isAcknowledged = outcome === "ok";
+    logs.checkSendOrder(log, process, send.seen);
+  }
+}
+
+/** A poll with which a member of a consumer group began to read a log that the group had read before. */
+interface Takeover {
+  readonly log: Log;
+  readonly pollIndex: number;
+  /** The lowest offset that the group had read until then. */
+  readonly groupOffset: number;
+}
+
+/**
+ * A consumer group goes on where one of its members stopped. So the group has lost a message if it had read an earlier
+ * one, a member begins after the message, and no poll shows it. A consumer outside a group may begin anywhere.
+ */
+function judgeConsumerGroup(logs: Logs): void {
+  const lowestReadByGroup = new Map<Log, number>();
+  /** By the first record of a poll. The value is null if some poll was free to begin there. */
+  const takeovers = new Map<LogRecord, Takeover | null>();
+  // A poll whose answer the file lacks may have taken any messages, so nothing after its call is judged.
+  const judgedUntilNs = logs.ofKind("partial").at(0)?.callNs ?? Infinity;
+
   for (const poll of logs.ofKind("polling")) {
     const { batches, isMember = false } = answerOf(poll);
     for (const { key, from, pairs } of batches) {
       const log = logs.logOf(key);
-      const first = pairs[0]?.[0] ?? Infinity;
-      const record = log.from(first);
-      const since = lowest.get(log) ?? Infinity;
-      if (isMember && poll.outcome === "ok") lowest.set(log, Math.min(since, first));
-      if (record === undefined || from !== null || (isMember && starts.has(record))) continue;
-      // A poll whose answer the file lacks may have taken the messages in between.
-      const mustGoOn = isMember && since < first && (poll.returnNs ?? Infinity) <= (partial?.callNs ?? Infinity);
-      starts.set(record, mustGoOn ? { log, poll: poll.index, since } : null);
+      const firstOffset = pairs[0]?.[0] ?? Infinity;
+      const record = log.recordFrom(firstOffset);
+      const groupOffset = lowestReadByGroup.get(log) ?? Infinity;
+      if (isMember && poll.outcome === "ok") lowestReadByGroup.set(log, Math.min(groupOffset, firstOffset));
+      if (record === undefined || from !== null || (isMember && takeovers.has(record))) continue;
+
+      const mustContinue = isMember && groupOffset < firstOffset && (poll.returnNs ?? Infinity) <= judgedUntilNs;
+      takeovers.set(record, mustContinue ? { log, pollIndex: poll.index, groupOffset } : null);
     }
   }
-  for (const [{ offset }, start] of starts) {
-    const before = start?.log.records[start.log.placeOf(offset) - 1];
-    if (start !== null && before !== undefined && before.offset > start.since && !isPolled(before))
-      logs.mistakes.passed(start.log, before, start.poll);
+
+  for (const [{ offset }, takeover] of takeovers) {
+    if (takeover === null) continue;
+
+    const { log, pollIndex, groupOffset } = takeover;
+    const previous = log.records[log.positionOf(offset) - 1];
+    if (previous !== undefined && previous.offset > groupOffset && !isPolled(previous))
+      logs.anomalies.reportSkippedByGroup(log, previous, pollIndex);
   }
 }
 
-/** No poll shows a message before its commit, so polls make no cycle. But sends take no locks, and may make one. */
+/**
+ * No poll may show a message before its commit, so a cycle of write-read dependencies is a violation. But sends take no
+ * locks, so a cycle that needs write-write dependencies is allowed. Returns a warning about such a cycle.
+ */
 function judgeCycles(logs: Logs): readonly string[] {
-  const sendsWith = (holds: (from: number, to: number) => boolean): Dependency[] =>
-    logs.all.flatMap((log) => {
-      const fromOf = (at: number, to: number): number => log.records[at - 1]?.send.index ?? to;
-      const edges = log.records.map(({ send: { index: to }, value }, at) => ({ from: fromOf(at, to), to, log, value }));
-      return edges.filter(({ from, to }) => from !== to && holds(from, to));
+  // Real time implies the dependencies between operations that do not overlap, so this quick test can leave them out.
+  const overlappingWrites = writeDependencies(logs, (from, to) => logs.overlaps(from, to));
+  if (cycleOf(overlappingWrites.concat(logs.overlapping), logs) === null) return [];
+
+  const reads = readDependencies(logs);
+  const readOfOwnSend = reads.find(({ from, to }) => from === to);
+  if (readOfOwnSend !== undefined) logs.anomalies.reportUncommittedRead([readOfOwnSend]);
+
+  const readsOfOthers = readOfOwnSend === undefined ? reads : reads.filter(({ from, to }) => from !== to);
+  const readCycle = cycleOf(readsOfOthers, logs);
+  if (readCycle !== null) logs.anomalies.reportUncommittedRead(readCycle);
+
+  // If answers contradict each other, the order of the sends is not known.
+  if (logs.violations.length > 0) return [];
+
+  const writes = writeDependencies(logs, () => true);
+  const writeCycle = cycleOf(writes, logs);
+  const allowedCycle = writeCycle ?? cycleOf(writes.concat(reads), logs);
+  if (allowedCycle?.[0] === undefined) return [];
+
+  const { log, value } = allowedCycle[0];
+  const anomaly = writeCycle === null ? "G1c" : "G0";
+  return [
+    `not judged: Kafka does not isolate sends, and their order makes a cycle (${anomaly}), such as one through ${show(value)} of key ${show(log.key)}`,
+  ];
+}
+
+/** The write-write dependencies that `isWanted` accepts: from the sender of each record to the sender of the next. */
+function writeDependencies(logs: Logs, isWanted: (from: number, to: number) => boolean): Dependency[] {
+  return logs.all.flatMap((log) => {
+    const edges = log.records.map(({ send, value }, position) => {
+      const from = log.records[position - 1]?.send.index ?? send.index;
+      return { from, to: send.index, log, value };
     });
-  // Real time implies all other dependencies, so they matter only for the description of a cycle.
-  if (cycleOf(sendsWith((from, to) => logs.overlaps(from, to)).concat(logs.overlapping), logs) === null) return [];
-  const polls: Dependency[] = [];
-  for (const reader of logs.ofKind("polling"))
+    return edges.filter(({ from, to }) => from !== to && isWanted(from, to));
+  });
+}
+
+/** The write-read dependencies: from the sender of each message to the transactions that polled it. */
+function readDependencies(logs: Logs): readonly Dependency[] {
+  const edges: Dependency[] = [];
+  for (const reader of logs.ofKind("polling")) {
     for (const { key, pairs } of answerOf(reader).batches) {
       const log = logs.logOf(key);
       for (const [, value] of pairs) {
-        const { index: from, callNs = Infinity } = log.sends.get(value) ?? {};
-        const isKnown = polls.at(-1)?.from === from && polls.at(-1)?.to === reader.index;
-        if (from !== undefined && !isKnown && callNs <= (reader.returnNs ?? Infinity))
-          polls.push({ from, to: reader.index, log, value });
+        const send = log.sends.get(value);
+        if (send === undefined || send.callNs > (reader.returnNs ?? Infinity)) continue;
+
+        const lastEdge = edges.at(-1);
+        const isRepeat = lastEdge?.from === send.index && lastEdge.to === reader.index;
+        if (!isRepeat) edges.push({ from: send.index, to: reader.index, log, value });
       }
     }
-  const own = polls.find(({ from, to }) => from === to);
-  if (own !== undefined) logs.mistakes.uncommitted([own]);
-  const others = own === undefined ? polls : polls.filter(({ from, to }) => from !== to);
-  const cycle = cycleOf(others, logs);
-  if (cycle !== null) logs.mistakes.uncommitted(cycle);
-  // A contradiction leaves no order of sends to speak of.
-  if (logs.violations.length > 0) return [];
-  const sends = sendsWith(() => true);
-  const ofSends = cycleOf(sends, logs);
-  const allowed = ofSends ?? cycleOf(sends.concat(polls), logs);
-  if (allowed?.[0] === undefined) return [];
-  const { log, value } = allowed[0];
-  return [
-    `not judged: Kafka does not isolate sends, and their order makes a cycle (${ofSends === null ? "G1c" : "G0"}), such as one through ${show(value)} of key ${show(log.key)}`,
-  ];
+  }
+  return edges;
 }

@@ -1,9 +1,11 @@
-// Clients send unique values to logs, and poll them by offset.
+// The workload `log`, for Kafka-like systems. Each key is a log. Clients send unique values to it, and poll them by
+// offset. Each node has one consumer of each log: most polls go on where the last one through that node ended. A few
+// begin at the newest offset or at an old one. final-polls.ts has the final reads, and checker.ts the checker.
 import { anyAnswer } from "../../checker/index.js";
 import type { Random } from "../../common/index.js";
 import type { JsonValue } from "../../history/index.js";
 import { returns } from "../effects.js";
-import { generatedWorkload, withoutStaleReads, type Beginning } from "../generated-workload.js";
+import { generatedWorkload, withoutStaleReads, type LoadContext } from "../generated-workload.js";
 import { pickerOf, shapeOptions } from "../load-shape.js";
 import { share } from "../options.js";
 import { TaskLoad, type Task, type TaskSource } from "../task-load.js";
@@ -14,58 +16,68 @@ import { isOffset, offsetAfter, pollOf, validateLogOperation } from "./operation
 import { declareFunctions, rowsIn } from "../signatures.js";
 import { firstProblem } from "../../cluster/index.js";
 
-/** Most polls go on where the last one through their node ended. These shares begin elsewhere. */
-const atNewestShare = 0.2;
+/** The chance that a poll begins at a random old offset. */
 const atOldShare = 0.02;
+/** The chance that any other poll begins at the newest offset. */
+const atNewestShare = 0.2;
 
 /** What the clients know of a log. */
-interface Known {
+interface KnownLog {
   readonly key: string;
-  /** Offsets of acknowledged or polled messages. -1 before the first. */
+  /** The first offset that the clients learnt from an answer, or -1 before that. */
   first: number;
+  /** The highest offset that the clients have learnt, or -1. */
   highest: number;
-  /** By node: where its consumer goes on. */
+  /** By the index of a node: the offset at which its consumer goes on. */
   readonly next: number[];
 }
 
-function note(known: Known, offset: number): void {
+function noteOffset(known: KnownLog, offset: number): void {
   if (known.first < 0) known.first = offset;
   known.highest = Math.max(known.highest, offset);
 }
 
-function sourceOf(logs: readonly Known[], { options }: Beginning, random: Random): TaskSource {
+function sourceOf(logs: readonly KnownLog[], { options }: LoadContext, random: Random): TaskSource {
   const pick = pickerOf(options);
   let sent = 0;
+
   const write = (): Task => {
+    // The first sends go to each log once.
     const known = logs[sent] ?? pick(random, logs);
+    sent += 1;
     return {
-      first: { function: "send", key: known.key, input: `m${(sent += 1)}` },
+      first: { function: "send", key: known.key, input: `m${sent}` },
       after({ outcome, output }) {
-        if (outcome === "ok" && isOffset(output)) note(known, output);
+        if (outcome === "ok" && isOffset(output)) noteOffset(known, output);
         return null;
       },
     };
   };
-  const elsewhere = ({ first, highest }: Known): number | null => {
+
+  /** Returns null if the poll is to go on where the consumer stands. */
+  const drawOtherOffset = ({ first, highest }: KnownLog): number | null => {
     if (highest < 0) return null;
     if (random.chance(atOldShare)) return first + Math.floor(random.unit() * (highest - first));
     return random.chance(atNewestShare) ? highest : null;
   };
+
   const read = (written: JsonValue, thread: number): Task => {
     const known = logs.find(({ key }) => key === written) ?? pick(random, logs);
     const node = thread % options.nodes.length;
     const next = known.next[node] ?? 0;
-    const from = elsewhere(known) ?? next;
+    const from = drawOtherOffset(known) ?? next;
     return {
       first: pollOf(known.key, from),
       after({ outcome, output }) {
-        const after = outcome === "ok" ? offsetAfter(from, output) : from;
-        if (after > from) note(known, after - 1);
-        if (from <= next) known.next[node] = Math.max(after, known.next[node] ?? 0);
+        const nextOffset = outcome === "ok" ? offsetAfter(from, output) : from;
+        if (nextOffset > from) noteOffset(known, nextOffset - 1);
+        // A poll that began further ahead must not move the consumer, which would then skip messages.
+        if (from <= next) known.next[node] = Math.max(nextOffset, known.next[node] ?? 0);
         return null;
       },
     };
   };
+
   return { read, write };
 }
 
@@ -74,7 +86,7 @@ const { functions, reads, signatures } = declareFunctions({
   poll: {
     effect: returns("a message"),
     buffered: true,
-    // A user's own poll, without an offset, may take a message out. It may also have another answer.
+    // A user's own poll that takes no offset may remove a message, so only a poll with an offset counts as a read.
     reads: (input) => typeof input === "number",
     answer: (output, written) => firstProblem(rowsIn(output), ([, value = null]) => written.problemOfValue(value)),
   },
@@ -101,11 +113,16 @@ export const log: Workload = generatedWorkload(
     },
   },
   [share("poll_share", 0.5, "share of polls among the operations"), ...shapeOptions],
-  (beginning) => {
-    const { keys, options, own } = beginning;
-    const logs = keys.map((key): Known => ({ key, first: -1, highest: -1, next: [] }));
+  (loadContext) => {
+    const { keys, options, numberOption } = loadContext;
+    const logs = keys.map((key): KnownLog => ({ key, first: -1, highest: -1, next: [] }));
     return {
-      load: new TaskLoad((random) => sourceOf(logs, beginning, random), beginning, "log", own("poll_share")),
+      load: new TaskLoad(
+        (random) => sourceOf(logs, loadContext, random),
+        loadContext,
+        "log",
+        numberOption("poll_share"),
+      ),
       finalReads: (boundMs, without) =>
         new FinalPolls(new Map(logs.map(({ key, highest }) => [key, highest])), options.nodes, boundMs, without),
       declared: { functions, reads, finalReads: readsOf(keys) },

@@ -1,4 +1,5 @@
-// Transfers between the accounts of a bank. A key is a whole bank, so a transfer stays in one group.
+// The workload `bank`, as in Jepsen: clients transfer money between accounts, and the total must never change. One key
+// stands for a whole bank, so a transfer stays within one group of nodes.
 import { anyAnswer, objectModels } from "../../checker/index.js";
 import { unlessAnswer } from "../effects.js";
 import { wholeNumber } from "../options.js";
@@ -15,7 +16,10 @@ export const bank = nativeWorkload({
     "stale-reads": "Old balances have the same total, so the workload bank cannot see a stale read.",
   },
   functions: { transfer: { effect: unlessAnswer(false, "moved money") }, balances: { reads: true, effect: anyAnswer } },
-  probe: { function: "balances", input: (own) => ({ accounts: own("accounts"), opening: own("opening") }) },
+  probe: {
+    function: "balances",
+    input: (numberOption) => ({ accounts: numberOption("accounts"), opening: numberOption("opening") }),
+  },
   readShare: 0.4,
   prefers: { keys: 2 },
   needsIsolation: "snapshot-isolation",
@@ -24,11 +28,14 @@ export const bank = nativeWorkload({
     wholeNumber("opening", 10, [1, 1_000_000], "the first balance of each account"),
     wholeNumber("max_amount", 5, [1, 1_000_000], "the largest amount of one transfer"),
   ],
-  writer:
-    ({ random, own }) =>
-    (key) => {
-      const from = random.integer(0, own("accounts") - 1);
-      const to = (from + random.integer(1, own("accounts") - 1)) % own("accounts");
-      return once("transfer", { from, to, amount: random.integer(1, own("max_amount")), opening: own("opening") }, key);
-    },
+  writer({ random, numberOption }) {
+    return (key) => {
+      const accounts = numberOption("accounts");
+      const from = random.integer(0, accounts - 1);
+      // The distance is never 0, so the two accounts differ.
+      const to = (from + random.integer(1, accounts - 1)) % accounts;
+      const amount = random.integer(1, numberOption("max_amount"));
+      return once("transfer", { from, to, amount, opening: numberOption("opening") }, key);
+    };
+  },
 });

@@ -1,4 +1,5 @@
-// A system's own sets, counters and ids.
+// The native forms of the workloads `set`, `counter` and `unique-ids`. They call a system's own functions for these
+// objects, such as `set-add`, and do not build the objects by cas. form.ts decides which form runs.
 import { anyAnswer, objectModels } from "../../checker/index.js";
 import type { FormCheck } from "../../cluster/index.js";
 import { returns } from "../effects.js";
@@ -26,20 +27,26 @@ export const nativeSet = nativeForm({
   options: [
     wholeNumber("max_elements", 200, [1, 100_000], "number of elements after which a new key replaces the old one"),
   ],
-  writer({ keys, options, inUse, finalKeys, own }) {
+  writer({ keys, options, inUse, finalKeys, numberOption }) {
     const successorOf = keySuccessors(keys, options.groupOfKey);
     const sizes = new Map<string, number>();
     let lastElement = 0;
-    return (key) => ({
-      first: { function: "set-add", key, input: (lastElement += 1) },
-      after({ outcome }) {
-        if (outcome !== "ok") return null;
-        finalKeys.add(key);
-        sizes.set(key, (sizes.get(key) ?? 0) + 1);
-        if (sizes.get(key) === own("max_elements")) inUse[inUse.indexOf(key)] = successorOf(key);
-        return null;
-      },
-    });
+
+    return (key) => {
+      lastElement += 1;
+      return {
+        first: { function: "set-add", key, input: lastElement },
+        after({ outcome }) {
+          if (outcome !== "ok") return null;
+
+          finalKeys.add(key);
+          const size = (sizes.get(key) ?? 0) + 1;
+          sizes.set(key, size);
+          if (size === numberOption("max_elements")) inUse[inUse.indexOf(key)] = successorOf(key);
+          return null;
+        },
+      };
+    };
   },
 });
 
@@ -55,13 +62,16 @@ export const nativeCounter = nativeForm({
     share("subtract_share", 0, "share of changes that subtract"),
     wholeNumber("max_amount", 1, [1, 1000], "the largest amount of one change"),
   ],
-  writer:
-    ({ random, own }) =>
-    (key) =>
-      once("counter-add", (random.chance(own("subtract_share")) ? -1 : 1) * random.integer(1, own("max_amount")), key),
+  writer({ random, numberOption }) {
+    return (key) => {
+      const sign = random.chance(numberOption("subtract_share")) ? -1 : 1;
+      const amount = random.integer(1, numberOption("max_amount"));
+      return once("counter-add", sign * amount, key);
+    };
+  },
 });
 
-/** Different integers of 64 bits can become one number here, and would pass for a duplicate. */
+/** JavaScript rounds integers beyond 53 bits, so two different ids could become one number and pass for a duplicate. */
 const problemOfId: FormCheck = (id) =>
   Number.isInteger(id) && !Number.isSafeInteger(id)
     ? "but an id beyond 53 bits loses digits; give it as a string"

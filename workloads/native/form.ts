@@ -1,4 +1,6 @@
-// Some workloads have two forms: one builds its objects by cas, and one calls a system's own functions.
+// Some workloads have two forms. The cas form builds its objects, such as sets, out of get, put and cas. The native form
+// calls a system's own functions for them, such as `set-add`. The option `form` chooses, and by default the functions
+// of the client decide.
 import { composed, resultOf, resultsOf, type Checker } from "../../checker/index.js";
 import { oneOf } from "../options.js";
 import type { Workload, WorkloadOptions } from "../workload.js";
@@ -9,7 +11,10 @@ export const formOption = oneOf(
   "`native` calls the system's own functions, `cas` builds the objects by cas, and `auto` is `native` if the client has any of its functions",
 );
 
-/** The form that runs. A client with only some native functions gets that form too, so a run names what it lacks. */
+/**
+ * Returns the form of a workload that runs on a system. A client with only some of the native functions gets the native
+ * form too, so that the run names the functions which it lacks.
+ */
 export function formOf(
   workload: Workload,
   { functions }: { readonly functions: readonly string[] },
@@ -17,21 +22,27 @@ export function formOf(
 ): Workload {
   const { native } = workload;
   if (native === undefined || form === "cas") return workload;
-  return form === "native" || native.functions.some((name) => functions.includes(name)) ? native : workload;
+
+  const hasNativeFunction = native.functions.some((name) => functions.includes(name));
+  return form === "native" || hasNativeFunction ? native : workload;
 }
 
-/** Adds a sentence about the form to the verdict. A violation ends with it, because only a valid verdict quotes results. */
-export const sayingForm = (checker: Checker, message: string): Checker => ({
-  ...checker,
-  model: checker.model,
-  check: (run) =>
-    composed([
-      ...resultsOf(checker, run).map((result) => ({
-        ...result,
-        violations: result.violations.map((one, at) =>
-          at > 0 ? one : { ...one, message: `${one.message} ${message}` },
-        ),
-      })),
-      { ...resultOf("form", []), message },
-    ]),
-});
+/**
+ * Wraps a checker so that the verdict says which form has run. Only a valid verdict quotes the messages of results, so
+ * the sentence is also appended to the first violation of each result.
+ */
+export function withFormMessage(checker: Checker, message: string): Checker {
+  return {
+    ...checker,
+    model: checker.model,
+    check(run) {
+      const results = resultsOf(checker, run).map((result) => {
+        const violations = result.violations.map((violation, index) =>
+          index === 0 ? { ...violation, message: `${violation.message} ${message}` } : violation,
+        );
+        return { ...result, violations };
+      });
+      return composed([...results, { ...resultOf("form", []), message }]);
+    },
+  };
+}

@@ -1,4 +1,11 @@
-// Locks on a system's own leases. Some holders stall, and act again after the next holder has written.
+// The native form of the workload `mutex`: locks on a system's own leases. A holder acquires a lease, writes under its
+// fencing token, and releases the lease. Now and then a holder "stalls": it does not release, so its lease must expire.
+// The next holder then sends the requests that the stalled one would send on waking up:
+//
+//   holder of token 4:  acquire, write(4), stalls
+//   holder of token 5:                       acquire, write(5), write(4), release(4), release(5)
+//
+// The system must refuse the late write, and the late release must not free the new lease.
 import { objectModels, type Effect } from "../../checker/index.js";
 import type { ClientRequest } from "../../cluster/index.js";
 import { fieldOf, type Operation, type Sequence } from "../../history/index.js";
@@ -7,29 +14,33 @@ import { wholeNumber } from "../options.js";
 import { nativeForm } from "./native-workload.js";
 
 const isAcquire = ({ function: name, outcome }: Operation): boolean => name === "lease-acquire" && outcome === "ok";
-const isGrant = (one: Operation): boolean => isAcquire(one) && one.output !== null;
+const isGrant = (operation: Operation): boolean => isAcquire(operation) && operation.output !== null;
+
+/** A server's clock may run a little faster than that of Minos, so only this share of a lease is certain. */
+const certainShareOfLease = 0.9;
 
 /** Whether an acquire was answered while the lease that the release gave up could not yet have expired. */
-function isWithinLease(acquire: Operation | undefined, release: Operation, all: Sequence<Operation>): boolean {
-  const grant = nearest(release, all, -1, isGrant);
+function isWithinLease(acquire: Operation | undefined, release: Operation, operations: Sequence<Operation>): boolean {
+  const grant = nearest(release, operations, -1, isGrant);
   if (acquire === undefined || grant?.output !== release.input) return false;
-  // A server's clock may run a little faster than that of Minos.
-  return (acquire.returnNs ?? Infinity) < grant.callNs + 0.9 * Number(fieldOf(grant.input, "ttl_ms")) * 1e6;
+
+  const certainNs = certainShareOfLease * Number(fieldOf(grant.input, "ttl_ms")) * 1e6;
+  return (acquire.returnNs ?? Infinity) < grant.callNs + certainNs;
 }
 
 /** A release answers nothing, so only the next grant shows its effect. */
 const frees: Effect = {
   did: "freed a lock before its lease expired",
-  isIn: (release, all) => isWithinLease(nearest(release, all, 1, isGrant), release, all),
-  wasDue(release, all) {
-    const next = nearest(release, all, 1, (one) => isAcquire(one) && precedes(release, one));
-    return isWithinLease(next, release, all);
+  isIn: (release, operations) => isWithinLease(nearest(release, operations, 1, isGrant), release, operations),
+  wasDue(release, operations) {
+    const next = nearest(release, operations, 1, (later) => isAcquire(later) && precedes(release, later));
+    return isWithinLease(next, release, operations);
   },
   enoughCalls: 3,
 };
 
 /** A lease that is kept alive lasts this many times its length. */
-const keptLengths = 3;
+const renewedLifetimeInTtls = 3;
 
 export const nativeMutex = nativeForm({
   name: "mutex",
@@ -47,47 +58,56 @@ export const nativeMutex = nativeForm({
     "lease-renew": { effect: unlessAnswer(false, "extended a lease") },
   },
   optional: ["lease-renew"],
-  probe: { function: "lease-acquire", input: (own) => ({ ttl_ms: own("ttl_ms") }) },
+  probe: { function: "lease-acquire", input: (numberOption) => ({ ttl_ms: numberOption("ttl_ms") }) },
   options: [
     wholeNumber("ttl_ms", 2000, [100, 3_600_000], "how long a lease lasts"),
     wholeNumber("stall_every", 20, [2, 1_000_000], "one of this many holders stalls"),
   ],
-  writer({ own, options, random }) {
-    /** The token of each lock's holder that has stalled. */
-    const stalled = new Map<string, number>();
+  writer({ numberOption, options, random }) {
+    /** By lock: the token of its last holder, if that one has stalled. */
+    const stalledTokens = new Map<string, number>();
     /** The leases that are kept alive. Any thread renews them, as a holder turns to another node if its own is silent. */
-    const kept = new Map<string, { readonly token: number; readonly untilMs: number }>();
-    const renews = options.functions?.includes("lease-renew") === true;
-    let holders = 0;
+    const renewedLeases = new Map<string, { readonly token: number; readonly untilMs: number }>();
+    const canRenew = options.functions?.includes("lease-renew") === true;
+    let holderCount = 0;
+
+    /** The requests that follow the grant of a lease. */
     const stepsOfHolder = (key: string, token: number, nowMs: number): ClientRequest[] => {
       const write = (input: number): ClientRequest => ({ function: "fenced-write", key, input });
       const release = (input: number): ClientRequest => ({ function: "lease-release", key, input });
-      const old = stalled.get(key);
-      const stalls = holders++ % own("stall_every") === 0;
-      if (stalls) stalled.set(key, token);
-      else stalled.delete(key);
-      if (stalls && renews && random.chance(0.5))
-        kept.set(key, { token, untilMs: nowMs + keptLengths * own("ttl_ms") });
-      return [
-        write(token),
-        ...(old === undefined ? [] : [write(old), release(old)]),
-        ...(stalls ? [] : [release(token)]),
-      ];
+
+      const staleToken = stalledTokens.get(key);
+      const stalls = holderCount % numberOption("stall_every") === 0;
+      holderCount += 1;
+      if (stalls) stalledTokens.set(key, token);
+      else stalledTokens.delete(key);
+      if (stalls && canRenew && random.chance(0.5))
+        renewedLeases.set(key, { token, untilMs: nowMs + renewedLifetimeInTtls * numberOption("ttl_ms") });
+
+      const steps = [write(token)];
+      if (staleToken !== undefined) steps.push(write(staleToken), release(staleToken));
+      if (!stalls) steps.push(release(token));
+      return steps;
     };
+
     return (key) => {
-      const lease = kept.get(key);
-      if (lease !== undefined && random.chance(0.5))
+      const lease = renewedLeases.get(key);
+      if (lease !== undefined && random.chance(0.5)) {
         return {
-          first: { function: "lease-renew", key, input: { token: lease.token, ttl_ms: own("ttl_ms") } },
+          first: { function: "lease-renew", key, input: { token: lease.token, ttl_ms: numberOption("ttl_ms") } },
           after({ output }, _, nowMs) {
-            if (kept.get(key) === lease && (output === false || nowMs >= lease.untilMs)) kept.delete(key);
+            const isOver = output === false || nowMs >= lease.untilMs;
+            if (isOver && renewedLeases.get(key) === lease) renewedLeases.delete(key);
             return null;
           },
         };
+      }
+
       let steps: ClientRequest[] | undefined;
       return {
-        first: { function: "lease-acquire", key, input: { ttl_ms: own("ttl_ms") } },
+        first: { function: "lease-acquire", key, input: { ttl_ms: numberOption("ttl_ms") } },
         after({ outcome, output }, _, nowMs) {
+          // The first answer is that to the acquire, and decides all further steps.
           steps ??= outcome === "ok" && typeof output === "number" ? stepsOfHolder(key, output, nowMs) : [];
           return steps.shift() ?? null;
         },

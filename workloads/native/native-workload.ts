@@ -1,16 +1,19 @@
-// Shared by the workloads that call a system's own functions in place of get, put and cas.
+// The common frame of the "native" workloads, which call a system's own functions, such as `set-add` or `transfer`, in
+// place of get, put and cas. Such a workload declares its functions, a writer that creates the tasks which change a
+// key (task-load.ts), and a "probe": the request that shows the state of a key.
 import type { ClientRequest } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import type { JsonValue } from "../../history/index.js";
-import { generatedWorkload, withoutStaleReads, type Beginning } from "../generated-workload.js";
+import { generatedWorkload, withoutStaleReads, type LoadContext, type NumberOption } from "../generated-workload.js";
 import { burstOption, pickerOf, shapeOptions } from "../load-shape.js";
-import { share, valueOf, type OwnOption } from "../options.js";
+import { share, valueOf, type OptionDeclaration } from "../options.js";
 import { declareFunctions, type DeclaredFunctions } from "../signatures.js";
 import { TaskLoad, type Task, type TaskSource } from "../task-load.js";
 import type { Workload } from "../workload.js";
-import { formOption, sayingForm } from "./form.js";
+import { formOption, withFormMessage } from "./form.js";
 
-interface Context extends Beginning {
+/** What a writer gets at the start of a run. */
+interface Context extends LoadContext {
   readonly random: Random;
   /** The keys that get operations. A writer may replace them. */
   readonly inUse: string[];
@@ -23,51 +26,66 @@ interface Specification extends Pick<
   "name" | "description" | "checker" | "notTested" | "prefers" | "createsKeys" | "needsIsolation"
 > {
   readonly functions: DeclaredFunctions;
-  /** Those of `functions` that a client may lack. */
+  /** The names in `functions` that a client may lack. */
   readonly optional?: readonly string[];
-  readonly options: readonly OwnOption[];
-  /** What each node must answer for each key in the end. */
-  readonly probe: { readonly function: string; readonly input?: (own: Beginning["own"]) => JsonValue };
-  /** Only if the probe is a read: its default share of the tasks. */
+  readonly options: readonly OptionDeclaration[];
+  /** The request that each node must answer for each key at the end of a run. The load's reads send it too. */
+  readonly probe: { readonly function: string; readonly input?: (numberOption: NumberOption) => JsonValue };
+  /** The default share of tasks that only send the probe. Leave it out if the probe is not a read. */
   readonly readShare?: number;
+  /** Called once for each run. Returns a function that creates a task which changes a key. */
   readonly writer: (context: Context) => (key: string) => Task;
 }
 
 export function nativeWorkload(specification: Specification): Workload {
-  const { options: further, probe, readShare, writer: writerOf, optional = [], ...given } = specification;
-  const declared = declareFunctions(given.functions);
-  const about = { ...given, ...declared, functions: declared.functions.filter((name) => !optional.includes(name)) };
-  const { reads } = about;
+  const { options: ownOptions, probe, readShare, writer: writerOf, optional = [], ...fixedTraits } = specification;
+  const declared = declareFunctions(fixedTraits.functions);
+  const traits = {
+    ...fixedTraits,
+    ...declared,
+    functions: declared.functions.filter((name) => !optional.includes(name)),
+  };
+  const { reads } = traits;
+
   const readOption = readShare === undefined ? [] : [share("read_share", readShare, "share of tasks that only read")];
-  const table = [...readOption, ...further, ...shapeOptions, burstOption];
-  const probeOf = (key: JsonValue, own: Beginning["own"]): ClientRequest => ({
+  const table = [...readOption, ...ownOptions, ...shapeOptions, burstOption];
+
+  const probeOf = (key: JsonValue, numberOption: NumberOption): ClientRequest => ({
     function: probe.function,
     key,
-    input: probe.input?.(own) ?? null,
+    input: probe.input?.(numberOption) ?? null,
   });
-  const readsOf: Workload["readsOf"] = (keys, { own }) =>
-    keys.map((key) => probeOf(key, (name) => Number(valueOf(table, own, name))));
+  const readsOf: Workload["readsOf"] = (keys, { own: values }) =>
+    keys.map((key) => probeOf(key, (name) => Number(valueOf(table, values, name))));
+
   const requirementsBeyond = {
     mean_concurrency: "whether tasks overlap on a key depends on the speed of the system",
     ...withoutStaleReads(),
     ...(reads.length === 0 ? { reads_after_fault: "it has no reads, because each write shows the state" } : {}),
   };
-  return generatedWorkload({ ...about, readsOf, requirementsBeyond }, table, (beginning) => {
-    const { keys, options, own } = beginning;
+
+  return generatedWorkload({ ...traits, readsOf, requirementsBeyond }, table, (loadContext) => {
+    const { keys, options, numberOption } = loadContext;
     const inUse = [...keys];
     const finalKeys = new Set(keys);
     const pick = pickerOf(options);
+
     const source = (random: Random): TaskSource => {
-      const writer = writerOf({ ...beginning, random, inUse, finalKeys });
+      const writer = writerOf({ ...loadContext, random, inUse, finalKeys });
       const write = (): Task => writer(pick(random, inUse));
-      const read = (key: JsonValue): Task => ({ first: probeOf(key ?? pick(random, inUse), own), after: () => null });
+      const read = (key: JsonValue): Task => ({
+        first: probeOf(key ?? pick(random, inUse), numberOption),
+        after: () => null,
+      });
       return { write, read: readShare === undefined ? write : read };
     };
+
+    const shareOfReads = readShare === undefined ? 0 : numberOption("read_share");
     return {
-      load: new TaskLoad(source, beginning, about.name, readShare === undefined ? 0 : own("read_share"), own("burst")),
+      load: new TaskLoad(source, loadContext, traits.name, shareOfReads, numberOption("burst")),
       keys: () => [...finalKeys],
       declared: {
-        functions: about.functions,
+        functions: traits.functions,
         reads,
         get finalReads() {
           return readsOf([...finalKeys], options);
@@ -77,11 +95,11 @@ export function nativeWorkload(specification: Specification): Workload {
   });
 }
 
-/** The native form of a workload that also has one by cas. */
+/** Builds the native form of a workload that also has a cas form (form.ts). */
 export function nativeForm(specification: Specification): Workload {
   const { options, checker, functions, optional = [] } = specification;
   const required = Object.keys(functions).filter((name) => !optional.includes(name));
   const message = `The workload used the system's own ${required.join(", ")}.`;
-  const withForm = { options: [...options, formOption], checker: sayingForm(checker, message) };
+  const withForm = { options: [...options, formOption], checker: withFormMessage(checker, message) };
   return nativeWorkload({ ...specification, ...withForm });
 }

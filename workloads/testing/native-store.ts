@@ -29,13 +29,17 @@ export function nativeStore(mistake?: Mistake): (request: ClientRequest, nowMs: 
     const functions: Record<string, () => JsonValue | undefined> = {
       "set-add": () => void (sometimes("drops a write") || own.elements.push(input)),
       "set-get": () => [...own.elements],
-      "counter-add": () => void (own.count += Number(input) * (sometimes("adds twice") ? 2 : 1)),
+      "counter-add": () => {
+        own.count += Number(input) * (sometimes("adds twice") ? 2 : 1);
+        return undefined;
+      },
       "counter-get": () => own.count,
       generate: () => (sometimes("drops a write") ? own.count + 1 : ++own.count),
       "lease-acquire"() {
         if (nowMs < own.heldUntilMs) return null;
         own.heldUntilMs = nowMs + (mistake === "ends leases early" ? ttlMs / 2 : ttlMs);
-        return (own.count = sometimes("forgets its tokens") ? 1 : own.count + 1);
+        own.count = sometimes("forgets its tokens") ? 1 : own.count + 1;
+        return own.count;
       },
       "lease-renew"() {
         if (token !== own.count || nowMs >= own.heldUntilMs) return false;

@@ -77,8 +77,14 @@ export function simulate(
   let nowMs = 0;
   let order = 0;
   let lastNs = 0;
-  const at = (atMs: number, action: () => void): void => void agenda.push({ atMs, order: (order += 1), action });
-  const stamp = (): number => (lastNs = Math.max(lastNs + 1, Math.round(nowMs * 1e6)));
+  const at = (atMs: number, action: () => void): void => {
+    order += 1;
+    agenda.push({ atMs, order, action });
+  };
+  const stamp = (): number => {
+    lastNs = Math.max(lastNs + 1, Math.round(nowMs * 1e6));
+    return lastNs;
+  };
 
   const read = (key: JsonValue): JsonValue => values.get(key) ?? absent;
   const write = (key: JsonValue, value: JsonValue): void => {

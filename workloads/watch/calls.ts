@@ -1,22 +1,30 @@
-// The form of the functions of `watch`. docs/models.md describes them.
+// The form of the inputs and answers of the workload `watch`. docs/models.md describes the functions:
+//
+// - `put-entry` and `delete-entry` change one entry of a key, and answer the revision of that change.
+// - `change-entries` is a transaction, which changes several entries in one revision.
+// - `watch` opens a watcher, and `events` fetches what the watcher has received since the last call.
 import { watchFunctions, type EntryInput } from "../../cluster/index.js";
 import { fieldOf, refusedAnswer, type Exchange, type JsonValue, type Operation } from "../../history/index.js";
 
 /** The load sends no transactions, but a file may have them. */
 export const judgedFunctions = [...watchFunctions, "change-entries"];
 
-/** A watcher in a file may leave its start open, and may cover only some entries. */
+/** The input of `watch`. In a history from a file, a watcher may lack a start, and may cover only some entries. */
 export type WatcherInput = {
+  /** The number by which `events` refers to this watcher. */
   readonly watcher: number;
+  /** The first revision that the watcher asks for. */
   readonly from?: number | null;
+  /** Limits the watcher to the entry with this name. */
   readonly name?: string | null;
+  /** Limits the watcher to the entries whose names begin with this text. */
   readonly prefix?: string | null;
 };
 
-/** The value of a delete is null. */
+/** The name of an entry and its new value, which is null for a delete. */
 export type EntryChange = readonly [name: string, value: JsonValue];
 
-/** What a call asks to change in one revision. It is empty for the calls of watchers. */
+/** The changes that a call asks to make in one revision. The list is empty for `watch` and `events`. */
 export function changesOf({ function: called, input }: Operation): readonly EntryChange[] {
   if (called === "change-entries") return (input as { readonly changes: readonly EntryChange[] }).changes;
   const { name, value = null } = input as EntryInput;
@@ -24,6 +32,7 @@ export function changesOf({ function: called, input }: Operation): readonly Entr
 }
 
 type Test = (value: unknown) => boolean;
+/** A test for each field of an object. */
 type Fields = Readonly<Record<string, Test>>;
 
 const isText: Test = (value) => typeof value === "string";
@@ -35,72 +44,109 @@ const listOf = (test: Test) => (value: unknown) => Array.isArray(value) && value
 const pairOf = (first: Test, second: Test) => (value: unknown) =>
   Array.isArray(value) && value.length === 2 && first(value[0]) && second(value[1]);
 
-/**
- * Null if the value has these fields. Otherwise the end of the refusal, which is empty unless it names a further field.
- * Such a field is refused because it might change the meaning.
- */
-function misfit(value: unknown, fields: Fields): string | null {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) return "";
-  for (const name in value) if (!Object.hasOwn(fields, name)) return `; it has no field "${name}"`;
-  for (const name in fields) if (fields[name]?.((value as Record<string, unknown>)[name]) !== true) return "";
-  return null;
+const isPlainObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === "object" && value !== null && !Array.isArray(value);
+
+/** Whether a value is an object whose fields pass their tests. A further field might change the meaning, so it fails. */
+function hasFields(value: unknown, fields: Fields): boolean {
+  if (!isPlainObject(value)) return false;
+  for (const name in value) if (!Object.hasOwn(fields, name)) return false;
+  for (const name in fields) if (fields[name]?.(value[name]) !== true) return false;
+  return true;
 }
 
-const areChanges: Test = (value) =>
-  listOf(pairOf(isText, optional(isValue)))(value) &&
-  new Set((value as EntryChange[]).map(([name]) => name)).size === Math.max(1, (value as EntryChange[]).length);
+/** The end of an error message that names the value's first unknown field, or "" if it has none. */
+function remarkOnUnknownField(value: unknown, fields: Fields): string {
+  if (!isPlainObject(value)) return "";
+  const unknownField = Object.keys(value).find((name) => !Object.hasOwn(fields, name));
+  return unknownField === undefined ? "" : `; it has no field "${unknownField}"`;
+}
 
-const inputs = new Map<string, readonly [Fields, string]>([
-  ["put-entry", [{ name: isText, value: isValue }, "{name, value}: a text, and a number or a text"]],
-  ["delete-entry", [{ name: isText, value: optional(() => false) }, "{name}: a text"]],
+const isListOfChanges = listOf(pairOf(isText, optional(isValue)));
+
+/** Whether a transaction changes at least one entry, and each only once. */
+const areChanges: Test = (value) => {
+  if (!isListOfChanges(value)) return false;
+  const changes = value as readonly EntryChange[];
+  return changes.length > 0 && new Set(changes.map(([name]) => name)).size === changes.length;
+};
+
+interface InputForm {
+  readonly fields: Fields;
+  /** How an error message describes the form. */
+  readonly description: string;
+}
+
+const isAbsent = optional(() => false);
+
+const inputForms = new Map<string, InputForm>([
+  [
+    "put-entry",
+    { fields: { name: isText, value: isValue }, description: "{name, value}: a text, and a number or a text" },
+  ],
+  ["delete-entry", { fields: { name: isText, value: isAbsent }, description: "{name}: a text" }],
   [
     "change-entries",
-    [{ changes: areChanges }, "{changes: [[name, value], …]}, with each name once, and null to delete"],
+    {
+      fields: { changes: areChanges },
+      description: "{changes: [[name, value], …]}, with each name once, and null to delete",
+    },
   ],
   [
     "watch",
-    [
-      { watcher: isNumber, from: optional(isRevision), name: optional(isText), prefix: optional(isText) },
-      "{watcher, from}: a number, and a revision from 1; a name or a prefix may limit it",
-    ],
+    {
+      fields: { watcher: isNumber, from: optional(isRevision), name: optional(isText), prefix: optional(isText) },
+      description: "{watcher, from}: a number, and a revision from 1; a name or a prefix may limit it",
+    },
   ],
-  ["events", [{ watcher: isNumber }, "{watcher}: a number"]],
+  ["events", { fields: { watcher: isNumber }, description: "{watcher}: a number" }],
 ]);
 
-const before: Fields = {
+/** What an event may say about its entry before the change. */
+const entryBeforeFields: Fields = {
   previous: optional(pairOf(isRevision, isValue)),
   created: optional((value) => typeof value === "boolean"),
 };
-const isEvent: Test = (value) =>
-  Array.isArray(value) &&
-  isRevision(value[0]) &&
-  isText(value[1]) &&
-  (value.length === 3 || (value.length === 4 && misfit(value[3], before) === null));
-const answer: Fields = { events: listOf(isEvent), oldest: optional(isRevision), progress: optional(isRevision) };
+
+/** An event is [revision, name, value], and may have `entryBeforeFields` as a fourth item. */
+const isEvent: Test = (value) => {
+  if (!Array.isArray(value) || !isRevision(value[0]) || !isText(value[1])) return false;
+  return value.length === 3 || (value.length === 4 && hasFields(value[3], entryBeforeFields));
+};
+
+const eventsAnswerFields: Fields = {
+  events: listOf(isEvent),
+  oldest: optional(isRevision),
+  progress: optional(isRevision),
+};
 
 /** What is wrong with the form of an operation, or null. */
 export const validateWatchOperation = (operation: Exchange): string | null =>
   problemOfInput(operation.function, operation.input) ?? problemOfAnswer(operation);
 
 export function problemOfInput(name: string, input: JsonValue): string | null {
-  const form = inputs.get(name);
+  const form = inputForms.get(name);
   if (form === undefined) return `function "${name}" is not one of ${judgedFunctions.join(", ")}`;
-  const remark = misfit(input, form[0]);
-  return remark === null ? null : `${name} takes ${form[1]}${remark}`;
+  if (hasFields(input, form.fields)) return null;
+  return `${name} takes ${form.description}${remarkOnUnknownField(input, form.fields)}`;
 }
 
 export function problemOfAnswer(operation: Exchange): string | null {
   const { function: name, input, outcome, output } = operation;
   if (outcome !== "ok") return null;
   if (name === "watch") return refusedAnswer(operation);
+
   if (name !== "events") {
+    // A write that only deletes may find nothing to delete, and then gets no revision.
     const changes = (fieldOf(input, "changes") ?? []) as readonly EntryChange[];
     const changedNothing = output === null && name !== "put-entry" && changes.every(([, value]) => value === null);
     return changedNothing || isRevision(output) ? null : `${name} answers its revision, a whole number from 1`;
   }
-  const remark = misfit(output, answer);
-  return remark === null
-    ? null
-    : "events answers {events: [[revision, name, value], …]}, and may add the revisions progress and oldest; " +
-        `an event may end with {previous: [revision, value], created: true or false}${remark}`;
+
+  if (hasFields(output, eventsAnswerFields)) return null;
+  const remark = remarkOnUnknownField(output, eventsAnswerFields);
+  return (
+    "events answers {events: [[revision, name, value], …]}, and may add the revisions progress and oldest; " +
+    `an event may end with {previous: [revision, value], created: true or false}${remark}`
+  );
 }

@@ -128,7 +128,8 @@ function correctSteps(random: Random): readonly Step[] {
     const prefix = random.pick(["", "a", "b"]);
     steps.push(["watch", { watcher, from: random.chance(0.7) ? from : null, prefix }]);
     for (let low = from, high; low <= 6; low = high + 1) {
-      const upTo = (high = random.integer(low, 6));
+      high = random.integer(low, 6);
+      const upTo = high;
       const events = log.filter(([at, name]) => at >= low && at <= upTo && name.startsWith(prefix));
       const output = { events, progress: random.chance(0.4) ? upTo : null };
       steps.push(random.chance(0.1) ? ["events", { watcher }, null, "fail"] : ["events", { watcher }, output]);

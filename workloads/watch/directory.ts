@@ -1,46 +1,75 @@
-// What the load knows of one key. It chooses the next change, and the revision at which a watcher starts.
+// In the workload `watch`, a key is a directory of named entries. A `Directory` holds what the load knows of one key. It
+// chooses the next change to its entries, and the revision at which a new watcher starts.
 import type { ClientReply, ClientRequest, EntryInput } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 
 const entriesInUse = 8;
-/** A system may keep only the last changes of an entry, and drop others without an error. NATS keeps 64. */
+/**
+ * After this many changes, a new entry takes the place of an old one. A system may keep only the last changes of an
+ * entry, and drop others without an error. NATS keeps 64.
+ */
 export const maxChangesOfEntry = 32;
-/** How many revisions a watcher starts before or after the newest one, at most. */
-export const reach = { future: 20, recent: 200, far: 3_000, final: 20_000 } as const;
-/** A system removes old revisions in the background. Only then can a watcher see whether too much is gone. */
+/** The greatest distances, in revisions, between the start of a watcher and the newest revision. */
+export const reach = {
+  /** For most watchers that start in the future. */
+  future: 20,
+  /** For most watchers that start in the past. */
+  recent: 200,
+  /** For the few that start far in the future, or as early as possible. */
+  far: 3_000,
+  /** For the watchers of the final reads. */
+  final: 20_000,
+} as const;
+/**
+ * A system removes compacted revisions in the background. The load allows it this long before a watcher starts at the
+ * oldest remaining revision, to see whether too much is gone.
+ */
 const compactionMs = 5_000;
 
 interface Entry {
   name: string;
+  /** How many changes the load has sent, without those that certainly failed. */
   changes: number;
+  /** Whether the last change that the load sent was a put. */
   exists: boolean;
 }
 
 export class Directory {
+  /** The highest revision that a write has returned. */
   newest = 0;
+  /** The oldest revision that compactions have left, and when a watcher first reported it. */
   #oldest = { revision: 1, knownSinceMs: -Infinity };
   #lastNumber = 0;
   readonly #entries = Array.from({ length: entriesInUse }, () => this.#newEntry());
 
   constructor(readonly key: string) {}
 
+  /** A number for a name or a value that no other has in this directory. */
+  #uniqueNumber(): number {
+    this.#lastNumber += 1;
+    return this.#lastNumber;
+  }
+
   #newEntry(): Entry {
-    return { name: `e${(this.#lastNumber += 1)}`, changes: 0, exists: false };
+    return { name: `e${this.#uniqueNumber()}`, changes: 0, exists: false };
   }
 
   #put(name: string): ClientRequest {
-    return { function: "put-entry", key: this.key, input: { name, value: (this.#lastNumber += 1) } };
+    return { function: "put-entry", key: this.key, input: { name, value: this.#uniqueNumber() } };
   }
 
   #delete(name: string): ClientRequest {
     return { function: "delete-entry", key: this.key, input: { name } };
   }
 
-  change(random: Random): ClientRequest {
+  /** Draws a put or a delete. A missing entry is always put, and the last change of each entry is a delete. */
+  drawChange(random: Random): ClientRequest {
     const entry = random.pick(this.#entries);
     const { name } = entry;
     entry.exists = !entry.exists || random.chance(0.4);
-    if (++entry.changes === maxChangesOfEntry) Object.assign(entry, this.#newEntry());
+    entry.changes += 1;
+    if (entry.changes === maxChangesOfEntry) Object.assign(entry, this.#newEntry());
+
     return entry.exists ? this.#put(name) : this.#delete(name);
   }
 
@@ -50,26 +79,33 @@ export class Directory {
     return [this.#put(name), this.#delete(name)];
   }
 
-  written({ input }: ClientRequest, { outcome, output }: ClientReply): void {
+  /** Takes the reply to a put or a delete. */
+  noteWrite({ input }: ClientRequest, { outcome, output }: ClientReply): void {
     if (outcome === "ok" && Number.isSafeInteger(output)) this.newest = Math.max(this.newest, Number(output));
-    // Otherwise each outage would retire the entries, and leave them undeleted.
-    const entry =
-      outcome === "fail" ? this.#entries.find(({ name }) => name === (input as EntryInput).name) : undefined;
+    if (outcome !== "fail") return;
+
+    // A failed change does not count. Otherwise each outage would replace the entries, and leave the old ones undeleted.
+    const entry = this.#entries.find(({ name }) => name === (input as EntryInput).name);
     if (entry !== undefined) entry.changes -= 1;
   }
 
-  compacted(oldest: number, nowMs: number): void {
+  /** Takes a watcher's report that the revisions below `oldest` are gone. */
+  noteCompaction(oldest: number, nowMs: number): void {
     if (oldest > this.#oldest.revision) this.#oldest = { revision: oldest, knownSinceMs: nowMs };
   }
 
-  /** A future revision within `ahead`, the present or an old one. A recent one may lie behind a compaction. */
-  start(random: Random, futureShare: number, nowMs: number, ahead: "future" | "far"): number {
+  /**
+   * Draws the start of a watcher: a future revision within the reach `ahead`, the next revision, the oldest one, or a
+   * recent one. A recent one may already have been compacted.
+   */
+  drawStart(random: Random, futureShare: number, nowMs: number, ahead: "future" | "far"): number {
     if (random.chance(futureShare)) return this.newest + random.integer(2, reach[ahead]);
     if (random.chance(0.3)) return this.newest + 1;
     if (random.chance(0.3) && nowMs >= this.#oldest.knownSinceMs + compactionMs) return this.oldestWithin("far");
     return Math.max(1, this.newest - random.integer(0, reach.recent));
   }
 
+  /** The oldest revision that is within this reach, and not known to be compacted. */
   oldestWithin(distance: "far" | "final"): number {
     return Math.max(this.#oldest.revision, this.newest - reach[distance]);
   }

@@ -1,4 +1,5 @@
-// The sentence and the picture of a mistake. Both state only what its operations show.
+// Turns an anomaly of watches into a violation, with a message and a picture. The picture has a row for each client
+// involved, with what that client saw from left to right. Both state only what the violation's operations show.
 import {
   endOf,
   nodeOf,
@@ -12,136 +13,172 @@ import {
 import type { Events } from "../../cluster/index.js";
 import { itemAt, type Operation, type Sequence } from "../../history/index.js";
 import type { WatcherInput } from "./calls.js";
-import type { MissedEvent, Mistake, Observation, Received, WrongPrevious } from "./mistakes.js";
+import type { MissedEvent, Anomaly, Observation, Received, WrongPrevious } from "./anomalies.js";
 
 type Row = SideBySide["rows"][number];
 
 interface Description {
-  /** Default: the kind of the mistake. */
+  /** The class of the violation. Default: the kind of the anomaly. */
   readonly kind?: string;
   readonly message: string;
+  /** The indices of the operations involved. */
   readonly operations: readonly number[];
   readonly rows: readonly Row[];
 }
 
-const changeOf = ({ name, value }: Observation): string =>
+const describeChange = ({ name, value }: Observation): string =>
   value === null ? `delete of ${name}` : `put of ${name} = ${show(value)}`;
-const nameOf = (one: Received): string =>
-  `${"name" in one ? "" : "a progress notification for "}revision ${one.revision}`;
+
+const describeRevision = (received: Received): string =>
+  "name" in received ? `revision ${received.revision}` : `a progress notification for revision ${received.revision}`;
+
 const textOf = ({ name, value }: Observation): string =>
   value === null ? `delete ${name}` : `${name} = ${show(value)}`;
+
 const cellOf = (seen: Received, mark?: Cell["mark"]): Cell => ({
   title: `revision ${seen.revision}`,
   text: "name" in seen ? textOf(seen) : "progress",
   ...(mark === undefined ? {} : { mark }),
 });
+
 const missingCell = (missed: Observation): Cell => ({ ...cellOf(missed, "missing"), text: "not received" });
 
-class Narrator {
+class Describer {
   constructor(private readonly operations: Sequence<Operation>) {}
 
   at(index: number): Operation {
     return itemAt(this.operations, index);
   }
 
-  tell(mistake: Mistake): Description {
-    if (mistake.kind === "missed event") return this.#ofMissed(mistake);
-    if (mistake.kind === "wrong previous value") return this.#ofPrevious(mistake);
-    if ("received" in mistake) return this.#ofWatcher(mistake.opened, mistake.before, mistake.received, null);
-    if ("event" in mistake) {
-      const { event } = mistake;
-      const refused = "write" in mistake ? [mistake.write] : [];
-      const uncalled =
-        event.value === null
-          ? "the system had more such deletes than the calls until then explain"
-          : "no client had asked for that put";
-      const why = refused.length > 0 ? "that put was refused" : uncalled;
-      return {
-        message: `${this.#fact(event)}, but ${why}.`,
-        operations: [...refused, event.by],
-        rows: [this.#row(event, 0, "wrong")],
-      };
-    }
-    const { first, second, kind } = mistake;
-    const late = "write" in mistake ? [mistake.write] : [];
-    const though = late.map((write) => `, though that write began later (${seconds(this.at(write).callNs)})`).join("");
+  describe(anomaly: Anomaly): Description {
+    if (anomaly.kind === "missed event") return this.#describeMissedEvent(anomaly);
+    if (anomaly.kind === "wrong previous value") return this.#describeWrongPrevious(anomaly);
+    if ("received" in anomaly) return this.#describeSequence(anomaly.opened, anomaly.before, anomaly.received, null);
+
+    const write = "write" in anomaly ? anomaly.write : null;
+    if ("event" in anomaly) return this.#describeUnexplainedEvent(anomaly.event, write);
+
+    // The remaining anomalies are contradictions between two observations.
+    const { first, second, kind } = anomaly;
+    const though = write === null ? "" : `, though that write began later (${seconds(this.at(write).callNs)})`;
+    const secondColumn = kind === "revision conflict" ? 0 : 1;
     return {
-      message: `${this.#fact(first)}, and ${this.#fact(second)}${though}.`,
-      operations: [first.by, ...late, second.by],
-      rows: [this.#row(first, 0), this.#row(second, kind === "revision conflict" ? 0 : 1, "wrong")],
+      message: `${this.#describeObservation(first)}, and ${this.#describeObservation(second)}${though}.`,
+      operations:
+        write === null
+          ? [first.operationIndex, second.operationIndex]
+          : [first.operationIndex, write, second.operationIndex],
+      rows: [this.#row(first, 0), this.#row(second, secondColumn, "wrong")],
     };
   }
 
-  /** Finds what the answer showed on both sides of the missed change. */
-  #ofMissed({ opened, before, by, missed }: MissedEvent): Description {
-    const { events, progress } = this.at(by).output as Events;
-    const shown = events.map(([revision, name, value]) => ({ revision, name, value, by }));
-    const next = shown.findIndex(({ revision }) => revision > missed.revision);
-    const part = shown[(next < 0 ? shown.length : next) - 1];
-    if (part?.revision === missed.revision)
-      return {
-        kind: "split revision",
-        message: `${this.#fact(part)}, in an answer without the ${changeOf(missed)} of the same revision.`,
-        operations: [opened, missed.by, by],
-        rows: [this.#row(missed, 0), { label: this.#who(part), cells: [cellOf(part), missingCell(missed)] }],
-      };
-    return this.#ofWatcher(opened, part ?? before, shown[next] ?? { revision: Number(progress), by }, missed);
+  /** Describes an event that no write explains. `failedWrite` is the index of a refused write with its value, if any. */
+  #describeUnexplainedEvent(event: Observation, failedWrite: number | null): Description {
+    let reason = "no client had asked for that put";
+    if (failedWrite !== null) reason = "that put was refused";
+    else if (event.value === null) reason = "the system had more such deletes than the calls until then explain";
+
+    return {
+      message: `${this.#describeObservation(event)}, but ${reason}.`,
+      operations: failedWrite === null ? [event.operationIndex] : [failedWrite, event.operationIndex],
+      rows: [this.#row(event, 0, "wrong")],
+    };
   }
 
-  #ofWatcher(opened: number, before: Received | null, event: Received, missed: Observation | null): Description {
+  /** Describes a missed change by what the answer showed on both sides of it. */
+  #describeMissedEvent({ opened, before, operationIndex, missed }: MissedEvent): Description {
+    const { events, progress } = this.at(operationIndex).output as Events;
+    const shown = events.map(([revision, name, value]) => ({ revision, name, value, operationIndex }));
+    const nextIndex = shown.findIndex(({ revision }) => revision > missed.revision);
+    const previous = shown[(nextIndex < 0 ? shown.length : nextIndex) - 1];
+
+    if (previous?.revision === missed.revision) {
+      return {
+        kind: "split revision",
+        message: `${this.#describeObservation(previous)}, in an answer without the ${describeChange(missed)} of the same revision.`,
+        operations: [opened, missed.operationIndex, operationIndex],
+        rows: [
+          this.#row(missed, 0),
+          { label: this.#describeClient(previous), cells: [cellOf(previous), missingCell(missed)] },
+        ],
+      };
+    }
+
+    const next = shown[nextIndex] ?? { revision: Number(progress), operationIndex };
+    return this.#describeSequence(opened, previous ?? before, next, missed);
+  }
+
+  /** Describes that a watcher received `event` directly after `before`. `missed` is the change in between, if any. */
+  #describeSequence(opened: number, before: Received | null, event: Received, missed: Observation | null): Description {
     const { from = null, name = null, prefix = null } = this.at(opened).input as WatcherInput;
-    const limit = name !== null ? ` of ${name}` : prefix === null ? "" : ` of the prefix ${show(prefix)}`;
-    const label = `${this.#who(event)}${limit}${from === null ? "" : ` that started at revision ${from}`}`;
-    const place =
-      before === null ? `as its first ${"name" in event ? "event" : "message"}` : `directly after ${nameOf(before)}`;
-    const entry = limit !== "" && "name" in event ? ` (the ${changeOf(event)})` : "";
-    const received = `${label} received ${nameOf(event)}${entry} at ${endOf(this.at(event.by))} ${place}`;
+    let scope = "";
+    if (name !== null) scope = ` of ${name}`;
+    else if (prefix !== null) scope = ` of the prefix ${show(prefix)}`;
+    const start = from === null ? "" : ` that started at revision ${from}`;
+    const label = `${this.#describeClient(event)}${scope}${start}`;
+
+    const noun = "name" in event ? "event" : "message";
+    const order = before === null ? `as its first ${noun}` : `directly after ${describeRevision(before)}`;
+    const change = scope !== "" && "name" in event ? ` (the ${describeChange(event)})` : "";
+    const received = `${label} received ${describeRevision(event)}${change} at ${endOf(this.at(event.operationIndex))} ${order}`;
+
     const earlier = before === null ? [] : [cellOf(before)];
-    const operations = [opened, before?.by ?? [], missed?.by ?? [], event.by].flat();
+    const operations = [opened, before?.operationIndex, missed?.operationIndex, event.operationIndex].filter(
+      (index) => index !== undefined,
+    );
     if (missed === null)
       return { message: `${received}.`, operations, rows: [{ label, cells: [...earlier, cellOf(event, "wrong")] }] };
     return {
-      message: `${received}, but ${this.#fact(missed)}.`,
+      message: `${received}, but ${this.#describeObservation(missed)}.`,
       operations,
       rows: [this.#row(missed, earlier.length), { label, cells: [...earlier, missingCell(missed), cellOf(event)] }],
     };
   }
 
-  #ofPrevious({ event, told: { previous, created }, against }: WrongPrevious): Description {
-    const claims = [
-      ...(previous == null ? [] : [`replaced ${show(previous[1])} of revision ${previous[0]}`]),
-      ...(created == null ? [] : [created ? "created the entry" : "found the entry"]),
-    ];
+  #describeWrongPrevious({ event, claim: { previous, created }, lastChange }: WrongPrevious): Description {
+    const claims: string[] = [];
+    if (previous != null) claims.push(`replaced ${show(previous[1])} of revision ${previous[0]}`);
+    if (created != null) claims.push(created ? "created the entry" : "found the entry");
+
     const truth =
-      against === null ? "no earlier put explains that" : `the change before it was another: ${this.#fact(against)}`;
+      lastChange === null
+        ? "no earlier put explains that"
+        : `the change before it was another: ${this.#describeObservation(lastChange)}`;
     return {
-      message: `${this.#fact(event)}, and was told that it ${claims.join(" and ")}, but ${truth}.`,
-      operations: [against?.by ?? [], event.by].flat(),
-      rows: [...(against === null ? [] : [this.#row(against, 0)]), this.#row(event, 1, "wrong")],
+      message: `${this.#describeObservation(event)}, and was told that it ${claims.join(" and ")}, but ${truth}.`,
+      operations: lastChange === null ? [event.operationIndex] : [lastChange.operationIndex, event.operationIndex],
+      rows: [...(lastChange === null ? [] : [this.#row(lastChange, 0)]), this.#row(event, 1, "wrong")],
     };
   }
 
-  #who({ by }: Received): string {
-    return `a ${this.at(by).function === "events" ? "watcher" : "writer"} on ${nodeOf(this.at(by))}`;
+  #describeClient({ operationIndex }: Received): string {
+    const operation = this.at(operationIndex);
+    const role = operation.function === "events" ? "watcher" : "writer";
+    return `a ${role} on ${nodeOf(operation)}`;
   }
 
-  #fact(seen: Observation): string {
-    return `${this.#who(seen)} saw the ${changeOf(seen)} as revision ${seen.revision} at ${endOf(this.at(seen.by))}`;
+  #describeObservation(seen: Observation): string {
+    return `${this.#describeClient(seen)} saw the ${describeChange(seen)} as revision ${seen.revision} at ${endOf(this.at(seen.operationIndex))}`;
   }
 
-  #row(seen: Observation, place: number, mark?: Cell["mark"]): Row {
-    return { label: this.#who(seen), cells: [...Array.from({ length: place }, () => null), cellOf(seen, mark)] };
+  /** A row of the picture with one observation, after `column` empty cells. */
+  #row(seen: Observation, column: number, mark?: Cell["mark"]): Row {
+    return {
+      label: this.#describeClient(seen),
+      cells: [...Array.from({ length: column }, () => null), cellOf(seen, mark)],
+    };
   }
 }
 
-export function explain(mistake: Mistake, history: Sequence<Operation>): Violation {
-  const narrator = new Narrator(history);
-  const { kind = mistake.kind, message, operations, rows } = narrator.tell(mistake);
-  const shown = operations
-    .map((index) => narrator.at(index))
+export function explain(anomaly: Anomaly, history: Sequence<Operation>): Violation {
+  const describer = new Describer(history);
+  const { kind = anomaly.kind, message, operations, rows } = describer.describe(anomaly);
+
+  const involved = operations
+    .map((index) => describer.at(index))
     .toSorted((one, other) => (one.returnNs ?? 0) - (other.returnNs ?? 0));
   return {
-    ...violationAt(kind, ["watch", "events"], shown, message.charAt(0).toUpperCase() + message.slice(1)),
+    ...violationAt(kind, ["watch", "events"], involved, message.charAt(0).toUpperCase() + message.slice(1)),
     sideBySide: { caption: "What each client saw, from left to right", rows },
   };
 }

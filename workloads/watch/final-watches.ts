@@ -1,5 +1,9 @@
-// The end of a run. Each node takes one more put, whose revision shows a lost write and whose event shows a gap.
-// A new watcher on each node then replays the changes, and the watchers of the load catch up.
+// The final reads of the workload `watch`. A missing event shows only when a later one arrives, so the run ends like this:
+//
+// - Each node takes one more put. Its revision is too low if the node has lost a write, and its event shows whether a
+//   watcher has missed the ones before.
+// - A new watcher on each node then replays the changes.
+// - The watchers that are still open from the load catch up.
 import type { ClientRequest } from "../../cluster/index.js";
 import { finalRead, retryAfterMs } from "../final-reads.js";
 import type { Generator } from "../generator.js";
@@ -7,20 +11,28 @@ import type { WorkloadOptions } from "../workload.js";
 import type { Directory } from "./directory.js";
 import { askEveryMs, eventsOf, type Watchers } from "./watchers.js";
 
-/** The requests of one thread. It is told whether each has succeeded. */
+/** The requests of one thread. Each `yield` sends a request, and gives whether it succeeded. */
 type Steps = Iterator<ClientRequest, void, boolean> & Iterable<ClientRequest, void, boolean>;
 
+/** Fetches the events of the thread's watcher, if it has one, until the watcher has the newest revision or ends. */
 function* catchUp(thread: number, watchers: Watchers): Steps {
   const watcher = watchers.byThread.get(thread);
   if (watcher === undefined) return;
+
   watcher.answersLeft = Infinity;
   const { newest } = watcher.directory;
   while (watchers.byThread.has(thread) && watcher.nextRevision <= newest) yield eventsOf(watcher);
 }
 
+/** Puts a new entry into each directory, and then opens watchers until one has replayed the changes without an error. */
 function* replay(thread: number, watchers: Watchers, directories: readonly Directory[]): Steps {
   for (const directory of directories) {
-    for (let isWritten = false; !isWritten;) isWritten = yield directory.putAndDelete()[0];
+    let isWritten = false;
+    while (!isWritten) {
+      const [put] = directory.putAndDelete();
+      isWritten = yield put;
+    }
+
     do {
       yield watchers.open(thread, directory, directory.oldestWithin("final"), Infinity);
       yield* catchUp(thread, watchers);
@@ -28,26 +40,38 @@ function* replay(thread: number, watchers: Watchers, directories: readonly Direc
   }
 }
 
-/** Ends after `boundMs` at the latest, and skips the nodes in `without`. */
+interface ThreadState {
+  readonly steps: Steps;
+  /** Whether the last request succeeded. */
+  isOk: boolean;
+  /** The earliest time of the next request. */
+  dueMs: number;
+}
+
+/** Creates the generator of the final reads. It ends after `boundMs` at the latest, and skips the nodes in `without`. */
 export function finalWatches(
   { nodes, concurrency }: WorkloadOptions,
   { directories, watchers }: { readonly directories: readonly Directory[]; readonly watchers: Watchers },
   boundMs: number,
   without: ReadonlySet<string> = new Set(),
 ): Generator {
-  const threads = new Map<number, { readonly steps: Steps; isOk: boolean; dueMs: number }>();
+  const threads = new Map<number, ThreadState>();
   for (let thread = 0; thread < concurrency; thread += 1) {
-    const steps =
-      thread < concurrency - nodes.length ? catchUp(thread, watchers) : replay(thread, watchers, directories);
+    // The last thread of each node was a writer, so it has no watcher that a new one would replace.
+    const isLastOfNode = thread >= concurrency - nodes.length;
+    const steps = isLastOfNode ? replay(thread, watchers, directories) : catchUp(thread, watchers);
     if (!without.has(nodes[thread % nodes.length] ?? "")) threads.set(thread, { steps, isOk: true, dueMs: 0 });
   }
+
   return {
     next({ nowMs, freeThreads }) {
       if (nowMs >= boundMs) return { type: "done" };
+
       for (const thread of freeThreads) {
-        const own = threads.get(thread);
-        if (own === undefined || own.dueMs > nowMs) continue;
-        const step = own.steps.next(own.isOk);
+        const state = threads.get(thread);
+        if (state === undefined || state.dueMs > nowMs) continue;
+
+        const step = state.steps.next(state.isOk);
         if (step.done !== true) return finalRead(step.value, thread, nowMs);
         threads.delete(thread);
       }
@@ -56,11 +80,12 @@ export function finalWatches(
     update(update) {
       const { operation, reply, nowMs } = update;
       if (operation.function !== "put-entry") watchers.answered(update);
-      else directories.find(({ key }) => key === operation.key)?.written(operation, reply);
-      const own = threads.get(operation.thread);
-      if (own === undefined) return;
-      own.isOk = reply.outcome === "ok";
-      own.dueMs = nowMs + (own.isOk ? askEveryMs : retryAfterMs);
+      else directories.find(({ key }) => key === operation.key)?.noteWrite(operation, reply);
+
+      const state = threads.get(operation.thread);
+      if (state === undefined) return;
+      state.isOk = reply.outcome === "ok";
+      state.dueMs = nowMs + (state.isOk ? askEveryMs : retryAfterMs);
     },
   };
 }

@@ -1,4 +1,8 @@
-// The workload `watch`. docs/models.md describes it.
+// The workload `watch` tests streams of changes, such as the watches of etcd. Each key is a directory of entries. Writers
+// put and delete entries, and get a revision for each change. Watchers must receive every change, once and in order.
+//
+// This file declares the functions and the options. load.ts and final-watches.ts generate the operations, checker.ts
+// judges them, and docs/models.md says what a client must answer.
 import { anyAnswer, type Effect } from "../../checker/index.js";
 import { firstProblem } from "../../cluster/index.js";
 import { fieldOf, type Operation } from "../../history/index.js";
@@ -15,12 +19,13 @@ import { finalWatches } from "./final-watches.js";
 import { WatchLoad } from "./load.js";
 import { Watchers } from "./watchers.js";
 
+/** A delete may rightly find nothing. It is due to have an effect only after an acknowledged put of its entry. */
 const deletes: Effect = {
   ...unlessAnswer(null, "deleted an entry"),
-  wasDue(deletion, all) {
+  wasDue(deletion, operations) {
     const mayHaveChanged = ({ input, outcome, output }: Operation): boolean =>
       fieldOf(input, "name") === fieldOf(deletion.input, "name") && (outcome === "info" || output !== null);
-    const last = nearest(deletion, all, -1, mayHaveChanged);
+    const last = nearest(deletion, operations, -1, mayHaveChanged);
     return deletion.outcome === "ok" && precedes(last, deletion) && last.function === "put-entry";
   },
   enoughCalls: 3,
@@ -35,12 +40,14 @@ const { functions, reads, signatures } = declareFunctions({
     reads: true,
     effect: { did: "returned an event", isIn: ({ output }) => rowsIn(fieldOf(output, "events") ?? output).length > 0 },
     buffered: true,
-    answer: (output, { key, isKnown, problemOfValue }) =>
-      firstProblem(isKnown ? rowsIn(fieldOf(output, "events")) : [], ([, entry, value = null]) =>
-        typeof entry === "string" && typeof key === "string" && entry.includes(key)
-          ? "but the name in an event must not contain the key"
-          : problemOfValue(value),
-      ),
+    answer(output, { key, isKnown, problemOfValue }) {
+      const events = isKnown ? rowsIn(fieldOf(output, "events")) : [];
+      return firstProblem(events, ([, name, value = null]) => {
+        // A client stores an entry under a path that includes the key, and may forget to strip it from the event.
+        const containsKey = typeof name === "string" && typeof key === "string" && name.includes(key);
+        return containsKey ? "but the name in an event must not contain the key" : problemOfValue(value);
+      });
+    },
   },
 });
 
@@ -67,14 +74,15 @@ const generated = generatedWorkload(
     wholeNumber("watcher_answers", 40, [1, 10_000], "most answers with events before a brief watcher ends"),
     ...shapeOptions,
   ],
-  (beginning) => {
-    const directories = beginning.keys.map((key) => new Directory(key));
+  (loadContext) => {
+    const directories = loadContext.keys.map((key) => new Directory(key));
     const watchers = new Watchers();
     return {
-      load: new WatchLoad(beginning, directories, watchers),
-      finalReads: (boundMs, without) => finalWatches(beginning.options, { directories, watchers }, boundMs, without),
-      // The final requests depend on the answers, so the checker requires them itself.
-      // A client answers `events` from its own buffer, and a node needs no majority to accept a watcher.
+      load: new WatchLoad(loadContext, directories, watchers),
+      finalReads: (boundMs, without) => finalWatches(loadContext.options, { directories, watchers }, boundMs, without),
+      // The list of final reads is empty because they depend on the answers, so the checker requires them itself.
+      // The reads are `passive`, which means that their success does not show a working system: a client answers
+      // `events` from its own buffer, and a node needs no majority to accept a watcher.
       declared: { functions, reads, passive: reads, finalReads: [] },
     };
   },
@@ -83,8 +91,8 @@ const generated = generatedWorkload(
 export const watch: Workload = {
   ...generated,
   problems(options) {
-    const min = 2 * options.nodes.length;
-    const tooFew = `the watch workload needs a watcher and a writer on each node: give it --concurrency ${min} or more`;
-    return [...generated.problems(options), ...(options.concurrency < min ? [tooFew] : [])];
+    const minConcurrency = 2 * options.nodes.length;
+    const tooFew = `the watch workload needs a watcher and a writer on each node: give it --concurrency ${minConcurrency} or more`;
+    return [...generated.problems(options), ...(options.concurrency < minConcurrency ? [tooFew] : [])];
   },
 };

@@ -1,92 +1,113 @@
-// The load of `watch`. The first threads of each node watch, and the others write.
-// No thread does both, because an indeterminate write ends its client, and so its watcher.
+// The load of the workload `watch`. The first threads of each node watch, and the others write. No thread does both,
+// because an indeterminate write ends its client, and with it the client's watcher.
+//
+// A watching thread opens a watcher, fetches its events for a while, and then opens the next. Some new watchers resume
+// where one on another node has ended, as a real client does after it loses its connection.
 import type { ClientRequest } from "../../cluster/index.js";
 import { createRandom, type Random } from "../../common/index.js";
 import type { Arrival, ArrivalSource } from "../arrivals.js";
-import { nextStep, type Beginning } from "../generated-workload.js";
+import { nextStep, type LoadContext } from "../generated-workload.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate, PlannedOperation } from "../generator.js";
 import { arrivalsOf, pickerOf } from "../load-shape.js";
 import type { Directory } from "./directory.js";
 import { askEveryMs, eventsOf, type OpenWatcher, type Watchers } from "./watchers.js";
 
 const maxWatchersOfNode = 3;
-/** One watcher of each node lives this many times as long as the others. */
-const steadyFactor = 30;
+/** If a node has several watchers, its first one lives this many times as long as the others. */
+const longLifeFactor = 30;
+/** The load remembers this many ended watchers, which a new one may resume. */
 const maxEnded = 8;
 
 export class WatchLoad implements Generator {
   readonly #random: Random;
   readonly #arrivals: ArrivalSource;
-  /** For each thread that watches: when it may ask again. */
+  /** For each thread that watches: when it may send its next request. Writing threads have no entry. */
   readonly #dueMs: number[];
+  /** The watchers that ended most recently, each with the index of its node. */
   readonly #ended: { readonly watcher: OpenWatcher; readonly node: number }[] = [];
   #openWrites = 0;
-  /** The writes to send before a pause of all writes. They end with a delete, because no entry keeps its revision. */
+  /**
+   * While a fault asks for a pause of all writes: the writes that are still to be sent before it, one at a time. The last
+   * is a delete, whose revision no entry keeps, so the system must remember it in another way. Otherwise null.
+   */
   #lastWrites: ClientRequest[] | null = null;
 
   constructor(
-    private readonly beginning: Beginning,
+    private readonly loadContext: LoadContext,
     private readonly directories: readonly Directory[],
     private readonly watchers: Watchers,
   ) {
-    const { options, seed } = beginning;
+    const { options, seed } = loadContext;
     const random = createRandom(seed, "watch");
-    const nodes = options.nodes.length;
+    const nodeCount = options.nodes.length;
     this.#random = random.fork("choices");
     this.#arrivals = arrivalsOf(random.fork("arrivals"), options, 1);
-    const ofNode = Math.min(maxWatchersOfNode, Math.ceil(Math.floor(options.concurrency / nodes) / 2));
-    this.#dueMs = Array.from({ length: nodes * ofNode }, () => 0);
+
+    const threadsPerNode = Math.floor(options.concurrency / nodeCount);
+    const watchersPerNode = Math.min(maxWatchersOfNode, Math.ceil(threadsPerNode / 2));
+    this.#dueMs = Array.from({ length: nodeCount * watchersPerNode }, () => 0);
   }
 
   next(context: GeneratorContext): GeneratorStep {
     const { nowMs, writesRest = false } = context;
-    this.#lastWrites = writesRest ? (this.#lastWrites ?? [...this.#anyDirectory().putAndDelete()]) : null;
+    if (writesRest) this.#lastWrites ??= [...this.#drawDirectory().putAndDelete()];
+    else this.#lastWrites = null;
+
     const mayWrite = this.#lastWrites === null || (this.#lastWrites.length > 0 && this.#openWrites === 0);
-    const freeThreads = context.freeThreads.filter(
-      (thread) => (this.#dueMs[thread] ?? (mayWrite ? 0 : Infinity)) <= nowMs,
-    );
-    const step = nextStep(this.#arrivals, this.beginning.options.timeLimitMs, { ...context, freeThreads }, (arrival) =>
-      this.#choose(arrival, nowMs),
+    const writersDueMs = mayWrite ? 0 : Infinity;
+    const freeThreads = context.freeThreads.filter((thread) => (this.#dueMs[thread] ?? writersDueMs) <= nowMs);
+    const step = nextStep(
+      this.#arrivals,
+      this.loadContext.options.timeLimitMs,
+      { ...context, freeThreads },
+      (arrival) => this.#choose(arrival, nowMs),
     );
     if (step.type !== "wait" || freeThreads.length === context.freeThreads.length) return step;
-    // The next arrival may be that of a thread which has to wait.
+
+    // Some free threads were held back, and an arrival may be waiting for one of them. So the run loop must ask again soon.
     const untilMs = step.untilMs !== null && step.untilMs > nowMs ? step.untilMs : Infinity;
     return { type: "wait", untilMs: Math.min(untilMs, nowMs + askEveryMs) };
   }
 
-  readonly #watches = (thread: number): boolean => thread < this.#dueMs.length;
+  readonly #isWatchingThread = (thread: number): boolean => thread < this.#dueMs.length;
 
-  #anyDirectory(): Directory {
-    return pickerOf(this.beginning.options)(this.#random, this.directories);
+  #drawDirectory(): Directory {
+    return pickerOf(this.loadContext.options)(this.#random, this.directories);
   }
 
   #choose({ threads, intendedMs }: Arrival, nowMs: number): PlannedOperation {
-    const wantsToWatch = this.#random.chance(this.beginning.own("watch_share"));
-    const fitting = threads.filter((thread) => this.#watches(thread) === wantsToWatch);
+    const wantsToWatch = this.#random.chance(this.loadContext.numberOption("watch_share"));
+    const fitting = threads.filter((thread) => this.#isWatchingThread(thread) === wantsToWatch);
     const thread = this.#random.pick(fitting.length > 0 ? fitting : threads);
-    const request = this.#watches(thread) ? this.#watch(thread, nowMs) : this.#write();
+    const request = this.#isWatchingThread(thread) ? this.#nextWatchRequest(thread, nowMs) : this.#nextWrite();
     return { ...request, thread, intendedMs, phase: "load" };
   }
 
-  #write(): ClientRequest {
+  #nextWrite(): ClientRequest {
     this.#openWrites += 1;
-    return this.#lastWrites?.shift() ?? this.#anyDirectory().change(this.#random);
+    return this.#lastWrites?.shift() ?? this.#drawDirectory().drawChange(this.#random);
   }
 
-  #watch(thread: number, nowMs: number): ClientRequest {
+  /** Fetches the events of the thread's watcher, or opens a watcher if the thread has none. */
+  #nextWatchRequest(thread: number, nowMs: number): ClientRequest {
     const open = this.watchers.byThread.get(thread);
     if (open !== undefined) return eventsOf(open);
+
     const random = this.#random;
-    const { own, options } = this.beginning;
-    const nodes = options.nodes.length;
-    const isSteady = thread < nodes && this.#dueMs.length > nodes;
-    const answers = random.integer(1, own("watcher_answers")) * (isSteady ? steadyFactor : 1);
-    const place = this.#ended.findLastIndex(({ node }) => node !== thread % nodes || nodes === 1);
-    const [resumed] = place >= 0 && random.chance(own("resume_share")) ? this.#ended.splice(place, 1) : [];
-    const directory = resumed?.watcher.directory ?? this.#anyDirectory();
-    // A node's third watcher may wait for so long that its node falls behind and catches up before its start.
-    const ahead = thread >= 2 * nodes ? "far" : "future";
-    const from = resumed?.watcher.nextRevision ?? directory.start(random, own("future_share"), nowMs, ahead);
+    const { numberOption, options } = this.loadContext;
+    const nodeCount = options.nodes.length;
+    const isLongLived = thread < nodeCount && this.#dueMs.length > nodeCount;
+    const answers = random.integer(1, numberOption("watcher_answers")) * (isLongLived ? longLifeFactor : 1);
+
+    const resumableIndex = this.#ended.findLastIndex(({ node }) => node !== thread % nodeCount || nodeCount === 1);
+    const resumes = resumableIndex >= 0 && random.chance(numberOption("resume_share"));
+    const [resumed] = resumes ? this.#ended.splice(resumableIndex, 1) : [];
+    const directory = resumed?.watcher.directory ?? this.#drawDirectory();
+
+    // A node's third watcher may start so far ahead that its node falls behind, and catches up, before the first event.
+    const ahead = thread >= 2 * nodeCount ? "far" : "future";
+    const from =
+      resumed?.watcher.nextRevision ?? directory.drawStart(random, numberOption("future_share"), nowMs, ahead);
     return this.watchers.open(thread, directory, from, answers);
   }
 
@@ -94,15 +115,18 @@ export class WatchLoad implements Generator {
     const { operation, reply, nowMs } = update;
     const { thread } = operation;
     this.#arrivals.completed(thread, nowMs);
-    if (!this.#watches(thread)) {
+    if (!this.#isWatchingThread(thread)) {
       this.#openWrites -= 1;
-      return this.directories.find(({ key }) => key === operation.key)?.written(operation, reply);
+      this.directories.find(({ key }) => key === operation.key)?.noteWrite(operation, reply);
+      return;
     }
+
     this.#dueMs[thread] = nowMs + askEveryMs;
     const watcher = this.watchers.answered(update);
     if (watcher === null || operation.function === "watch") return;
-    if (this.#ended.push({ watcher, node: thread % this.beginning.options.nodes.length }) > maxEnded)
-      this.#ended.shift();
+
+    this.#ended.push({ watcher, node: thread % this.loadContext.options.nodes.length });
+    if (this.#ended.length > maxEnded) this.#ended.shift();
   }
 
   droppedArrivals(): number {

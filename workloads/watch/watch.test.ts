@@ -8,7 +8,9 @@ import { watch } from "./index.js";
 import { orderedWatches } from "./checker.js";
 import { play, verdictOf, type Server } from "./testing/histories.js";
 
-const compact = (server: Server): number => (server.oldest = server.revision);
+const compact = (server: Server): void => {
+  server.oldest = server.revision;
+};
 const moveWatchers = (by: number) => (server: Server) =>
   server.watchers.forEach((next, one) => server.watchers.set(one, next + by));
 
@@ -23,11 +25,20 @@ test.each<readonly [string, string, (server: Server) => unknown]>([
   ["skips events", "missed event", moveWatchers(2)],
   ["sends events again", "watch goes back", moveWatchers(-2)],
   ["compacts without an error", "missed event", ({ log }) => log.splice(0, 10)],
-  ["gives a revision twice", "revision conflict", (server) => (server.revision -= 1)],
+  [
+    "gives a revision twice",
+    "revision conflict",
+    (server) => {
+      server.revision -= 1;
+    },
+  ],
   [
     "invents a put",
     "value from nowhere",
-    (server) => server.log.push({ key: "k0", event: [(server.revision += 1), "e1", -1] }),
+    (server) => {
+      server.revision += 1;
+      server.log.push({ key: "k0", event: [server.revision, "e1", -1] });
+    },
   ],
 ])("a system that %s is detected, also while its history grows", (_, name, defect) => {
   const { events } = play(defect);
@@ -56,9 +67,10 @@ test("a watcher that stops without an error makes the run unknown", () => {
 });
 
 test("a system that calls every revision compacted is not valid", () => {
-  expect(verdictOf(play((server) => (server.oldest = 1e6)).events).summary).toMatch(
-    /^Unknown.*no watcher on n1, n2, n3/,
-  );
+  const compactAll = (server: Server): void => {
+    server.oldest = 1e6;
+  };
+  expect(verdictOf(play(compactAll).events).summary).toMatch(/^Unknown.*no watcher on n1, n2, n3/);
 });
 
 test("no entry gets more changes than a system with a short history keeps", () => {

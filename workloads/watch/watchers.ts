@@ -1,15 +1,20 @@
-// The open watcher of each thread. The load leaves them to the final reads.
+// Tracks the watcher that each thread has open. The load and the final reads share this state, so that a watcher which
+// is open at the end of the load can still catch up afterwards.
 import type { ClientRequest, Events } from "../../cluster/index.js";
 import type { GeneratorUpdate } from "../generator.js";
 import { validateWatchOperation } from "./calls.js";
 import type { Directory } from "./directory.js";
 
 export interface OpenWatcher {
+  /** Identifies the watcher in the inputs of `watch` and `events`. */
   readonly number: number;
   readonly directory: Directory;
-  /** The lowest revision that it has yet to receive. */
+  /** The lowest revision that the watcher has yet to receive. */
   nextRevision: number;
-  /** Only answers with events count. So a watcher outlasts a fault of its node, and a stuck one stays until the end. */
+  /**
+   * The watcher ends after this many more answers. Only answers with events count. So a watcher outlasts a fault of its
+   * node, and a stuck one stays until the end of the run.
+   */
   answersLeft: number;
 }
 
@@ -26,8 +31,10 @@ export class Watchers {
   readonly byThread = new Map<number, OpenWatcher>();
   #lastNumber = 0;
 
+  /** Returns the request that opens a watcher at the revision `from`, which is to last for this many answers. */
   open(thread: number, directory: Directory, from: number, answers: number): ClientRequest {
-    const number = (this.#lastNumber += 1);
+    this.#lastNumber += 1;
+    const number = this.#lastNumber;
     this.byThread.set(thread, { number, directory, nextRevision: from, answersLeft: answers });
     return { function: "watch", key: directory.key, input: { watcher: number, from } };
   }
@@ -36,17 +43,22 @@ export class Watchers {
   answered({ operation, reply, nowMs }: GeneratorUpdate): OpenWatcher | null {
     const watcher = this.byThread.get(operation.thread);
     if (watcher === undefined) throw new Error(`thread ${operation.thread} answered without a watcher`);
+
     const isOk = reply.outcome === "ok" && validateWatchOperation({ ...operation, ...reply }) === null;
     const { events, oldest = null }: Events =
       isOk && operation.function === "events" ? (reply.output as Events) : { events: [] };
-    const [last] = events.at(-1) ?? [];
-    if (last !== undefined) {
-      watcher.nextRevision = last + 1;
-      watcher.answersLeft = watcher.answersLeft - 1;
+    const [lastRevision] = events.at(-1) ?? [];
+    if (lastRevision !== undefined) {
+      watcher.nextRevision = lastRevision + 1;
+      watcher.answersLeft -= 1;
     }
-    if (oldest !== null) watcher.directory.compacted(oldest, nowMs);
+
+    const isCompacted = oldest !== null;
+    if (isCompacted) watcher.directory.noteCompaction(oldest, nowMs);
     else if (isOk && watcher.answersLeft > 0) return null;
+
+    // After a compaction the watcher cannot resume, because its next revision is gone.
     this.byThread.delete(operation.thread);
-    return oldest === null ? watcher : null;
+    return isCompacted ? null : watcher;
   }
 }

@@ -45,8 +45,12 @@ export async function live(file: string, { seed = 1, disk = twoDisks()[0], atMs 
       seen.output += text;
       seen.timesMs.push(Math.floor(clock.nowNs / 1e6));
     },
-    onError: (text) => (seen.errors += text),
-    onEnd: (end) => (seen.end = end),
+    onError: (text) => {
+      seen.errors += text;
+    },
+    onEnd: (end) => {
+      seen.end = end;
+    },
   });
   for (const [timeMs, act] of Object.entries(atMs)) clock.at(Number(timeMs) * 1e6, () => act(guest));
   await new Promise<void>((resolve) =>

@@ -52,7 +52,9 @@ class Cluster {
     private readonly random: Random,
     private readonly defect?: Defect,
   ) {
-    [this.#hasGroup, this.#rewinds, this.#keepsAnswers] = [random.chance(0.5), random.chance(0.5), random.chance(0.7)];
+    this.#hasGroup = random.chance(0.5);
+    this.#rewinds = random.chance(0.5);
+    this.#keepsAnswers = random.chance(0.7);
   }
 
   #errs(defect: Defect): boolean {
@@ -60,7 +62,8 @@ class Cluster {
   }
 
   #write({ process }: Client, type: string, name: string, value: string, fields = ""): void {
-    const time = (this.#nowMs += 1) * 1e6;
+    this.#nowMs += 1;
+    const time = this.#nowMs * 1e6;
     this.lines.push(`{:time ${time}, :type :${type}, :process ${process}, :f :${name}, :value [${value}]${fields}}`);
   }
 
@@ -75,7 +78,9 @@ class Cluster {
   }
 
   #nextOffset(key: number): number {
-    return (this.#ends[key] = (this.#ends[key] ?? 0) + 1) - 1;
+    const offset = this.#ends[key] ?? 0;
+    this.#ends[key] = offset + 1;
+    return offset;
   }
 
   #send(key: number, value: number, by: Transaction): number {
@@ -127,9 +132,11 @@ class Cluster {
   /** Returns false if the client has crashed. Each `yield` lets the other clients run. */
   *#transact(client: Client): Generator<void, boolean> {
     const { random } = this;
-    const steps = Array.from({ length: random.integer(1, 4) }, () =>
-      random.chance(0.5) ? { key: random.pick(keys), value: (this.#values += 1) } : null,
-    );
+    const steps = Array.from({ length: random.integer(1, 4) }, () => {
+      if (!random.chance(0.5)) return null;
+      this.#values += 1;
+      return { key: random.pick(keys), value: this.#values };
+    });
     const called = steps.map((step) => (step === null ? "[:poll]" : `[:send ${step.key} ${step.value}]`));
     const answers = [...called];
     const transaction: Transaction = { state: "open", keys: new Set() };

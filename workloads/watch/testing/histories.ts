@@ -20,7 +20,10 @@ export class Server {
     const { name, value = null, watcher, from } = input as EntryInput & WatchInput;
     if (called === "events") return this.events(key, watcher);
     if (called === "watch") this.watchers.set(watcher, from);
-    else this.log.push({ key, event: [(this.revision += 1), name, value] });
+    else {
+      this.revision += 1;
+      this.log.push({ key, event: [this.revision, name, value] });
+    }
     return called === "watch" ? null : this.revision;
   };
 

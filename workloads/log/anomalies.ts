@@ -1,0 +1,240 @@
+// Turns the anomalies of logs into violations, each with a message and a picture (pictures.ts). The other files of this
+// folder find the anomalies, and call one `report…` method for each. One bug usually repeats all through a run, so only
+// the first example of each kind is kept.
+import { endOf, nodeOf, show, violationAt, type SideBySide, type Violation } from "../../checker/index.js";
+import { itemAt, type Operation, type Sequence } from "../../history/index.js";
+import type { Dependency } from "./cycles.js";
+import type { Log, Observation, Unplaced } from "./log.js";
+import { batchIn, drawAsReceived, drawByOffset } from "./pictures.js";
+
+/** The name of the checker and of its model. */
+export const offsetLogName = "offset-log";
+
+/** The class of the violation for each kind of anomaly. The kinds are a part of stored fingerprints. */
+const classByKind = {
+  stranger: "value from nowhere",
+  refused: "read of a failed write",
+  "two messages": "duplicate offset",
+  "two offsets": "duplicate record",
+  "send order": "reordered send",
+  "poll order": "wrong answer",
+  "poll start": "wrong answer",
+  commit: "wrong answer",
+  skip: "lost write",
+  replaced: "lost write",
+  unseen: "lost write",
+  passed: "lost write",
+  unplaced: "lost write",
+  "own send": "precommitted read",
+  cycle: "G1c",
+} as const;
+
+type Kind = keyof typeof classByKind;
+
+/** The offsets that the usual picture marks, or a function that draws another picture. */
+type Marks = readonly number[] | (() => SideBySide);
+
+/** A message describes at most this many dependencies of a cycle. */
+const maxDependenciesInMessage = 6;
+/** A message lists about this many offsets of a poll on each side of the wrong one. */
+const offsetsAround = 3;
+
+export class Anomalies {
+  readonly #found = new Map<Kind, Violation>();
+  /** Whether the example of "skip" is a poll that skipped a message which an earlier operation had shown. */
+  #hasPlainSkip = false;
+
+  constructor(private readonly operations: Sequence<Operation>) {}
+
+  get violations(): readonly Violation[] {
+    // "replaced" and "skip" both say that a message is lost. A verdict ranks classes by their number of violations, so
+    // the loss must not count twice.
+    const hasSkip = this.#found.has("skip");
+    return [...this.#found].filter(([kind]) => kind !== "replaced" || !hasSkip).map(([, violation]) => violation);
+  }
+
+  /** An answer shows a value that no client had sent. */
+  reportUnsentValue(log: Log, seen: Observation): void {
+    const message = (): string => `${this.#describe(log, seen)}, but no client had sent that to this key.`;
+    this.#add("stranger", log, [seen.operationIndex], [seen.offset], message);
+  }
+
+  /** An answer shows the value of a send that certainly failed. */
+  reportFailedSendSeen(log: Log, sendIndex: number, seen: Observation): void {
+    this.#add("refused", log, [sendIndex, seen.operationIndex], [seen.offset], () => {
+      const send = this.at(sendIndex);
+      const shown = this.#describe(log, seen);
+      if (send.function !== "send")
+        return `${shown}, although the transaction of ${nodeOf(send)} that sent it failed (${endOf(send)}). This is an aborted read (G1a).`;
+      return `${shown}, although ${nodeOf(send)} refused it with ${send.error ?? "an error"}. That promises that nothing happened.`;
+    });
+  }
+
+  /** Two answers put different values at one offset. */
+  reportTwoValues(log: Log, earlier: Observation, later: Observation): void {
+    this.#addPair("two messages", log, [earlier, later], (first, second) => {
+      const isOneNode = this.at(earlier.operationIndex).node === this.at(later.operationIndex).node;
+      const rule = isOneNode ? "Each offset holds one message." : "The nodes must agree on who gets each offset.";
+      return `Two messages have one offset: ${first}, and ${second}. ${rule}`;
+    });
+  }
+
+  /** Two answers put one value at different offsets. */
+  reportTwoOffsets(log: Log, earlier: Observation, later: Observation): void {
+    const message = (first: string, second: string) =>
+      `A message that was sent once has two offsets: ${first}, and ${second}.`;
+    this.#addPair("two offsets", log, [earlier, later], message);
+  }
+
+  /** The later of two sends by one client got the lower offset. */
+  reportSendOrder(log: Log, earlier: Observation, later: Observation): void {
+    const message = (first: string, second: string) =>
+      `${first}. Then, for the same client, ${second}. Offsets must grow.`;
+    this.#addPair("send order", log, [earlier, later], message);
+  }
+
+  /** A poll shows another value at the offset of an acknowledged send. Counts only if the poll began after that send. */
+  reportReplaced(log: Log, sent: Observation, polled: Observation): void {
+    if (this.#found.has("replaced")) return;
+    const isConcurrent = (this.at(sent.operationIndex).returnNs ?? Infinity) >= this.at(polled.operationIndex).callNs;
+    if (isConcurrent) return;
+
+    this.#addPair("replaced", log, [sent, polled], (first, second) => `${first}, but later ${second} in its place.`);
+  }
+
+  /** In the answer to a poll, the pair with the index `pairIndex` has no higher offset than the one before it. */
+  reportPollOrder(log: Log, pollIndex: number, pairIndex: number): void {
+    const picture = (): SideBySide => drawAsReceived(log, this.at(pollIndex), pairIndex);
+    const message = (): string => `${this.#describePoll(log, pollIndex, pairIndex)}. They must ascend.`;
+    this.#add("poll order", log, [pollIndex], picture, message);
+  }
+
+  /** The answer to a poll begins below the offset that the poll asked for. */
+  reportEarlyPollStart(log: Log, pollIndex: number, offset: number): void {
+    const message = (): string =>
+      `${this.#describePoll(log, pollIndex, 0)}. A poll must not go back before its offset.`;
+    this.#add("poll start", log, [pollIndex], [offset], message);
+  }
+
+  /** A poll leaves out a message that another answer shows. */
+  reportSkip(log: Log, skipped: Observation, pollIndex: number): void {
+    // A skip of a message that was known before the poll is the plainer example, so it replaces any other.
+    if (skipped.operationIndex < pollIndex && !this.#hasPlainSkip) {
+      this.#hasPlainSkip = true;
+      this.#found.delete("skip");
+    }
+
+    this.#add("skip", log, [skipped.operationIndex, pollIndex], [skipped.offset], () => {
+      return `${this.#describeOmission(log, pollIndex, skipped)}. A client that goes on from there never gets that message.`;
+    });
+  }
+
+  /** The final polls end before a message. `poll` is the empty poll that shows this. */
+  reportNeverPolled(log: Log, seen: Observation, poll: Operation): void {
+    const end = `the final polls of ${nodeOf(poll)} end before it (${endOf(poll)}), and no other final poll shows it`;
+    this.#add(
+      "unseen",
+      log,
+      [seen.operationIndex, poll.index],
+      [seen.offset],
+      () => `${this.#describe(log, seen)}, but ${end}.`,
+    );
+  }
+
+  /** A member of a consumer group began to poll after a message that the group had yet to read. */
+  reportSkippedByGroup(log: Log, seen: Observation, pollIndex: number): void {
+    this.#add("passed", log, [seen.operationIndex, pollIndex], [seen.offset], () => {
+      return `${this.#describeOmission(log, pollIndex, seen)}. Its group had read earlier messages, and no poll shows this one.`;
+    });
+  }
+
+  /** A committed message whose offset is not known is lost. `reason` says why `poll` proves that. */
+  reportLostUnplaced(log: Log, { send, value }: Unplaced, poll: Operation, reason: string): void {
+    const message = `${nodeOf(send)} sent ${show(value)} in a transaction that was committed (${endOf(send)}), but no poll shows it: ${reason}.`;
+    this.#add("unplaced", log, [send.index, poll.index], [], () => message);
+  }
+
+  /** Each transaction of the chain polled a message of the one before it, which no order of their commits allows. */
+  reportUncommittedRead(chain: readonly Dependency[]): void {
+    const first = chain[0];
+    const last = chain.at(-1);
+    if (first === undefined || last === undefined) return;
+
+    const nameOf = (index: number): string => `${nodeOf(this.at(index))} (${endOf(this.at(index))})`;
+    const polls = chain.slice(0, maxDependenciesInMessage).map(({ from, to, log, value }) => {
+      const sender = from === to ? "its own transaction" : nameOf(from);
+      return `${nameOf(to)} polled ${show(value)} of key ${show(log.key)} from ${sender}`;
+    });
+    if (chain.length > maxDependenciesInMessage) polls.push("so on");
+
+    const isClosed = first.from === last.to;
+    const realTime = isClosed ? "" : `, but ${nameOf(last.to)} had ended before ${nameOf(first.from)} began`;
+    const message = `${polls.join(", and ")}${realTime}. So a poll showed a message before its commit.`;
+    const indices = [first.from, ...chain.map(({ to }) => to)];
+    this.#add(first.from === first.to ? "own send" : "cycle", first.log, indices, [], () => message);
+  }
+
+  /** The answer to a `list-committed` has too high an offset. */
+  reportWrongCommit(log: Log, listing: Operation, message: string): void {
+    this.#add("commit", log, [listing.index], [], () => message);
+  }
+
+  /** Adds an anomaly that consists of two observations. `message` gets the description of each. */
+  #addPair(
+    kind: Kind,
+    log: Log,
+    [first, second]: readonly [Observation, Observation],
+    message: (first: string, second: string) => string,
+  ): void {
+    this.#add(kind, log, [first.operationIndex, second.operationIndex], [first.offset, second.offset], () =>
+      message(this.#describe(log, first), this.#describe(log, second)),
+    );
+  }
+
+  /** Keeps the first anomaly of each kind. The message is a function, so that the many repeats cost no text. */
+  #add(kind: Kind, log: Log, indices: readonly number[], marks: Marks, message: () => string): void {
+    if (this.#found.has(kind)) return;
+
+    const involved = [...new Set(indices)].map((index) => this.at(index));
+    const sideBySide = typeof marks === "function" ? marks() : drawByOffset(log, involved, marks);
+    this.#found.set(kind, {
+      ...violationAt(classByKind[kind], [offsetLogName, kind], involved, message()),
+      key: log.key,
+      timeNs: Math.max(...involved.map(({ returnNs, callNs }) => returnNs ?? callNs)),
+      ...(sideBySide.rows.length === 0 ? {} : { sideBySide }),
+    });
+  }
+
+  at(index: number): Operation {
+    return itemAt(this.operations, index);
+  }
+
+  /** Says which node stored or showed which value at which offset, and when. */
+  #describe(log: Log, { offset, value, operationIndex }: Observation): string {
+    const operation = this.at(operationIndex);
+    const verb = log.sends.get(value)?.index === operationIndex ? "stored" : "showed";
+    return `${nodeOf(operation)} ${verb} ${show(value)} at offset ${offset} (${endOf(operation)})`;
+  }
+
+  /** Contrasts a poll with the observation of a message that the poll left out. */
+  #describeOmission(log: Log, pollIndex: number, omitted: Observation): string {
+    const pairIndex = batchIn(log, this.at(pollIndex)).pairs.findIndex(([offset]) => offset > omitted.offset);
+    return `${this.#describePoll(log, pollIndex, pairIndex)}, but ${this.#describe(log, omitted)}`;
+  }
+
+  /** Describes the answer to a poll by the offsets around one of its pairs. */
+  #describePoll(log: Log, pollIndex: number, pairIndex: number): string {
+    const poll = this.at(pollIndex);
+    const { from, pairs } = batchIn(log, poll);
+
+    const start = Math.max(0, pairIndex - offsetsAround);
+    const end = pairIndex + offsetsAround;
+    const offsets = pairs.slice(start, end).map(([offset]) => String(offset));
+    if (start > 0) offsets.unshift("…");
+    if (end < pairs.length) offsets.push("…");
+
+    const asked = from === null ? "a poll" : `a poll from offset ${from}`;
+    const noun = pairs.length === 1 ? "offset" : "offsets";
+    return `${nodeOf(poll)} answered ${asked} with the ${noun} ${offsets.join(", ")} (${endOf(poll)})`;
+  }
+}

@@ -1,0 +1,92 @@
+// The data that the change log of a key (change-log.ts) keeps about its writes, its revisions and its watchers.
+import type { EntryBefore } from "../../cluster/index.js";
+import type { Operation } from "../../history/index.js";
+import type { EntryChange, WatcherInput } from "./calls.js";
+import type { Observation, Progress, Received } from "./anomalies.js";
+
+/** What is known of the change to one entry in one revision. */
+export interface Entry {
+  /** The answer to the write of this change, or else its first event. */
+  seen: Observation;
+  /** Whether any watcher has received an event for this change. */
+  isDelivered: boolean;
+  /** The different things that events have said about the entry before this change, and the operations that got them. */
+  claims: readonly { readonly claim: EntryBefore; readonly operationIndex: number }[];
+}
+
+/** What is known of one revision. */
+export interface Change {
+  readonly revision: number;
+  /** When the first answer that showed this revision arrived. */
+  readonly firstSeenNs: number;
+  readonly firstSeen: Observation;
+  /** The entries that certainly changed. A transaction may also ask to delete an entry that does not exist. */
+  readonly entries: Entry[];
+  /** The write that made this revision. It is null while only events of deletes have shown the revision. */
+  write: Write | null;
+  /** Whether the write has returned this revision. */
+  isAcknowledged: boolean;
+}
+
+/** A call that asked to change entries. */
+export interface Write {
+  /** The index of the operation. */
+  readonly index: number;
+  readonly callNs: number;
+  readonly changes: readonly EntryChange[];
+  /** The newest change that was known before the call. The write must get a higher revision. */
+  readonly after: Observation | null;
+  /** The first observation that gave the write a revision, if any did. */
+  seen: Observation | null;
+  hasFailed: boolean;
+}
+
+/** An answer to `events` that has covered the revisions from `from` up to, but not including, `to`. */
+interface CoveringAnswer {
+  readonly from: number;
+  readonly to: number;
+  /** The index of the operation that got the answer. */
+  readonly operationIndex: number;
+  /** The last thing that the watcher had received before this answer. */
+  readonly before: Received | null;
+}
+
+export interface Watcher {
+  /** The `watch` operation that opened the watcher. */
+  readonly opened: Operation;
+  /** The last event that the watcher received. */
+  last: Observation | null;
+  /** The last progress notification, unless an event has followed. */
+  progress: Progress | null;
+  /** The lowest revision that the watcher has yet to cover. */
+  nextRevision: number;
+  /** The watcher has covered all revisions from this one to before `nextRevision`. Infinity until its start is known. */
+  unbrokenFrom: number;
+  /** If true, the next event may have any later revision, because an answer was lost or told of a compaction. */
+  isBroken: boolean;
+  /** The call of the last successful request for this watcher. */
+  askedNs: number;
+  readonly answers: CoveringAnswer[];
+}
+
+/** Whether a watcher has asked for the events of the entry with this name. */
+export function covers({ opened }: Watcher, entryName: string): boolean {
+  const { name, prefix } = opened.input as WatcherInput;
+  return entryName === (name ?? entryName) && entryName.startsWith(prefix ?? "");
+}
+
+/** Whether a watcher has asked for a part of a change that no watcher has received. */
+export function waitsFor(watcher: Watcher, { revision, write, entries }: Change): boolean {
+  const { from = null } = watcher.opened.input as WatcherInput;
+  const isWrittenAfterOpening = from === null && (write?.callNs ?? 0) > (watcher.opened.returnNs ?? 0);
+  const isDue = isWrittenAfterOpening || revision >= (from ?? watcher.unbrokenFrom);
+  return isDue && entries.some((entry) => !entry.isDelivered && covers(watcher, entry.seen.name));
+}
+
+/** Whether watchers have received all parts of a change. */
+export const isDelivered = ({ entries }: Change): boolean =>
+  entries.length > 0 && entries.every((entry) => entry.isDelivered);
+
+/** Whether a write asked for the change that was observed. */
+export const asksFor = ({ changes }: Write, { name, value }: Pick<Observation, "name" | "value">): boolean =>
+  changes.some((change) => change[0] === name && change[1] === value);
