@@ -31,8 +31,7 @@ const besidePlan = v.object({
   summary: v.string(),
   valid: v.union([v.boolean(), v.literal("unknown")]),
   classes: v.array(v.string()),
-  /** Missing in older files. */
-  fingerprints: v.exactOptional(v.array(v.string())),
+  fingerprints: v.array(v.string()),
   /** Hash of `history.jsonl` without the findings in its last line. A replay gives the same bytes. */
   history_sha256: v.string(),
   /** Of a program: the version of Node.js that ran it. Another one may compute other numbers. */
