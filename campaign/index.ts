@@ -1,4 +1,4 @@
-// Everything that consists of many runs.
+// Everything that consists of many runs: campaigns, hunts, shrinking, bisect and regressions. README.md has the terms.
 export { batch } from "./batch/batch.js";
 export { assertTerminates, needsGuard, withGuard, type TryRun } from "./batch/guard.js";
 export { measureVariations, retryCase } from "./repro/variations.js";

@@ -1,5 +1,6 @@
-// Rebuilds the report of a stored run. It judges the history again if the verdict is missing or out
-// of date, but never replaces verdict.json: that may hold a violation which no history shows.
+// Builds the report of a stored run again from its files. If the verdict is missing, damaged or about another history,
+// the history is judged again for the report. `verdict.json` is never replaced, because it may hold a violation that no
+// history shows, such as a crash.
 import { join } from "node:path";
 import * as v from "valibot";
 import { composeValidity, type Verdict } from "../checker/index.js";
@@ -24,9 +25,9 @@ import {
 
 export interface StoredReport extends ReportInput {
   readonly plan: Plan;
-  /** Only its list of events keeps the order of fields, on which the hash in a replay file depends. */
+  /** The history as it was read. Its events keep the order of their fields, on which the hash in a replay file depends. */
   readonly document: HistoryDocument;
-  /** Whether the verdict is new. Its summary then says why. */
+  /** Whether the history was judged again. The verdict's summary then says why. */
   readonly judgedAgain: boolean;
 }
 
@@ -54,6 +55,7 @@ export function readReport(directory: RunDirectory, maxCheckerMs = Infinity): St
   const stored = orDamage(() => readStoredVerdict(directory));
   const judgedAgain = stored instanceof DamagedFile;
   const verdict = judgedAgain ? judgeAgain(document, plan, stored.brief, maxCheckerMs) : stored;
+
   const environment = orDamage(() => readStored(directory.environmentFile, environmentSchema) as Environment);
   const rerun = rerunLine(plan, environment instanceof DamagedFile ? null : environment.options, directory.planFile);
   const samples = readStatuses(directory);
@@ -61,14 +63,18 @@ export function readReport(directory: RunDirectory, maxCheckerMs = Infinity): St
   return { ...input, events: document.packed.events, document, plan, subject: reportSubjectOf(plan), judgedAgain };
 }
 
-/** Never valid: the checks of availability, replicas and the workload need the living run. */
+/**
+ * Judges a stored history. The result is a violation or unknown, but never valid, because the checks of availability, of
+ * the replicas and of the workload need the running system. `why` says what is wrong with the stored verdict.
+ */
 function judgeAgain(document: HistoryDocument, plan: Plan, why: string, maxMs: number): Verdict {
   const budget = { timeMs: Math.min(plan.checker.time_ms, maxMs), memoryMb: plan.checker.memory_mb };
   const message = "a history alone cannot show that a run is valid";
-  const alone = judgeDocument(document, { asked: {}, budget }).verdict;
-  const unknown = [...alone.unknown, { code: "not-applicable" as const, message }];
-  const verdict = { ...alone, valid: composeValidity([alone.valid, "unknown"]), unknown };
-  const summary = alone.valid === true ? `Unknown: no violation was found, but ${message}.` : alone.summary;
+  const ofHistory = judgeDocument(document, { asked: {}, budget }).verdict;
+
+  const unknown = [...ofHistory.unknown, { code: "not-applicable" as const, message }];
+  const verdict = { ...ofHistory, valid: composeValidity([ofHistory.valid, "unknown"]), unknown };
+  const summary = ofHistory.valid === true ? `Unknown: no violation was found, but ${message}.` : ofHistory.summary;
   const note = `${why}, so Minos judged the history again`;
   return { ...verdict, summary: `${summary} ${note}.`, warnings: [note, ...verdict.warnings] };
 }

@@ -52,13 +52,24 @@ function declarationOf(entry: string, name: string): Declared {
   return found;
 }
 
-/** The docstring before a node, on one line and without its tags, with links to the pages that it names. Throws if there is none. */
-function docstringOf({ path, text, comments }: Source, { start }: Span, name: string): string {
+/** The docstring before a node, as it is written. Throws if there is none. */
+function rawDocstringOf({ path, text, comments }: Source, { start }: Span, name: string): string {
   const comment = comments.findLast(({ end }) => end <= start);
   if (comment?.value.startsWith("*") !== true || text.slice(comment.end, start).trim() !== "")
     throw new Error(`${path}: ${name} is in docs/api.md, so it needs a docstring`);
+  return comment.value;
+}
+
+/** The whole docstring at the declaration of what an entry exports under this name. */
+export function docstringOfExport(entry: string, name: string): string {
+  const { source, statement } = declarationOf(entry, name);
+  return rawDocstringOf(source, statement, name);
+}
+
+/** A docstring on one line and without its tags, with links to the pages that it names. */
+function toCell(docstring: string): string {
   // A cell of a table has no room for the tags at the end, such as `@example`. Editors show them.
-  const [description = ""] = comment.value.split(/\n\s*\* @\w/);
+  const [description = ""] = docstring.split(/\n\s*\* @\w/);
   return description
     .replaceAll(/\n\s*\*(?=\n|$)/g, "")
     .replaceAll(/(?:^|\s*\n\s*)\*(?: -| +(?= ))?/g, "")
@@ -89,7 +100,7 @@ function valuesIn(entry: string): readonly string[] {
 function valueTable(entry: string, names = valuesIn(entry)): string {
   const rows = names.toSorted().map((name) => {
     const declared = declarationOf(entry, name);
-    return [`\`${callOf(declared, name)}\``, docstringOf(declared.source, declared.statement, name)];
+    return [`\`${callOf(declared, name)}\``, toCell(docstringOfExport(entry, name))];
   });
   return table(["export", "what it does"], rows);
 }
@@ -101,9 +112,9 @@ function fieldSection(entry: string, name: string): string {
   const rows = node.body.body.flatMap((member) => {
     if (!("key" in member)) return [];
     const field = textOf(source, member.key);
-    return [[`\`${field}${member.optional ? "?" : ""}\``, docstringOf(source, member, `${name}.${field}`)]];
+    return [[`\`${field}${member.optional ? "?" : ""}\``, toCell(rawDocstringOf(source, member, `${name}.${field}`))]];
   });
-  return `### ${name}\n\n${docstringOf(source, statement, name)}\n\n${table(["field", "meaning"], rows)}`;
+  return `### ${name}\n\n${toCell(rawDocstringOf(source, statement, name))}\n\n${table(["field", "meaning"], rows)}`;
 }
 
 export function apiDocument(): string {

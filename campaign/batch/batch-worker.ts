@@ -1,4 +1,5 @@
-// A thread of a batch: makes the runs that it is sent, and answers each with its summary.
+// The code of a worker thread that `threads.ts` starts. It receives one plan at a time, runs it, and answers with the
+// run's summary. The run leaves no files: a caller that needs them repeats the plan.
 import { rmSync } from "node:fs";
 import { parentPort } from "node:worker_threads";
 import type { Verdict } from "../../checker/index.js";
@@ -29,41 +30,47 @@ import type { ThreadRequest, ToThread } from "./threads.js";
 const port = parentPort;
 if (port === null) throw new Error("this file runs in a worker thread only");
 const stop = new AbortController();
-const leftByModule = keepModuleErrors();
-/** By build, because a mutant takes long to load. */
-const runners = new Map<string, Promise<(request: ThreadRequest) => Promise<Made>>>();
+/** Returns an error that the user's module has thrown outside of any call, such as in a timer, or null. */
+const takeModuleError = keepModuleErrors();
+/** The function that runs plans, for each build and backend. It is kept, because a mutant takes long to load. */
+const runners = new Map<string, Promise<(request: ThreadRequest) => Promise<RunResult>>>();
 
-type Made = { readonly verdict: Verdict } & Pick<
+type RunResult = { readonly verdict: Verdict } & Pick<
   RunSummary,
   "sizes" | "states" | "invariants" | "history_sha256" | "first_ok_ms"
 >;
 
 async function runnerOf({ build, plan: { on } }: ThreadRequest) {
   const system = await loadBuild(build, on);
-  if (backendNamed(on, system).isVirtual !== true) return ({ plan }: ThreadRequest) => real(plan, system);
+  if (backendNamed(on, system).isVirtual !== true) return ({ plan }: ThreadRequest) => runOnRealCluster(plan, system);
+
   const deterministic = await system.deterministic?.();
-  return async ({ plan, isHashed = false, knownBugs }: ThreadRequest): Promise<Made> => {
+  return async ({ plan, isHashed = false, knownBugs }: ThreadRequest): Promise<RunResult> => {
     const judged = await simulateAndJudge(plan, system, deterministic);
-    // Other unknown runs are common in a hunt. This one says that the hunt cannot see all of the program.
-    const lack = judged.verdict.unknown.find(({ cause }) => cause === "not-simulated");
-    if (lack !== undefined && judged.verdict.valid !== false) throw new SystemFailed(lack.message, inRealTime(plan));
+    // Other unknown runs are common in a hunt. This cause means that the program does something that cannot be
+    // simulated, so the hunt as a whole is of no use.
+    const notSimulated = judged.verdict.unknown.find(({ cause }) => cause === "not-simulated");
+    if (notSimulated !== undefined && judged.verdict.valid !== false)
+      throw new SystemFailed(notSimulated.message, inRealTime(plan));
+
     const bugs = judged.verdict.valid === false ? knownBugsOf({ system, plan }, knownBugs) : [];
     const verdict = withKnownBugs(judged.verdict, bugs, judged.run.history.others);
     return { ...figuresOf({ ...judged, verdict }), ...(isHashed ? detailsOf(judged) : {}) };
   };
 }
 
-function detailsOf({ run: { events } }: JudgedSimulation): Partial<Made> {
+/** The hash of the history, and the time of the first successful operation. */
+function detailsOf({ run: { events } }: JudgedSimulation): Partial<RunResult> {
   const first = events.find((event) => event.type === "ok");
   return { history_sha256: historyHash(events), ...(first?.type === "ok" ? { first_ok_ms: first.time / 1e6 } : {}) };
 }
 
-function figuresOf({ plan, run: made, verdict }: JudgedSimulation): Made {
+function figuresOf({ plan, run: simulated, verdict }: JudgedSimulation): RunResult {
   return {
     verdict,
-    sizes: sizesOf(verdict, made),
-    states: sourceOf(plan).hasStatus === false ? [] : statesOf(made),
-    invariants: [...new Set(made.violations.map(({ invariant }) => invariant))],
+    sizes: sizesOf(verdict, simulated),
+    states: sourceOf(plan).hasStatus === false ? [] : statesOf(simulated),
+    invariants: [...new Set(simulated.violations.map(({ invariant }) => invariant))],
   };
 }
 
@@ -74,15 +81,16 @@ function figuresOf({ plan, run: made, verdict }: JudgedSimulation): Made {
 function statesOf(run: SimulatedRun): readonly string[] {
   const states = new Set<string>();
   const { groups, samples } = run;
-  const count = run.logs.size;
-  for (let at = 0; at + count <= samples.length; at += count) {
-    const round = samples.slice(at, at + count);
+  const nodeCount = run.logs.size;
+  // The samples come in rounds, with one sample for each node.
+  for (let start = 0; start + nodeCount <= samples.length; start += nodeCount) {
+    const round = samples.slice(start, start + nodeCount);
     for (const { group, members } of groups) {
       const phases: string[] = [];
       const leaders = new Set<string>();
       for (const { node, status } of round) {
         if (!members.includes(node)) continue;
-        const view = status?.groups.find((one) => one.group === group);
+        const view = status?.groups.find((candidate) => candidate.group === group);
         phases.push(view?.phase ?? "silent");
         if (typeof view?.leader === "string") leaders.add(view.leader);
       }
@@ -92,7 +100,7 @@ function statesOf(run: SimulatedRun): readonly string[] {
   return [...states];
 }
 
-async function real(plan: Plan, system: System): Promise<Made> {
+async function runOnRealCluster(plan: Plan, system: System): Promise<RunResult> {
   const resultsFolder = scratchFolder("run");
   try {
     return { verdict: (await run(storedTest(plan, system), { results: resultsFolder, signal: stop.signal })).verdict };
@@ -104,25 +112,34 @@ async function real(plan: Plan, system: System): Promise<Made> {
 async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
   const { plan, build } = request;
   const startedMs = performance.now();
-  const about = () => ({ seed: plan.seed, duration_ms: Math.round(performance.now() - startedMs) });
+  const seedAndDuration = () => ({ seed: plan.seed, duration_ms: Math.round(performance.now() - startedMs) });
   try {
     const key = JSON.stringify([build, plan.on]);
     const loading = runners.get(key) ?? runnerOf(request);
     runners.set(key, loading);
-    const { verdict, ...more } = await (await loading)(request);
-    const left = leftByModule();
-    if (left !== null) throw left;
+    const runPlan = await loading;
+    const { verdict, ...figures } = await runPlan(request);
+    const moduleError = takeModuleError();
+    if (moduleError !== null) throw moduleError;
+
     const { valid, summary, counts } = verdict;
     const violations = verdict.violations.map(seenOf);
     const unknown = verdict.unknown.map(({ code, message }) => ({ code, message }));
     const warnings = verdict.checkers.flatMap((result) => result.warnings ?? []);
     const judged = { valid, summary, counts, violations, unknown, ...(warnings.length === 0 ? {} : { warnings }) };
-    return { ...about(), exit_code: exitCodeOf(verdict), ...judged, not_tested: verdict.notTested ?? [], ...more };
+    return {
+      ...seedAndDuration(),
+      exit_code: exitCodeOf(verdict),
+      ...judged,
+      not_tested: verdict.notTested ?? [],
+      ...figures,
+    };
   } catch (thrown) {
-    return { ...about(), ...summaryOfError(thrown) };
+    return { ...seedAndDuration(), ...summaryOfError(thrown) };
   }
 }
 
+// The first message shares the memory through which the watchdog sees what a user's program is doing.
 port.postMessage(turns.buffer);
 port.on("message", (message: ToThread) => {
   if (message === "stop") stop.abort();

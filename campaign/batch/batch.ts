@@ -1,4 +1,8 @@
-// Makes many runs, some at a time. Campaigns, hunts, bisect, `minos ci` and vitest all use this.
+// Makes many runs, several at a time. Campaigns, hunts, bisect, `minos ci` and vitest all use this:
+//
+//   for await (const [request, summary] of batch(requests, { workers: 4, signal })) …
+//
+// A run that keeps its files gets a process (`process.ts`), and any other goes to a worker thread (`threads.ts`).
 import { setMaxListeners } from "node:events";
 import { fixedParallel, type Parallel } from "./parallel.js";
 import { runInProcess, type ProcessOptions, type ProcessRequest } from "./process.js";
@@ -22,7 +26,7 @@ export interface BatchOptions<O> {
   readonly hangMs?: number;
   /** The file of the `minos` program. Default: the built one. */
   readonly executable?: ProcessOptions["executable"];
-  /** `pid` is that of the run's process; null for a thread. */
+  /** Called when a run starts. `pid` is that of the run's process, or null if it runs in a thread. */
   onStart?(request: O, pid: number | null): void;
   /** Receives a run's lines about frozen nodes at once, while the user can inspect them. */
   onFrozen?(request: O, line: string): void;
@@ -45,10 +49,11 @@ export async function* batch<O extends RunRequest>(
   const { workers, budgetMs = Infinity, hangMs = Infinity, executable, onStart, onFrozen } = options;
   const parallel = typeof workers === "number" ? fixedParallel(workers) : workers;
   const untilMs = performance.now() + budgetMs;
-  const leaving = new AbortController();
-  const signal = AbortSignal.any([options.signal, leaving.signal]);
+  const onLeave = new AbortController();
+  const signal = AbortSignal.any([options.signal, onLeave.signal]);
   setMaxListeners(0, signal);
   const threads = new Threads(signal, hangMs);
+
   const start = (request: O): Promise<RunSummary | null> => {
     if ("plan" in request) {
       onStart?.(request, null);
@@ -61,13 +66,16 @@ export async function* batch<O extends RunRequest>(
     return runInProcess(request, { executable, signal, ...hooks });
   };
 
-  const rest = requests[Symbol.iterator]();
+  const pending = requests[Symbol.iterator]();
   const underWay = new Set<Promise<void>>();
   const ended: (readonly [O, Promise<RunSummary | null>])[] = [];
+  // Ends the wait of the loop below.
   let wake = (): void => undefined;
   const timer = setInterval(() => wake(), pollEveryMs);
   let hasMore = true;
+
   try {
+    // Each turn does one thing: hand out a summary, or else start a run, or else wait.
     while (hasMore || underWay.size + ended.length > 0) {
       const [request, result] = ended.shift() ?? [];
       if (request !== undefined && result !== undefined) {
@@ -76,19 +84,25 @@ export async function* batch<O extends RunRequest>(
         parallel.ended(run);
         yield [request, run];
       } else if (hasMore && parallel.allows(underWay.size)) {
-        const next = signal.aborted || performance.now() >= untilMs ? null : rest.next();
+        const isOver = signal.aborted || performance.now() >= untilMs;
+        const next = isOver ? null : pending.next();
         if (next === null || next.done === true) hasMore = false;
-        else follow(next.value, start(next.value));
-      } else await new Promise<void>((resolve) => (wake = resolve));
+        else track(next.value, start(next.value));
+      } else {
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+        });
+      }
     }
   } finally {
     clearInterval(timer);
-    leaving.abort();
+    onLeave.abort();
     await Promise.all(underWay);
     await threads.close();
   }
 
-  function follow(request: O, result: Promise<RunSummary | null>): void {
+  /** Counts a run as under way until it settles, and then queues it for the loop. */
+  function track(request: O, result: Promise<RunSummary | null>): void {
     const settled = Promise.allSettled([result]).then(() => {
       underWay.delete(settled);
       ended.push([request, result]);

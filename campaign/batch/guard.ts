@@ -1,5 +1,7 @@
-// Tries a run of a user's program in a watched thread. A plan gives the same run again, so one that
-// has ended there is safe in this thread too, where a debugger sees it and nothing can stop it.
+// Guards against a user's Maelstrom program that never ends. In simulation such a program runs inside a thread of
+// Minos, so an endless loop in the main thread could not be stopped. Each plan is therefore tried first in a worker
+// thread, which a watchdog can end (`watchdog.ts`). A plan gives the same run again, so one that has ended there is safe
+// in the main thread too, where a debugger can see it.
 import { SystemFailed } from "../../cluster/index.js";
 import { buildOf, isSimulated, sourceOf } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
@@ -8,9 +10,10 @@ import type { RunSummary } from "./run-summary.js";
 import { Threads } from "./threads.js";
 import { isDebugged } from "./watchdog.js";
 
+/** Runs a plan in the guarded thread. If the watchdog ends the run, its summary has the error code `hung`. */
 export type TryRun = (plan: Plan) => Promise<RunSummary>;
 
-/** Lends `use` a thread, which starts with the first run. Its summaries have `history_sha256`. */
+/** Calls `use` with a guarded thread, which starts at the first run and ends with `use`. Its summaries have `history_sha256`. */
 export async function withGuard<T>(use: (tryRun: TryRun) => Promise<T>): Promise<T> {
   const threads = new Threads(new AbortController().signal, Infinity);
   try {
@@ -24,6 +27,7 @@ export async function withGuard<T>(use: (tryRun: TryRun) => Promise<T>): Promise
   }
 }
 
+/** Whether the plan runs a user's program inside a thread of Minos. */
 export const needsGuard = (plan: Plan): boolean => sourceOf(plan).watchdog !== undefined && isSimulated(plan);
 
 /** Throws the error that kept a run from its verdict, if there is one. */

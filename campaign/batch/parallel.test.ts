@@ -68,7 +68,10 @@ test("an overloaded or full machine allows only one run", () => {
   };
   const filling = (one: Machine) => {
     let asked = 0;
-    return () => ((asked += 1) === 1 ? 9 * gibibyte : one.freeBytes());
+    return () => {
+ asked += 1;
+ return asked === 1 ? 9 * gibibyte : one.freeBytes();
+};
   };
   expect(allows(machine(8, 32))).toEqual([true, true, true, true]);
   expect(allows(machine(8, 0.5))).toEqual([true, true, true, false]);

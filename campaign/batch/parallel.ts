@@ -1,5 +1,8 @@
-// Decides how many runs are concurrent. Cores and memory set the first limit. It rises while
-// runners keep up, and falls when one lags, because lag makes runs worthless.
+// Decides how many runs of a batch are under way at a time.
+//
+// On an overloaded machine, the process that drives a run's clients and faults (its runner) falls behind its schedule.
+// A run with too much of this lag is starved: it gets no verdict, and its time is wasted. So the limit starts from the
+// machine's cores and memory, falls by one when a run reports much lag, and rises by one after many runs with little.
 import { availableParallelism, cpus } from "node:os";
 import { runnerStrain, strengthOf } from "../../checker/index.js";
 import type { RunSummary } from "./run-summary.js";
@@ -8,20 +11,27 @@ import type { RunSummary } from "./run-summary.js";
 export interface Parallel {
   /** Whether another run may start. Always true if none is under way. */
   allows(underWay: number): boolean;
-  ended(document: Partial<RunSummary>): void;
+  /** Reports a run that has ended, so that the limit can adapt to its lag. */
+  ended(run: Partial<RunSummary>): void;
   /** The current limit. */
   readonly limit: number;
 }
 
-/** The load average lags by a minute, and counts each thread of a JVM. A cluster under faults mostly waits. */
+/**
+ * Returns a function that tells how many cores were idle since its last measurement, which it renews at most once
+ * a second. The first answer is Infinity. The load average would not do: it lags by a minute, and counts each thread of
+ * a JVM, although a cluster under faults mostly waits.
+ */
 function idleCoresMeter(): () => number {
-  let last = { atMs: 0, idleMs: NaN, cores: Infinity };
+  let last: { readonly atMs: number; readonly idleMs: number; readonly cores: number } | null = null;
   return () => {
     const atMs = performance.now();
-    if (atMs - last.atMs < 1_000 && !Number.isNaN(last.idleMs)) return last.cores;
+    if (last !== null && atMs - last.atMs < 1_000) return last.cores;
+
     const idleMs = cpus().reduce((sum, { times }) => sum + times.idle, 0);
-    last = { atMs, idleMs, cores: Number.isNaN(last.idleMs) ? Infinity : (idleMs - last.idleMs) / (atMs - last.atMs) };
-    return last.cores;
+    const cores = last === null ? Infinity : (idleMs - last.idleMs) / (atMs - last.atMs);
+    last = { atMs, idleMs, cores };
+    return cores;
   };
 }
 
@@ -35,9 +45,11 @@ const thisMachine = {
 };
 export type Machine = Readonly<typeof thisMachine>;
 
+/** The resources that one run needs. */
 export interface RoomOfRun {
   /** Cores per run, for the initial limit. */
   readonly cores: number;
+  /** Memory per run. No further run starts unless this much is free. */
   readonly bytes: number;
 }
 
@@ -57,7 +69,7 @@ export function fixedParallel(limit: number): Parallel {
 const strainedShare = 0.5;
 /** A run with less lag counts towards a higher limit. */
 const lowLagShare = 0.25;
-/** Consecutive runs with little lag, per allowed run, that raise the limit. */
+/** The limit rises after this many times `limit` runs in a row had little lag. */
 const lowLagRuns = 3;
 /** With fewer idle cores, no further run starts. */
 const minIdleCores = 0.6;
@@ -82,28 +94,32 @@ export class AdaptiveParallel implements Parallel {
     return underWay < this.limit && freeBytes() >= this.room.bytes && idleCores() >= minIdleCores;
   }
 
-  ended(document: Partial<RunSummary>): void {
+  ended(run: Partial<RunSummary>): void {
     // The runner's lag as a share of the allowed lag. Above 1, the run was starved.
-    const share = isStarved(document) ? Infinity : runnerStrain(strengthOf(document));
-    if (share > strainedShare) {
+    const lagShare = isStarved(run) ? Infinity : runnerStrain(strengthOf(run));
+    if (lagShare > strainedShare) {
       this.limit = Math.max(1, this.limit - 1);
       this.#lowLagCount = 0;
-    } else if (share > lowLagShare) this.#lowLagCount = 0;
+    } else if (lagShare > lowLagShare) this.#lowLagCount = 0;
     else this.#lowLagCount += 1;
+
     if (this.#lowLagCount < lowLagRuns * this.limit) return;
     this.limit = Math.min(this.#max, this.limit + 1);
     this.#lowLagCount = 0;
   }
 }
 
-/** A busy machine explains a late client, but no garbled answer and no checker that fails. A repeat must not hide these. */
-const isNotOfMachine = ({ code, cause }: NonNullable<RunSummary["unknown"]>[number]): boolean =>
+/**
+ * Whether a reason for an unknown verdict would also hold on an idle machine. A busy machine explains a late client,
+ * but no garbled answer and no checker that throws, and repeating the run must not hide those.
+ */
+const isUnrelatedToLoad = ({ code, cause }: NonNullable<RunSummary["unknown"]>[number]): boolean =>
   code === "checker-threw" || (code === "malformed" && cause !== "client-broke-contract");
 
 /** Whether the run is unknown because the machine was overloaded, and for no reason that an idle one would keep. */
-export function isStarved(document: Pick<RunSummary, "valid" | "unknown"> | null): boolean {
-  if (document?.valid !== "unknown") return false;
-  const reasons = document.unknown ?? [];
-  if (reasons.some(isNotOfMachine)) return false;
-  return runnerStrain(strengthOf(document)) > 1 || reasons.some(({ code }) => code === "starved");
+export function isStarved(run: Pick<RunSummary, "valid" | "unknown"> | null): boolean {
+  if (run?.valid !== "unknown") return false;
+  const reasons = run.unknown ?? [];
+  if (reasons.some(isUnrelatedToLoad)) return false;
+  return runnerStrain(strengthOf(run)) > 1 || reasons.some(({ code }) => code === "starved");
 }

@@ -1,4 +1,5 @@
-// Makes a run in its own process, so that its garbage, crash or checker cannot delay other runs.
+// Makes a run as `minos run --json` in a process of its own, so that its garbage collection, its checker or its crash
+// cannot disturb other runs. The JSON that the process prints becomes the run's summary.
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -17,63 +18,75 @@ export interface ProcessOptions {
   /** The file of the `minos` program. It gets the flags of this Node.js, such as a loader. */
   readonly executable?: string | undefined;
   readonly signal?: AbortSignal;
+  /** Called with the id of the process when it has started. */
   onStart?(pid: number): void;
+  /** Receives the run's lines about nodes that it has paused at a violation. */
   onFrozen?(line: string): void;
 }
 
-interface Answer {
-  /** Null: the process did not start, or a signal ended it. */
+interface CommandResult {
+  /** The exit code, or null if the process did not start or a signal ended it. */
   readonly code: number | null;
-  /** The signal that ended it. */
+  /** The signal that ended the process. */
   readonly signal?: NodeJS.Signals | null;
-  /** Null: it printed none. */
+  /** The JSON that the process printed, or null if it printed none. */
   readonly document: Partial<RunSummary> | null;
   readonly stderrTail: string;
 }
 
+/** How many characters of the end of stderr are kept. */
 const tailLength = 4000;
 /** A person or the kernel sends these. A process that fails by itself ends with SIGABRT or SIGSEGV. */
-const fromOutside: readonly unknown[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"];
+const signalsFromOutside: readonly unknown[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"];
 
-/** Performs a command of `minos` with `--json`. The signal ends it as Ctrl-C does. */
-export function askMinos(args: readonly string[], options: ProcessOptions, cwd?: string): Promise<Answer> {
+/** Runs a command of `minos` with `--json`, and never rejects. `options.signal` ends the command as Ctrl-C does. */
+export function askMinos(args: readonly string[], options: ProcessOptions, cwd?: string): Promise<CommandResult> {
   const { executable, signal, onStart, onFrozen } = options;
-  // The debugger's port is already in use.
-  const node =
+  // The child gets the flags of this Node.js, except for the debugger's, whose port is already in use.
+  const nodeArgs =
     executable === undefined
       ? [join(packageInfo().root, "dist", "cli", "main.js")]
       : [...process.execArgv.filter((flag) => !flag.startsWith("--inspect")), executable];
   return new Promise((resolve) => {
     // In a separate process group, the child gets Ctrl-C only once, from us.
     // If we die, its channel closes, and it ends as after Ctrl-C.
-    const child = spawn(process.execPath, [...node, ...args, "--json"], {
+    const child = spawn(process.execPath, [...nodeArgs, ...args, "--json"], {
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       detached: true,
       cwd,
       // Only the command that the user started reports to GitHub.
       env: { ...process.env, GITHUB_ACTIONS: undefined, GITHUB_STEP_SUMMARY: undefined },
     });
-    let out = "";
-    let err = "";
-    child.stdout?.setEncoding("utf8").on("data", (text: string) => (out += text));
-    child.stderr?.setEncoding("utf8").on("data", (text: string) => (err = (err + text).slice(-tailLength)));
-    if (child.stderr !== null)
+
+    let stdout = "";
+    let stderrTail = "";
+    child.stdout?.setEncoding("utf8").on("data", (text: string) => {
+      stdout += text;
+    });
+    child.stderr?.setEncoding("utf8").on("data", (text: string) => {
+      stderrTail = (stderrTail + text).slice(-tailLength);
+    });
+    if (child.stderr !== null) {
       createInterface({ input: child.stderr }).on("line", (line) => {
         if (line.startsWith(frozenNote)) onFrozen?.(line);
       });
+    }
+
     const onAbort = (): void => void child.kill("SIGINT");
     signal?.addEventListener("abort", onAbort, { once: true });
-    const end = (code: number | null, by: NodeJS.Signals | null, error = ""): void => {
+    const end = (code: number | null, endSignal: NodeJS.Signals | null, error = ""): void => {
       signal?.removeEventListener("abort", onAbort);
-      const document = (parsedJson(out) ?? null) as Answer["document"];
-      resolve({ code, signal: by, document, stderrTail: err + error });
+      const document = (parsedJson(stdout) ?? null) as CommandResult["document"];
+      resolve({ code, signal: endSignal, document, stderrTail: stderrTail + error });
     };
-    child.once("error", (error) => end(null, null, String(error))).once("close", (code, by) => end(code, by));
+    child
+      .once("error", (error) => end(null, null, String(error)))
+      .once("close", (code, endSignal) => end(code, endSignal));
     if (child.pid !== undefined) onStart?.(child.pid);
   });
 }
 
-/** Null: the signal ended the process during its start, so nothing ran. */
+/** Makes one run. Resolves to null if the signal ended the process during its start, so that nothing ran. */
 export async function runInProcess({ args, cwd }: ProcessRequest, options: ProcessOptions): Promise<RunSummary | null> {
   const startedMs = performance.now();
   const answer = await askMinos(["run", ...args], options, cwd);
@@ -82,28 +95,34 @@ export async function runInProcess({ args, cwd }: ProcessRequest, options: Proce
   return summaryOfAnswer(answer, performance.now() - startedMs);
 }
 
-/** A missing document, or an exit code that contradicts it, means a crash. Then no verdict counts. */
-export function summaryOfAnswer({ code, signal, document, stderrTail }: Answer, durationMs: number): RunSummary {
+/**
+ * The summary of a run whose process has ended. A verdict counts only if the exit code agrees with it. Otherwise the
+ * process was killed from outside, refused its options, was interrupted, or has crashed.
+ */
+export function summaryOfAnswer({ code, signal, document, stderrTail }: CommandResult, durationMs: number): RunSummary {
   const { valid, ...rest } = document ?? {};
-  const ended = (exitCode: ExitCode, summary: string) => ({
+  const summaryWith = (exitCode: ExitCode, summary: string) => ({
     ...rest,
     exit_code: exitCode,
     duration_ms: Math.round(durationMs),
     summary,
   });
-  const failed = [withLogTail(rest.error?.message ?? "", rest.error?.log_tail), rest.error?.hint]
+  const errorText = [withLogTail(rest.error?.message ?? "", rest.error?.log_tail), rest.error?.hint]
     .filter(Boolean)
     .join("; ");
-  if (valid !== undefined && code === exitCodeOf({ valid })) return { valid, ...ended(code, rest.summary ?? failed) };
-  if (fromOutside.includes(signal)) {
+  if (valid !== undefined && code === exitCodeOf({ valid }))
+    return { valid, ...summaryWith(code, rest.summary ?? errorText) };
+
+  if (signalsFromOutside.includes(signal)) {
     const message = `its process was ended from outside by ${signal}: by a person, or for lack of memory`;
-    return { ...ended(exitCodes.unknown, message), error: { code: "killed", message }, stderr_tail: stderrTail };
+    return { ...summaryWith(exitCodes.unknown, message), error: { code: "killed", message }, stderr_tail: stderrTail };
   }
+
   const lastLine = stderrTail.trim().split("\n").at(-1) || "it said nothing";
   const error = rest.error ?? {
     message: `its process ended with ${code ?? signal ?? "a signal"} and no verdict: ${lastLine}`,
   };
   const isRefused = document !== null && valid === undefined && code === exitCodes.usage;
-  const otherwise = rest.error?.code === "interrupted" && code === exitCodes.unknown ? code : exitCodes.crash;
-  return { ...ended(isRefused ? exitCodes.usage : otherwise, error.message), error, stderr_tail: stderrTail };
+  const failureCode = rest.error?.code === "interrupted" && code === exitCodes.unknown ? code : exitCodes.crash;
+  return { ...summaryWith(isRefused ? exitCodes.usage : failureCode, error.message), error, stderr_tail: stderrTail };
 }

@@ -1,7 +1,8 @@
-// What a batch knows about one run. A process and a thread give the same fields.
+// What a batch knows about one run that has ended. A run in a process and a run in a thread give the same summary, so
+// callers need not know which it was. The keys are those of `minos run --json`, and records store them as they are.
 import type { Cause, NotTested, UnknownReason, Validity, Violation } from "../../checker/index.js";
 import { ClusterError } from "../../cluster/index.js";
-import { failureOf, moduleErrorOf, type Coverage, type ExitCode, type Sizes } from "../../run/index.js";
+import { exitCodes, failureOf, moduleErrorOf, type Coverage, type ExitCode, type Sizes } from "../../run/index.js";
 import type { MachineLoad } from "../../reports/index.js";
 
 /** The end of one run. A run in a process also has all other fields of `minos run --json`. */
@@ -10,13 +11,14 @@ export interface RunSummary {
   readonly duration_ms: number;
   /** The sentence of the verdict, or why there is none. */
   readonly summary: string;
-  /** Absent: the run came to no verdict. */
+  /** Absent if the run came to no verdict. */
   readonly valid?: Validity;
-  /** Set if the run itself failed. The code `hung` means that it did not end. */
+  /** The error that kept the run from a verdict. The code `hung` means that the run did not end. */
   readonly error?: {
     readonly code?: string;
     readonly message: string;
     readonly hint?: string | null;
+    /** The last lines of the log of a node that failed. */
     readonly log_tail?: readonly string[];
   };
   readonly seed?: number;
@@ -24,34 +26,39 @@ export interface RunSummary {
   readonly violations?: readonly SeenViolation[];
   readonly unknown?: readonly { readonly code: string; readonly cause?: Cause; readonly message: string }[];
   readonly not_tested?: readonly Untested[];
-  /** Only a run in a process has these. */
+  /** The path of the report. Only a run in a process has `report`, `coverage` and `machine`. */
   readonly report?: string;
+  /** Which kinds of faults have met which operations. */
   readonly coverage?: Coverage;
+  /** How busy the machine was. */
   readonly machine?: MachineLoad;
+  /** How many operations and faults the run had, and how long it was. */
   readonly sizes?: Sizes;
   /** The protocol states of a simulated run in a thread, or the crash points and kinds of log lines of a real run. */
   readonly states?: readonly string[];
   /** The names of the invariants that a simulated run in a thread broke. */
   readonly invariants?: readonly string[];
-  /** In a hunt on real nodes: equal for the runs that ended in the same failure. */
+  /** Only in a hunt on real nodes: a key that is equal for the runs that ended in the same failure. */
   readonly find?: string;
-  /** What its checkers find odd but allowed. */
+  /** What the run's checkers find odd but allowed. */
   readonly warnings?: readonly string[];
-  /** Only if its request asks for it. */
+  /** The hash of the history, if the request has `isHashed`. */
   readonly history_sha256?: string;
-  /** When the first operation succeeded. It comes with the hash, if any did. */
+  /** When the first operation succeeded, if the request has `isHashed` and any did. */
   readonly first_ok_ms?: number;
   readonly [more: string]: unknown;
 }
 
+/** An entry of the list of what a run has not tested, without its sentence. */
 export type Untested = Omit<NotTested, "message">;
 
+/** A violation without its proof, which can be large. */
 export type SeenViolation = Pick<
   Violation,
   "class" | "checker" | "fingerprint" | "message" | "documented" | "known" | "logLine"
 >;
 
-/** A violation without its proof. */
+/** Copies the fields of a violation that a summary keeps. */
 export function seenOf({ class: name, checker, fingerprint, message, documented, known }: SeenViolation) {
   return { class: name, checker, fingerprint, message, ...(documented && { documented }), ...(known && { known }) };
 }
@@ -59,12 +66,14 @@ export function seenOf({ class: name, checker, fingerprint, message, documented,
 /** The label for each exit code of a run. */
 export const exitLabels = { 0: "valid", 1: "violation", 2: "unknown", 254: "bad usage", 255: "crash" } as const;
 
+/** What `labelOf` reads. The exit code is null for a run that was not made. */
 export type Labelled = Pick<RunSummary, "violations"> & { readonly exit_code: ExitCode | null };
 
-/** A run is a `known bug` only if the user has accepted each of its violations as one. */
+/** The word for a run's result. A run is a `known bug` only if the user has accepted each of its violations as one. */
 export function labelOf({ exit_code: code, violations = [] }: Labelled) {
+  if (code === null) return "not run";
   const isAccepted = violations.length > 0 && violations.every(({ known }) => known?.isAccepted === true);
-  return code === null ? "not run" : code === 1 && isAccepted ? "known bug" : exitLabels[code];
+  return code === exitCodes.violation && isAccepted ? "known bug" : exitLabels[code];
 }
 
 /** The classes of a run's violations, each once. */
@@ -80,18 +89,18 @@ export function isOnlySmall({ valid, unknown = [] }: Pick<RunSummary, "valid" | 
   return valid === "unknown" && unknown.length > 0 && unknown.every(({ code }) => smallRunCodes.has(code));
 }
 
-/** Adds the line of a node's log that most likely says why it ended. A log may hold control characters. */
+/** Appends the line of a node's log that most likely says why the node ended, without its control characters. */
 export function withLogTail(message: string, logTail: readonly string[] = []): string {
-  const line = logTail.findLast((one) => /error|fatal|panic|exception/i.test(one)) ?? logTail.at(-1);
+  const line = logTail.findLast((logLine) => /error|fatal|panic|exception/i.test(logLine)) ?? logTail.at(-1);
   const plain = line?.replaceAll(/\p{Cc}/gu, " ").trim();
   return plain === undefined ? message : `${message}: ${plain.slice(0, 200)}`;
 }
 
-/** What an error leaves of a run. Only a crash of Minos needs its stack. */
+/** The summary of a run that an error has ended. The message has the stack only if Minos itself has crashed. */
 export function summaryOfError(thrown: unknown) {
-  const { code, exitCode, message: said, hint } = failureOf(moduleErrorOf(thrown) ?? thrown);
+  const { code, exitCode, message: reason, hint } = failureOf(moduleErrorOf(thrown) ?? thrown);
   const lastLogLines = thrown instanceof ClusterError ? thrown.logTail : [];
   const message =
-    code === "crash" && thrown instanceof Error ? (thrown.stack ?? said) : withLogTail(said, lastLogLines);
+    code === "crash" && thrown instanceof Error ? (thrown.stack ?? reason) : withLogTail(reason, lastLogLines);
   return { exit_code: exitCode, summary: message, error: { code, message, ...(hint === null ? {} : { hint }) } };
 }

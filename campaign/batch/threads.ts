@@ -1,4 +1,6 @@
-// Makes runs in worker threads. A thread keeps its system loaded, and takes one plan after another.
+// A pool of worker threads for runs that keep no files. A simulated run takes hundredths of a second, far less than the
+// start of a process. So a thread (`batch-worker.ts`) keeps its system loaded, and takes one plan after another.
+// A thread that hangs, crashes or holds too much memory is ended, and a new one takes its place.
 import type { Worker } from "node:worker_threads";
 import { Turns } from "../../cluster/index.js";
 import { startWorker } from "../../common/index.js";
@@ -11,27 +13,28 @@ export interface ThreadRequest {
   readonly plan: Plan;
   /** The system that runs the plan. */
   readonly build: Build;
+  /** The user's list of known bugs, as the option `--known-bugs` gives it. */
   readonly knownBugs?: string | undefined;
-  /** The summary of a simulated run gets the hash of its history. */
+  /** Asks for the hash of the history in the summary of a simulated run. */
   readonly isHashed?: boolean;
 }
 
-/** `stop` ends a real run cleanly. */
+/** A message to a thread: a run to make, or `stop`, which ends a real run cleanly. */
 export type ToThread = ThreadRequest | "stop";
 
 /** Runs create much short-lived garbage. A large young generation cuts GC time to a quarter. */
 const resourceLimits = { maxYoungGenerationSizeMb: 192 };
 /** Time for real nodes to stop cleanly after the signal. */
 const stopWithinMs = 30_000;
-/** A timer with a longer delay fires at once. */
+/** The longest delay of `setTimeout`. With a longer one, the timer fires at once. */
 export const longestTimerMs = 2 ** 31 - 1;
 
-/** A program may leave memory behind, which a later run must not be blamed for. So its thread is renewed. */
+/** A thread with more memory after a run is replaced. A program may have left it behind, and a later run must not be blamed. */
 const renewAtMb = maxMemoryMb / 2;
 
 interface Thread {
   readonly worker: Worker;
-  /** The thread sends them as its first message. */
+  /** Shows what the user's program in the thread is doing (see `watchdog.ts`). Null until the thread's first message. */
   turns: Turns | null;
 }
 
@@ -39,16 +42,18 @@ type Failure = NonNullable<RunSummary["error"]>;
 
 const isWatched = (plan: Plan): boolean => sourceOf(plan).watchdog !== undefined;
 
-/** The watchdog has stopped a program. */
-const stopped = (plan: Plan, why: string): Failure => ({
+/** The error of a run whose program the watchdog has stopped. */
+const watchdogFailure = (plan: Plan, why: string): Failure => ({
   code: "hung",
   message: `${plan.system} ${why}`,
   hint: inRealTime(plan),
 });
 
 function failureOfThread(plan: Plan, error: Error): Failure {
-  const isFull = isWatched(plan) && "code" in error && error.code === "ERR_WORKER_OUT_OF_MEMORY";
-  return isFull ? stopped(plan, tooMuchMemory) : { code: "crash", message: error.stack ?? error.message };
+  const isOutOfMemory = isWatched(plan) && "code" in error && error.code === "ERR_WORKER_OUT_OF_MEMORY";
+  return isOutOfMemory
+    ? watchdogFailure(plan, tooMuchMemory)
+    : { code: "crash", message: error.stack ?? error.message };
 }
 
 function summaryOfFailure(plan: Plan, error: Failure, tookMs: number): RunSummary {
@@ -58,19 +63,23 @@ function summaryOfFailure(plan: Plan, error: Failure, tookMs: number): RunSummar
   return { exit_code, duration_ms: Math.round(tookMs), summary: error.message, seed: plan.seed, error };
 }
 
-/** A hunt tries, searches and shrinks a program on the same threads, because a new one needs seconds to get fast. */
-const ofPrograms = { idle: [] as Thread[], users: new Set<Threads>() };
+/**
+ * The threads for simulated programs are shared by all pools, and end when the last of them closes. A hunt tries,
+ * searches and shrinks a program with different pools, and a new thread needs seconds until the JIT has made it fast.
+ */
+const programPool = { idle: [] as Thread[], users: new Set<Threads>() };
 
 export class Threads {
   readonly #idle: Thread[] = [];
   #busy = 0;
 
+  /** A run that takes longer than `hangMs` ends with the error code `hung`. */
   constructor(
     private readonly signal: AbortSignal,
     private readonly hangMs: number,
   ) {}
 
-  /** Null: the signal ended the run before it had a verdict. */
+  /** Makes a run in an idle or a new thread. Resolves to null if the signal ended the run before it had a verdict. */
   async run({ plan, build, isHashed = false, knownBugs }: ThreadRequest): Promise<RunSummary | null> {
     const { signal, hangMs } = this;
     const idle = this.#idleFor(plan);
@@ -79,20 +88,22 @@ export class Threads {
     const send = (message: ToThread, port = worker): void => port.postMessage(message);
     const startedMs = performance.now();
     let release = (): void => undefined;
-    let isFit = false;
+    let isReusable = false;
+
     this.#busy += 1;
     const run = await new Promise<RunSummary | null>((resolve) => {
       const fail = (error: Failure): void => resolve(summaryOfFailure(plan, error, performance.now() - startedMs));
       const hang = (): void => fail({ code: "hung", message: `the run did not end within ${hangMs / 1000} s` });
       const timers = [setTimeout(hang, Math.min(hangMs, longestTimerMs))];
       let unwatch = this.#watch(thread, plan, fail);
+
       const onMessage = (answer: RunSummary | SharedArrayBuffer): void => {
         if (answer instanceof SharedArrayBuffer) {
           thread.turns = new Turns(answer);
           unwatch = this.#watch(thread, plan, fail);
           return;
         }
-        isFit = (thread.turns?.memoryMb ?? 0) < renewAtMb;
+        isReusable = (thread.turns?.memoryMb ?? 0) < renewAtMb;
         resolve(answer);
       };
       const onError = (error: Error): void => fail(failureOfThread(plan, error));
@@ -103,6 +114,7 @@ export class Threads {
         send("stop");
         timers.push(setTimeout(() => resolve(null), stopWithinMs));
       };
+
       worker.on("message", onMessage).on("error", onError).on("exit", onExit);
       signal.addEventListener("abort", onAbort, { once: true });
       release = () => {
@@ -113,35 +125,40 @@ export class Threads {
       };
       send({ plan, build, isHashed, knownBugs });
     });
+
     release();
     this.#busy -= 1;
-    if (isFit) idle.push(thread);
+    if (isReusable) idle.push(thread);
     else await worker.terminate();
     return run;
   }
 
   async close(): Promise<void> {
-    ofPrograms.users.delete(this);
-    const unused = [...this.#idle.splice(0), ...(ofPrograms.users.size === 0 ? ofPrograms.idle.splice(0) : [])];
+    programPool.users.delete(this);
+    const unused = [...this.#idle.splice(0), ...(programPool.users.size === 0 ? programPool.idle.splice(0) : [])];
     await Promise.all(unused.map(({ worker }) => worker.terminate()));
   }
 
+  /** The list of idle threads from which this plan takes one. */
   #idleFor(plan: Plan): Thread[] {
     if (!isWatched(plan) || !isVirtualBackend(plan.on)) return this.#idle;
-    ofPrograms.users.add(this);
-    return ofPrograms.idle;
+    programPool.users.add(this);
+    return programPool.idle;
   }
 
+  /** Starts the watchdog if the plan needs it and the thread is ready. Returns the function that stops it, or null. */
   #watch({ turns }: Thread, plan: Plan, fail: (error: Failure) => void) {
     if (turns === null || !isWatched(plan)) return null;
     const watched = { turns, timeLimitMs: plan.time_limit_ms, others: () => this.#busy - 1 };
-    return watchProgram(watched, (why) => fail(stopped(plan, why)));
+    return watchProgram(watched, (why) => fail(watchdogFailure(plan, why)));
   }
 
   #start(idle: Thread[]): Thread {
     const thread: Thread = { worker: startWorker("batch-worker", import.meta.url, { resourceLimits }), turns: null };
     // A thread that dies between two runs must not get another one.
-    const forget = (): void => void (idle.includes(thread) && idle.splice(idle.indexOf(thread), 1));
+    const forget = (): void => {
+      if (idle.includes(thread)) idle.splice(idle.indexOf(thread), 1);
+    };
     thread.worker.on("error", forget).on("exit", forget);
     return thread;
   }

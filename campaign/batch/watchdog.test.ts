@@ -8,7 +8,9 @@ function watched(share = 1) {
   const resident = vi.spyOn(process.memoryUsage, "rss").mockReturnValue(0);
   const turns = { current: 1 as number | null, memoryMb: 0 };
   let said: string | null = null;
-  const end = watchProgram({ turns, timeLimitMs: 1_000, others: () => 0 }, (why) => void (said ??= why));
+  const end = watchProgram({ turns, timeLimitMs: 1_000, others: () => 0 }, (why) => {
+ said ??= why;
+});
   onTestFinished(() => {
     end();
     for (const spy of [cpu, resident]) spy.mockRestore();

@@ -1,18 +1,23 @@
-// Watches a thread that runs a user's program, which may never wait or may take all memory.
+// Watches a thread that simulates a user's Maelstrom program, which may never wait or may take all memory.
+//
+// A turn is a stretch in which one node of the program computes without waiting. The thread writes the number of the
+// current turn into shared memory (`Turns`). The watchdog polls that from the main thread: if the number stays the same
+// for seconds, a node is in an endless loop.
 import { url as debuggerUrl } from "node:inspector";
 import type { Turns } from "../../cluster/index.js";
 
 /** The watchdog counts the processor time between its polls, so a busy or sleeping machine does not trip it. */
 const pollEveryMs = 25;
-/** A program may also block without a processor. */
+/** Each poll within a turn counts at least this much, because a program may also block without using a processor. */
 const minPerPollMs = 3;
 const longestTurnMs = 3_000;
 /** All turns of a run may take this much longer than its load would in real time. */
 const slowerByMs = 60_000;
+/** The most memory that the nodes of a program may hold together. */
 export const maxMemoryMb = 1_024;
 /** V8 ends the whole process if an array outgrows about 900 MiB, so a turn must stop well before. */
 const growthInTurnMb = 384;
-/** Within a turn only the memory of the process shows, and its other threads grow too. */
+/** Within a turn, only the memory of the whole process can be seen. So each other busy thread may add this much. */
 const growthOfThreadMb = 64;
 
 export const tooMuchMemory = `takes too much memory: its nodes hold over ${maxMemoryMb} MiB`;
@@ -22,31 +27,43 @@ export const isDebugged = (): boolean => debuggerUrl() !== undefined;
 
 export interface Watched {
   readonly turns: Pick<Turns, "current" | "memoryMb">;
+  /** The length of the run's load, in simulated time. */
   readonly timeLimitMs: number;
-  /** How many other threads make runs now. */
+  /** How many other threads are making runs now. */
   readonly others: () => number;
 }
 
-/** Calls `trip` with what the program does wrong, such as "never waits: …". Returns a function that ends the watch. */
-export function watchProgram({ turns, timeLimitMs, others }: Watched, trip: (why: string) => void): () => void {
-  let seen: { readonly turn: number; readonly residentMb: number; readonly busyMs: number } | null = null;
+/** Calls `onMisbehaviour` with what the program does wrong, such as "never waits: …". Returns a function that ends the watch. */
+export function watchProgram(
+  { turns, timeLimitMs, others }: Watched,
+  onMisbehaviour: (why: string) => void,
+): () => void {
+  // The turn of the last poll, with the memory and the busy time at which it was first seen.
+  let turnStart: { readonly turn: number; readonly residentMb: number; readonly busyMs: number } | null = null;
   let busyMs = 0;
   let cpu = process.cpuUsage();
+
   const poll = (): void => {
     const { user, system } = process.cpuUsage(cpu);
     cpu = process.cpuUsage();
-    if (turns.memoryMb > maxMemoryMb) return trip(tooMuchMemory);
+    if (turns.memoryMb > maxMemoryMb) return onMisbehaviour(tooMuchMemory);
     const turn = turns.current;
     if (turn === null) return;
+
     if (!isDebugged()) busyMs += Math.min(pollEveryMs, Math.max(minPerPollMs, (user + system) / 1000));
     const residentMb = process.memoryUsage.rss() / 2 ** 20;
-    if (seen?.turn !== turn) seen = { turn, residentMb, busyMs };
-    if (residentMb - seen.residentMb > growthInTurnMb + growthOfThreadMb * others())
-      trip(`takes too much memory: a node took over ${growthInTurnMb} MiB without waiting`);
-    else if (busyMs - seen.busyMs > longestTurnMs)
-      trip(`never waits: a node computed for ${longestTurnMs / 1000} s on end, in a loop or a chain of promises`);
-    else if (busyMs > timeLimitMs + slowerByMs) trip(`computes too much: one run took ${Math.round(busyMs / 1000)} s`);
+    if (turnStart?.turn !== turn) turnStart = { turn, residentMb, busyMs };
+
+    if (residentMb - turnStart.residentMb > growthInTurnMb + growthOfThreadMb * others())
+      onMisbehaviour(`takes too much memory: a node took over ${growthInTurnMb} MiB without waiting`);
+    else if (busyMs - turnStart.busyMs > longestTurnMs)
+      onMisbehaviour(
+        `never waits: a node computed for ${longestTurnMs / 1000} s on end, in a loop or a chain of promises`,
+      );
+    else if (busyMs > timeLimitMs + slowerByMs)
+      onMisbehaviour(`computes too much: one run took ${Math.round(busyMs / 1000)} s`);
   };
+
   const timer = setInterval(poll, pollEveryMs);
   return () => clearInterval(timer);
 }

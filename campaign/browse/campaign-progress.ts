@@ -1,4 +1,5 @@
-// How far the campaigns and hunts in a results folder have come, by their records.
+// Tells `minos serve` how far the campaigns and hunts in a results folder have come. The stored summary is written only
+// when a session ends, so the progress is computed from the records, and is cached until they change.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
@@ -12,35 +13,38 @@ import { describeSummary } from "../record/summary-text.js";
 import { summarise } from "../record/summary.js";
 
 interface Progress extends Pick<ListedCampaign, "valid" | "message" | "progress" | "damage"> {
-  /** Null if the stored page is up to date. */
+  /** Builds the page from the records. Null if the stored page is up to date. */
   readonly livePage: (() => string) | null;
 }
 
 const changedMsOf = (path: string): number | undefined => statSync(path, { throwIfNoEntry: false })?.mtimeMs;
 
 export class CampaignProgress {
-  /** By folder. `state` changes when its files do. */
-  readonly #known = new Map<string, { readonly state: string; readonly progress: Progress }>();
+  /** The progress by folder. `state` is a text that changes whenever the folder's records or its summary do. */
+  readonly #cache = new Map<string, { readonly state: string; readonly progress: Progress }>();
 
   listed(directory: string): Omit<ListedCampaign, "id" | "name" | "runs"> {
-    const { livePage, ...shown } = this.#of(directory);
+    const { livePage, ...shown } = this.#progressOf(directory);
     const hasPage = livePage !== null || changedMsOf(join(directory, "summary.html")) !== undefined;
     return { ...shown, startedMs: beganMsOf(directory), hasPage };
   }
 
+  /** The current page of a campaign or a hunt, or null if its stored page is up to date. */
   livePage(directory: string): string | null {
-    return this.#of(directory).livePage?.() ?? null;
+    return this.#progressOf(directory).livePage?.() ?? null;
   }
 
-  #of(directory: string): Progress {
+  #progressOf(directory: string): Progress {
     try {
       const folder = BatchFolder.at(directory);
-      const [growth, summaryMs = -1] = [folder.growth(), changedMsOf(join(directory, "summary.json"))];
+      const growth = folder.growth();
+      const summaryMs = changedMsOf(join(directory, "summary.json")) ?? -1;
       const state = JSON.stringify([folder.hash, growth, summaryMs]);
-      const known = this.#known.get(directory);
-      if (known?.state === state) return known.progress;
+      const cached = this.#cache.get(directory);
+      if (cached?.state === state) return cached.progress;
+
       const progress = progressOf(folder, growth.changedMs > summaryMs);
-      this.#known.set(directory, { state, progress });
+      this.#cache.set(directory, { state, progress });
       return progress;
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
@@ -49,21 +53,26 @@ export class CampaignProgress {
   }
 }
 
+/** `hasChanged` says that a record is newer than the stored summary, or that there is no summary. */
 function progressOf(folder: BatchFolder, hasChanged: boolean): Progress {
   const { directory, header } = folder;
   const summary = summarise(tallyOf(header, [folder], header.shard), null);
   const { runs, not_run: notRun, damaged } = summary;
+
   // A summary can be the newest file and still be behind, such as in a copy of the results folder.
-  const current = v.object({ runs: v.number() });
+  const storedSummarySchema = v.object({ runs: v.number() });
   const isLive =
     hasChanged ||
     damaged.length > 0 ||
-    (readStored(join(directory, "summary.json"), current) as typeof summary).runs < runs;
-  // A whole hunt promises no seeds, so it is under way until it has a summary.
+    (readStored(join(directory, "summary.json"), storedSummarySchema) as typeof summary).runs < runs;
+
+  // A hunt without shards has no list of runs to complete, so it is not called valid before it has written its summary.
   const isEarly = isLive && summary.valid === true && summary.hunt !== null && header.shards === null;
   const valid = isEarly ? "unknown" : summary.valid;
+  // The list shows null as "under way".
+  const whileUndecided = damaged.length > 0 ? "damaged" : null;
   return {
-    valid: isLive && valid === "unknown" ? (damaged.length > 0 ? "damaged" : null) : valid,
+    valid: isLive && valid === "unknown" ? whileUndecided : valid,
     progress: { done: runs, of: runs + notRun },
     message: describeSummary(summary),
     livePage: isLive ? () => summaryPage({ ...summary, valid }, directory, true) : null,

@@ -1,4 +1,5 @@
-// Finds old runs, campaigns and hunts to remove. Runs without a verdict may be active, and are kept.
+// Finds the old runs, campaigns and hunts that `minos clean --older` removes.
+// One that has no verdict or summary yet may still be under way, and is kept.
 import { existsSync, lstatSync, readdirSync, rmSync, unlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { beganMsOf } from "../record/folder.js";
@@ -10,10 +11,12 @@ export interface OldRun {
   readonly bytes: number;
 }
 
-/** Lists the runs, campaigns and hunts that began before the Unix time `beforeMs`. */
+/** Lists what began before the Unix time `beforeMs`. `old` is what has ended, oldest first; `unfinished` has the other paths. */
 export function oldRuns(resultsFolder: string, beforeMs: number) {
   const old: OldRun[] = [];
   const unfinished: string[] = [];
+
+  /** Looks at the subfolders of `folder`. One has ended if it has the file `endedFile`. */
   const visit = (folder: string, endedFile: string): void => {
     for (const name of foldersIn(folder)) {
       const path = join(folder, name);
@@ -23,6 +26,7 @@ export function oldRuns(resultsFolder: string, beforeMs: number) {
       else unfinished.push(path);
     }
   };
+
   const root = resolve(resultsFolder);
   for (const name of foldersIn(root))
     if (name !== "campaigns") visit(join(root, name), name === "hunts" ? "summary.json" : "verdict.json");

@@ -1,4 +1,7 @@
-// An index of stored runs. It rereads a run only when its plan, verdict or history changes.
+// The index of a results folder, behind `minos serve` and `minos triage`. It walks the folder for runs, campaigns and
+// hunts, and rereads a run only when its plan, verdict or history has changed.
+//
+// The id of a run or a campaign is its path below the results folder, such as `register/20261122T194530.123Z`.
 import { createReadStream, type Dirent } from "node:fs";
 import { lstat, readdir } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
@@ -22,22 +25,22 @@ import { triagedRun, type TriagedRun } from "./triage.js";
 export interface StoredRunDetails {
   readonly run: ListedRun;
   readonly verdict: Verdict | null;
-  /** Its files, by path in its folder, with their sizes. */
+  /** The run's files, by their paths in its folder, with their sizes. */
   readonly files: readonly { readonly path: string; readonly bytes: number }[];
   /** Whether `files` leaves some out. */
   readonly hasMoreFiles: boolean;
 }
 
 interface Cached {
-  /** Time of change and size of the plan, the verdict and the history. */
+  /** The times of change and the sizes of the plan, the verdict and the history, as one text. */
   readonly state: string;
   readonly run: ListedRun;
   readonly triaged: TriagedRun | null;
 }
 
 /** `campaigns/NAME/TIME/run-0001/TIME` is the deepest; one more allows a folder that holds several results folders. */
-const deepest = 6;
-/** The server answers nothing else while it judges. */
+const maxDepth = 6;
+/** The time limit for judging a history again. It is short, because the server answers nothing else meanwhile. */
 const maxCheckerMs = 10_000;
 /** A node may keep any number of files. A longer list is too long to read. */
 const maxFiles = 2_000;
@@ -46,8 +49,8 @@ const refreshAfterMs = 1_000;
 export class ResultsIndex {
   readonly #cache = new Map<string, Cached>();
   readonly #progress = new CampaignProgress();
-  #known: Promise<Listing> | null = null;
-  /** Infinity while a listing is under way, so that requests share it. */
+  #listing: Promise<Listing> | null = null;
+  /** When `#listing` expires. Infinity while it is being made, so that all requests share it. */
   #freshUntilMs = 0;
 
   constructor(private readonly root: string) {}
@@ -74,24 +77,24 @@ export class ResultsIndex {
     return (await this.#list()).campaigns.includes(id) ? this.#progress.livePage(join(this.root, id)) : null;
   }
 
-  /** The runs with a verdict that counts, and those that are damaged or have none. */
+  /** The runs whose verdicts triage may use, and those that it leaves out because they are damaged or have no verdict. */
   async forTriage(): Promise<{ readonly runs: readonly TriagedRun[]; readonly leftOut: readonly ListedRun[] }> {
     const { runs, triaged } = await this.#list();
     return { runs: triaged, leftOut: runs.filter(({ valid }) => valid === null || valid === "damaged") };
   }
 
-  /** A run as it is stored. Null: there is no such run. */
+  /** A run as it is stored, or null if there is no such run. */
   async run(id: string): Promise<StoredRunDetails | null> {
-    if (!(await this.runs()).some((one) => one.id === id)) return null;
+    if (!(await this.runs()).some((run) => run.id === id)) return null;
     const path = join(this.root, id);
-    const read = readRunFiles(runDirectoryAt(path));
-    return { run: runOf(id, read), verdict: read.verdict, ...(await filesBelow(path)) };
+    const files = readRunFiles(runDirectoryAt(path));
+    return { run: runOf(id, files), verdict: files.verdict, ...(await filesBelow(path)) };
   }
 
   /** Like `run`, but it judges the history if the verdict is missing, damaged or out of date. */
   async judgedRun(id: string): Promise<StoredRunDetails | null> {
     const stored = await this.run(id);
-    if (stored?.verdict !== null) return stored;
+    if (stored === null || stored.verdict !== null) return stored;
     const report = this.report(stored);
     if (report instanceof DamagedFile) return { ...stored, run: { ...stored.run, summary: report.brief } };
     const { plan, verdict } = report;
@@ -105,38 +108,38 @@ export class ResultsIndex {
 
   #list(): Promise<Listing> {
     const nowMs = performance.now();
-    if (this.#known === null || nowMs > this.#freshUntilMs) {
+    if (this.#listing === null || nowMs > this.#freshUntilMs) {
       this.#freshUntilMs = Infinity;
-      this.#known = this.#read().finally(() => {
+      this.#listing = this.#read().finally(() => {
         const endMs = performance.now();
         this.#freshUntilMs = endMs + Math.max(refreshAfterMs, endMs - nowMs);
       });
     }
-    return this.#known;
+    return this.#listing;
   }
 
   async #read(): Promise<Listing> {
     const found = await foldersBelow(this.root);
-    const read: Cached[] = [];
-    for (const id of found.runs) read.push(await this.#readRun(id));
-    const runs = read.map(({ run }) => run).toSorted(newestFirst);
-    return { runs, campaigns: found.campaigns, triaged: read.flatMap(({ triaged }) => triaged ?? []) };
+    const entries: Cached[] = [];
+    for (const id of found.runs) entries.push(await this.#readRun(id));
+    const runs = entries.map(({ run }) => run).toSorted(newestFirst);
+    return { runs, campaigns: found.campaigns, triaged: entries.flatMap(({ triaged }) => triaged ?? []) };
   }
 
   async #readRun(id: string): Promise<Cached> {
     const path = join(this.root, id);
     const directory = runDirectoryAt(path);
-    const state = (
-      await Promise.all([directory.planFile, directory.verdictFile, directory.historyFile].map(stateOf))
-    ).join();
+    const states = await Promise.all([directory.planFile, directory.verdictFile, directory.historyFile].map(stateOf));
+    const state = states.join();
     const cached = this.#cache.get(id);
     if (cached?.state === state) return cached;
+
     const files = readRunFiles(directory);
     const triaged =
       files.damage !== null || files.verdict === null ? null : triagedRun(path, files.plan, files.verdict);
-    const read = { state, run: runOf(id, files), triaged };
-    this.#cache.set(id, read);
-    return read;
+    const entry = { state, run: runOf(id, files), triaged };
+    this.#cache.set(id, entry);
+    return entry;
   }
 }
 
@@ -153,7 +156,11 @@ async function foldersBelow(root: string) {
     // An unreadable results folder is an error, and does not count as empty.
     const entries = id === "" ? await readdir(root, { withFileTypes: true }) : await entriesOf(join(root, id));
     // An unreadable folder may hold violations, so it appears as a damaged run.
-    if (entries === null) return void found.runs.push(id);
+    if (entries === null) {
+      found.runs.push(id);
+      return;
+    }
+
     const has = (...names: readonly string[]): boolean => entries.some(({ name }) => names.includes(name));
     const isStamped = timeOfStamp(basename(id)) !== null;
     if (has("batch.json")) found.campaigns.push(id);
@@ -162,7 +169,8 @@ async function foldersBelow(root: string) {
       // A stray plan.json in another folder must not hide the runs below it.
       if (isStamped) return;
     }
-    if (depth >= deepest) return;
+
+    if (depth >= maxDepth) return;
     for (const entry of entries)
       if (entry.isDirectory()) await visit(id === "" ? entry.name : `${id}/${entry.name}`, depth + 1);
   };
@@ -170,7 +178,7 @@ async function foldersBelow(root: string) {
   return found;
 }
 
-/** A folder that was removed has no entries. Null: it is unreadable. */
+/** The entries of a folder, or null if it is unreadable. A folder that was removed meanwhile has none. */
 const entriesOf = (path: string): Promise<readonly Dirent[] | null> =>
   readdir(path, { withFileTypes: true }).catch((error: unknown) => (codeOfDamage(error) === "ENOENT" ? [] : null));
 
@@ -205,10 +213,11 @@ function newestFirst(one: { readonly startedMs: number | null; readonly id: stri
 /** Lists the files level by level, so the many files of a node cannot crowd out the run's own. */
 async function filesBelow(path: string): Promise<Pick<StoredRunDetails, "files" | "hasMoreFiles">> {
   const files: { path: string; bytes: number }[] = [];
+  // The loop also visits the folders that it appends.
   const folders = [""];
-  for (const below of folders)
-    for (const entry of (await entriesOf(join(path, below))) ?? []) {
-      const name = below === "" ? entry.name : `${below}/${entry.name}`;
+  for (const folder of folders)
+    for (const entry of (await entriesOf(join(path, folder))) ?? []) {
+      const name = folder === "" ? entry.name : `${folder}/${entry.name}`;
       if (entry.isDirectory()) folders.push(name);
       // A run that is under way renames and removes files.
       const status = await lstat(join(path, name)).catch(() => null);
@@ -239,5 +248,5 @@ export async function storedFile(root: string, path: string) {
   };
 }
 
-// A name with a backslash or a NUL would mean something else to another system.
+// Hidden names include `..`. On some systems a backslash separates folders, and a NUL ends the path.
 const isPlainName = (part: string): boolean => part !== "" && !part.startsWith(".") && !/[\\\0]/.test(part);

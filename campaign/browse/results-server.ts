@@ -1,5 +1,11 @@
-// The HTTP server of `minos serve`. It only reads, listens on loopback, and requires its own name
-// as host, so that other sites cannot use it.
+// The HTTP server of `minos serve`, which shows the results folder in a browser.
+//
+//   /             the list of runs        /runs/ID       one run
+//   /campaigns    campaigns and hunts     /files/PATH    a stored file, such as a report
+//   /violations   triage
+//
+// The server only reads, and listens on loopback. It also requires its own address in the `Host` header, so that
+// a page of another site cannot reach it by DNS rebinding.
 import { once } from "node:events";
 import {
   createServer,
@@ -29,7 +35,7 @@ import { asTyped, DamagedFile } from "../../run/index.js";
 
 export interface ResultsServerOptions {
   readonly resultsFolder: string;
-  /** 0: any free port. */
+  /** With 0, the system chooses a free port. */
   readonly port: number;
   /** Receives errors from handling requests. */
   readonly onError: (error: unknown) => void;
@@ -41,7 +47,7 @@ export async function serveResults({ resultsFolder, port, onError }: ResultsServ
   const server = createServer((request, response) => {
     answer(request, response, { resultsFolder, index, port: portOf(server) }).catch((error: unknown) => {
       // A client that disconnects is not an error.
-      if (!response.destroyed && !isGone(error)) onError(error);
+      if (!response.destroyed && !isDisconnect(error)) onError(error);
       if (response.headersSent) response.destroy();
       else send(response, 500, messagePage("It failed", "The answer could not be made; see the terminal."));
     });
@@ -55,13 +61,13 @@ export async function serveResults({ resultsFolder, port, onError }: ResultsServ
 }
 
 const portOf = (server: Server): number => (server.address() as AddressInfo).port;
-const isGone = (error: unknown): boolean =>
+const isDisconnect = (error: unknown): boolean =>
   ["ERR_STREAM_PREMATURE_CLOSE", "ECONNRESET", "EPIPE"].includes((error as NodeJS.ErrnoException).code ?? "");
 
 const html = "text/html; charset=utf-8";
-/** All other files are served as plain text. */
-const types: Readonly<Record<string, string>> = { ".html": html, ".json": "application/json; charset=utf-8" };
-/** Our pages need styles and forms. A report needs scripts, but gets no network access. */
+/** The content type by a file's extension. All other files are served as plain text. */
+const contentTypes: Readonly<Record<string, string>> = { ".html": html, ".json": "application/json; charset=utf-8" };
+/** Content security policies. Our own pages need styles and forms. A stored report needs scripts, but gets no network. */
 const policies = {
   page: "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'",
   file: "sandbox allow-scripts allow-downloads allow-popups; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data: blob:; font-src data:; base-uri 'none'",
@@ -79,11 +85,12 @@ async function answer(request: IncomingMessage, response: ServerResponse, contex
   const hosts = ["127.0.0.1", "localhost"].map((name) => `${name}:${context.port}`);
   if (!hosts.includes(request.headers.host ?? ""))
     return send(response, 421, messagePage("Wrong host", `Ask for it as http://${hosts[0] ?? ""}/`));
+
   const url = new URL(request.url ?? "/", "http://results");
-  const [first = "", ...rest] = url.pathname.slice(1).split("/");
-  const path = decoded(rest);
+  const [route = "", ...rest] = url.pathname.slice(1).split("/");
+  const path = decodePath(rest);
   if (path === null) return notFound(response);
-  switch (first) {
+  switch (route) {
     case "":
       return send(response, 200, await listOf(url, context));
     case "campaigns":
@@ -91,16 +98,16 @@ async function answer(request: IncomingMessage, response: ServerResponse, contex
     case "violations":
       return send(response, 200, await violationsOf(context));
     case "runs":
-      return oneRun(response, path, context);
+      return sendRun(response, path, context);
     case "files":
-      return file(response, path, context);
+      return sendFile(response, path, context);
     default:
       return notFound(response);
   }
 }
 
 /** Decodes a URL path; null if it is malformed. */
-function decoded(parts: readonly string[]): string | null {
+function decodePath(parts: readonly string[]): string | null {
   try {
     return parts.map((part) => decodeURIComponent(part)).join("/");
   } catch {
@@ -109,8 +116,8 @@ function decoded(parts: readonly string[]): string | null {
 }
 
 function filterOf(url: URL): RunFilter {
-  const given = filterNames.map((name) => [name, url.searchParams.get(name)?.trim() ?? ""] as const);
-  return Object.fromEntries(given) as unknown as RunFilter;
+  const values = filterNames.map((name) => [name, url.searchParams.get(name)?.trim() ?? ""] as const);
+  return Object.fromEntries(values) as unknown as RunFilter;
 }
 
 async function listOf(url: URL, { index }: Context): Promise<string> {
@@ -128,7 +135,7 @@ async function violationsOf({ resultsFolder, index }: Context): Promise<string> 
   return violationsPage(groups, leftOut.length);
 }
 
-async function oneRun(response: ServerResponse, id: string, { resultsFolder, index }: Context): Promise<void> {
+async function sendRun(response: ServerResponse, id: string, { resultsFolder, index }: Context): Promise<void> {
   const details = await index.judgedRun(id.replace(/\/$/, ""));
   if (details === null) return notFound(response);
   const { violations = [], unknown = [], warnings = [] } = details.verdict ?? {};
@@ -136,23 +143,29 @@ async function oneRun(response: ServerResponse, id: string, { resultsFolder, ind
   send(response, 200, runPage({ ...details, again, violations, unknown, warnings }));
 }
 
-async function file(response: ServerResponse, path: string, { resultsFolder, index }: Context): Promise<void> {
+/** Sends a stored file. A campaign's page that is out of date, or a report that cannot be trusted, is built anew. */
+async function sendFile(response: ServerResponse, path: string, { resultsFolder, index }: Context): Promise<void> {
   const live = basename(path) === "summary.html" ? await index.livePage(dirname(path)) : null;
   if (live !== null) return send(response, 200, live);
+
   const found = await storedFile(resultsFolder, path);
   const run = basename(path) === "report.html" ? await index.run(dirname(path)) : null;
-  const isWhole = async (): Promise<boolean> =>
+  const isComplete = async (): Promise<boolean> =>
     found !== null && /<\/html>\s*$/.test(await text(found.open(Math.max(0, found.bytes - 16))));
   // Without a verdict that counts, the stored report may say "valid" about another history.
-  if (run !== null && (run.verdict === null || !(await isWhole()))) {
+  if (run !== null && (run.verdict === null || !(await isComplete()))) {
     const report = index.report(run);
     if (report instanceof DamagedFile) return send(response, 404, messagePage("No report", report.brief));
     return send(response, 200, reportPage(report), { "content-security-policy": policies.file });
   }
+
   if (found === null) return notFound(response);
-  const type = types[extname(path)] ?? "text/plain; charset=utf-8";
+  const type = contentTypes[extname(path)] ?? "text/plain; charset=utf-8";
   response.writeHead(200, headersOf(type, policies.file, found.bytes));
-  if (response.req.method === "HEAD") return void response.end();
+  if (response.req.method === "HEAD") {
+    response.end();
+    return;
+  }
   const input = found.open();
   // `pipeline` may refuse a response that is closed already, and then it leaves the input open.
   await pipeline(input, response).finally(() => input.destroy());
@@ -172,6 +185,6 @@ const headersOf = (type: string, policy: string, bytes: number) => ({
 });
 
 /** Sends a page. Node.js leaves out the body of an answer to HEAD. */
-function send(response: ServerResponse, status: number, page: string, more: OutgoingHttpHeaders = {}): void {
-  response.writeHead(status, { ...headersOf(html, policies.page, Buffer.byteLength(page)), ...more }).end(page);
+function send(response: ServerResponse, status: number, page: string, extraHeaders: OutgoingHttpHeaders = {}): void {
+  response.writeHead(status, { ...headersOf(html, policies.page, Buffer.byteLength(page)), ...extraHeaders }).end(page);
 }

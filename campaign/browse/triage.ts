@@ -1,12 +1,24 @@
-// Groups all violations in a results folder by fingerprint, with their state: new, ongoing, rare or
-// resolved. Only runs of the same system and mutant are compared; "now" is the build of the
-// newest run.
+// Triage groups all violations in a results folder by their fingerprints, and tells for each group whether it is new,
+// ongoing, rare or resolved. For that it compares the runs of the current build, which is that of the newest run, with
+// those of earlier builds. Only runs of the same subject (see `TriagedRun`) are compared.
 import { basename } from "node:path";
 import { getOrCreate, type Verdict } from "../../checker/index.js";
 import type { Plan } from "../../run/index.js";
 import { isSimulated, subjectOf, withKnownBad } from "../../plan/index.js";
 
-export type TriagedRun = Readonly<NonNullable<ReturnType<typeof triagedRun>>>;
+/** What triage needs of a run. */
+export interface TriagedRun {
+  readonly path: string;
+  /** The start time, as a sortable string. */
+  readonly stamp: string;
+  /** What was tested: the system, its mutant and, on real clusters, its settings. */
+  readonly subject: string;
+  readonly build: string;
+  /** The workload, the nemesis and the backend. Only a run of the same kind could have shown the same violation. */
+  readonly kind: string;
+  readonly operations: number;
+  readonly violations: readonly { readonly fingerprint: string; readonly message: string }[];
+}
 
 /**
  * The state of a violation.
@@ -17,7 +29,29 @@ export type TriagedRun = Readonly<NonNullable<ReturnType<typeof triagedRun>>>;
  */
 export type TriageState = "new" | "ongoing" | "resolved" | "rare";
 
-export type TriageGroup = Readonly<ReturnType<typeof groupOf>>;
+/** How many `runs` could have shown a violation, and in how many it was `shown`. */
+interface Count {
+  readonly runs: number;
+  readonly shown: number;
+}
+
+/** The runs of one subject that have a violation with the same fingerprint. */
+export interface TriageGroup {
+  readonly fingerprint: string;
+  readonly subject: string;
+  readonly state: TriageState;
+  /** How many runs show the violation. */
+  readonly count: number;
+  /** The timestamps of the first and of the last such run. */
+  readonly first: string;
+  readonly last: string;
+  /** The runs of the current build. */
+  readonly now: Count;
+  /** The runs of earlier builds. */
+  readonly before: Count;
+  /** The run with the fewest operations that shows the violation. */
+  readonly cheapest: { readonly path: string; readonly operations: number; readonly message: string };
+}
 
 const order: readonly TriageState[] = ["new", "ongoing", "rare", "resolved"];
 /** A violation is resolved if the chance of missing it is below this. */
@@ -27,30 +61,35 @@ const significance = 0.05;
 export function triage(runs: readonly TriagedRun[]): readonly TriageGroup[] {
   const inOrder = runs.toSorted((one, other) => compare(one.stamp, other.stamp));
   const groups = new Map<string, { readonly fingerprint: string; readonly shown: TriagedRun[] }>();
-  for (const run of inOrder)
-    for (const fingerprint of new Set(run.violations.map((violation) => violation.fingerprint)))
-      getOrCreate(groups, JSON.stringify([run.subject, fingerprint]), () => ({ fingerprint, shown: [] })).shown.push(
-        run,
-      );
+  for (const run of inOrder) {
+    for (const fingerprint of new Set(run.violations.map((violation) => violation.fingerprint))) {
+      const key = JSON.stringify([run.subject, fingerprint]);
+      getOrCreate(groups, key, () => ({ fingerprint, shown: [] })).shown.push(run);
+    }
+  }
+
   return [...groups.values()]
     .map(({ fingerprint, shown }) => groupOf(fingerprint, shown, inOrder))
     .toSorted((one, other) => order.indexOf(one.state) - order.indexOf(other.state) || other.count - one.count);
 }
 
-function groupOf(fingerprint: string, shown: readonly TriagedRun[], all: readonly TriagedRun[]) {
-  const subject = all.filter((run) => run.subject === shown[0]?.subject);
-  const build = subject.at(-1)?.build ?? "";
-  const kinds = new Set(shown.map(({ kind }) => kind));
-  const able = subject.filter(({ kind }) => kinds.has(kind));
-  const count = (list: readonly TriagedRun[], now: boolean): number =>
-    list.filter((run) => (run.build === build) === now).length;
-  const now = { runs: count(able, true), shown: count(shown, true) };
-  const before = { runs: count(able, false), shown: count(shown, false) };
+/** `shown` are the runs with the fingerprint, and `all` are all runs. Both lists are sorted by time. */
+function groupOf(fingerprint: string, shown: readonly TriagedRun[], all: readonly TriagedRun[]): TriageGroup {
   const first = shown[0];
   const last = shown.at(-1);
   const cheapest = shown.toSorted((one, other) => one.operations - other.operations)[0];
   if (first === undefined || last === undefined || cheapest === undefined) throw new Error("a group without runs");
-  const message = cheapest.violations.find((one) => one.fingerprint === fingerprint)?.message ?? "";
+
+  const ofSubject = all.filter((run) => run.subject === first.subject);
+  const currentBuild = ofSubject.at(-1)?.build ?? "";
+  const kinds = new Set(shown.map(({ kind }) => kind));
+  const comparable = ofSubject.filter(({ kind }) => kinds.has(kind));
+  const countCurrent = (runs: readonly TriagedRun[]): number =>
+    runs.filter(({ build }) => build === currentBuild).length;
+  const now = { runs: countCurrent(comparable), shown: countCurrent(shown) };
+  const before = { runs: comparable.length - now.runs, shown: shown.length - now.shown };
+
+  const message = cheapest.violations.find((violation) => violation.fingerprint === fingerprint)?.message ?? "";
   return {
     fingerprint,
     subject: first.subject,
@@ -58,16 +97,11 @@ function groupOf(fingerprint: string, shown: readonly TriagedRun[], all: readonl
     count: shown.length,
     first: first.stamp,
     last: last.stamp,
-    /** Runs with the present build that could have reproduced it, and how many did. */
     now,
-    /** The same with earlier builds. */
     before,
-    /** The run with the fewest operations that shows it. */
     cheapest: { path: cheapest.path, operations: cheapest.operations, message },
   };
 }
-
-type Count = Readonly<Record<"shown" | "runs", number>>;
 
 function stateOf(now: Count, before: Count): TriageState {
   if (now.shown > 0) return before.shown > 0 ? "ongoing" : "new";
@@ -75,21 +109,23 @@ function stateOf(now: Count, before: Count): TriageState {
   return now.runs > 0 && chanceOfMiss < significance ? "resolved" : "rare";
 }
 
-const compare = (one: string, other: string): number => (one < other ? -1 : one > other ? 1 : 0);
+function compare(one: string, other: string): number {
+  if (one === other) return 0;
+  return one < other ? -1 : 1;
+}
 
-/** What triage needs of a run. Null for a canary run, whose violations are not the system's. */
-export function triagedRun(path: string, plan: Plan, { violations, counts }: Verdict) {
+/** Returns null for a canary's run, whose violations are not the system's. */
+export function triagedRun(path: string, plan: Plan, { violations, counts }: Verdict): TriagedRun | null {
   if ((plan.canary ?? null) !== null) return null;
-  // Runs with a right setting must not resolve the violation of a wrong one. Each seed of a hunt draws its own.
+
+  // Settings are part of the subject, so that runs with a safe setting do not resolve the violation of an unsafe one.
+  // Simulated runs are the exception, because each seed of a hunt draws settings of its own.
   const settings = isSimulated(plan) ? undefined : withKnownBad(plan, null).settings;
   return {
     path,
-    /** The start time, as a sortable string. */
     stamp: basename(path),
-    /** System, mutant and, on real clusters, settings. */
     subject: subjectOf(plan) + (settings === undefined ? "" : ` (${settings})`),
     build: plan.build ?? "",
-    /** Only runs of the same kind are compared. */
     kind: [plan.workload.name, plan.nemesis.name, plan.on].join(" "),
     operations: counts.operations,
     violations: violations.map(({ fingerprint, message }) => ({ fingerprint, message })),

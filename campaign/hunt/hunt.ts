@@ -1,4 +1,5 @@
-// How a hunt makes its runs: each seed draws a plan, which a thread simulates.
+// A simulated hunt looks for a bug by running one seed after another in virtual time. Each seed draws a whole plan
+// (`hunt-plan.ts`), which a worker thread simulates. A Maelstrom program brings its own way to draw plans.
 import { SystemFailed, type System } from "../../cluster/index.js";
 import { deterministicOf, inRealTime, loadBuild, sourceOf, type Build } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
@@ -10,26 +11,30 @@ import { huntPlan, defaultLoad, type HuntBase } from "./hunt-plan.js";
 
 export interface Hunt {
   readonly system: System;
+  /** What a worker thread needs to load the same system. */
   readonly build: Build;
-  /** Throws UsageError. */
+  /** Draws the plan of a seed. Throws UsageError if the options do not fit the system. */
   readonly planOf: (seed: number) => Plan;
 }
 
-/** The hunt of a system with `deterministic` nodes. */
+/** The hunt of a system whose nodes can run in the simulated world, such as the included store. */
 export const huntIn = (base: HuntBase): Hunt => ({
   system: base.system,
   build: { system: base.system.name, settings: base.settings },
   planOf: (seed) => huntPlan(seed, base),
 });
 
-/** Loads the system and draws one plan, so that a wrong name or list is reported before any thread starts. */
+/** Loads the system and draws one plan, so that a wrong name or list of known bugs is reported before any thread starts. */
 export async function huntOf(work: Pick<HuntWork, "load" | "first_seed">): Promise<Hunt> {
   const { load } = work;
   const seed = work.first_seed;
   const system = await loadBuild(load, "simulation");
-  const own = system.parts?.huntPlan;
+  const drawPlan = system.parts?.huntPlan;
   const hunt: Hunt =
-    own === undefined ? huntIn(await baseOf(load, system)) : { system, build: load, planOf: (one) => own(one, load) };
+    drawPlan === undefined
+      ? huntIn(await baseOf(load, system))
+      : { system, build: load, planOf: (runSeed) => drawPlan(runSeed, load) };
+
   knownBugsOf({ system, plan: hunt.planOf(seed) }, load.knownBugs);
   return hunt;
 }
@@ -54,7 +59,10 @@ export async function assertRepeatable(plan: Plan, tryRun: TryRun): Promise<void
   if ((await hash()) !== (await hash())) throw notRepeatable(plan);
 }
 
-/** The load with the settings that the system fits to its own pace. The hunt keeps them, so each seed keeps its plan. */
+/**
+ * Lets a program adapt the settings of the load to its pace, by trial runs that show when its first operation succeeds.
+ * The hunt stores the result, so each seed keeps its plan after a resume.
+ */
 export async function fittedLoad(load: HuntWork["load"], { parts }: SystemWithParts, tryRun: TryRun) {
   const settings = await parts?.fitHunt?.(load, async (plan) => (await tryRun(plan)).first_ok_ms);
   return settings === undefined ? load : { ...load, settings };
@@ -66,10 +74,11 @@ export const notRepeatable = (plan: Plan): SystemFailed =>
     inRealTime(plan),
   );
 
+/** The runner of a simulated hunt, for `performSession`. */
 export function huntRunner({ first_seed: firstSeed, load: { knownBugs } }: HuntWork, hunt: Hunt): Runner {
   return {
     requestOf: (run) => ({ plan: hunt.planOf(firstSeed + run), build: hunt.build, knownBugs }),
-    // A seed gives the same run again.
+    // Repeating a run would be of no use, because a seed gives the same run again.
     isFinal: () => true,
   };
 }
@@ -80,6 +89,7 @@ export function argsOfLoad(load: HuntWork["load"], defaultSystem: string): reado
   const source = sourceOf(load);
   const defaults = source.drawsLoad ? null : defaultLoad;
   const timeLimitMs = load.timeLimitMs === defaults?.timeLimitMs ? undefined : load.timeLimitMs;
+
   const options = {
     system: system === defaultSystem ? null : system,
     ...source.options,
@@ -94,5 +104,7 @@ export function argsOfLoad(load: HuntWork["load"], defaultSystem: string): reado
     "time-limit": timeLimitMs === undefined ? null : `${timeLimitMs}ms`,
     "search-time": timeLimitMs === undefined || defaults === null ? null : "1h",
   };
-  return Object.entries(options).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, String(value)]));
+  return Object.entries(options)
+    .filter(([, value]) => value != null)
+    .flatMap(([name, value]) => [`--${name}`, String(value)]);
 }

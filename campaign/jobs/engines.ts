@@ -1,4 +1,6 @@
-// Turns what `minos jobs` was asked into a job, and refuses what could not work on the engine.
+// `minos jobs` prints a text that runs a campaign or a hunt on many machines: a manifest for Kubernetes, a script for
+// Docker Swarm, or a workflow for GitHub Actions. These three are the engines. This file turns the user's request into
+// a `Job`, with all defaults filled in, and refuses what could not work on the chosen engine.
 import { givenOptions, isVirtualBackend, needsOf, assertKnownNames, sourceOf } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
 import { readText, type OptionValues } from "../../run/index.js";
@@ -11,96 +13,109 @@ import { swarmScript } from "./swarm.js";
 export const engineNames = ["kubernetes", "swarm", "github"] as const;
 export type EngineName = (typeof engineNames)[number];
 
-const texts = { kubernetes: kubernetesManifest, swarm: swarmScript, github: githubWorkflow } as const;
-export const textFor = (engine: EngineName, job: Job): string => texts[engine](job);
+const writers = { kubernetes: kubernetesManifest, swarm: swarmScript, github: githubWorkflow } as const;
+export const textFor = (engine: EngineName, job: Job): string => writers[engine](job);
 
 export interface JobRequest {
   readonly engine: EngineName;
+  /** A campaign and the path of its file, or a hunt and its number of seeds. */
   readonly work: { readonly path: string; readonly campaign: Campaign } | { readonly seeds: number };
-  /** What every worker gets, and the options among it. */
+  /** The arguments that every worker gets. */
   readonly args: readonly string[];
+  /** The options of a run among those arguments, parsed. */
   readonly flags: OptionValues;
+  /** How many workers run at a time. */
   readonly workers: number;
   readonly shards?: number;
+  /** No run starts after this time. */
   readonly deadlineMs?: number | undefined;
   readonly image?: string;
+  /** The processors of each worker. */
   readonly cpus?: number;
   readonly memoryGb?: number | undefined;
+  /** Where the shared results folder is: a claim of Kubernetes, or a volume or a path of Swarm. */
   readonly volume?: string;
 }
 
 const hourMs = 3_600_000;
 /** A run that starts just before the deadline needs its time limit, and this for boot and verdict. */
 const lastRunMs = 1_800_000;
-/** Two minutes of simulation outweigh the start of a container. On real nodes, a shard learns from its own runs. */
+/**
+ * The fewest seeds that a shard of a hunt should get. A thousand simulated ones take about two minutes, which outweighs
+ * the start of a container. On real nodes, a shard needs some runs to learn from.
+ */
 const seedsOfShard = ({ on }: OptionValues): number => (isVirtualBackend(on) ? 1000 : 20);
 
-/** Throws UsageError. */
-export function jobOf(request: JobRequest) {
+/** The longest name that fits the limits of all engines, with room for their suffixes. */
+const maxNameLength = 36;
+
+/** Throws UsageError if the request cannot work on its engine. */
+export function jobOf(request: JobRequest): Job {
   const { engine, work } = request;
   const kinds = kindsOfRuns(request);
   for (const kind of kinds) assertKnownNames(kind);
   assertPlainArgs(request);
   if (engine === "github") assertNoContainerOptions(request);
   else assertImageSuffices(request, kinds);
+
   const isHunt = "seeds" in work;
   const runs = isHunt ? work.seeds : work.campaign.cells.length;
   const shards = shardsOf(request, runs);
   const isSimulated = kinds.every(({ on }) => isVirtualBackend(on));
   const cpus = request.cpus ?? (isSimulated ? 1 : 2);
-  const deadlineMs =
-    request.deadlineMs ?? (isHunt ? null : work.campaign.timeMs) ?? (engine === "github" ? 4 : 8) * hourMs;
+
+  const defaultDeadlineMs = (engine === "github" ? 4 : 8) * hourMs;
+  const deadlineMs = request.deadlineMs ?? (isHunt ? null : work.campaign.timeMs) ?? defaultDeadlineMs;
   const loadsMs = kinds.map((kind) => (isVirtualBackend(kind.on) ? 0 : (kind.time_limit_ms ?? 0)));
   const endMs = Math.ceil((deadlineMs + Math.max(...loadsMs) + lastRunMs) / 60_000) * 60_000;
   if (engine === "github" && endMs > githubLimits.jobMs)
     throw new UsageError("GitHub ends a job after 6 hours", "choose an earlier --deadline, and more --shards");
-  // A container may see all processors of its machine. A runner of GitHub has its machine alone.
+
+  // A container may see all processors of its machine, and so must be told how many runs to make at a time.
+  // A runner of GitHub has its machine to itself.
   const parallel = isSimulated ? Math.min(isHunt ? Infinity : 8, cpus) : 1;
-  const setsWidth = engine !== "github" && !request.args.some((arg) => arg.split("=")[0] === "--parallel");
+  const setsParallel = engine !== "github" && !request.args.some((arg) => arg.split("=")[0] === "--parallel");
+
   return {
-    kind: isHunt ? ("hunt" as const) : ("campaign" as const),
-    /** Fits the names of all engines, with room for their suffixes. */
-    name: `minos-${isHunt ? "hunt" : work.campaign.name}`.slice(0, 36).replace(/-+$/, ""),
+    kind: isHunt ? "hunt" : "campaign",
+    name: `minos-${isHunt ? "hunt" : work.campaign.name}`.slice(0, maxNameLength).replace(/-+$/, ""),
     file: isHunt ? null : fileOf(work.path),
-    /** Below the results folder. The folder of a submission is in it. */
     folder: isHunt ? "hunts" : `campaigns/${work.campaign.name}`,
-    /** What every worker gets besides its file, job, shard and results folder. */
     args: [
       isHunt ? "--search-time" : "--budget",
       durationArg(deadlineMs),
-      ...(setsWidth ? ["--parallel", String(parallel)] : []),
+      ...(setsParallel ? ["--parallel", String(parallel)] : []),
       ...request.args,
     ],
     runs,
     shards,
     workers: Math.min(request.workers, shards),
-    /** When even the last run must have ended, counted from the start of the job. */
     endMs,
     image: request.image ?? defaultImage,
     cpus,
     memoryGb: request.memoryGb ?? 2 * cpus,
-    /** Null: the engine's default. */
     volume: request.volume ?? null,
   };
 }
 
-const isCode = (path: string): boolean => /\.m?[jt]s$/.test(path);
+const isModule = (path: string): boolean => /\.m?[jt]s$/.test(path);
 
-/** The campaign's file. Its text is null for a module, which must be in the image. */
+/** Reads the campaign's file. A path that begins with a dash would be taken for an option. */
 function fileOf(path: string) {
-  const text = isCode(path) ? null : readText(path, `the campaign ${path}`);
+  const text = isModule(path) ? null : readText(path, `the campaign ${path}`);
   return { path: path.startsWith("-") ? `./${path}` : path, text };
 }
 
-/** The options of each run, without its seed. */
+/** The options of each group of runs that differ only in their seeds. */
 function kindsOfRuns({ work, flags }: JobRequest): readonly OptionValues[] {
   if ("seeds" in work) return [givenOptions({ flags, file: null })];
   return requestsOf(work.campaign, flags).map((request) => givenOptions(request));
 }
 
+/** Refuses values that could break out of their place in the generated YAML or shell script. */
 function assertPlainArgs({ engine, work, args, image, volume }: JobRequest): void {
-  const odd = [...args, "path" in work ? work.path : ""].find((arg) => /[\p{Cc}\u2028\u2029]/u.test(arg));
-  if (odd !== undefined) throw new UsageError(`${JSON.stringify(odd)} holds a line break or a control character`);
+  const unsafe = [...args, "path" in work ? work.path : ""].find((arg) => /[\p{Cc}\u2028\u2029]/u.test(arg));
+  if (unsafe !== undefined) throw new UsageError(`${JSON.stringify(unsafe)} holds a line break or a control character`);
   if (image !== undefined && !/^\w[\w.:/@-]*$/.test(image))
     throw new UsageError(`--image: "${image}" is not the name of an image`);
   if (volume === undefined) return;
@@ -119,6 +134,7 @@ function assertNoContainerOptions({ image, cpus, memoryGb, volume }: JobRequest)
       throw new UsageError(`--${name} does not go with github`, "workers run on the runner itself; edit runs-on");
 }
 
+/** Refuses runs that need Docker, which a worker's container lacks, or files that the default image does not have. */
 function assertImageSuffices({ engine, work, args, image }: JobRequest, kinds: readonly OptionValues[]): void {
   const [inDocker] = kinds.flatMap((kind) => sourceOf(kind).needsDockerFor ?? []);
   if (inDocker !== undefined)
@@ -128,27 +144,32 @@ function assertImageSuffices({ engine, work, args, image }: JobRequest, kinds: r
     );
   if (kinds.some((kind) => needsOf(kind).docker))
     throw new UsageError(`a worker of ${engine} has no Docker engine for runs on docker`, "add: -- --on local");
+
   if (image !== undefined && image !== defaultImage) return;
-  const [lacking] = [
-    ...("path" in work && isCode(work.path) ? [`the module ${work.path}`] : []),
+  const [missing] = [
+    ...("path" in work && isModule(work.path) ? [`the module ${work.path}`] : []),
     ...kinds.flatMap((kind) => needsOf(kind).files),
     ...(args.some((arg) => arg.startsWith("--toxiproxy")) ? ["Toxiproxy"] : []),
   ];
-  if (lacking !== undefined)
+  if (missing !== undefined)
     throw new UsageError(
-      `the image ${defaultImage} lacks ${lacking}`,
+      `the image ${defaultImage} lacks ${missing}`,
       `build an image FROM ${defaultImage} that has it (paths start at /work), and name it with --image`,
     );
 }
 
-/** Many more than workers, so that none idles long at the end. A runner is slow to start. */
+/**
+ * The number of shards. By default there are many more than workers, so that no worker idles for long at the end.
+ * GitHub gets fewer, because its runners are slow to start.
+ */
 function shardsOf({ engine, work, flags, workers, shards }: JobRequest, runs: number): number {
   const isGithub = engine === "github";
   if (shards !== undefined && shards > runs)
     throw new UsageError(`--shards: ${runs} runs cannot be shared by ${shards}`);
   if (shards !== undefined && isGithub && shards > githubLimits.shards)
     throw new UsageError(`--shards: a matrix of GitHub has at most ${githubLimits.shards} jobs`);
-  const many = isGithub ? Math.min(githubLimits.shards, 3 * workers) : 10 * workers;
+
+  const wanted = isGithub ? Math.min(githubLimits.shards, 3 * workers) : 10 * workers;
   const worthwhile = "seeds" in work ? Math.max(workers, Math.floor(runs / seedsOfShard(flags))) : runs;
-  return shards ?? Math.min(runs, many, worthwhile);
+  return shards ?? Math.min(runs, wanted, worthwhile);
 }

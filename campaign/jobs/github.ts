@@ -1,19 +1,20 @@
-// A workflow of GitHub Actions. Runners share no disk, so each shard uploads its results folder.
+// Writes a job (see `job.ts`) as a workflow of GitHub Actions, with one entry of a matrix for each shard. Runners share no
+// disk, so each shard uploads its results folder as an artifact, and the merge downloads them all into one.
 import { exitCodes } from "../../run/index.js";
 import { mergeMs, mergeArgs, retries, titleOf, workerArgs, type Job } from "./job.js";
 
 /** GitHub's limits for a matrix, and for a job on its own runners. */
 export const githubLimits = { shards: 256, jobMs: 6 * 3_600_000 } as const;
 
-/** "Re-run failed jobs" keeps this id, so the shards of both attempts fit together. */
-const place = { id: "$GITHUB_RUN_ID", resultsFolder: "store" };
+/** "Re-run failed jobs" keeps the id of the workflow's run, so the shards of both attempts count as one job. */
+const location = { id: "$GITHUB_RUN_ID", resultsFolder: "store" };
 
-const setUp = `      - uses: actions/checkout@v4
+const setUpSteps = `      - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with: { node-version: 22, cache: npm }
       - run: npm ci`;
 
-const upload = (name: string): string => `      - if: always()
+const uploadStep = (name: string): string => `      - if: always()
         uses: actions/upload-artifact@v4
         with:
           name: ${name}
@@ -23,7 +24,7 @@ const upload = (name: string): string => `      - if: always()
           include-hidden-files: true
           overwrite: true`;
 
-const numbers = (count: number): readonly number[] => Array.from({ length: count }, (_, at) => at + 1);
+const oneTo = (count: number): readonly number[] => Array.from({ length: count }, (_, index) => index + 1);
 
 export function githubWorkflow(job: Job): string {
   return `# ${titleOf(job)}
@@ -43,34 +44,34 @@ jobs:
       fail-fast: false
       max-parallel: ${job.workers}
       matrix:
-        shard: [${numbers(job.shards).join(", ")}]
+        shard: [${oneTo(job.shards).join(", ")}]
     steps:
-${setUp}
+${setUpSteps}
       # A worker ends with 0 when its shard is closed, even with violations. Else it resumes.
       - env:
           SHARD: \${{ matrix.shard }}
           MINOS_MACHINE: \${{ runner.name }}
         run: |
-          for _ in ${numbers(retries + 1).join(" ")}; do
+          for _ in ${oneTo(retries + 1).join(" ")}; do
             code=0
-            npx --no-install minos ${workerArgs(job, place, "$SHARD", job.file?.path ?? null)} || code=$?
+            npx --no-install minos ${workerArgs(job, location, "$SHARD", job.file?.path ?? null)} || code=$?
             case $code in 0 | ${exitCodes.usage}) break ;; esac
           done
           exit "$code"
-${upload("minos-shard-${{ matrix.shard }}")}
+${uploadStep("minos-shard-${{ matrix.shard }}")}
   merge:
     needs: shard
     if: \${{ !cancelled() }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${(2 * mergeMs) / 60_000}
     steps:
-${setUp}
+${setUpSteps}
       - uses: actions/download-artifact@v4
         with: { pattern: minos-shard-*, merge-multiple: true, path: store }
       # Its exit code is the verdict. A missing shard is never "valid".
       - env:
           MINOS_MACHINE: \${{ runner.name }}
-        run: npx --no-install minos ${mergeArgs(job, place, false)}
-${upload("minos-store")}
+        run: npx --no-install minos ${mergeArgs(job, location, false)}
+${uploadStep("minos-store")}
 `;
 }

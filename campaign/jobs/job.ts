@@ -1,17 +1,41 @@
-// What the text for each engine is made of.
+// A job is a campaign or a hunt that is spread over many machines. Its runs are divided into shards. The engine starts one
+// worker for each shard, and a last step, `minos merge`, joins their results into the verdict.
+// This file has the description of a job, and the pieces of shell text that all engines share.
 import { quotedForPosix } from "../../run/index.js";
-import type { jobOf } from "./engines.js";
 
-export type Job = Readonly<ReturnType<typeof jobOf>>;
+export interface Job {
+  readonly kind: "campaign" | "hunt";
+  /** The name of the job in its engine. */
+  readonly name: string;
+  /** The campaign's file, or null for a hunt. `text` is null for a module, which must be in the image. */
+  readonly file: { readonly path: string; readonly text: string | null } | null;
+  /** A path below the results folder. Each start of the job gets a subfolder in it. */
+  readonly folder: string;
+  /** The arguments that every worker gets besides its file, job, shard and results folder. */
+  readonly args: readonly string[];
+  readonly runs: number;
+  readonly shards: number;
+  /** How many workers run at a time. */
+  readonly workers: number;
+  /** When even the last run must have ended, counted from the start of the job. */
+  readonly endMs: number;
+  readonly image: string;
+  /** The processors of each worker. */
+  readonly cpus: number;
+  /** The memory of each worker. */
+  readonly memoryGb: number;
+  /** Where the shared results folder is, or null for the engine's default. */
+  readonly volume: string | null;
+}
 
 export const defaultImage = "minos";
-/** The user of docker/minos/Dockerfile. */
+/** The id of the user that docker/minos/Dockerfile runs as. */
 export const imageUser = 65_532;
-/** A worker gives up by itself in its third complete attempt. The others are for dying machines. */
+/** How often the engine restarts a worker. A worker gives up by itself in its third attempt; the rest is for dying machines. */
 export const retries = 6;
-/** The merge needs time to repeat starved runs. */
+/** The time for the merge, which also repeats the runs whose machines were too busy for a verdict. */
 export const mergeMs = 1_800_000;
-/** Where a container finds the text of the campaign. JSON is YAML, too. */
+/** Where a container finds the campaign's file. The name also fits a file in JSON, which is valid YAML. */
 export const mounted = { folder: "/campaign", name: "campaign.yaml" } as const;
 
 /**
@@ -27,16 +51,21 @@ export function durationArg(milliseconds: number): string {
   return seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`;
 }
 
-/** Text for sh, which may name variables. */
-interface Place {
+/** The id of one start of the job, and its results folder. Both are text for sh, and may name variables. */
+interface JobLocation {
   readonly id: string;
   readonly resultsFolder: string;
 }
 
-/** The arguments after `minos` for a worker. `path` is where it finds the campaign. */
-export function workerArgs(job: Job, { id, resultsFolder }: Place, shard: string, path = pathInContainer(job)): string {
-  const own = `--job "${id}" --shard "${shard}/${job.shards}" --results ${resultsFolder}`;
-  return [job.kind, ...(path === null ? [] : [shellArg(path)]), own, ...job.args.map(shellArg)].join(" ");
+/** The arguments after `minos` for a worker. `shard` is text for sh, and `path` is where the worker finds the campaign. */
+export function workerArgs(
+  job: Job,
+  { id, resultsFolder }: JobLocation,
+  shard: string,
+  path = pathInContainer(job),
+): string {
+  const jobArgs = `--job "${id}" --shard "${shard}/${job.shards}" --results ${resultsFolder}`;
+  return [job.kind, ...(path === null ? [] : [shellArg(path)]), jobArgs, ...job.args.map(shellArg)].join(" ");
 }
 
 function pathInContainer({ file }: Job): string | null {
@@ -44,13 +73,18 @@ function pathInContainer({ file }: Job): string | null {
   return file.text === null ? file.path : `${mounted.folder}/${mounted.name}`;
 }
 
-/** The folder of a submission, as text for sh within double quotes. */
-export const folderAt = (job: Job, { id, resultsFolder }: Place): string => `${resultsFolder}/${job.folder}/${id}`;
+/** The folder of one start of the job, as text for sh within double quotes. */
+export const folderAt = (job: Job, { id, resultsFolder }: JobLocation): string =>
+  `${resultsFolder}/${job.folder}/${id}`;
 
-/** The arguments after `minos` for the last step. An engine may start a worker or the merge again after it. */
-export function mergeArgs(job: Job, place: Place, waits: boolean): string {
+/**
+ * The arguments after `minos` for the last step, which waits for the workers if `waits` is set.
+ * The merge leaves the job open, because an engine may start a worker or the merge once more afterwards.
+ */
+export function mergeArgs(job: Job, location: JobLocation, waits: boolean): string {
   const wait = waits ? ` --wait ${durationArg(job.endMs)}` : "";
-  return `merge "${folderAt(job, place)}" --keep-open${wait}${job.kind === "campaign" ? " --repeat-starved" : ""}`;
+  const repeat = job.kind === "campaign" ? " --repeat-starved" : "";
+  return `merge "${folderAt(job, location)}" --keep-open${wait}${repeat}`;
 }
 
 /** The first line of each text. */

@@ -1,11 +1,15 @@
-// An Indexed Job. Its last index merges, because only the pods of one Job share an id.
+// Writes a job (see `job.ts`) as an Indexed Job of Kubernetes, in which each index is the worker of one shard.
+// The merge is one more index of the same Job, because it needs the job's id, which only the pods of that Job share.
 import { stringify } from "yaml";
 import { exitCodes } from "../../run/index.js";
 import { imageUser, mergeMs, mergeArgs, mounted, retries, titleOf, workerArgs, type Job } from "./job.js";
 
 const defaultClaim = "minos-store";
-const place = { id: "$JOB_ID", resultsFolder: "/store" };
-/** EX_TEMPFAIL. One policy judges workers and the merge, so a worker must not end like a verdict. */
+const location = { id: "$JOB_ID", resultsFolder: "/store" };
+/**
+ * The exit code of a worker that should be started again (EX_TEMPFAIL). One failure policy judges both the workers and
+ * the merge, so a worker must not end with the exit code of a verdict.
+ */
 const tryAgain = 75;
 
 export function kubernetesManifest(job: Job): string {
@@ -42,6 +46,7 @@ const configMap = (name: string, text: string): string =>
 /** A registry's host has a dot or a port. `localhost/` alone is Podman's prefix for a local image. */
 const namesRegistry = (image: string): boolean => /^[^/]*[.:][^/]*\//.test(image);
 
+/** The manifest of the Job itself. `hasText` says that a ConfigMap holds the campaign's file. */
 function indexedJob(job: Job, hasText: boolean): string {
   const { violation, unknown, usage, crash } = exitCodes;
   const resources = `{ cpu: "${job.cpus}", memory: ${job.memoryGb}Gi }`;
@@ -86,11 +91,11 @@ spec:
           args:
             - |
               if [ "$JOB_COMPLETION_INDEX" = ${job.shards} ]; then
-                exec minos ${mergeArgs(job, place, true)}
+                exec minos ${mergeArgs(job, location, true)}
               fi
               trap : TERM # Minos gets the signal too; wait for it
               shard=$((JOB_COMPLETION_INDEX + 1))
-              minos ${workerArgs(job, place, "$shard")}
+              minos ${workerArgs(job, location, "$shard")}
               case $? in 0) exit 0 ;; ${usage}) exit ${usage} ;; *) exit ${tryAgain} ;; esac # ${tryAgain}: start it again
           env:
             - name: JOB_ID # new for each submission
@@ -104,7 +109,7 @@ spec:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
           volumeMounts:
-            - { name: store, mountPath: ${place.resultsFolder} }${mount}
+            - { name: store, mountPath: ${location.resultsFolder} }${mount}
       volumes:
         - { name: store, persistentVolumeClaim: { claimName: ${JSON.stringify(job.volume ?? defaultClaim)} } }${volume}
 `;

@@ -1,15 +1,18 @@
-// A script that runs a replicated job of Docker Swarm. It handles three surprises of Docker 20.10,
-// which findings/swarm-jobs.sh shows: the first slot, restarts without a limit, and dead nodes.
+// Writes a job (see `job.ts`) as a shell script that runs it as a replicated job of Docker Swarm, and then merges.
+//
+// The script works around three surprises of Docker 20.10, which findings/swarm-jobs.sh shows: the first task gets the id
+// of its node in place of the slot 0, the limit of restarts is ignored, and the tasks of a dead node are not replaced.
 import { exitCodes } from "../../run/index.js";
 import { refusalsName } from "../record/folder.js";
 import { folderAt, imageUser, mergeArgs, mounted, shellArg, titleOf, workerArgs, type Job } from "./job.js";
 
 const defaultVolume = "/mnt/minos";
-const place = { id: "$JOB_ID", resultsFolder: "/store" };
+const location = { id: "$JOB_ID", resultsFolder: "/store" };
 
 export function swarmScript(job: Job): string {
   const { usage, crash } = exitCodes;
   const resultsFolder = job.volume ?? defaultVolume;
+  // A campaign in YAML or JSON reaches the workers as a config of Swarm.
   const path = job.file?.text == null ? null : job.file.path;
   const config =
     path === null
@@ -33,10 +36,10 @@ worker() {
 [ "$SLOT" != "$NODE_ID" ] || SLOT=0
 shard=$((SLOT % ${job.shards} + 1))
 trap : TERM # Minos gets the signal too; wait for it
-minos ${workerArgs(job, place, "$shard")}
+minos ${workerArgs(job, location, "$shard")}
 code=$?
 # A note ends the merge. Minos leaves it, unless it could not even tell the job's folder.
-notes="${folderAt(job, place)}/${refusalsName}"
+notes="${folderAt(job, location)}/${refusalsName}"
 if [ $code = ${usage} ] && [ ! -e "$notes/$shard" ]; then
   mkdir -p "$notes" && echo "minos in the image cannot read its campaign or its options" >"$notes/$shard"
 fi

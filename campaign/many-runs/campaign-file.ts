@@ -1,4 +1,7 @@
-// Reads campaign files (YAML, JSON or a module): a base plan and matrices of runs.
+// Reads a campaign file (YAML, JSON or a module), and expands it into a list of runs.
+//
+// The file has a base plan and one or more matrices. A matrix lists values for some options, and each combination of
+// them is a run, or cell. Two workloads, three nemeses and the seeds `1..10` make 60 runs.
 import { resolve } from "node:path";
 import * as v from "valibot";
 import { LineCounter, parseDocument } from "yaml";
@@ -19,7 +22,8 @@ import type { Cell } from "../record/header.js";
 /** A plan's fields as a plan file has them; see docs/plans.md. */
 export type PlanFields = Readonly<Record<string, unknown>>;
 
-const oneOrMore = <S extends v.GenericSchema>(one: S) => v.lazy((input) => (Array.isArray(input) ? v.array(one) : one));
+const oneOrMore = <S extends v.GenericSchema>(item: S) =>
+  v.lazy((input) => (Array.isArray(input) ? v.array(item) : item));
 /** Valibot takes an empty list for an object without fields. */
 const notList = <S extends v.GenericSchema>(schema: S) =>
   v.lazy((input) => (Array.isArray(input) ? v.never("expected fields, not a list") : schema));
@@ -27,7 +31,7 @@ const object = <E extends v.ObjectEntries>(entries: E) => notList(fields.object(
 const texts = v.optional(oneOrMore(v.string("expected a string")));
 const planFields = v.optional(notList(v.record(v.string(), v.unknown(), "expected fields of a plan")));
 
-/** Every combination is a run. Omitted fields come from the plan. */
+/** One matrix. Every combination of its values is a run. A field that it leaves out comes from the plan. */
 const matrixFile = object({
   workloads: texts,
   nemeses: texts,
@@ -82,15 +86,33 @@ export type CampaignFile = fields.Frozen<v.InferOutput<typeof campaignFile>>;
 /** A campaign with its matrices expanded to runs. */
 export interface Campaign {
   readonly name: string;
-  /** Indexed by `Cell.entry`. */
+  /** The plan of each matrix. `Cell.entry` is an index into this list. */
   readonly plans: readonly PlanFields[];
+  /** One cell for each run. */
   readonly cells: readonly Cell[];
+  /** Whether to add the runs of the canaries. */
   readonly canary: boolean;
+  /** How many runs are made at a time, or null for as many as the machine has room for. */
   readonly parallel: number | null;
+  /** No run starts after this time. Null for no limit. */
   readonly timeMs: number | null;
 }
 
-/** Returns its argument, so that an editor can check the campaign's type. */
+/**
+ * Returns its argument, so that an editor can check the campaign's type. Make the result the default export of a module,
+ * and run that with `minos campaign`; docs/campaigns.md describes the fields.
+ *
+ * @example
+ * ```ts
+ * import { defineCampaign } from "minos-suite";
+ *
+ * export default defineCampaign({
+ *   name: "nightly",
+ *   plan: { nodes: 3, time_limit_ms: "30s" },
+ *   matrix: { workloads: ["register", "set"], nemeses: ["kill", "pause"], seeds: "1..10" },
+ * });
+ * ```
+ */
 export const defineCampaign = (file: CampaignFile): CampaignFile => file;
 
 const moduleEndings = /\.m?[jt]s$/;
@@ -107,8 +129,9 @@ export function readCampaignFile(path: string): Campaign {
   const text = readText(path, `the campaign ${path}`);
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines });
-  const [wrong] = document.errors;
-  if (wrong !== undefined) throw new UsageError(`${path} is neither YAML nor JSON: ${wrong.message}`);
+  const [syntaxError] = document.errors;
+  if (syntaxError !== undefined) throw new UsageError(`${path} is neither YAML nor JSON: ${syntaxError.message}`);
+
   const lineOf = (field: string): string => {
     const range = (document.getIn(field.split("."), true) as { range?: readonly number[] } | undefined)?.range;
     return range?.[0] === undefined ? path : `${path}:${lines.linePos(range[0]).line}`;
@@ -116,87 +139,113 @@ export function readCampaignFile(path: string): Campaign {
   return campaignOf(document.toJS(), lineOf);
 }
 
-/** Validates and expands a campaign. `place` locates a field (`matrix.0.seeds`) for errors. */
-export function campaignOf(value: unknown, place: (field: string) => string = () => "campaign"): Campaign {
+/** Gives the position of a field such as `matrix.0.seeds` for an error, as in `campaign.yaml:12`. */
+type Locate = (field: string) => string;
+type ParsedCampaign = v.InferOutput<typeof campaignFile>;
+type Matrix = v.InferOutput<typeof matrixFile>;
+
+/** Calls `parse`, and puts the position of the field before the message of its UsageError. */
+function withLocation<T>(locate: Locate, field: string, parse: () => T): T {
+  try {
+    return parse();
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    throw new UsageError(`${locate(field)}: ${error.message}`, error.hint);
+  }
+}
+
+/** Checks the content of a campaign file, and expands its matrices. Throws UsageError. */
+export function campaignOf(value: unknown, locate: Locate = () => "campaign"): Campaign {
   if ((value as Partial<CampaignFile> | null)?.matrix === undefined)
-    throw new UsageError(`${place("")}: no matrix: it says which runs there are`, "see docs/campaigns.md");
-  const read = v.safeParse(campaignFile, value);
-  if (!read.success) {
-    const [issue] = read.issues;
+    throw new UsageError(`${locate("")}: no matrix: it says which runs there are`, "see docs/campaigns.md");
+  const parsed = v.safeParse(campaignFile, value);
+  if (!parsed.success) {
+    const [issue] = parsed.issues;
     const field = v.getDotPath(issue) ?? "";
-    throw new UsageError(`${place(field)}: ${field}: ${issue.message}`);
+    throw new UsageError(`${locate(field)}: ${field}: ${issue.message}`);
   }
-  const name = read.output.name ?? "campaign";
-  const { plan = {}, matrix, exclude = [], canary = false, parallel = null, budget } = read.output;
-  /** Adds the field's location to a UsageError. */
-  const placed = <T>(field: string, parse: () => T): T => {
-    try {
-      return parse();
-    } catch (error) {
-      if (!(error instanceof UsageError)) throw error;
-      throw new UsageError(`${place(field)}: ${error.message}`, error.hint);
-    }
-  };
-  placed("plan", () => planFileOf(plan, "plan"));
+  const name = parsed.output.name ?? "campaign";
+  const { plan = {}, matrix: matrices, exclude = [], canary = false, parallel = null, budget } = parsed.output;
+  withLocation(locate, "plan", () => planFileOf(plan, "plan"));
+
   const plans: PlanFields[] = [];
-  const cells = [matrix].flat().flatMap((one, entry): readonly Cell[] => {
-    const where = Array.isArray(matrix) ? `matrix.${entry}` : "matrix";
-    placed(`${where}.plan`, () => planFileOf(one.plan ?? {}, `${where}.plan`));
-    plans.push({ ...plan, ...one.plan });
-    const { options, faults } = planFileOf(plans.at(-1), where);
-    const { system = "store", on: ofPlan = "auto" } = options;
-    const source = sourceOf(options);
-    const tested = { system, ...source.options };
-    placed("plan", () => assertKnownNames({ ...tested, on: ofPlan }, "plan: ", faults));
-    const valuesOf = (field: Exclude<keyof typeof one, "seeds" | "plan">, name: OptionName): readonly string[] => {
-      const list = [one[field] ?? []].flat();
-      const what = `${where}.${field}`;
-      placed(what, () => {
-        for (const item of list) assertKnownNames({ ...tested, [name]: parseOption(name, item, what) }, `${what}: `);
-      });
-      return list;
-    };
-    const bugs = valuesOf("mutants", "mutant").map((bug) => settingOfMutant(source.name, bug));
-    const settings = valuesOf("settings", "settings");
-    const request = {
-      workloads: valuesOf("workloads", "workload"),
-      nemeses: valuesOf("nemeses", "nemesis"),
-      settings:
-        bugs.length === 0
-          ? settings
-          : bugs.flatMap((bug) => (settings.length === 0 ? bug : settings.map((one) => `${one},${bug}`))),
-      seeds: placed(`${where}.seeds`, () =>
-        [one.seeds ?? []].flat().flatMap((seeds) => parseSeeds(String(seeds), `${where}.seeds`)),
-      ),
-    };
-    const clusters = valuesOf("clusters", "on");
-    return (clusters.length === 0 ? [null] : clusters).flatMap((on) =>
-      matrixOf(request).map((cell) => ({ ...cell, ...(on === null ? {} : { on }), entry })),
-    );
+  const cells = [matrices].flat().flatMap((matrix, entry): readonly Cell[] => {
+    const path = Array.isArray(matrices) ? `matrix.${entry}` : "matrix";
+    withLocation(locate, `${path}.plan`, () => planFileOf(matrix.plan ?? {}, `${path}.plan`));
+    const planOfMatrix = { ...plan, ...matrix.plan };
+    plans.push(planOfMatrix);
+    return expandMatrix(matrix, planOfMatrix, path, locate).map((cell) => ({ ...cell, entry }));
   });
-  const isExcluded = new Set<Cell>();
-  for (const [at, one] of exclude.entries()) {
-    const { mutant: bug, ...rest } = one;
-    const given = Object.entries(
-      bug === undefined ? rest : { ...rest, settings: bug === null ? null : settingOfMutant("store", String(bug)) },
-    );
-    const agreeing = cells.filter((cell) => given.every(([field, value]) => cell[field as keyof Cell] === value));
-    // An entry without a match is probably a typo.
-    if (given.length === 0 || agreeing.length === 0)
-      throw new UsageError(`${place("exclude")}: exclude.${at}: no run of the matrix is ${JSON.stringify(one)}`);
-    for (const cell of agreeing) isExcluded.add(cell);
-  }
+
   const { runs, time } = budget ?? {};
-  const kept = cells.filter((cell) => !isExcluded.has(cell)).slice(0, runs);
+  const kept = withoutExcluded(cells, exclude, locate).slice(0, runs);
   if (kept.length === 0) throw new UsageError(`the campaign ${name} has no runs`);
-  return {
-    name,
-    plans,
-    cells: kept,
-    canary,
-    parallel,
-    timeMs: time === undefined ? null : placed("budget.time", () => parseDuration(time, "budget.time")),
+
+  const timeMs =
+    time === undefined ? null : withLocation(locate, "budget.time", () => parseDuration(time, "budget.time"));
+  return { name, plans, cells: kept, canary, parallel, timeMs };
+}
+
+/** The cells of one matrix, whose field in the file is `path`. Throws UsageError for a name that does not exist. */
+function expandMatrix(matrix: Matrix, plan: PlanFields, path: string, locate: Locate): readonly Cell[] {
+  const { options, faults } = planFileOf(plan, path);
+  const { system = "store", on: backendOfPlan = "auto" } = options;
+  const source = sourceOf(options);
+  const systemOptions = { system, ...source.options };
+  withLocation(locate, "plan", () => assertKnownNames({ ...systemOptions, on: backendOfPlan }, "plan: ", faults));
+
+  /** The values of one field of the matrix, each checked as a value of `option`. */
+  const valuesOf = (field: Exclude<keyof Matrix, "seeds" | "plan">, option: OptionName): readonly string[] => {
+    const values = [matrix[field] ?? []].flat();
+    const fieldPath = `${path}.${field}`;
+    withLocation(locate, fieldPath, () => {
+      for (const value of values) {
+        assertKnownNames({ ...systemOptions, [option]: parseOption(option, value, fieldPath) }, `${fieldPath}: `);
+      }
+    });
+    return values;
   };
+
+  // A mutant is chosen by a setting, such as `bug=M14`.
+  const mutants = valuesOf("mutants", "mutant").map((mutant) => settingOfMutant(source.name, mutant));
+  const settings = combineSettings(valuesOf("settings", "settings"), mutants);
+  const workloads = valuesOf("workloads", "workload");
+  const nemeses = valuesOf("nemeses", "nemesis");
+  const seeds = withLocation(locate, `${path}.seeds`, () =>
+    [matrix.seeds ?? []].flat().flatMap((range) => parseSeeds(String(range), `${path}.seeds`)),
+  );
+  const backends = valuesOf("clusters", "on");
+
+  const cells = matrixOf({ workloads, nemeses, settings, seeds });
+  return backends.length === 0 ? cells : backends.flatMap((on) => cells.map((cell) => ({ ...cell, on })));
+}
+
+/** Each of the settings with each of the mutants' settings. If one list is empty, the result is the other. */
+function combineSettings(settings: readonly string[], mutants: readonly string[]): readonly string[] {
+  if (mutants.length === 0) return settings;
+  if (settings.length === 0) return mutants;
+  return mutants.flatMap((mutant) => settings.map((setting) => `${setting},${mutant}`));
+}
+
+/** Drops the cells that match all fields of an entry of `exclude`. Throws UsageError for an entry that matches none. */
+function withoutExcluded(
+  cells: readonly Cell[],
+  exclude: NonNullable<ParsedCampaign["exclude"]>,
+  locate: Locate,
+): readonly Cell[] {
+  const excludedCells = new Set<Cell>();
+  for (const [index, entry] of exclude.entries()) {
+    const { mutant, ...wanted } = entry;
+    if (mutant !== undefined) wanted.settings = mutant === null ? null : settingOfMutant("store", String(mutant));
+    const conditions = Object.entries(wanted);
+    const matching = cells.filter((cell) => conditions.every(([field, value]) => cell[field as keyof Cell] === value));
+
+    // An entry without a match is probably a typo.
+    if (conditions.length === 0 || matching.length === 0)
+      throw new UsageError(`${locate("exclude")}: exclude.${index}: no run of the matrix is ${JSON.stringify(entry)}`);
+    for (const cell of matching) excludedCells.add(cell);
+  }
+  return cells.filter((cell) => !excludedCells.has(cell));
 }
 
 interface MatrixRequest {
@@ -224,27 +273,30 @@ export function matrixOf(request: MatrixRequest): readonly Cell[] {
   return cells;
 }
 
-/** `1..100`, `7`, `1,5,9..12`. */
-export function parseSeeds(text: string, what = "--seeds"): readonly number[] {
+/** Parses a list of seeds and ranges, such as `1..100`, `7` or `1,5,9..12`. Throws a UsageError that names `option`. */
+export function parseSeeds(text: string, option = "--seeds"): readonly number[] {
   return text.split(",").flatMap((part) => {
     const range = /^(\d+)(?:\.\.(\d+))?$/.exec(part.trim());
-    if (range?.[1] === undefined) throw new UsageError(`${what}: "${part}" is not a seed`, 'write "1..100" or "1,2,7"');
+    if (range?.[1] === undefined)
+      throw new UsageError(`${option}: "${part}" is not a seed`, 'write "1..100" or "1,2,7"');
     const first = Number(range[1]);
     const last = Number(range[2] ?? range[1]);
-    if (last < first || last >= 2 ** 32) throw new UsageError(`${what}: "${part}" is not a range of seeds`);
-    if (last - first >= maxRuns) throw new UsageError(`${what}: "${part}" are more than ${maxRuns} runs`);
+    if (last < first || last >= 2 ** 32) throw new UsageError(`${option}: "${part}" is not a range of seeds`);
+    if (last - first >= maxRuns) throw new UsageError(`${option}: "${part}" are more than ${maxRuns} runs`);
     return Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
   });
 }
 
-/** The flags of a cell's run, without its seed. */
+/** The options of a cell's run, without its seed. The cell overrides `flags`, but its settings add to theirs. */
 export function cellOptions({ workload, nemesis, settings, on }: Cell, flags: OptionValues): OptionValues {
-  const all = settings === null ? null : [flags.settings ?? [], settings].flat().join(",");
-  const varied = Object.entries({ workload, nemesis, settings: all, on }).filter(([, value]) => value != null);
+  const joinedSettings = settings === null ? null : [flags.settings ?? [], settings].flat().join(",");
+  const varied = Object.entries({ workload, nemesis, settings: joinedSettings, on }).filter(
+    ([, value]) => value != null,
+  );
   return { ...flags, ...Object.fromEntries(varied) };
 }
 
-/** One request for all runs that differ only in their seeds. */
+/** One request for each group of runs that differ only in their seeds, so that each group is checked once. */
 export function requestsOf({ plans, cells }: Pick<Campaign, "plans" | "cells">, flags: OptionValues): PlanRequest[] {
   const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
   return [...kinds.values()].map(({ entry = 0, ...cell }) => ({

@@ -1,21 +1,28 @@
-// The canaries of a campaign: one run for each that applies.
+// Adds the runs of the canaries to a campaign. A canary is a run in which Minos falsifies some answers, to show that the
+// checkers notice (see `run/canary/`). Each canary gets one run, which copies a run of the campaign that allows it.
 import { workloadNamed, type PreparedRun } from "../../plan/index.js";
 import { canaryNames, whyNotApplicable, type CanaryName } from "../../run/canary/index.js";
 import type { NotApplicable } from "../record/canary-summary.js";
 import type { Cell } from "../record/header.js";
 import { formOf } from "../../workloads/index.js";
 
-/** Plans one run per canary, rotating through the campaign's plans that allow it. */
-export function planCanary<C>(cells: readonly C[], usedBy: (cell: C) => readonly string[], model?: string) {
+/**
+ * Chooses a cell for each canary. The search starts one cell later for each canary, so that they spread over the
+ * workloads. `functionsOf` gives the functions that a cell's workload calls, and `model` is the consistency model.
+ */
+export function planCanary<C>(cells: readonly C[], functionsOf: (cell: C) => readonly string[], model?: string) {
   const runs: { canary: CanaryName; cell: C }[] = [];
   const notApplicable: NotApplicable[] = [];
-  for (const [place, canary] of canaryNames.entries()) {
-    const order = cells.map((_, offset) => cells[(place + offset) % cells.length]);
-    const cell = order.find((one) => one !== undefined && whyNotApplicable(canary, usedBy(one), model) === null);
-    const [first] = order;
+
+  for (const [index, canary] of canaryNames.entries()) {
+    const rotated = cells.map((_, offset) => cells[(index + offset) % cells.length]);
+    const cell = rotated.find(
+      (candidate) => candidate !== undefined && whyNotApplicable(canary, functionsOf(candidate), model) === null,
+    );
+    const [first] = rotated;
     if (cell !== undefined) runs.push({ canary, cell });
     else if (first !== undefined) {
-      const why = whyNotApplicable(canary, usedBy(first), model) ?? "";
+      const why = whyNotApplicable(canary, functionsOf(first), model) ?? "";
       notApplicable.push({ canary, why: cells.length === 1 ? why : `${why} in any of the workloads` });
     }
   }

@@ -17,13 +17,14 @@ const costs = {
   real: { fixedMs: 10_000, perMs: 1 },
 };
 
-/** About how long a run takes, from its clock and its time limit. */
+/** About how long a run takes, from its time limit and from whether its time is real or virtual. */
 export function estimatedRunMs(plans: Campaign["plans"], cell: Cell, overrides: Overrides = {}): number {
   const plan = plans[cell.entry ?? 0] ?? {};
   const preset = presetNames.find((name) => name === (cell.nemesis ?? overrides["nemesis"] ?? plan["nemesis"]));
-  const ofPreset = preset === undefined ? undefined : faults(preset).timeLimitMs;
-  const limit = overrides["timeLimit"] ?? plan["time_limit_ms"] ?? ofPreset ?? optionTable.time_limit_ms.default;
+  const presetLimitMs = preset === undefined ? undefined : faults(preset).timeLimitMs;
+  const limit = overrides["timeLimit"] ?? plan["time_limit_ms"] ?? presetLimitMs ?? optionTable.time_limit_ms.default;
   const limitMs = typeof limit === "string" ? parseDuration(limit, "time_limit_ms") : Number(limit);
+
   const on = cell.on ?? overrides["on"] ?? plan["on"];
   const { fixedMs, perMs } = typeof on === "string" && isVirtualBackend(on) ? costs.virtual : costs.real;
   return fixedMs + perMs * limitMs;
@@ -31,15 +32,15 @@ export function estimatedRunMs(plans: Campaign["plans"], cell: Cell, overrides: 
 
 type CampaignRuns = Pick<Campaign, "plans" | "cells"> & { readonly words: Overrides };
 
-/** The indexes of all runs, the slowest first. Equal runs keep their order. */
+/** The indexes of all runs, the slowest first. Equal runs keep their order. `words` are the command-line options. */
 export function slowFirst({ plans, cells, words }: CampaignRuns): readonly number[] {
   return cells
-    .map((cell, place) => ({ place, ms: estimatedRunMs(plans, cell, words) }))
+    .map((cell, index) => ({ index, ms: estimatedRunMs(plans, cell, words) }))
     .toSorted((one, other) => other.ms - one.ms)
-    .map(({ place }) => place);
+    .map(({ index }) => index);
 }
 
-/** The indexes of a shard's runs, in the order in which it makes them. Null: all, as listed. */
+/** The indexes of a shard's runs, in the order in which it makes them. Without a shard, all runs in their listed order. */
 export function placesOf(campaign: CampaignRuns, shard: Shard | null): readonly number[] {
   if (shard === null) return [...campaign.cells.keys()];
   return slowFirst(campaign).filter((_, turn) => shardAt(turn, shard.of) === shard.index);

@@ -1,5 +1,9 @@
-// Draws the size, the workload and the families of faults of a real run, as in swarm testing. It prefers what is
-// untried, avoids what has led to a find, and sometimes repeats a draw that alone has reached some state.
+// Draws the next run of a hunt on real nodes: its size, its workload, and one to three families of faults. As in swarm
+// testing, each run has only a few kinds of faults, so that each of them comes often enough to matter.
+//
+// The draw adapts to the runs so far. It prefers what is untried, and the families that still reach new crash points
+// (places in the system where Minos can kill a node). It avoids what has already led to a failure, so that one bug does
+// not use up the hunt. And sometimes it repeats, with a new seed, a run that alone has reached some state.
 import { grouped } from "../../checker/index.js";
 import { createRandom, type Random } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
@@ -7,56 +11,85 @@ import type { Cell } from "../record/header.js";
 import type { Tally } from "../record/tally.js";
 import type { RealHunt } from "./choices.js";
 
-/** An earlier run. Its `blame` is 0 if it was valid, and null while it is under way. Its `gain` is in new crash points. */
-type Earlier = { readonly cell: Cell; readonly blame: number | null; readonly gain: number };
+interface EarlierRun {
+  readonly cell: Cell;
+  /**
+   * How much the run counts against drawing its values again. It is 0 for a valid run, the number of runs with the same
+   * failure for a violation, 1 for any other result, and null while the run is under way.
+   */
+  readonly blame: number | null;
+  /** How many new crash points the run has hit for each `msPerNewPoint` of its load. */
+  readonly gain: number;
+}
 
-/** A family whose runs hit a new crash point in each such time has twice its weight. So slow restarts are not preferred. */
+/**
+ * A family whose runs hit one new crash point in this time has twice its weight. The gain is counted by time, and not by
+ * run, so that a family with slow restarts is not preferred.
+ */
 const msPerNewPoint = 7_000;
 
-/** Each repeat of a find weighs more, up to this. More would also drive out what only happened to be drawn with it. */
+/** The limit of a run's blame. A higher one would also drive out the values that only happened to be drawn with a bug. */
 const maxBlame = 4;
-/** In the first runs, every state is rare. */
-const repeats = { chance: 0.15, afterRuns: 5 } as const;
+/** How often a run with a rare state is repeated. That begins only after some runs, because at first every state is rare. */
+const repeatRule = { chance: 0.15, afterRuns: 5 } as const;
+/** How many families a run draws: one of these numbers. */
 const familyCounts = [1, 2, 2, 3];
 
-/** Where boot and end take longer than this, a fault with a restart takes the time of many steps, and is drawn less. */
+/**
+ * If the boot and the end of a run take longer than `fromMs`, nodes start slowly. A fault with a restart then costs as
+ * much time as many others, so the weight of such families falls, down to `minShare`.
+ */
 const slowStart = { fromMs: 12_000, minShare: 0.15 } as const;
 
 /** The draw of the next run, without its time limit. `overheadMs` is what a run takes besides its load. */
 export function drawRun({ choices }: Pick<RealHunt, "choices">, tally: Tally, seed: number, overheadMs = 0): Cell {
   const random = createRandom(seed, "hunt");
-  const rare = tally.runsOfRareStates().filter((run) => tally.state(run).last?.exit_code === exitCodes.valid);
-  if (tally.runs >= repeats.afterRuns && rare.length > 0 && random.chance(repeats.chance))
-    return { ...tally.cellOf(random.pick(rare)), seed };
-  const finds = grouped(tally.listed(), (run) => tally.state(run).last?.find);
-  const earlier = [...tally.drawn].map(([run, cell]) => {
-    const { last } = tally.state(run);
-    const times = last?.valid === false ? (finds.get(last.find)?.length ?? 1) : 1;
-    const gain = ((tally.newPoints.get(run) ?? 0) * msPerNewPoint) / (cell.time_limit_ms ?? Infinity);
-    return { cell, gain, blame: last && (last.exit_code === exitCodes.valid ? 0 : Math.min(maxBlame, times)) };
-  });
+  const runsWithRareStates = tally
+    .runsOfRareStates()
+    .filter((run) => tally.state(run).last?.exit_code === exitCodes.valid);
+  if (tally.runs >= repeatRule.afterRuns && runsWithRareStates.length > 0 && random.chance(repeatRule.chance))
+    return { ...tally.cellOf(random.pick(runsWithRareStates)), seed };
+
+  const earlier = earlierRunsOf(tally);
   const sizes = new Map(choices.map(({ size, sizeWeight }) => [size.nodes, sizeWeight]));
-  const nodes = pick(random, sizes, earlier, (cell) => [cell.nodes]);
+  const nodes = pickAdaptively(random, sizes, earlier, (cell) => [cell.nodes]);
   const ofSize = choices.filter(({ size }) => size.nodes === nodes);
   const workloads = new Map(ofSize.map(({ workload, workloadWeight }) => [workload, workloadWeight]));
-  const workload = pick(random, workloads, earlier, (cell) => [cell.workload]);
-  const { size, families = [] } = ofSize.find((one) => one.workload === workload) ?? {};
-  const ofRestarts = Math.max(slowStart.minShare, Math.min(1, (slowStart.fromMs / overheadMs) ** 2));
+  const workload = pickAdaptively(random, workloads, earlier, (cell) => [cell.workload]);
+  const { size, families = [] } = ofSize.find((choice) => choice.workload === workload) ?? {};
+
+  const restartFactor = Math.max(slowStart.minShare, Math.min(1, (slowStart.fromMs / overheadMs) ** 2));
   const weights = new Map<string, number>();
   for (const { name, weight, restarts } of families)
-    weights.set(name, weight * (restarts ? ofRestarts : 1) * (1 + meanGainOf(name, earlier)));
+    weights.set(name, weight * (restarts ? restartFactor : 1) * (1 + meanGainOf(name, earlier)));
+
   // Many bugs need a pair, such as five nodes and churn. So a family is untried until it has met this size.
-  const isAlike = (cell: Cell): boolean => cell.nodes === nodes;
+  const hasThisSize = (cell: Cell): boolean => cell.nodes === nodes;
   // A family may come twice, so that a low weight stays low.
-  const length = weights.size === 0 ? 0 : random.pick(familyCounts);
-  const drawn = Array.from({ length }, () => pick(random, weights, earlier, familiesOf, isAlike));
+  const familyCount = weights.size === 0 ? 0 : random.pick(familyCounts);
+  const drawn = Array.from({ length: familyCount }, () =>
+    pickAdaptively(random, weights, earlier, familiesOf, hasThisSize),
+  );
   const names = [...weights.keys()].filter((name) => drawn.includes(name));
   return { ...size, workload, nemesis: names.length === 0 ? null : `explore,${names.join(",")}`, settings: null, seed };
 }
 
+function earlierRunsOf(tally: Tally): EarlierRun[] {
+  const runsByFailure = grouped(tally.listed(), (run) => tally.state(run).last?.find);
+  return [...tally.drawn].map(([run, cell]) => {
+    const { last } = tally.state(run);
+    const gain = ((tally.newPoints.get(run) ?? 0) * msPerNewPoint) / (cell.time_limit_ms ?? Infinity);
+    if (last === null) return { cell, gain, blame: null };
+    if (last.exit_code === exitCodes.valid) return { cell, gain, blame: 0 };
+
+    const times = last.valid === false ? (runsByFailure.get(last.find)?.length ?? 1) : 1;
+    return { cell, gain, blame: Math.min(maxBlame, times) };
+  });
+}
+
 const familiesOf = ({ nemesis }: Cell): string[] => nemesis?.split(",") ?? [];
 
-function meanGainOf(family: string, earlier: readonly Earlier[]): number {
+function meanGainOf(family: string, earlier: readonly EarlierRun[]): number {
   const runs = earlier.filter(({ cell, blame }) => blame !== null && familiesOf(cell).includes(family));
   return runs.reduce((sum, { gain }) => sum + gain, 0) / Math.max(1, runs.length);
 }
@@ -64,23 +97,34 @@ function meanGainOf(family: string, earlier: readonly Earlier[]): number {
 /**
  * Picks a value by its weight, which falls with the blame of the earlier runs that had the value. An untried
  * value is four times as likely as one that has had its share, so even a short hunt keeps to the weights.
+ *
+ * @param valuesOf The values that an earlier run had, such as its workload.
+ * @param countsAsTry Whether an earlier run with a value counts towards that value's share.
  */
-function pick<T>(
+function pickAdaptively<T>(
   random: Random,
   weights: Map<T, number>,
-  earlier: Earlier[],
+  earlier: EarlierRun[],
   valuesOf: (cell: Cell) => unknown[],
-  isTry: (cell: Cell) => boolean = () => true,
+  countsAsTry: (cell: Cell) => boolean = () => true,
 ): T {
   const rated = [...weights].map(([value, weight]) => {
     const runs = earlier.filter(({ cell }) => valuesOf(cell).includes(value));
     const credit = 1 + runs.filter(({ blame }) => blame === 0).length;
     const creditAndBlame = runs.reduce((sum, { blame }) => sum + (blame ?? 0), credit);
-    return { value, weight: (weight * credit) / creditAndBlame, times: runs.filter(({ cell }) => isTry(cell)).length };
+    return {
+      value,
+      weight: (weight * credit) / creditAndBlame,
+      times: runs.filter(({ cell }) => countsAsTry(cell)).length,
+    };
   });
+
   const draws = rated.reduce((sum, { times }) => sum + times, 1);
   const total = rated.reduce((sum, { weight }) => sum + weight, 0);
   return random.pickWeighted(
-    rated.map(({ value, weight, times }) => [value, weight / (1 + times / ((draws * weight) / total)) ** 2]),
+    rated.map(({ value, weight, times }) => {
+      const expectedTimes = (draws * weight) / total;
+      return [value, weight / (1 + times / expectedTimes) ** 2];
+    }),
   );
 }

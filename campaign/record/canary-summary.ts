@@ -1,4 +1,6 @@
-// Summarises which canaries a campaign caught, missed, or never injected.
+// Summarises the canaries of a campaign. A canary is a run in which Minos falsifies some answers (see `run/canary/`).
+// Each ends in one of four ways: a checker caught it, the checkers missed it, no answer was falsified because no
+// opportunity came, or its run did not finish. Unless all are caught, the campaign's valid runs prove too little.
 import type { CanaryRow } from "../../reports/index.js";
 import { canaryKinds, type CanaryOutcome, type CanaryName } from "../../run/canary/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
@@ -10,21 +12,42 @@ export interface NotApplicable {
   readonly why: string;
 }
 
-export type CanarySummary = Readonly<ReturnType<typeof summariseCanary>>;
+export interface CanaryResult {
+  readonly canary: CanaryName;
+  /** What the run's verdict says about the canary, or null if there is no verdict. */
+  readonly outcome: CanaryOutcome | null;
+  /** Why the run did not finish. Absent if it did. */
+  readonly broken?: string;
+  readonly exit_code: ExitCode;
+  /** The path of the run's report, if it has one. */
+  readonly report: string | null;
+}
 
-export type CanaryResult = Readonly<ReturnType<typeof canaryResult>>;
+/** The field `canary` of a campaign's `summary.json`. */
+export interface CanarySummary {
+  /** `caught` of `of` canaries were caught. */
+  readonly caught: number;
+  readonly of: number;
+  readonly missed: readonly CanaryName[];
+  /** The canaries that had no opportunity to falsify an answer. */
+  readonly not_injected: readonly CanaryName[];
+  /** The canaries whose runs did not finish. Whether they would have been caught is unknown. */
+  readonly not_finished: readonly CanaryName[];
+  readonly not_applicable: readonly NotApplicable[];
+  /** From this staleness on, the checker finds at least 90 % of the stale reads. Null if that is not known of any. */
+  readonly smallest_staleness_caught_ms: number | null;
+  readonly canaries: readonly CanaryResult[];
+}
 
 /** Reasons for an unknown verdict that are unrelated to the canary. */
 const unrelatedCodes: ReadonlySet<string> = new Set(["interrupted", "infrastructure", "starved"]);
 
-/** The result of one canary. `run` is null if it never started. */
-export function canaryResult(canary: CanaryName, run: RunSummary | null) {
+/** The result of one canary. `run` is null if its run never started. */
+export function canaryResult(canary: CanaryName, run: RunSummary | null): CanaryResult {
   const broken = whyBroken(run);
   return {
     canary,
-    /** Null: the run gave no document. */
     outcome: (run?.["canary"] ?? null) as CanaryOutcome | null,
-    /** Why the run did not finish; absent if it did. */
     ...(broken === null ? {} : { broken }),
     exit_code: run?.exit_code ?? exitCodes.unknown,
     report: run?.report ?? null,
@@ -34,31 +57,36 @@ export function canaryResult(canary: CanaryName, run: RunSummary | null) {
 function whyBroken(run: RunSummary | null): string | null {
   if (run === null) return "its run was not begun";
   if (run.exit_code >= exitCodes.usage) return `its run crashed (exit code ${run.exit_code})`;
-  const reason = run.unknown?.find((one) => unrelatedCodes.has(one.code));
+  const reason = run.unknown?.find(({ code }) => unrelatedCodes.has(code));
   return reason === undefined ? null : `its run was disturbed: ${reason.message}`;
 }
 
-export function summariseCanary(results: readonly CanaryResult[], notApplicable: readonly NotApplicable[]) {
+const stalenessIn = (results: readonly CanaryResult[]) =>
+  results.find(({ canary }) => canary === "stale-read")?.outcome?.staleness ?? null;
+
+export function summariseCanary(
+  results: readonly CanaryResult[],
+  notApplicable: readonly NotApplicable[],
+): CanarySummary {
   const caught = results.filter(({ outcome }) => outcome?.caught === true);
   const unfinished = results.filter((result) => !caught.includes(result) && whyUnfinished(result) !== null);
-  const others = results.filter((result) => !caught.includes(result) && !unfinished.includes(result));
-  const notInjected = others.filter(({ outcome }) => outcome?.falsified === 0);
-  const missed = others.filter((result) => !notInjected.includes(result));
+  const notCaught = results.filter((result) => !caught.includes(result) && !unfinished.includes(result));
+  const notInjected = notCaught.filter(({ outcome }) => outcome?.falsified === 0);
+  const missed = notCaught.filter((result) => !notInjected.includes(result));
+
   return {
     caught: caught.length,
     of: results.length,
     missed: missed.map(({ canary }) => canary),
     not_injected: notInjected.map(({ canary }) => canary),
-    /** Whether they would have been caught is unknown. */
     not_finished: unfinished.map(({ canary }) => canary),
     not_applicable: notApplicable,
-    smallest_staleness_caught_ms:
-      results.find(({ canary }) => canary === "stale-read")?.outcome?.staleness?.smallest_caught_ms ?? null,
+    smallest_staleness_caught_ms: stalenessIn(results)?.smallest_caught_ms ?? null,
     canaries: results,
   };
 }
 
-/** Why a canary's run did not finish. A caught canary counts as finished. */
+/** Why a canary's run did not finish, or null if it did. A caught canary counts as finished. */
 export function whyUnfinished({ outcome, exit_code: exitCode, broken }: CanaryResult): string | null {
   if (outcome?.caught === true) return null;
   return broken ?? (outcome === null ? `its run gave no verdict (exit code ${exitCode})` : null);
@@ -68,49 +96,54 @@ export function whyUnfinished({ outcome, exit_code: exitCode, broken }: CanaryRe
 export const canaryExitCode = ({ caught, of }: CanarySummary): ExitCode =>
   caught === of && of > 0 ? exitCodes.valid : exitCodes.unknown;
 
-/** Describes how stale a read must be to be caught. An `info` operation may explain some reads. */
-function sharpness({ canaries }: CanarySummary): string {
-  const staleness = canaries.find(({ canary }) => canary === "stale-read")?.outcome?.staleness ?? null;
+/**
+ * Says how stale a read must be to be caught, as a clause that begins with a semicolon. Not every stale read can be:
+ * an indeterminate write of the old value may explain it.
+ */
+function describeStaleness({ canaries }: CanarySummary): string {
+  const staleness = stalenessIn(canaries);
   if (staleness === null || staleness.bins.length === 0) return "";
-  const { bins, smallest_caught_ms: smallest } = staleness;
+
+  const { bins, smallest_caught_ms: smallestMs } = staleness;
   const falsified = bins.reduce((sum, bin) => sum + bin.falsified, 0);
   const caught = bins.reduce((sum, bin) => sum + bin.caught, 0);
-  const from =
-    smallest === null ? "under 90 % at every staleness" : `at least 90 % from ${smallest} ms of staleness on`;
-  return `; ${caught} of ${falsified} stale reads are caught on their own, ${from}`;
+  const threshold =
+    smallestMs === null ? "under 90 % at every staleness" : `at least 90 % from ${smallestMs} ms of staleness on`;
+  return `; ${caught} of ${falsified} stale reads are caught on their own, ${threshold}`;
+}
+
+function rowOf(result: CanaryResult): CanaryRow {
+  const { canary, outcome } = result;
+  const { meaning, oneIn } = canaryKinds[canary];
+  const why = whyUnfinished(result);
+  if (why !== null || outcome === null) return { canary, outcome: "not finished", detail: `${meaning}: ${why ?? ""}` };
+  if (outcome.falsified === 0) return { canary, outcome: "not injected", detail: `${meaning}: no opportunity came` };
+
+  const counts = `${outcome.falsified} falsified at ${outcome.opportunities} opportunities, one in ${oneIn}`;
+  if (!outcome.caught) return { canary, outcome: "missed", detail: `${meaning}: ${counts}` };
+  return { canary, outcome: "caught", detail: `${meaning}: by ${outcome.caught_by ?? "a checker"}; ${counts}` };
 }
 
 /** One table row per canary. */
 export function canaryRows(summary: CanarySummary): readonly CanaryRow[] {
-  const falsified = summary.canaries.map((result): CanaryRow => {
-    const { canary, outcome } = result;
-    const { meaning, oneIn } = canaryKinds[canary];
-    const why = whyUnfinished(result);
-    if (why !== null || outcome === null)
-      return { canary, outcome: "not finished", detail: `${meaning}: ${why ?? ""}` };
-    if (outcome.falsified === 0) return { canary, outcome: "not injected", detail: `${meaning}: no opportunity came` };
-    const how = `${outcome.falsified} falsified at ${outcome.opportunities} opportunities, one in ${oneIn}`;
-    return outcome.caught
-      ? { canary, outcome: "caught", detail: `${meaning}: by ${outcome.caught_by ?? "a checker"}; ${how}` }
-      : { canary, outcome: "missed", detail: `${meaning}: ${how}` };
-  });
-  const none = summary.not_applicable.map(({ canary, why }): CanaryRow => ({
+  const notApplicable = summary.not_applicable.map(({ canary, why }): CanaryRow => ({
     canary,
     outcome: "not applicable",
     detail: why,
   }));
-  return [...falsified, ...none];
+  return [...summary.canaries.map(rowOf), ...notApplicable];
 }
 
-/** One terminal line per canary. Bad outcomes are in capitals. */
+/** A headline, and one terminal line per canary. Bad outcomes are in capitals. */
 export function canaryLines(summary: CanarySummary): readonly string[] {
   const unfinished = summary.not_finished.length;
-  const cut = unfinished === 0 ? "" : `; the canary did not finish: ${unfinished} of its runs are incomplete`;
+  const incomplete = unfinished === 0 ? "" : `; the canary did not finish: ${unfinished} of its runs are incomplete`;
   return [
-    `canary   ${summary.caught} of ${summary.of} canaries caught${sharpness(summary)}${cut}`,
+    `canary   ${summary.caught} of ${summary.of} canaries caught${describeStaleness(summary)}${incomplete}`,
     ...canaryRows(summary).map(({ canary, outcome, detail }) => {
       const isFine = outcome === "caught" || outcome === "not applicable";
-      return `  ${isFine ? outcome : outcome.toUpperCase()} ${canary}: ${detail}`;
+      const label = isFine ? outcome : outcome.toUpperCase();
+      return `  ${label} ${canary}: ${detail}`;
     }),
   ];
 }

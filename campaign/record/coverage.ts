@@ -1,36 +1,59 @@
-// The fault coverage of a campaign, and the bound on its violation rate.
+// What the runs of a campaign have covered together. A run's coverage lists pairs: a kind of fault on a node in some
+// role, together with an operation that was in flight. It also lists the pairs that its plan made possible.
 import { violationBound, type Coverage } from "../../run/index.js";
 import type { Untested } from "../batch/run-summary.js";
 
-export type CampaignCoverage = Readonly<ReturnType<typeof sumCoverage>>;
+export interface CampaignCoverage {
+  /** How many distinct pairs any run has seen. */
+  readonly seen: number;
+  readonly possible: number;
+  /** The possible pairs that no run has seen. */
+  readonly never_seen: readonly string[];
+}
 
-export function sumCoverage(runs: readonly Coverage[]) {
+export function sumCoverage(runs: readonly Coverage[]): CampaignCoverage {
   const seen = new Set(runs.flatMap((run) => run.seen));
   const possible = new Set(runs.flatMap((run) => [...run.possible, ...run.seen]));
   return { seen: seen.size, possible: possible.size, never_seen: [...possible].filter((pair) => !seen.has(pair)) };
 }
 
-/** The entries that are on both lists of what is not tested. Null stands for no run so far. */
-export function untestedInBoth(one: readonly Untested[] | null, other: readonly Untested[]): readonly Untested[] {
-  return (one ?? other).flatMap(({ id, topic, isUnknown, services }) => {
-    const same = other.find((entry) => entry.id === id);
-    if (same === undefined) return [];
-    const left = services?.filter((service) => same.services?.includes(service) ?? true) ?? same.services;
-    if (left?.length === 0) return [];
-    return { id, topic: topic ?? same.topic, isUnknown: isUnknown ?? same.isUnknown, services: left };
-  });
+/**
+ * Intersects two lists of what is not tested: a campaign has tested whatever any of its runs has.
+ * `soFar` is null before the first run.
+ */
+export function untestedInBoth(soFar: readonly Untested[] | null, ofRun: readonly Untested[]): readonly Untested[] {
+  const inBoth: Untested[] = [];
+  for (const { id, topic, isUnknown, services } of soFar ?? ofRun) {
+    const match = ofRun.find((entry) => entry.id === id);
+    if (match === undefined) continue;
+
+    // An entry without `services` is untested on all of them.
+    const commonServices = services?.filter((service) => match.services?.includes(service) ?? true) ?? match.services;
+    if (commonServices?.length === 0) continue;
+    inBoth.push({ id, topic: topic ?? match.topic, isUnknown: isUnknown ?? match.isUnknown, services: commonServices });
+  }
+  return inBoth;
 }
 
-/** Terminal lines for the coverage, if the runs know any, and the bound, if they have no violation. */
+const maxPairsShown = 5;
+
+/** A terminal line for the coverage, if the runs know any, and one for the bound on the rate of violations, if none was found. */
 export function coverageLines(coverage: CampaignCoverage, valid: number, violations: number): readonly string[] {
-  const { seen, possible, never_seen: never } = coverage;
-  const some = never.slice(0, 5).join("; ");
-  const rest = never.length > 5 ? `; and ${never.length - 5} more` : "";
+  const { seen, possible, never_seen: neverSeen } = coverage;
+  const lines: string[] = [];
+
+  if (possible > 0) {
+    const shown = neverSeen.slice(0, maxPairsShown).join("; ");
+    const more = neverSeen.length > maxPairsShown ? `; and ${neverSeen.length - maxPairsShown} more` : "";
+    const missing = neverSeen.length === 0 ? "" : `; never: ${shown}${more}`;
+    lines.push(`pairs    ${seen} of ${possible} of fault kind, target role and operation in flight${missing}`);
+  }
+
   const bound = violations > 0 ? null : violationBound(valid);
-  const rate = `at 95 % confidence, fewer than ${Number(((bound ?? 0) * 100).toPrecision(3))} % of such runs show one`;
-  const pairs = `pairs    ${seen} of ${possible} of fault kind, target role and operation in flight`;
-  return [
-    ...(possible === 0 ? [] : [`${pairs}${never.length === 0 ? "" : `; never: ${some}${rest}`}`]),
-    ...(bound === null ? [] : [`bound    ${valid} valid runs and no violation: ${rate}`]),
-  ];
+  if (bound !== null) {
+    const percent = Number((bound * 100).toPrecision(3));
+    const rate = `at 95 % confidence, fewer than ${percent} % of such runs show one`;
+    lines.push(`bound    ${valid} valid runs and no violation: ${rate}`);
+  }
+  return lines;
 }

@@ -1,4 +1,5 @@
-// Groups the violations of a hunt on real nodes by their signatures.
+// A hunt on real nodes keeps going after a violation, and often meets the same bug again. A find is one distinct
+// failure, together with all runs that ended in it. `findOf` in `../real-hunt/runner.ts` decides which are the same.
 import { grouped } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { allowingCode } from "../../plan/index.js";
@@ -6,31 +7,57 @@ import { quoted } from "../../run/index.js";
 import { classesOf, labelOf } from "../batch/run-summary.js";
 import type { SummaryRow } from "./summary.js";
 
-/** The finds in the order in which they came. `options` are those of every run. */
-export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<string, string>>) {
-  const violated = rows.filter(({ valid }) => valid === false);
-  return [...grouped(violated, (row) => row.find ?? classesOf(row).join()).values()].flatMap((same) =>
-    same.slice(0, 1).map(({ summary = "", directory, report, again, find, violations = [] }) => {
-      const folder = typeof directory === "string" ? directory : undefined;
-      const isNew = folder !== undefined && same.some((row) => labelOf(row) !== "known bug");
-      const code = { ...options, settings: options["set"] };
-      const shrink = isNew ? allowingCode(`minos shrink ${quoted(folder)}`, code) : undefined;
-      const classes = [...new Set(same.flatMap(classesOf))];
-      const { source } = violations.find((one) => one.documented?.message === find)?.documented ?? {};
-      const text = source === undefined ? summary : `The system documents this (${source}). ${summary}`;
-      return { classes, runs: same.map(({ run }) => run), summary: text, directory: folder, report, again, shrink };
-    }),
-  );
+/** One distinct failure. Apart from `classes` and `runs`, the fields describe its first run. */
+export interface Find {
+  readonly classes: readonly string[];
+  /** The numbers of the runs that ended in it, counted from 1. */
+  readonly runs: readonly number[];
+  readonly summary: string;
+  readonly directory: string | undefined;
+  readonly report: string | undefined;
+  /** The command that makes the run again. */
+  readonly again: string | undefined;
+  /** The command that shrinks the run. A known bug has none, and neither has a run whose files are lost. */
+  readonly shrink: string | undefined;
 }
 
-/** Describes a find by its first run. */
-export function findLines({ classes, runs, summary, report, again, shrink }: ReturnType<typeof findsOf>[number]) {
-  const more = Object.entries({ report, again, shrink }).flatMap(([name, text]) =>
-    text ? `  ${name.padEnd(7)}${text}` : [],
-  );
-  return [
+/** The finds in the order in which they came. `options` are the command-line options that every run got. */
+export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<string, string>>): readonly Find[] {
+  const violated = rows.filter(({ valid }) => valid === false);
+  const finds: Find[] = [];
+
+  for (const sameRuns of grouped(violated, (row) => row.find ?? classesOf(row).join()).values()) {
+    const [first] = sameRuns;
+    if (first === undefined) continue;
+    const { summary = "", report, again, find, violations = [] } = first;
+    const directory = typeof first["directory"] === "string" ? first["directory"] : undefined;
+
+    const isShrinkable = directory !== undefined && sameRuns.some((row) => labelOf(row) !== "known bug");
+    const planOptions = { ...options, settings: options["set"] };
+    const shrink = isShrinkable ? allowingCode(`minos shrink ${quoted(directory)}`, planOptions) : undefined;
+    const source = violations.find(({ documented }) => documented?.message === find)?.documented?.source;
+
+    finds.push({
+      classes: [...new Set(sameRuns.flatMap(classesOf))],
+      runs: sameRuns.map(({ run }) => run),
+      summary: source === undefined ? summary : `The system documents this (${source}). ${summary}`,
+      directory,
+      report,
+      again,
+      shrink,
+    });
+  }
+  return finds;
+}
+
+/** The terminal lines of a find. */
+export function findLines({ classes, runs, summary, report, again, shrink }: Find): readonly string[] {
+  const lines = [
     `found    ${classes.join(", ")} in ${plural(runs.length, "run")}, first in run ${runs[0]}`,
     `  ${summary}`,
-    ...more,
   ];
+  for (const [label, text] of Object.entries({ report, again, shrink })) {
+    if (text) lines.push(`  ${label.padEnd(7)}${text}`);
+  }
+  return lines;
 }

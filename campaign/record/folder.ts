@@ -1,6 +1,7 @@
-// The folder of a campaign or a hunt. The workers of a job share it. It may be on a network, and an
-// engine may start a worker twice. So there are no locks: each process appends only to a record of
-// its own, and readers join the records.
+// The folder of a campaign or a hunt, which this code calls a batch. A job is a batch whose runs are divided into shards,
+// so that workers on many machines can make them. These workers share the folder. It may be on a network, and the engine
+// that starts them, such as Kubernetes, may start one twice. So there are no locks: each session (one process that makes
+// runs) appends only to a record of its own, and readers join the records.
 //
 //   batch.json          which runs to make, and in how many shards
 //   records/*.ndjson    one file for each session
@@ -8,8 +9,8 @@
 //   refused/3           why a worker of shard 3 was refused
 //   ended               a merge has reported all shards, so the job's name is used up
 //
-// A worker that is refused leaves a note. The last step then stops waiting and gives no verdict: the records may be
-// those of another job with that name.
+// A worker that is refused, for example because it has another build, leaves a note. The last step of the job, which
+// merges the results, then stops waiting and gives no verdict: the records may be those of another job with that name.
 import { randomBytes } from "node:crypto";
 import { existsSync, realpathSync, statSync, writeFileSync, rmSync } from "node:fs";
 import { join, resolve, basename } from "node:path";
@@ -31,13 +32,13 @@ import {
 import { hashOf, headerSchema, recordVersion, type Header } from "./header.js";
 import { allShards, type Shard } from "./shards.js";
 
-/** The script for Swarm writes here too. */
+/** The subfolder for the notes of refused workers. The script for Docker Swarm writes there too. */
 export const refusalsName = "refused";
 
-/** An error that has left its note. */
+/** The error of a refused worker whose note is already written. */
 class Refusal extends UsageError {}
 
-/** Leaves the note, if the folder takes it, and returns the error to throw. */
+/** Writes the note for the shard `index` (0 if that is unknown), if the folder is writable. Returns the error to throw. */
 export function refuse(directory: string, index: number, { message, hint }: Pick<UsageError, "message" | "hint">) {
   try {
     makeFolder(join(directory, refusalsName));
@@ -48,7 +49,7 @@ export function refuse(directory: string, index: number, { message, hint }: Pick
   return new Refusal(message, hint ?? undefined);
 }
 
-/** A worker of this shard was accepted after all. */
+/** Removes the note of a shard, because a later worker of it was accepted. */
 function forgetRefusal(directory: string, { index }: Shard): void {
   const note = join(directory, refusalsName, String(index));
   if (existsSync(note)) rmSync(note, { force: true });
@@ -57,11 +58,11 @@ function forgetRefusal(directory: string, { index }: Shard): void {
 /** Throws UsageError with the message of a refused worker. */
 export function assertNoWorkerRejected(directory: string): void {
   const notes = join(directory, refusalsName);
-  const name = namesIn(notes).find((one) => /^\d+$/.test(one));
+  const name = namesIn(notes).find((entry) => /^\d+$/.test(entry));
   if (name === undefined) return;
-  const said = orDamage(() => readStoredText(join(notes, name)).trim());
+  const reason = orDamage(() => readStoredText(join(notes, name)).trim());
   throw new UsageError(
-    `there is no verdict, because the worker of shard ${name} was refused: ${said instanceof DamagedFile ? said.message : said}`,
+    `there is no verdict, because the worker of shard ${name} was refused: ${reason instanceof DamagedFile ? reason.message : reason}`,
     `remove the cause, and start the job under a new name. To merge the runs that are there, delete ${notes}`,
   );
 }
@@ -84,14 +85,21 @@ export function recordWorkerError(
   error: unknown,
 ): unknown {
   if (job === undefined || !(error instanceof UsageError) || error instanceof Refusal) return error;
-  const kinds = resolve(results, `${kind}s`);
-  const known = name === null ? namesIn(kinds).filter((one) => existsSync(headerFile(join(kinds, one, job)))) : [name];
-  for (const one of known) refuse(join(kinds, one, job), Number(/^\d{1,6}/.exec(shard)?.[0] ?? 0), error);
+  const kindFolder = resolve(results, `${kind}s`);
+  const hasThisJob = (batchName: string): boolean => existsSync(headerFile(join(kindFolder, batchName, job)));
+  const batchNames = name === null ? namesIn(kindFolder).filter(hasThisJob) : [name];
+
+  // `shard` is the unparsed text of `--shard`, such as "2/4".
+  const shardIndex = Number(/^\d{1,6}/.exec(shard)?.[0] ?? 0);
+  for (const batchName of batchNames) refuse(join(kindFolder, batchName, job), shardIndex, error);
   return error;
 }
 
 export class BatchFolder {
-  /** Each record's name has it, because two first workers may race for `batch.json`. */
+  /**
+   * Identifies the work (see `hashOf`). It is part of each record's name: two workers with different work may both
+   * believe that they wrote `batch.json`, and a reader must be able to tell their records apart.
+   */
   readonly hash: string;
 
   private constructor(
@@ -101,64 +109,71 @@ export class BatchFolder {
     this.hash = hashOf(header);
   }
 
-  /** Throws DamagedFile. */
+  /** Opens an existing folder. Throws DamagedFile if its `batch.json` is missing, damaged or outdated. */
   static at(path: string): BatchFolder {
     const header = readStored(headerFile(path), headerSchema, recordVersion) as Header;
     return new BatchFolder(realpathSync(path), header);
   }
 
-  /** Makes a new folder in the results folder, or joins that of a job. Throws UsageError if that is other work, or has ended. */
+  /**
+   * Makes a new folder in the results folder, or joins the folder of the job with the name `job`.
+   * Throws UsageError if that job has other work, or has ended.
+   */
   static begin(
     resultsFolder: string,
-    asked: Omit<Header, "version" | "began" | "shards">,
+    fields: Omit<Header, "version" | "began" | "shards">,
     job: string | null,
   ): BatchFolder {
-    const { work, shard } = asked;
+    const { work, shard } = fields;
     const now = new Date();
     const shards = shard?.of ?? null;
     const header: Header = {
       version: recordVersion,
       began: now.toISOString(),
       shards,
-      ...maskedValue(asked),
+      ...maskedValue(fields),
       shard: job === null ? shard : null,
     };
-    const kinds = resolve(resultsFolder, `${work.kind}s`);
+
+    const kindFolder = resolve(resultsFolder, `${work.kind}s`);
     const name = work.kind === "hunt" ? "" : work.name;
-    const directory = job === null ? createRunDirectory(kinds, name, now).path : join(kinds, name, job);
+    const directory = job === null ? createRunDirectory(kindFolder, name, now).path : join(kindFolder, name, job);
     if (!existsSync(headerFile(directory))) {
       makeResultsFolder(directory);
       writeJson(headerFile(directory), header);
       if (shard !== null) forgetRefusal(directory, shard);
       return new BatchFolder(directory, header);
     }
-    const known = BatchFolder.at(directory);
-    const obstacle = known.#obstacleTo(header);
+
+    const existing = BatchFolder.at(directory);
+    const obstacle = existing.#obstacleTo(header);
     if (obstacle !== null)
       throw refuse(directory, shard?.index ?? 0, {
         message: `the job ${directory} has ${obstacle}`,
         hint: "give each job its own name with --job",
       });
+
     if (shard !== null) forgetRefusal(directory, shard);
-    adoptPlaceholders(known.header.work, header.work);
-    return known;
+    adoptPlaceholders(existing.header.work, header.work);
+    return existing;
   }
 
-  /** Completes "the job has …"; null if a worker with this header may join. */
+  /** Why a worker with this header may not join, as the end of "the job has …". Null if it may. */
   #obstacleTo(header: Header): string | null {
     if (this.header.shards !== header.shards) return `${this.header.shards ?? 1} shards`;
     if (this.hash !== hashOf(header)) return "other runs, options or another build";
-    // The hash does not see every change of a system, such as another binary behind a module.
+    // An ended job takes no worker even if the hashes are equal, because the hash misses some changes of a system,
+    // such as another binary behind a module.
     return this.hasEnded ? "ended" : null;
   }
 
   get hasEnded(): boolean {
-    return existsSync(this.#in("ended"));
+    return existsSync(this.#pathOf("ended"));
   }
 
-  /** From now on, a worker with this job's name belongs to another job. */
+  /** Marks the job as ended. A worker that comes later with its name is refused. */
   end(): void {
-    writeFileSync(this.#in("ended"), "");
+    writeFileSync(this.#pathOf("ended"), "");
   }
 
   /** The time since the first session began. */
@@ -168,25 +183,26 @@ export class BatchFolder {
 
   /** The path for the record of a new session. Records sort by the order of their sessions. */
   newRecord(shard: Shard | null): string {
-    makeResultsFolder(this.#in("records"));
-    const place = String(namesIn(this.#in("records")).length).padStart(7, "0");
-    const name = `${place}-${shard?.index ?? "all"}-${this.hash}-${randomBytes(6).toString("hex")}.ndjson`;
-    return this.#in("records", name);
+    makeResultsFolder(this.#pathOf("records"));
+    const sequenceNumber = String(namesIn(this.#pathOf("records")).length).padStart(7, "0");
+    const name = `${sequenceNumber}-${shard?.index ?? "all"}-${this.hash}-${randomBytes(6).toString("hex")}.ndjson`;
+    return this.#pathOf("records", name);
   }
 
-  /** The records of one shard, or all. Throws DamagedFile if one belongs to other work. */
+  /** The paths of the records of one shard, or of all for null. Throws DamagedFile if one belongs to other work. */
   records(shard: Shard | null = null): readonly string[] {
     // Copies and shares of macOS keep a `._` file beside each file.
-    const names = namesIn(this.#in("records")).filter((name) => name.endsWith(".ndjson") && !name.startsWith("."));
+    const names = namesIn(this.#pathOf("records")).filter((name) => name.endsWith(".ndjson") && !name.startsWith("."));
     const foreign = names.find((name) => !name.includes(`-${this.hash}-`));
     if (foreign !== undefined)
       throw new DamagedFile(
-        this.#in("records", foreign),
+        this.#pathOf("records", foreign),
         "comes from other runs, options, shards or another build than batch.json",
         "start all workers with the same command and image, and give each job its own name",
       );
+
     const wanted = names.filter((name) => shard === null || name.split("-")[1] === String(shard.index));
-    return wanted.toSorted().map((name) => this.#in("records", name));
+    return wanted.toSorted().map((name) => this.#pathOf("records", name));
   }
 
   /** The bytes of all records, and when the last of them changed. */
@@ -198,23 +214,24 @@ export class BatchFolder {
     };
   }
 
+  /** Marks a shard as needing no further worker. */
   close({ index }: Shard): void {
-    makeResultsFolder(this.#in("closed"));
-    writeFileSync(this.#in("closed", String(index)), "");
+    makeResultsFolder(this.#pathOf("closed"));
+    writeFileSync(this.#pathOf("closed", String(index)), "");
   }
 
   /** The shards that still need a worker. */
   openShards(): readonly number[] {
-    const closed = new Set(namesIn(this.#in("closed")));
+    const closed = new Set(namesIn(this.#pathOf("closed")));
     return allShards(this.header.shards ?? 1).filter((index) => !closed.has(String(index)));
   }
 
-  #in(...names: readonly string[]): string {
+  #pathOf(...names: readonly string[]): string {
     return join(this.directory, ...names);
   }
 }
 
-/** When a campaign or a hunt began, as Unix time: by the folder's name, or by its header. Null: unknown. */
+/** When a run, a campaign or a hunt began, as Unix time: by its folder's name, or by its header. Null if neither tells. */
 export function beganMsOf(directory: string): number | null {
   const byName = timeOfStamp(basename(directory));
   if (byName !== null) return byName;

@@ -1,4 +1,8 @@
-// `batch.json`: which runs a campaign or a hunt has to make. Runs are numbered from 0.
+// The header of a campaign or a hunt, which is stored as `batch.json`. It says which runs there are to make (the work),
+// so that any later process can resume them. Runs are numbered from 0 here; only the output counts from 1.
+//
+// A campaign lists its runs in advance, each as a cell of its matrix. A hunt has only a first seed: run `n` has the seed
+// `first_seed + n`, and draws everything else.
 import { createHash } from "node:crypto";
 import * as v from "valibot";
 import { placeholder } from "../../history/index.js";
@@ -8,17 +12,18 @@ import { shardAt, maxShards, type Shard } from "./shards.js";
 
 const text = v.string();
 const number = v.number();
-const whole = (min: number, max: number) => v.pipe(number, v.integer(), v.minValue(min), v.maxValue(max));
+const integerBetween = (min: number, max: number) => v.pipe(number, v.integer(), v.minValue(min), v.maxValue(max));
 const list = <S extends v.GenericSchema>(item: S) => v.pipe(v.array(item), v.readonly());
-export const runNumber = whole(0, 2 ** 32);
+export const runNumber = integerBetween(0, 2 ** 32);
 
 export const shardSchema = v.pipe(
-  v.object({ index: whole(1, maxShards), of: whole(1, maxShards) }),
+  v.object({ index: integerBetween(1, maxShards), of: integerBetween(1, maxShards) }),
   v.check(({ index, of }) => index <= of),
 );
 
-const sizes = ["nodes", "replication", "concurrency", "rate_per_s", "time_limit_ms"] as const;
+const sizeOptions = ["nodes", "replication", "concurrency", "rate_per_s", "time_limit_ms"] as const;
 
+/** A field that is null or absent is taken from the plan. */
 export const cellSchema = v.object({
   workload: v.nullable(text),
   nemesis: v.nullable(text),
@@ -29,16 +34,16 @@ export const cellSchema = v.object({
   on: v.exactOptional(text),
   /** Index of the base plan among the campaign's plans. */
   entry: v.exactOptional(runNumber),
-  /** Which canary this run has. */
+  /** The canary of this run, which then falsifies some answers. */
   canary: v.exactOptional(v.picklist(canaryNames)),
   /** Only a hunt on real nodes varies the size and the load. */
-  ...v.entriesFromList(sizes, v.exactOptional(number)),
+  ...v.entriesFromList(sizeOptions, v.exactOptional(number)),
 });
 
-/** What varies from run to run; each is given to `minos run` as flags. */
+/** One run of a campaign: the options in which it differs from its plan. `minos run` gets them as flags. */
 export type Cell = Readonly<v.InferOutput<typeof cellSchema>>;
 
-/** `register standard bug=M14 seed 3`. */
+/** Names a run, as in `register standard bug=M14 seed 3`. */
 export function cellTitle({ workload, nemesis, settings, on, nodes, seed, canary }: Cell): string {
   const named = Object.entries({ on, nodes, seed, canary }).flatMap(([name, value]) =>
     value == null ? [] : `${name} ${value}`,
@@ -46,30 +51,33 @@ export function cellTitle({ workload, nemesis, settings, on, nodes, seed, canary
   return [workload, nemesis, settings, ...named].filter((part) => part !== null).join(" ") || "default plan";
 }
 
-export function cellFlags(cell: Cell, given: readonly string[] = []): readonly string[] {
-  return (["workload", "nemesis", ...sizes, "settings", "seed", "on", "canary"] as const).flatMap((name) => {
+/** The arguments of `minos run` for a cell, without the flags that `existingArgs` already has. */
+export function cellFlags(cell: Cell, existingArgs: readonly string[] = []): readonly string[] {
+  return (["workload", "nemesis", ...sizeOptions, "settings", "seed", "on", "canary"] as const).flatMap((name) => {
     const { flag, type } = optionNamed(name);
     const value = cell[name];
-    return value == null || given.includes(`--${flag}`) ? [] : [`--${flag}`, type.format(value)];
+    return value == null || existingArgs.includes(`--${flag}`) ? [] : [`--${flag}`, type.format(value)];
   });
 }
 
 const campaignSchema = v.object({
   kind: v.literal("campaign"),
   name: text,
+  /** How many runs there are, without those of the canaries. */
   runs: runNumber,
-  /** The runs of the canary come last. `runs` does not count them. */
+  /** One cell for each run. The runs of the canaries come last, after the first `runs` cells. */
   cells: list(cellSchema),
-  /** Null: the campaign has no canary. */
+  /** The canaries that no workload allows, each with the reason. Null if the campaign has no canaries. */
   canaries_not_applicable: v.nullable(list(v.object({ canary: v.picklist(canaryNames), why: text }))),
+  /** The content of a plan file for each matrix. `Cell.entry` is an index into this list. */
   plans: list(v.record(text, v.unknown())),
-  /** The options that every run gets, by their names in camel case. */
+  /** The command-line options that every run gets, by their names in camel case, such as `{ timeLimit: "20s" }`. */
   words: v.record(text, text),
   /** The system's build. Resuming with another build would mix results. */
   build: v.nullable(text),
 });
 
-/** What the options of a hunt say about each of its runs. */
+/** The load of a hunt: the options that hold for all of its runs. */
 export const loadSchema = v.object({
   system: text,
   timeLimitMs: v.optional(number),
@@ -78,7 +86,7 @@ export const loadSchema = v.object({
   consistency: v.optional(text),
   settings: v.optional(text),
   knownBugs: v.optional(text),
-  /** Takes the place of `system`. Only a program has the fields below. */
+  /** The path of a Maelstrom program, which takes the place of `system`. Only a program has the fields below. */
   program: v.optional(text),
   nodes: v.optional(number),
   concurrency: v.optional(v.union([number, text])),
@@ -89,16 +97,17 @@ export const loadSchema = v.object({
 const huntSchema = v.object({
   kind: v.literal("hunt"),
   name: text,
-  /** Null: until the time is up. */
+  /** The most runs to make, or null to go on until the time is up. */
   runs: v.nullable(runNumber),
   first_seed: runNumber,
+  /** Whether the hunt goes on after its first violation. */
   keep_going: v.boolean(),
-  /** A valid run with fewer answered operations or confirmed faults is inconclusive. */
+  /** A valid run with fewer answered operations or confirmed faults than these counts as inconclusive. */
   least: v.object({ completed: number, faults: number }),
   load: loadSchema,
-  /** The options that give a hunt this load. */
+  /** The load as command-line arguments, for the commands that repeat a run. */
   load_words: list(text),
-  /** Only a hunt on real nodes has them: the options that every run gets, as in a campaign. */
+  /** The command-line options that every run gets, as in a campaign. Only a hunt on real nodes has them. */
   words: v.exactOptional(v.record(text, text)),
   build: v.nullable(text),
 });
@@ -110,23 +119,23 @@ export const headerSchema = v.object({
   version: v.literal(recordVersion),
   work: v.variant("kind", [campaignSchema, huntSchema]),
   began: v.pipe(text, v.isoTimestamp()),
-  /** How many parts the runs are divided into; null: they are not. */
-  shards: v.nullable(whole(1, maxShards)),
-  /** The part that this folder holds; null: all. */
+  /** How many shards the runs are divided into, or null if they are not divided. */
+  shards: v.nullable(integerBetween(1, maxShards)),
+  /** The shard that this folder holds, or null if it holds all runs. */
   shard: v.nullable(shardSchema),
-  /** The runs in the order in which shards get them; null: by their numbers. */
+  /** The runs in the order in which they are dealt out to the shards, like cards. Null deals them by their numbers. */
   deal: v.nullable(list(runNumber)),
-  /** The limit of the working time. */
+  /** The limit of the working time, or null for none. */
   time_ms: v.nullable(number),
-  /** Null: as many runs at a time as the machine has room for. */
-  parallel: v.nullable(whole(1, 2 ** 20)),
+  /** How many runs are made at a time, or null for as many as the machine has room for. */
+  parallel: v.nullable(integerBetween(1, 2 ** 20)),
 });
 
 export type Header = Readonly<v.InferOutput<typeof headerSchema>>;
 export type CampaignWork = Readonly<v.InferOutput<typeof campaignSchema>>;
 export type HuntWork = Readonly<v.InferOutput<typeof huntSchema>>;
 
-/** Equal for equal runs, options, builds and numbers of shards. Only such results add up. */
+/** A hash that is equal for equal runs, options, builds and numbers of shards. Only such results may be added up. */
 export const hashOf = ({ work, shards }: Pick<Header, "work" | "shards">): string =>
   createHash("sha256")
     // Each machine draws its own placeholders for secrets.
@@ -134,7 +143,7 @@ export const hashOf = ({ work, shards }: Pick<Header, "work" | "shards">): strin
     .digest("hex")
     .slice(0, 16);
 
-/** Whether several workers share the folder. */
+/** Whether the folder is that of a job: it holds all shards, and their workers share it. */
 export const isJob = ({ shards, shard }: Header): boolean => shards !== null && shard === null;
 
 /** Whether the runs are those of a hunt in virtual time: many, brief, and without folders. */
@@ -143,11 +152,11 @@ export const isSimulatedHunt = ({ work }: Header): boolean => work.kind === "hun
 /** Whether the run belongs to the canary. */
 export const isCanaryRun = ({ work }: Header, run: number): boolean => work.kind === "campaign" && run >= work.runs;
 
-/** The runs of a shard, or all, in the order in which they start. It may be endless. */
+/** The numbers of a shard's runs, or of all runs for null, in the order in which they start. For a hunt, they may be endless. */
 export function* runsOf({ work, deal }: Header, shard: Shard | null): Generator<number> {
   const { index, of } = shard ?? { index: 1, of: 1 };
   for (let turn = index - 1; turn < (work.runs ?? Infinity); turn += of) yield deal?.[turn] ?? turn;
-  // The first shard runs the canary.
+  // The first shard also makes the runs of the canaries.
   if (work.kind === "campaign" && index === 1) yield* [...work.cells.keys()].slice(work.runs);
 }
 
@@ -157,7 +166,7 @@ export function shardsOf(header: Header): (run: number) => number {
   return (run) => (isCanaryRun(header, run) ? 1 : shardAt(turns.get(run) ?? run, header.shards ?? 1));
 }
 
-/** What tells a run from the others, as far as that is known before the first one starts. */
+/** The cell of a run, as far as the header knows it. What a hunt on real nodes draws later is in `Tally.cellOf`. */
 export function cellOf({ work }: Header, run: number): Cell {
   if (work.kind === "hunt") return { workload: null, nemesis: null, settings: null, seed: work.first_seed + run };
   const cell = work.cells[run];

@@ -1,5 +1,5 @@
-// The result of one run takes about 10 KB. So a large campaign keeps only a brief of each, and its
-// summary lists only some runs. The folder of each run still has everything.
+// Keeps a large campaign small in memory and on disk. The result of one run takes about 10 KB, so the record of a large
+// campaign keeps only some fields of each, and its summary lists only some runs. Each run's own folder still has everything.
 import { grouped, runnerStrain, strengthOf } from "../../checker/index.js";
 import { exitCodes } from "../../run/index.js";
 import { exitLabels, labelOf, seenOf, type RunSummary } from "../batch/run-summary.js";
@@ -22,30 +22,47 @@ export function keptOf(header: Header, run: number, result: RunSummary): RunSumm
   return {
     ...(Object.fromEntries(Object.entries(result).filter(([name]) => briefFields.has(name))) as RunSummary),
     violations: (result.violations ?? []).map(seenOf),
-    // These measures show that a run was starved.
+    // Of all measures of test strength, keep only those that show that the run was starved.
     strength: strengthOf(result).filter((measure) => runnerStrain([measure]) > 1),
   };
 }
 
-/** The first runs of each result but "valid", and the first run of each fingerprint. */
+/** The rows that a large campaign lists: the first ones of each result but "valid", and the first of each fingerprint. */
 export function listedOfLarge(rows: readonly SummaryRow[]): readonly SummaryRow[] {
-  const times = new Map<number | string, number>();
-  const count = (key: number | string): number => times.set(key, (times.get(key) ?? 0) + 1).get(key) ?? 0;
+  const timesSeen = new Map<string, number>();
+  const countAnother = (key: string): number => {
+    const times = (timesSeen.get(key) ?? 0) + 1;
+    timesSeen.set(key, times);
+    return times;
+  };
+
   return rows.filter(({ exit_code: code, violations = [] }) => {
     if (code === null || code === exitCodes.valid) return false;
-    const unseen = violations.filter(({ fingerprint }) => count(fingerprint) === 1);
-    return count(labelOf({ exit_code: code, violations })) <= maxListed || unseen.length > 0;
+    const newViolations = violations.filter(({ fingerprint }) => countAnother(fingerprint) === 1);
+    const rankInLabel = countAnother(labelOf({ exit_code: code, violations }));
+    return rankInLabel <= maxListed || newViolations.length > 0;
   });
 }
 
-/** How the runs that differ only in their seeds have ended. */
-export function combinationsOf(rows: readonly SummaryRow[]) {
+/** The runs of a campaign that differ only in their seeds. */
+export interface Combination extends Pick<SummaryRow, "workload" | "nemesis" | "settings" | "on"> {
+  /** How many of these runs have each result, such as `{ valid: 98, violation: 2 }`. */
+  readonly counts: Readonly<Record<string, number>>;
+}
+
+export function combinationsOf(rows: readonly SummaryRow[]): readonly Combination[] {
   const groups = grouped(rows, ({ workload, nemesis, settings, on }) =>
     JSON.stringify([workload, nemesis, settings, on]),
   );
-  return [...groups.values()].flatMap((own) => {
-    const states = grouped(own, ({ exit_code: code }) => (code === null ? "not run" : exitLabels[code]));
-    const counts = Object.fromEntries([...states].map(([state, { length }]) => [state, length]));
-    return own.slice(0, 1).map(({ workload, nemesis, settings, on }) => ({ workload, nemesis, settings, on, counts }));
-  });
+
+  const combinations: Combination[] = [];
+  for (const sameRows of groups.values()) {
+    const [first] = sameRows;
+    if (first === undefined) continue;
+    const byResult = grouped(sameRows, ({ exit_code: code }) => (code === null ? "not run" : exitLabels[code]));
+    const counts = Object.fromEntries([...byResult].map(([result, { length }]) => [result, length]));
+    const { workload, nemesis, settings, on } = first;
+    combinations.push({ workload, nemesis, settings, on, counts });
+  }
+  return combinations;
 }

@@ -1,5 +1,9 @@
-// The record of a session: a JSON line for the runs that started or ended since the line before.
-// A campaign or a hunt resumes from its records after any crash.
+// Writes and reads records. A record is the append-only log of one session, that is, of one process that makes runs of a
+// campaign or a hunt. Each of its JSON lines lists the runs that have started or ended since the line before, and is
+// synced at once. After any crash, a new session reads all records into a `Tally`, and makes the runs that are missing.
+//
+// A simulated hunt ends many runs in a second. So the valid runs of a hunt are stored in a short form, and are collected
+// for up to a second before their line is written.
 import { closeSync, fsyncSync, openSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -30,8 +34,8 @@ const untested = v.optional(
 );
 const staleness = v.object({ bins: v.array(v.object({ falsified: number, caught: number })) });
 
-/** The fields of a run's verdict or output that summaries rely on. */
-export const runSchema = (more: v.ObjectEntries): v.GenericSchema =>
+/** Checks the fields of a run's verdict or JSON output that summaries rely on. */
+export const runSchema = (extraFields: v.ObjectEntries): v.GenericSchema =>
   v.pipe(
     v.looseObject({
       valid: v.optional(validitySchema),
@@ -48,7 +52,7 @@ export const runSchema = (more: v.ObjectEntries): v.GenericSchema =>
       sizes: v.optional(v.object(v.entriesFromList(sizeNames, number))),
       states: v.optional(v.array(text)),
       not_tested: untested,
-      ...more,
+      ...extraFields,
     }),
     v.check((document) => v.is(withKnownMeasures, document)),
   );
@@ -57,12 +61,15 @@ const exitCodeSchema = v.picklist(Object.values(exitCodes));
 const resultSchema = runSchema({ exit_code: exitCodeSchema, duration_ms: number, summary: text });
 
 const lineSchema = v.object({
+  /** The wall time and the processor time since the previous line. */
   elapsed_ms: number,
   processor_ms: number,
   started: v.array(v.object({ run: runNumber, pid: v.pipe(number, v.integer(), v.minValue(1)) })),
+  /** What a hunt on real nodes has drawn for these runs. */
   drawn: v.optional(v.array(v.object({ run: runNumber, cell: cellSchema }))),
+  /** A result that is not `final`, such as that of an interrupted run, is replaced when the run is made again. */
   ended: v.array(v.object({ run: runNumber, final: v.boolean(), result: resultSchema })),
-  /** The valid runs of a hunt: number, sizes, and the protocol states that were still rare. */
+  /** The valid runs of a hunt in short: the run, its sizes in the order of `sizeNames`, and its states that were still rare. */
   valid: v.array(v.tuple([runNumber, v.pipe(v.array(number), v.length(sizeNames.length)), v.array(text)])),
   /** What no valid run so far has tested. Only a line that changes this list has it. */
   not_tested: untested,
@@ -76,66 +83,84 @@ type Line = Omit<v.InferOutput<typeof lineSchema>, "ended" | "not_tested"> & {
 const emptyLine = (): Line => ({ elapsed_ms: 0, processor_ms: 0, started: [], ended: [], valid: [] });
 
 /**
- * Reads the sound lines of a record, without a last line that is torn or still being written. If
- * anything else is unreadable, it adds a sentence to `damaged`.
+ * Reads the intact lines of a record. A last line without a line break is torn or still being written, and is ignored.
+ * If anything else is unreadable, a sentence about it is added to `damaged`.
  */
 function* linesOf(path: string, damaged: string[]): Generator<Line> {
   if (statSync(path, { throwIfNoEntry: false })?.size === 0) return;
-  const whole = orDamage(() => readStoredText(path, maxBytesOf.text));
-  if (whole instanceof DamagedFile) return void damaged.push(whole.message);
-  const wrong: number[] = [];
-  for (const [at, line] of whole.split("\n").slice(0, -1).entries()) {
+  const content = orDamage(() => readStoredText(path, maxBytesOf.text));
+  if (content instanceof DamagedFile) {
+    damaged.push(content.message);
+    return;
+  }
+
+  const damagedLines: number[] = [];
+  for (const [index, line] of content.split("\n").slice(0, -1).entries()) {
     const { success, output } = v.safeParse(v.pipe(text, v.parseJson()), line);
     if (success && v.is(lineSchema, output)) yield output as Line;
-    else wrong.push(at + 1);
+    else damagedLines.push(index + 1);
   }
-  const more = wrong.length > 1 ? ` and ${wrong.length - 1} more` : "";
-  if (wrong.length > 0) damaged.push(`${path} is damaged in line ${wrong[0]}${more}`);
+
+  const more = damagedLines.length > 1 ? ` and ${damagedLines.length - 1} more` : "";
+  if (damagedLines.length > 0) damaged.push(`${path} is damaged in line ${damagedLines[0]}${more}`);
 }
 
-/** Adds up the records of one shard, or all, in some folders of the same work. Throws DamagedFile for a record of other work. */
+/**
+ * Adds up the records of one shard, or of all for null, in folders that hold the same work.
+ * Throws DamagedFile for a record of other work.
+ */
 export function tallyOf(header: Header, folders: readonly BatchFolder[], shard: Shard | null): Tally {
   const tally = new Tally(header, shard);
-  for (const folder of folders)
-    for (const path of folder.records(shard))
-      for (const line of linesOf(path, tally.damaged)) {
-        for (const { run, cell } of line.drawn ?? []) tally.drawn.set(run, cell);
-        for (const { run, pid } of line.started) tally.started(run, pid);
-        for (const { run, final, result } of line.ended) tally.ended(run, movedTo(folder.directory, result), final);
-        if (line.not_tested !== undefined) tally.notTested = untestedInBoth(tally.notTested, line.not_tested);
-        for (const [run, figures, states] of line.valid) {
-          const sizes = Object.fromEntries(sizeNames.map((name, at) => [name, figures[at]])) as Sizes;
-          tally.ended(run, { ...bareRun(exitCodes.valid), sizes, states }, true);
-        }
-        tally.spend(line.elapsed_ms, line.processor_ms);
-      }
+  for (const folder of folders) {
+    for (const path of folder.records(shard)) {
+      for (const line of linesOf(path, tally.damaged)) addLine(tally, line, folder);
+    }
+  }
   return tally;
+}
+
+function addLine(tally: Tally, line: Line, folder: BatchFolder): void {
+  for (const { run, cell } of line.drawn ?? []) tally.drawn.set(run, cell);
+  for (const { run, pid } of line.started) tally.started(run, pid);
+  for (const { run, final, result } of line.ended) tally.ended(run, movedTo(folder.directory, result), final);
+  if (line.not_tested !== undefined) tally.notTested = untestedInBoth(tally.notTested, line.not_tested);
+
+  for (const [run, figures, states] of line.valid) {
+    const sizes = Object.fromEntries(sizeNames.map((name, index) => [name, figures[index]])) as Sizes;
+    tally.ended(run, { ...bareRun(exitCodes.valid), sizes, states }, true);
+  }
+  tally.spend(line.elapsed_ms, line.processor_ms);
 }
 
 /** Points a run's paths into the campaign's folder, which each machine may see at another path. */
 export function movedTo(campaignFolder: string, result: RunSummary): RunSummary {
-  const before = result["directory"];
-  if (typeof before !== "string") return result;
-  const now = join(campaignFolder, ...before.split(/[/\\]/).slice(-2));
+  const recordedFolder = result["directory"];
+  if (typeof recordedFolder !== "string") return result;
+
+  // The last two parts of the path are the run's name and its timestamp.
+  const localFolder = join(campaignFolder, ...recordedFolder.split(/[/\\]/).slice(-2));
   const paths = ["directory", "report", "history"].flatMap((field) => {
     const path = result[field];
-    return typeof path === "string" && path.startsWith(before) ? [[field, now + path.slice(before.length)]] : [];
+    return typeof path === "string" && path.startsWith(recordedFolder)
+      ? [[field, localFolder + path.slice(recordedFolder.length)]]
+      : [];
   });
   return { ...result, ...(Object.fromEntries(paths) as object) };
 }
 
-/** A kill loses the valid runs that a hunt made in this last period. A resume makes them again. */
+/** How long the valid runs of a hunt may wait for their line. A kill loses them, and a resume makes them again. */
 const writeEveryMs = 1_000;
 
+/** The record of the current session. Each event goes both into the file and into the tally. */
 export class BatchRecord {
   /** All results so far: those of earlier sessions, and those that this one adds. */
   readonly tally: Tally;
   readonly header: Header;
   #descriptor: number | null = null;
   #line = emptyLine();
-  #counted = { atMs: performance.now(), cpu: process.cpuUsage() };
+  #lastWrite = { atMs: performance.now(), cpu: process.cpuUsage() };
 
-  /** `shard` is the part that this session works on; null: all. Throws DamagedFile. */
+  /** `shard` is the part that this session works on, or null for all runs. Reads the earlier records. Throws DamagedFile. */
   constructor(
     readonly folder: BatchFolder,
     readonly shard: Shard | null = folder.header.shard,
@@ -151,14 +176,15 @@ export class BatchRecord {
 
   /** Starts the clock of the working time. */
   begin(): void {
-    this.#counted = { atMs: performance.now(), cpu: process.cpuUsage() };
+    this.#lastWrite = { atMs: performance.now(), cpu: process.cpuUsage() };
     this.#write();
   }
 
-  /** The draw reaches the disk with the start of its run. */
+  /** Notes what a hunt on real nodes has drawn for a run. This reaches the disk when the run starts. */
   drew(run: number, cell: Cell): void {
     this.tally.drawn.set(run, cell);
-    (this.#line.drawn ??= []).push({ run, cell });
+    this.#line.drawn ??= [];
+    this.#line.drawn.push({ run, cell });
   }
 
   started(run: number, pid: number): void {
@@ -168,21 +194,26 @@ export class BatchRecord {
   }
 
   /** Returns when the result is on the disk, unless it is a valid run of a hunt. */
-  ended(run: number, whole: RunSummary, final: boolean): void {
-    const result = keptOf(this.header, run, whole);
+  ended(run: number, fullResult: RunSummary, final: boolean): void {
+    const result = keptOf(this.header, run, fullResult);
     this.tally.ended(run, result, final);
-    // Neither a hunt nor a large campaign keeps this list for each run.
-    if (whole.exit_code === exitCodes.valid && whole.not_tested !== undefined) {
-      const left = untestedInBoth(this.tally.notTested, whole.not_tested);
-      if (!isDeepStrictEqual(left, this.tally.notTested)) this.tally.notTested = this.#line.not_tested = left;
+
+    // Neither a hunt nor a large campaign keeps the list of what is not tested for each run, so keep its intersection.
+    if (fullResult.exit_code === exitCodes.valid && fullResult.not_tested !== undefined) {
+      const stillUntested = untestedInBoth(this.tally.notTested, fullResult.not_tested);
+      if (!isDeepStrictEqual(stillUntested, this.tally.notTested)) {
+        this.tally.notTested = stillUntested;
+        this.#line.not_tested = stillUntested;
+      }
     }
-    // Summaries ask only whether a state was seen never, once or more often.
+
+    // Summaries ask only whether a state was seen never, once or more often. So its third sighting need not be stored.
     const states = result.states?.filter((state) => this.tally.timesSeen(state) <= 2);
     const { sizes } = result;
     const isBrief = this.header.work.kind === "hunt" && sizes !== undefined && result.exit_code === exitCodes.valid;
     if (isBrief) this.#line.valid.push([run, sizeNames.map((name) => sizes[name]), states ?? []]);
     else this.#line.ended.push({ run, final, result: states === undefined ? result : { ...result, states } });
-    if (!isBrief || performance.now() - this.#counted.atMs >= writeEveryMs) this.#write();
+    if (!isBrief || performance.now() - this.#lastWrite.atMs >= writeEveryMs) this.#write();
   }
 
   /** Writes what is left. Later results go to a new record. */
@@ -192,21 +223,24 @@ export class BatchRecord {
     this.#descriptor = null;
   }
 
+  /** Appends the pending line and syncs it. Returns the descriptor of the record, which stays open. */
   #write(): number {
-    const { user, system } = process.cpuUsage(this.#counted.cpu);
+    const { user, system } = process.cpuUsage(this.#lastWrite.cpu);
     const times = {
-      elapsed_ms: Math.round(performance.now() - this.#counted.atMs),
+      elapsed_ms: Math.round(performance.now() - this.#lastWrite.atMs),
       processor_ms: Math.round((user + system) / 1000),
     };
-    this.#counted = { atMs: performance.now(), cpu: process.cpuUsage() };
+    this.#lastWrite = { atMs: performance.now(), cpu: process.cpuUsage() };
     this.tally.spend(times.elapsed_ms, times.processor_ms);
+
     const line = `${JSON.stringify(maskedValue({ ...this.#line, ...times }))}\n`;
     this.#line = emptyLine();
     const descriptor = this.#descriptor ?? openSync(this.folder.newRecord(this.shard), "a");
-    // A full disk can tear the line. Nothing may follow it in this file.
+    // A full disk can tear the line, and nothing may follow a torn line. If the write throws, the next one opens a new file.
     this.#descriptor = null;
     writeFileSync(descriptor, line);
     fsyncSync(descriptor);
-    return (this.#descriptor = descriptor);
+    this.#descriptor = descriptor;
+    return descriptor;
   }
 }

@@ -1,4 +1,8 @@
-// A session makes the runs that its record lacks. A new campaign or hunt is the case of no records.
+// A session is one process's turn at a campaign or a hunt: it makes the runs that the records lack, and records them.
+// A first start, a resume and a worker of a job are all sessions. They differ only in which records are already there.
+//
+// A session stops early when the time is up, when a hunt has found a violation, or when runs keep failing without
+// a verdict, which would waste the rest of the time.
 import { join } from "node:path";
 import { UsageError } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
@@ -12,9 +16,9 @@ import type { BatchRecord } from "./record.js";
 
 /** How a campaign or a hunt makes its runs. */
 export interface Runner {
-  /** Null: the time that is left has no room for a run that could show anything. */
+  /** The request for a run, or null if the time that is left is too short for a run that could show anything. */
   requestOf(run: number, leftMs: number): RunRequest | null;
-  /** Whether a result stays. If not, the next session repeats its run. */
+  /** Whether a result is kept for good. If not, the next session repeats its run. */
   isFinal(run: number, result: RunSummary, interrupted: boolean): boolean;
   /** Called when a run has ended. Returns the result that counts. */
   collect?(run: number, result: RunSummary): RunSummary;
@@ -25,7 +29,10 @@ export interface Runner {
 export interface Session extends Pick<BatchOptions<unknown>, "workers" | "executable"> {
   readonly record: BatchRecord;
   readonly runner: Runner;
-  /** No run starts after this value of `performance.now()`, and a simulated hunt ends then. The canary has no limit. */
+  /**
+   * No run starts after this value of `performance.now()`, except those of canaries. A simulated hunt also drops the
+   * runs that are under way then.
+   */
   readonly untilMs: number;
 }
 
@@ -33,12 +40,14 @@ export interface SessionObserver {
   readonly signal: AbortSignal;
   onStart?(run: number): void;
   onEnd?(run: number, result: RunSummary): void;
+  /** Receives a run's lines about nodes that it has paused at a violation, for the user to inspect. */
   onFrozen?(run: number, line: string): void;
 }
 
+/** The reason for stopping that callers may compare with. */
 export const timeIsUp = "the time is up";
 /** This many consecutive runs without a verdict point to a broken machine. */
-const failuresInARow = 3;
+const maxFailuresInARow = 3;
 
 /** Whether the run failed for a cause that is outside of Minos and that another seed does not remove. */
 const isHopeless = ({ valid, error, unknown = [] }: RunSummary): boolean =>
@@ -64,7 +73,10 @@ export function assertSameBuild({ work }: Header, build: string | null): void {
 const hasFound = ({ header: { work }, tally }: BatchRecord): boolean =>
   work.kind === "hunt" && !work.keep_going && tally.counts[exitCodes.violation] > tally.accepted;
 
-/** The runs that a session has to make. A worker leaves its starved runs to the last step of its job. */
+/**
+ * The runs that a session has to make. A worker leaves its starved runs (those on a machine that was too busy for
+ * a verdict) to the last step of its job.
+ */
 export function* openRuns(record: BatchRecord): Generator<number> {
   if (hasFound(record)) return;
   for (const run of runsOf(record.header, record.shard)) {
@@ -92,48 +104,62 @@ export async function performRuns(
   const leftMs = Math.ceil(Math.max(0, Math.min(untilMs - performance.now(), longestTimerMs)));
   let stopped: string | null = null;
   let failures = 0;
-  /** Runs that differ only in their seeds are of one kind. Says whether a run of it came to a verdict. */
-  const works = new Map<string, boolean>();
+
+  /**
+   * Runs that differ only in their seeds are of one kind. A kind maps to true once one of its runs has ended properly,
+   * and to false once it is given up, so that its other seeds are not tried.
+   */
+  const kindGivesVerdicts = new Map<string, boolean>();
   const kindOf = (run: number): string => JSON.stringify({ ...cellOf(record.header, run), seed: null });
-  const isGivenUp = (run: number): boolean => works.get(kindOf(run)) === false;
-  const take = (run: number, result: RunSummary): void => {
+  const isGivenUp = (run: number): boolean => kindGivesVerdicts.get(kindOf(run)) === false;
+
+  const recordResult = (run: number, result: RunSummary): void => {
     const final = runner.isFinal(run, result, signal.aborted);
     record.ended(run, result, final);
     onEnd?.(run, result);
+
     const hasFailed = result.error !== undefined || result.exit_code >= exitCodes.usage;
-    // A simulation would meet the same error in thousands of seeds. A real node may fail to boot just once, and
-    // a hunt on real nodes draws another kind for its next run.
-    const givesUp = isHunt ? isSimulated && hasFailed : isHopeless(result) && !works.has(kindOf(run));
-    if (givesUp) works.set(kindOf(run), false);
-    else if (!hasFailed && !isHopeless(result)) works.set(kindOf(run), true);
+    // A campaign gives up a kind whose first run is hopeless. A simulated hunt gives up at any failure, because it would
+    // meet the same error in thousands of seeds. A hunt on real nodes never does: a node may fail to boot just once, and
+    // the next run is of another kind anyway.
+    const givesUp = isHunt ? isSimulated && hasFailed : isHopeless(result) && !kindGivesVerdicts.has(kindOf(run));
+    if (givesUp) kindGivesVerdicts.set(kindOf(run), false);
+    else if (!hasFailed && !isHopeless(result)) kindGivesVerdicts.set(kindOf(run), true);
+
     const isWasted = (!final || (isHunt && !isSimulated)) && (hasFailed || isHopeless(result));
     failures = isWasted && !isGivenUp(run) ? failures + 1 : 0;
-    if (failures >= failuresInARow) stopped ??= `${failures} runs in a row came to no verdict`;
+    if (failures >= maxFailuresInARow) stopped ??= `${failures} runs in a row came to no verdict`;
   };
-  /** A user's system takes part in drawing a plan. Its error costs only that run. */
+
+  /** A list of no or one request. A user's system takes part in drawing a plan, and its error costs only that run. */
   const requestOf = (run: number): readonly RunRequest[] => {
     try {
       const request = runner.requestOf(run, untilMs - performance.now());
       if (request === null) stopped ??= timeIsUp;
       return request === null ? [] : [request];
     } catch (thrown) {
-      take(run, { ...summaryOfError(thrown), duration_ms: 0 });
+      recordResult(run, { ...summaryOfError(thrown), duration_ms: 0 });
       return [];
     }
   };
+
   function* requests() {
     for (const run of runs) {
       const isLimited = !isCanaryRun(record.header, run);
       if (isLimited && performance.now() >= untilMs) stopped ??= timeIsUp;
-      if (!isGivenUp(run) && (stopped === null || !isLimited))
-        yield* requestOf(run).map((request) => ({ ...request, run }));
+      const mayStart = !isGivenUp(run) && (stopped === null || !isLimited);
+      if (mayStart) yield* requestOf(run).map((request) => ({ ...request, run }));
+      // A campaign skips to its other kinds and its canaries. The runs of a hunt may be endless.
       else if (isHunt) return;
     }
   }
+
   // A simulated hunt does not wait for its runs at the end, so a seed that hangs cannot hold it.
   const cutOff = isSimulated ? AbortSignal.timeout(leftMs) : null;
-  cutOff?.addEventListener("abort", () => (stopped ??= timeIsUp));
-  for await (const [{ run }, made] of batch(requests(), {
+  cutOff?.addEventListener("abort", () => {
+    stopped ??= timeIsUp;
+  });
+  for await (const [{ run }, summary] of batch(requests(), {
     ...options,
     signal: cutOff === null ? signal : AbortSignal.any([signal, cutOff]),
     onStart: ({ run }, pid) => {
@@ -142,27 +168,29 @@ export async function performRuns(
     },
     onFrozen: ({ run }, line) => onFrozen?.(run, line),
   })) {
-    take(run, runner.collect?.(run, made) ?? made);
+    recordResult(run, runner.collect?.(run, summary) ?? summary);
     if (hasFound(record) || (isHunt && isGivenUp(run))) break;
   }
+
   if (signal.aborted) return "interrupted";
-  const hasGivenUp = [...works.values()].includes(false);
+  const hasGivenUp = [...kindGivesVerdicts.values()].includes(false);
   return stopped ?? (hasGivenUp ? "a run came to no verdict, and other seeds may fail for the same cause" : null);
 }
 
-/** A shard whose runs crash is given up in this attempt, so that the last step need not wait for it. */
-const lastAttempt = 3;
+/** After this many sessions, a shard whose runs keep crashing is given up, so that the last step need not wait for it. */
+const maxAttemptsOfShard = 3;
 
-/** Whether another start of this worker is of no use. */
+/** Whether this worker's shard can be closed, because another start of the worker would make no further run. */
 export function isShardDone(record: BatchRecord, stopped: string | null): boolean {
-  if (record.folder.records(record.shard).length >= lastAttempt) return true;
+  if (record.folder.records(record.shard).length >= maxAttemptsOfShard) return true;
   for (const run of openRuns(record)) if (stopped !== timeIsUp || isCanaryRun(record.header, run)) return false;
   return true;
 }
 
 /**
- * A starved run says nothing about the system, so it is repeated: by the last step of a job, or at the end of a
- * campaign. `skipRepeated` keeps only those without a second result; an aborted repeat is none.
+ * The runs to repeat because the machine was too busy for a verdict. Such a run says nothing about the system, so the
+ * last step of a job, or the end of a campaign, makes it again. With `skipRepeated`, a run that has been repeated once
+ * is left out, unless that repeat was interrupted.
  */
 export function starvedRuns(record: BatchRecord, { skipRepeated = false } = {}): readonly number[] {
   // A hunt promises no single run, and draws the next one instead.

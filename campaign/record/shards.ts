@@ -1,7 +1,8 @@
-// Shards: the parts of a campaign or a hunt that different workers make.
+// Shards are the parts of a campaign or a hunt that different workers make. `--shard 2/4` is the second of four.
+// The runs are dealt out in turn, so each worker can tell its own runs without talking to the others.
 import { UsageError } from "../../common/index.js";
 
-/** One of n parts, counted from 1. */
+/** The shard `index` of `of` shards, counted from 1. */
 export interface Shard {
   readonly index: number;
   readonly of: number;
@@ -17,7 +18,7 @@ export const shardAt = (turn: number, of: number): number => (turn % of) + 1;
 export const shardSize = (runs: number, { index, of }: Shard): number => Math.floor((runs - index) / of) + 1;
 
 /** The numbers of all shards. */
-export const allShards = (of: number): readonly number[] => Array.from({ length: of }, (_, at) => at + 1);
+export const allShards = (of: number): readonly number[] => Array.from({ length: of }, (_, index) => index + 1);
 
 /** Parses `2/4`. Throws UsageError, also if a shard would get none of the runs. */
 export function parseShard(text: string | undefined, runs: number): Shard | null {
@@ -34,9 +35,10 @@ export function parseShard(text: string | undefined, runs: number): Shard | null
 
 /** `Missing shards: 3, 7..9.` for ascending numbers; empty if there are none. */
 export function describeMissingShards(missing: readonly number[]): string {
-  const ranges = missing.flatMap((index, at) => {
-    if (missing[at - 1] !== index - 1) return [`, ${index}`];
-    return missing[at + 1] === index + 1 ? [] : [`..${index}`];
+  // Each number starts a range, ends one, or lies inside one and is left out.
+  const ranges = missing.flatMap((shard, position) => {
+    if (missing[position - 1] !== shard - 1) return [`, ${shard}`];
+    return missing[position + 1] === shard + 1 ? [] : [`..${shard}`];
   });
   return missing.length === 0 ? "" : `Missing shards: ${ranges.join("").slice(2)}.`;
 }

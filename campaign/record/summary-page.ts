@@ -1,4 +1,4 @@
-// Turns a summary into its page.
+// Turns the summary of a campaign or a hunt into its HTML page. `reports/` draws the page; this file prepares its data.
 import { relative, resolve } from "node:path";
 import { strengthOf } from "../../checker/index.js";
 import { campaignPage, type CampaignPageRun } from "../../reports/index.js";
@@ -19,6 +19,7 @@ export function summaryPage(summary: Summary, directory: string, live = false): 
     summary.damaged.length === 0 ? "" : `Damaged records: ${summary.damaged.length}.`,
     stopped === null ? "" : `It was stopped: ${stopped}.`,
   ];
+
   return campaignPage({
     name: summary.name,
     valid: summary.valid,
@@ -26,39 +27,53 @@ export function summaryPage(summary: Summary, directory: string, live = false): 
     headline: sentences.filter(Boolean).join(" "),
     runs: summary.results.map((row) => pageRun(row, directory)),
     ...(listsAll ? {} : { allRuns: summary.runs }),
-    combinations: (combinations ?? []).map((one) => ({ ...placeOf(one), counts: one.counts })),
+    combinations: (combinations ?? []).map((combination) => ({
+      ...gridPositionOf(combination),
+      counts: combination.counts,
+    })),
     lines: confidenceLines(summary),
     canary: canary === null ? null : canaryRows(canary),
     live,
   });
 }
 
+/** The relative URL from the page in `directory` to a file. */
 const linkTo = (path: string | null | undefined, directory: string): string | null =>
   path == null ? null : relative(resolve(directory), path).split("\\").join("/");
 
-/** The place in the grid of workloads and faults. */
-function placeOf({ workload, nemesis, on, settings }: Pick<SummaryRow, "workload" | "nemesis" | "on" | "settings">) {
-  const where = [workload ?? "default", ...(settings === null ? [] : [settings]), ...(on === null ? [] : [`on ${on}`])];
-  return { row: where.join(" "), column: nemesis ?? "default" };
+/** The row and the column of a run in the page's grid, which has the workloads down and the nemeses across. */
+function gridPositionOf({
+  workload,
+  nemesis,
+  on,
+  settings,
+}: Pick<SummaryRow, "workload" | "nemesis" | "on" | "settings">) {
+  const rowParts = [
+    workload ?? "default",
+    ...(settings === null ? [] : [settings]),
+    ...(on === null ? [] : [`on ${on}`]),
+  ];
+  return { row: rowParts.join(" "), column: nemesis ?? "default" };
 }
 
 function pageRun(row: SummaryRow, directory: string): CampaignPageRun {
   const { run, title, settings, seed, exit_code: code, attempts, counts, again } = row;
   const state = code === null ? "not run" : exitLabels[code];
   const { ok = 0, fail = 0, info = 0 } = counts ?? {};
-  const attemptOf = (one: Pick<SummaryRow, "summary" | "duration_ms" | "report" | "machine">) => ({
-    detail: one.summary ?? "",
-    durationMs: one.duration_ms ?? 0,
-    link: linkTo(one.report, directory),
-    machine: one.machine ?? null,
+  const attemptOf = (attempt: Pick<SummaryRow, "summary" | "duration_ms" | "report" | "machine">) => ({
+    detail: attempt.summary ?? "",
+    durationMs: attempt.duration_ms ?? 0,
+    link: linkTo(attempt.report, directory),
+    machine: attempt.machine ?? null,
   });
+
   return {
     ...attemptOf(row),
     ...(state === "valid" ? { detail: "" } : {}),
     ...(again === undefined ? {} : { again: asTyped(again) }),
     run,
     title,
-    ...placeOf(row),
+    ...gridPositionOf(row),
     state,
     seed,
     settings,

@@ -1,24 +1,30 @@
-// The text of a summary, for the terminal and the page.
+// The sentences of a summary, for the terminal and the page. Besides the counts, they say how much a result without
+// violations is worth: what the runs have covered, and whether more of them would still reach anything new.
 import { topicsOf } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { coverageLines } from "./coverage.js";
 import { findLines } from "./finds.js";
 import { isMostlyBlind, type Summary } from "./summary.js";
-import type { Tally } from "./tally.js";
+import type { HuntFigures } from "./tally.js";
 
 /** Takes the place of "Valid" if the only violations are known bugs. */
 export const headingOf = ({ valid, accepted }: Summary) => (valid === true && accepted > 0 ? "Only known bugs" : null);
 
-/** `24 runs: 23 valid, 1 violation`. */
+/** The counts in one line, as in `24 runs: 23 valid, 1 violation`. */
 export function describeSummary({ runs, counts, starved, accepted, not_run: notRun }: Summary): string {
-  const apart = accepted === 0 ? counts : { ...counts, violation: (counts.violation ?? 0) - accepted, known: accepted };
-  const sum = Object.entries(apart).flatMap(([name, count]) =>
-    count === 0 ? [] : `${count} ${name}${name === "unknown" && starved > 0 ? ` (${starved} starved)` : ""}`,
-  );
-  return `${plural(runs, "run")}: ${[...sum, ...(notRun > 0 ? [`${notRun} not run`] : [])].join(", ") || "none has ended"}`;
+  // Runs that have only accepted known bugs are counted apart from the other violations.
+  const shown = accepted === 0 ? counts : { ...counts, violation: (counts.violation ?? 0) - accepted, known: accepted };
+
+  const parts: string[] = [];
+  for (const [label, count] of Object.entries(shown)) {
+    const note = label === "unknown" && starved > 0 ? ` (${starved} starved)` : "";
+    if (count !== 0) parts.push(`${count} ${label}${note}`);
+  }
+  if (notRun > 0) parts.push(`${notRun} not run`);
+  return `${plural(runs, "run")}: ${parts.join(", ") || "none has ended"}`;
 }
 
-/** A broken disk may damage thousands of records. `summary.json` names them all. */
+/** How many damaged records are named. A broken disk may damage thousands, and `summary.json` names them all. */
 const maxDamaged = 10;
 
 /** Names the damaged records, and says what to do. */
@@ -31,37 +37,52 @@ function damageLines({ damaged, kind }: Summary): readonly string[] {
   ];
 }
 
-const whole = (number: number): string => Math.round(number).toLocaleString("en-US");
+const formatCount = (number: number): string => Math.round(number).toLocaleString("en-US");
 
 /** How far a hunt has come, and whether it still finds new behaviour. */
-export function figuresLine(figures: ReturnType<Tally["figures"]>, isSimulated = true): string {
+export function figuresLine(figures: HuntFigures, isSimulated = true): string {
   const { simulated_ms: simulatedMs, elapsed_ms: elapsedMs, processor_ms: processorMs } = figures;
-  const chance = (figures.chance_of_news * 100).toFixed(figures.chance_of_news < 0.1 ? 1 : 0);
-  const speed = [
-    `${(simulatedMs / 3_600_000).toFixed(2)} simulated hours`,
-    `${whole(simulatedMs / (elapsedMs || 1))} simulated s/s (${whole(simulatedMs / (processorMs || 1))} per CPU)`,
-  ];
-  return [
-    ...(figures.void > 0 ? [`${figures.void} inconclusive`] : []),
-    ...(isSimulated ? speed : [`${whole(figures.faults)} faults`]),
-    ...(figures.states === 0 && simulatedMs > 0
-      ? []
-      : [`${whole(figures.states)} states`, `${chance} % chance of a new state per run`]),
-  ].join("  ");
+  const parts: string[] = [];
+  if (figures.void > 0) parts.push(`${figures.void} inconclusive`);
+
+  if (isSimulated) {
+    const speed = formatCount(simulatedMs / (elapsedMs || 1));
+    const speedPerCpu = formatCount(simulatedMs / (processorMs || 1));
+    parts.push(`${(simulatedMs / 3_600_000).toFixed(2)} simulated hours`);
+    parts.push(`${speed} simulated s/s (${speedPerCpu} per CPU)`);
+  } else {
+    parts.push(`${formatCount(figures.faults)} faults`);
+  }
+
+  // A system without a status has no states, however long it runs.
+  const lacksStates = figures.states === 0 && simulatedMs > 0;
+  if (!lacksStates) {
+    const percent = (figures.chance_of_news * 100).toFixed(figures.chance_of_news < 0.1 ? 1 : 0);
+    parts.push(`${formatCount(figures.states)} states`, `${percent} % chance of a new state per run`);
+  }
+  return parts.join("  ");
 }
 
-const bars = "▁▂▃▄▅▆▇█";
-/** Plots the distinct states. The last third of the time shows whether more of it would help, unless it had few runs. */
-function growthLines(series: readonly number[], chanceOfNewState: number): readonly string[] {
-  const [all = 0, before = 0] = [series.at(-1), series.at(-1 - series.length / 3)];
-  if (all === 0) return [];
-  const plot = series.map((count) => bars.charAt(Math.floor((count / all) * (bars.length - 1)))).join("");
-  const advice =
-    all - before > all / 50 || chanceOfNewState > 0.5 ? "more time would reach more" : "more time would add few";
-  return [`  states over time ${plot}  ${whole(all - before)} came in the last third: ${advice}`];
+const barCharacters = "▁▂▃▄▅▆▇█";
+
+/**
+ * Plots how the number of distinct states has grown, and says whether more time would help. It would if the last third
+ * of the time has added over 2 % of the states, or if the next run is more likely than not to reach a new one.
+ */
+function growthLines(statesOverTime: readonly number[], chanceOfNewState: number): readonly string[] {
+  const total = statesOverTime.at(-1) ?? 0;
+  if (total === 0) return [];
+  const inLastThird = total - (statesOverTime.at(-1 - statesOverTime.length / 3) ?? 0);
+
+  const barOf = (count: number) => barCharacters.charAt(Math.floor((count / total) * (barCharacters.length - 1)));
+  const plot = statesOverTime.map(barOf).join("");
+  const isGrowing = inLastThird > total / 50 || chanceOfNewState > 0.5;
+  const advice = isGrowing ? "more time would reach more" : "more time would add few";
+  return [`  states over time ${plot}  ${formatCount(inLastThird)} came in the last third: ${advice}`];
 }
 
-const sizeTitles = [
+/** The sizes of a run that a hunt shows: the field, its title, and the number by which its value is divided. */
+const sizeRows = [
   ["operations", "operations", 1],
   ["completed", "operations answered", 1],
   ["faults", "confirmed faults", 1],
@@ -69,34 +90,50 @@ const sizeTitles = [
   ["simulated_ms", "simulated seconds", 1000],
 ] as const;
 
-/** What the runs covered, and what their silence proves. With a damaged record, it proves nothing. */
+/** What the runs have covered, and how much it proves that they found nothing. */
 export function confidenceLines(summary: Summary): readonly string[] {
-  const { hunt, pairs, runs, damaged, accepted } = summary;
-  const { valid = 0, violation = 0 } = summary.counts;
-  const clean = valid - (hunt?.void ?? 0);
-  const untested = violation > accepted ? "" : topicsOf(summary.not_tested);
-  const orKnown = accepted > 0 ? ", or end in a known bug (fix it, or leave out its faults with --nemesis)" : "";
-  const tooLittle = `unknown  ${runs - clean} of ${runs} runs are unknown or inconclusive${orKnown}, so this ${summary.kind} proves too little`;
-  const covered = [
-    ...summary.known_bugs.map(({ bug, runs: count }) => `known    ${plural(count, "run")}: ${bug}`),
-    ...(summary.finds ?? []).flatMap(findLines),
-    ...(untested === "" ? [] : [`untested ${untested}`]),
-    ...coverageLines(pairs, damaged.length > 0 ? 0 : clean, violation),
-    ...damageLines(summary),
-    ...(violation === accepted && (hunt !== null || accepted > 0) && isMostlyBlind(clean, runs) ? [tooLittle] : []),
-  ];
+  const { hunt } = summary;
+  const covered = findingLines(summary);
   if (hunt?.per_run == null) return covered;
+
   const { per_run: perRun } = hunt;
-  const sizeLines = sizeTitles.map(([name, title, unit]) => {
-    const sizes = Object.values(perRun[name]).map((size) => whole(size / unit));
-    return `  ${name === "simulated_ms" && summary.finds !== null ? "seconds" : title}: ${sizes.join(" / ")}`;
+  const isSimulated = summary.finds === null;
+  const sizeLines = sizeRows.map(([name, title, unit]) => {
+    const percentiles = Object.values(perRun[name]).map((size) => formatCount(size / unit));
+    const label = name === "simulated_ms" && !isSimulated ? "seconds" : title;
+    return `  ${label}: ${percentiles.join(" / ")}`;
   });
+  const hasViolation = (summary.counts.violation ?? 0) > 0;
+
   return [
-    `from seed ${hunt.first_seed}: ${figuresLine(hunt, summary.finds === null)}`,
+    `from seed ${hunt.first_seed}: ${figuresLine(hunt, isSimulated)}`,
     ...growthLines(hunt.states_over_time, hunt.chance_of_news),
-    // The sizes say what silence is worth. Beside a violation they only hide it.
-    ...(violation > 0 ? [] : ["  in a run, min / p10 / median / p90 / max", ...sizeLines]),
+    // The sizes of the runs say how much a clean result is worth. Beside a violation, they would only distract.
+    ...(hasViolation ? [] : ["  in a run, min / p10 / median / p90 / max", ...sizeLines]),
     ...covered,
     ...hunt.warnings.map((warning) => `warning  ${warning}`),
   ];
+}
+
+/** The lines that campaigns and hunts share: known bugs, finds, what is untested, coverage, and damage. */
+function findingLines(summary: Summary): readonly string[] {
+  const { hunt, pairs, runs, damaged, accepted } = summary;
+  const { valid = 0, violation = 0 } = summary.counts;
+  const clean = valid - (hunt?.void ?? 0);
+
+  const lines = summary.known_bugs.map(({ bug, runs: count }) => `known    ${plural(count, "run")}: ${bug}`);
+  lines.push(...(summary.finds ?? []).flatMap(findLines));
+  const untested = violation > accepted ? "" : topicsOf(summary.not_tested);
+  if (untested !== "") lines.push(`untested ${untested}`);
+  // A damaged record may have held a violation, so the valid runs then give no bound on the rate.
+  lines.push(...coverageLines(pairs, damaged.length > 0 ? 0 : clean, violation), ...damageLines(summary));
+
+  const hasNoNewViolation = violation === accepted;
+  if (hasNoNewViolation && (hunt !== null || accepted > 0) && isMostlyBlind(clean, runs)) {
+    const orKnown = accepted > 0 ? ", or end in a known bug (fix it, or leave out its faults with --nemesis)" : "";
+    lines.push(
+      `unknown  ${runs - clean} of ${runs} runs are unknown or inconclusive${orKnown}, so this ${summary.kind} proves too little`,
+    );
+  }
+  return lines;
 }

@@ -1,14 +1,16 @@
-// The last step of a job waits for the workers. Neither Kubernetes nor Swarm can order two jobs.
+// Lets the last step of a job, which merges the results, wait until all workers are done. Neither Kubernetes nor Swarm
+// can start one job after another, so that step starts together with the workers, and polls their shared folder.
 import { existsSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { UsageError, formatDuration } from "../../common/index.js";
 import { BatchFolder, headerFile, assertNoWorkerRejected } from "./folder.js";
 
 export interface Waiting {
-  /** It need not exist yet. */
+  /** The job's folder, which need not exist yet. */
   readonly directory: string;
+  /** The longest time to wait in all. */
   readonly limitMs: number;
-  /** How long all workers together may record nothing before they count as gone. */
+  /** How long all workers together may record nothing before they count as gone. `folder` is null until it exists. */
   patienceMs(folder: BatchFolder | null): number;
   readonly signal: AbortSignal;
   /** Called when the number of closed shards changes. */
@@ -23,17 +25,18 @@ export interface Waiting {
 export async function waitForJob(waiting: Waiting): Promise<string | null> {
   const { directory, limitMs, signal, pollEveryMs = 500 } = waiting;
   const beganMs = performance.now();
-  // Only this machine's clock counts, so clocks that differ do no harm.
-  let heard = { atMs: beganMs, bytes: 0 };
+  // When a shard was last closed or a record last grew. This machine's clock tells, so other clocks do no harm.
+  let lastSignOfLife = { atMs: beganMs, bytes: 0 };
   let openBefore: number | null = null;
   let folder: BatchFolder | null = null;
   let patienceMs = waiting.patienceMs(null);
+
   for (;;) {
     assertNoWorkerRejected(directory);
     folder ??= existsSync(headerFile(directory)) ? BatchFolder.at(directory) : null;
     const nowMs = performance.now();
     if (folder !== null) {
-      // The workers of a new job with this name may not have started yet.
+      // An ended job at the first look is an old one with the same name, whose verdict must not be taken for ours.
       if (openBefore === null && folder.hasEnded)
         throw new UsageError(
           `the job ${directory} has ended, so there is nothing to wait for`,
@@ -44,16 +47,17 @@ export async function waitForJob(waiting: Waiting): Promise<string | null> {
       const shards = folder.header.shards ?? 1;
       if (open !== openBefore) waiting.onProgress(shards - open, shards);
       if (open === 0) return null;
-      if (open !== openBefore) heard = { ...heard, atMs: nowMs };
+      if (open !== openBefore) lastSignOfLife = { ...lastSignOfLife, atMs: nowMs };
       openBefore = open;
     }
+
     if (signal.aborted) return "interrupted";
     if (nowMs - beganMs >= limitMs) return `the workers did not end within ${formatDuration(limitMs)}`;
-    if (nowMs - heard.atMs >= patienceMs) {
+    if (nowMs - lastSignOfLife.atMs >= patienceMs) {
       // A job can have thousands of records, so this check is rare.
       const bytes = folder?.growth().bytes ?? 0;
-      if (bytes === heard.bytes) return `no worker has recorded anything for ${formatDuration(patienceMs)}`;
-      heard = { atMs: nowMs, bytes };
+      if (bytes === lastSignOfLife.bytes) return `no worker has recorded anything for ${formatDuration(patienceMs)}`;
+      lastSignOfLife = { atMs: nowMs, bytes };
     }
     await setTimeout(pollEveryMs, undefined, { signal }).catch(() => undefined);
   }

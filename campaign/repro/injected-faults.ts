@@ -1,20 +1,22 @@
-// The faults that took place in a run. They differ from the planned ones: some found no target, and triggers add more.
-// Pure.
+// Reads from a history which faults really took place. They differ from the faults of the plan: a planned fault may
+// have found no target, and a trigger (a rule that injects a fault when a node sends or receives some message) adds more.
 import { grouped } from "../../checker/index.js";
 import type { FaultEvent, HistoryEvent } from "../../history/index.js";
 import { parseFaults, builtInKinds, type Fault, type FaultKinds } from "../../nemesis/index.js";
 import type { Plan } from "../../run/index.js";
 
 export interface InjectedFault {
-  /** Its number in the history, from 0. */
+  /** The fault's number in the history, from 0. */
   readonly index: number;
-  /** With the details that it chose during the run. */
+  /** The fault, including the details that were chosen only during the run. */
   readonly fault: Fault;
   /** Nodes, or links such as "n1>n2". */
   readonly targets: readonly string[];
-  /** The times of its first event, of the request to heal it, and of its last event. */
+  /** The time of the fault's first event. */
   readonly startNs: number;
+  /** When Minos asked to heal the fault, or null if it never did. */
   readonly healNs: number | null;
+  /** The time of the fault's last event. */
   readonly endNs: number;
 }
 
@@ -23,20 +25,23 @@ export function injectedFaults(
   events: readonly { readonly type: string }[],
   kinds: FaultKinds,
 ): readonly InjectedFault[] {
-  const ofFaults = events.filter((event): event is FaultEvent => event.type === "fault");
-  return [...grouped(ofFaults, ({ fault }) => fault)].flatMap(([index, own]) => {
-    const first = own[0];
-    const last = own.at(-1);
-    if (first === undefined || last === undefined || own.some(({ stage }) => stage === "void")) return [];
-    const healNs = own.find(({ stage }) => stage === "heal-requested")?.time ?? null;
-    const about = { index, targets: first.targets, startNs: first.time, healNs, endNs: last.time };
-    return parseFaults([last.spec], kinds).map((fault) => ({ ...about, fault }));
+  const faultEvents = events.filter((event): event is FaultEvent => event.type === "fault");
+  return [...grouped(faultEvents, ({ fault }) => fault)].flatMap(([index, eventsOfFault]) => {
+    const first = eventsOfFault[0];
+    const last = eventsOfFault.at(-1);
+    const foundNoTarget = eventsOfFault.some(({ stage }) => stage === "void");
+    if (first === undefined || last === undefined || foundNoTarget) return [];
+
+    const healNs = eventsOfFault.find(({ stage }) => stage === "heal-requested")?.time ?? null;
+    const observed = { index, targets: first.targets, startNs: first.time, healNs, endNs: last.time };
+    return parseFaults([last.spec], kinds).map((fault) => ({ ...observed, fault }));
   });
 }
 
 /**
- * The plan for a real cluster, with the faults of the simulated run's `events`. A null rate keeps the plan's.
- * Messages interleave differently there, so only some runs may reproduce the violation.
+ * Turns a simulated run into a plan for the real backend `on`, with the faults that its `events` show at the same times.
+ * `ratePerS` replaces the plan's rate, unless it is null.
+ * Messages interleave differently on real nodes, so only some runs of the plan may reproduce the violation.
  */
 export function realPlan(
   plan: Plan,
@@ -50,6 +55,7 @@ export function realPlan(
     at_ms: Math.max(0, Math.round((startNs - originNs) / 1e6)),
     glitch: true,
   }));
+
   const rate_per_s = ratePerS ?? plan.rate_per_s;
   return { ...plan, name: "replay", on, rate_per_s, nemesis: { name: "schedule", options: {}, faults } };
 }

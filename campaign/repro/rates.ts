@@ -1,4 +1,5 @@
-// Statistics of failure rates. Pure.
+// Statistics for failures that come only in some runs: how large their rate is, and how many clean runs show that they
+// are gone. Runs count as independent trials, so the number of failures has a binomial distribution.
 
 /** How many of the runs reproduced the failure. */
 export interface Rate {
@@ -14,23 +15,27 @@ export interface Interval {
 /** The 95 % interval of a rate, after E. B. Wilson, 1927. */
 export function wilson(reproduced: number, runs: number): Interval {
   if (runs === 0) return { low: 0, high: 1 };
+
+  // 95 % of a normal distribution lie within this many standard deviations of its mean.
   const z = 1.959964;
   const rate = reproduced / runs;
   const middle = rate + z ** 2 / (2 * runs);
-  const half = z * Math.sqrt((rate * (1 - rate)) / runs + z ** 2 / (4 * runs ** 2));
+  const halfWidth = z * Math.sqrt((rate * (1 - rate)) / runs + z ** 2 / (4 * runs ** 2));
   const scale = 1 + z ** 2 / runs;
-  return { low: Math.max(0, (middle - half) / scale), high: Math.min(1, (middle + half) / scale) };
+  return { low: Math.max(0, (middle - halfWidth) / scale), high: Math.min(1, (middle + halfWidth) / scale) };
 }
 
 /**
- * Lower bound of a rate, wrong with probability `errorChance` (Clopper and Pearson, 1934). Runs may stop
- * after a fixed number of failures.
+ * A lower bound of the true rate that is wrong with the probability `errorChance` (Clopper and Pearson, 1934).
+ * The bound also holds if the runs were stopped at a fixed number of failures.
  */
 export function rateLowerBound({ reproduced, runs }: Rate, errorChance: number): number {
   if (reproduced === 0) return 0;
+
+  // Bisect for the rate at which so many failures have exactly that probability. 60 halvings exhaust a double.
   let low = 0;
   let high = 1;
-  for (let turn = 0; turn < 60; turn += 1) {
+  for (let step = 0; step < 60; step += 1) {
     const rate = (low + high) / 2;
     if (chanceOfAtLeast(reproduced, runs, rate) <= errorChance) low = rate;
     else high = rate;
@@ -42,10 +47,10 @@ export function rateLowerBound({ reproduced, runs }: Rate, errorChance: number):
 function chanceOfAtLeast(reproduced: number, runs: number, rate: number): number {
   let sum = 0;
   // The logarithm of the number of ways to choose `count` of the runs.
-  let ways = 0;
+  let logBinomial = 0;
   for (let count = runs; count >= reproduced; count -= 1) {
-    sum += Math.exp(ways + count * Math.log(rate) + (runs - count) * Math.log1p(-rate));
-    ways += Math.log(count / (runs - count + 1));
+    sum += Math.exp(logBinomial + count * Math.log(rate) + (runs - count) * Math.log1p(-rate));
+    logBinomial += Math.log(count / (runs - count + 1));
   }
   return Math.min(1, sum);
 }

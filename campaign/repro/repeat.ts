@@ -1,4 +1,5 @@
-// Runs a failure again and again, and counts how often it is reproduced.
+// Runs a failed plan again and again, and counts how often the same failure comes back.
+// Shrinking, bisect and regressions all use `repeat`. Each brings a `Runner`, which makes the runs on its kind of build.
 import type { Validity } from "../../checker/index.js";
 import type { Plan } from "../../run/index.js";
 import type { Rate } from "./rates.js";
@@ -7,17 +8,20 @@ import { matches, type Signature, type Symptom } from "./signature.js";
 
 /** What a tally reads of a run. */
 export interface Result {
-  /** Absent: the run came to no verdict. */
+  /** Absent if the run came to no verdict. */
   readonly valid?: Validity;
   readonly violations?: readonly Symptom[];
 }
 
+/** Counts runs by how they ended. */
 export interface Tally {
+  /** Runs with the failure that is looked for. */
   readonly reproduced: number;
+  /** Valid runs. */
   readonly clean: number;
   /** Runs with another failure. They are inconclusive, because they may have ended too early. */
   readonly other: number;
-  /** Runs without a verdict, or that failed themselves. */
+  /** Runs whose verdict is unknown, or that ended with an error. */
   readonly unknown: number;
 }
 
@@ -31,20 +35,28 @@ export const rateOf = ({ reproduced, clean }: Tally): Rate => ({ reproduced, run
 
 /** The violation with which a run reproduces the failure, if it does. */
 export const reproductionIn = ({ valid, violations = [] }: Result, signature: Signature): Symptom | undefined =>
-  valid === false ? violations.find((one) => matches(signature, one)) : undefined;
+  valid === false ? violations.find((violation) => matches(signature, violation)) : undefined;
 
 /** Adds a run to a tally. The recorded run, whose seed is null, does not count: it was chosen because it failed. */
 export function withRun(tally: Tally, seed: number | null, run: Result, signature: Signature): Tally {
   if (seed === null) return tally;
-  const failure = reproductionIn(run, signature) === undefined ? "other" : "reproduced";
-  const kind = typeof run.valid !== "boolean" ? "unknown" : run.valid ? "clean" : failure;
+  const kind = kindOfRun(run, signature);
   return { ...tally, [kind]: tally[kind] + 1 };
 }
 
-/** Runs a plan on some build, once for each seed. It takes a seed only when it can start that run. */
+function kindOfRun(run: Result, signature: Signature): keyof Tally {
+  if (typeof run.valid !== "boolean") return "unknown";
+  if (run.valid) return "clean";
+  return reproductionIn(run, signature) === undefined ? "other" : "reproduced";
+}
+
+/**
+ * Runs a plan on some build, once for each seed, and yields each seed with its result. It takes a seed only when it can
+ * start that run. `P` is the form of the plan, `R` that of a result, and `S` that of a seed.
+ */
 export type Runner<P, R, S = number> = (plan: P, seeds: Iterable<S>) => AsyncIterable<readonly [seed: S, run: R]>;
 
-/** A runner that waits for each run. It ends when `run` gives null, as after an interrupt. */
+/** A runner that makes one run at a time. It ends when `run` returns null, as after an interrupt. */
 export const oneByOne = <R, P = Plan>(run: (plan: P, seed: number) => Promise<R | null>): Runner<P, R> =>
   async function* (plan, seeds) {
     for (const seed of seeds) {
@@ -54,20 +66,20 @@ export const oneByOne = <R, P = Plan>(run: (plan: P, seed: number) => Promise<R 
     }
   };
 
-/** The seeds of runs. A `step` of 0 repeats the first one. */
+/** Yields `first`, `first + step`, and so on. A `step` of 0 repeats the first seed. */
 export function* seedsFrom(first: number, { count = Infinity, step = 1 } = {}): Generator<number> {
-  for (let at = 0; at < count; at += 1) yield (first + at * step) % 2 ** 32;
+  for (let index = 0; index < count; index += 1) yield (first + index * step) % 2 ** 32;
 }
 
 export interface RepeatOptions<P, R, S> {
   readonly runner: Runner<P, R, S>;
-  /** They may be endless. */
+  /** The seeds of the runs. The sequence may be endless. */
   readonly seeds: Iterable<S>;
-  /** The tally of earlier runs. */
+  /** The tally of earlier runs, to which the new ones are added. */
   readonly from?: Tally;
   /** Asked before each run. After true, no run starts, and those under way still count. */
   until?(tally: Tally): boolean;
-  /** Asked after each run. True also drops the runs under way. */
+  /** Asked after each run. After true, no run starts, and those under way are dropped. */
   isDecided?(tally: Tally): boolean;
   onRun?(run: R, seed: S): void;
 }
@@ -78,13 +90,14 @@ export async function repeat<P, R extends Result, S extends number | null>(
   { runner, seeds, from = noRuns, until, isDecided, onRun }: RepeatOptions<P, R, S>,
 ): Promise<Tally> {
   let tally = from;
-  const wanted = function* () {
+  const seedsUntilEnough = function* () {
     for (const seed of seeds) {
       if (until?.(tally) === true) return;
       yield seed;
     }
   };
-  for await (const [seed, run] of runner(plan, wanted())) {
+
+  for await (const [seed, run] of runner(plan, seedsUntilEnough())) {
     tally = withRun(tally, seed, run, signature);
     onRun?.(run, seed);
     if (isDecided?.(tally) === true) break;

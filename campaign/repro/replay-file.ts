@@ -1,4 +1,5 @@
-// A replay file holds the plan and the result of one simulated run.
+// Reads and writes replay files. A replay file holds the plan and the result of one simulated run. A simulation is
+// deterministic, so the plan is enough to get the same history again, and the file stores only the history's hash.
 import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -25,8 +26,9 @@ import { loadSchema } from "../record/header.js";
 /** The format version of a replay file. */
 const replayVersion = 2;
 
-const besidePlan = v.object({
-  /** The user's own patch, which the plan's settings name. */
+/** The fields of a replay file besides its format and its plan. "A program" is one that speaks Maelstrom's protocol. */
+const resultFields = v.object({
+  /** A copy of the user's patch of the system, if the plan's settings name one. */
   patch: v.exactOptional(patchSchema),
   summary: v.string(),
   valid: v.union([v.boolean(), v.literal("unknown")]),
@@ -34,15 +36,15 @@ const besidePlan = v.object({
   fingerprints: v.array(v.string()),
   /** Hash of `history.jsonl` without the findings in its last line. A replay gives the same bytes. */
   history_sha256: v.string(),
-  /** Of a program: the version of Node.js that ran it. Another one may compute other numbers. */
+  /** Only for a program: the version of Node.js that ran it. Another version may compute other numbers. */
   node: v.exactOptional(v.string()),
-  /** Of a program: the options of the hunt that found it. */
+  /** Only for a program: the options of the hunt that found this run. */
   hunt: v.exactOptional(loadSchema),
-  /** Of a program: how many variations of the plan showed a violation too. */
+  /** Only for a program: how many variations of the plan's timing showed a violation too (see `variations.ts`). */
   variations: v.exactOptional(v.object({ shown: v.number(), runs: v.number() })),
 });
 
-export interface ReplayFile extends fields.Frozen<v.InferOutput<typeof besidePlan>> {
+export interface ReplayFile extends fields.Frozen<v.InferOutput<typeof resultFields>> {
   readonly format: "minos-replay";
   readonly version: typeof replayVersion;
   /** The whole plan: seed, size, load, schedule of faults, build. */
@@ -53,38 +55,38 @@ export interface ReplayFile extends fields.Frozen<v.InferOutput<typeof besidePla
 export function readReplayFile(path: string): ReplayFile {
   const file = readJson(path) as Partial<ReplayFile> | null;
   if (file?.format === "minos-replay") assertNotOutdated(file, path, replayVersion);
-  if (
-    typeof file !== "object" ||
-    file?.format !== "minos-replay" ||
-    file.version !== replayVersion ||
-    file.plan === undefined
-  )
+  const hasFormat = file?.format === "minos-replay" && file.version === replayVersion;
+  if (!hasFormat || file.plan === undefined)
     throw new UsageError(`${path} is not a replay file`, "minos hunt writes one when it finds a violation");
+
   const plan = checkedPlan(file.plan, path);
   if (!isVirtualBackend(plan.on)) throw new UsageError(`${path} is damaged: its plan is not one of a simulated run`);
-  const rest = parseContent(besidePlan, file, path);
+
+  const rest = parseContent(resultFields, file, path);
   if (rest.patch !== undefined && patchFileOf(plan) === null)
     throw new UsageError(`${path} is damaged: it contains a patch that its plan does not name`);
+
   const { isEditedInPlace, options } = sourceOf(plan);
   if (rest.hunt !== undefined && !(isEditedInPlace && isDeepStrictEqual(sourceOf(rest.hunt).options, options)))
     throw new UsageError(`${path} is damaged: its hunt and its plan must name the same program`);
-  return { format: file.format, version: file.version, plan, ...rest };
+  return { format: "minos-replay", version: replayVersion, plan, ...rest };
 }
 
 /** Writes the file's patch, if it has one, below `parent`. Returns the plan with that path. */
 export function unpackPlan({ plan, patch }: ReplayFile, parent: string): Plan {
-  const named = patchFileOf(plan);
-  if (patch === undefined || named === null) return plan;
+  const patchPath = patchFileOf(plan);
+  if (patch === undefined || patchPath === null) return plan;
+
   const hash = createHash("sha256").update(JSON.stringify(patch)).digest("hex");
   const folder = join(parent, `patch-${hash.slice(0, 16)}`);
   makeFolder(folder);
-  const path = join(folder, basename(named));
-  // A patch is code, in which nothing may be masked.
+  const path = join(folder, basename(patchPath));
+  // `writeJson` would mask whatever looks like a secret, and so change the patch's code.
   writeText(path, JSON.stringify(patch, null, 2));
   return withKnownBad(plan, path);
 }
 
-/** The path of a patch would work on one machine only, and only until the patch changes. */
+/** Copies the plan's patch into the file. Its path would work on one machine only, and only until the patch changes. */
 function packPlan(plan: Plan): Pick<ReplayFile, "plan" | "patch"> {
   const path = patchFileOf(plan);
   return path === null ? { plan } : { plan: withKnownBad(plan, basename(path)), patch: findMutant(path).patch };
@@ -107,11 +109,12 @@ export function replayOf({ plan, run, verdict }: Replayed): ReplayFile {
   };
 }
 
-/** The same case with other options of its source, such as another program. */
+/** The same replay file with other options for where its system comes from, such as another path of the program. */
 export const withSource = (file: ReplayFile, options: SourceOptions): ReplayFile => ({
   ...file,
   plan: { ...file.plan, ...options },
   ...(file.hunt === undefined ? {} : { hunt: { ...file.hunt, ...options } }),
 });
 
+/** The command that replays the file at `path`. */
 export const rerunOfReplay = (path: string, plan: Plan): string => allowingCode(`minos replay ${quoted(path)}`, plan);

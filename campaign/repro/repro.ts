@@ -1,4 +1,5 @@
-// A failure that can be run again. Shrinking, replays, bisect and regressions all start from one.
+// A repro is a failure that can be run again: the plan of the failed run, and the signature by which the same failure is
+// recognised in a new run (`signature.ts`). Shrinking, replays, bisect and regressions all start from one.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
@@ -16,17 +17,20 @@ export interface Repro<P = Plan> {
   readonly signature: Signature;
 }
 
+/** A repro together with what its files say about the recorded run. */
 export interface StoredRepro extends Repro {
+  /** The file or folder that it was read from. */
   readonly path: string;
-  /** Absent: the run did not end. */
+  /** Absent if the run did not end. */
   readonly valid?: Validity;
   readonly summary: string;
   /** The classes of all recorded violations, the worst first. */
   readonly classes: readonly string[];
-  /** Regressions and older replay files have none. */
+  /** The fingerprints of all recorded violations. Absent for a regression, and for a run that did not end. */
   readonly fingerprints?: readonly string[] | undefined;
-  /** Only the folder of a run has them. */
+  /** The recorded violations in full. Only the folder of a run has them. */
   readonly violations?: readonly Violation[];
+  /** The replay file, if the repro comes from one. */
   readonly replay?: ReplayFile;
 }
 
@@ -37,31 +41,36 @@ const regressionSchema = v.object({ title: v.string(), classes: v.optional(v.arr
  * The plan may name code (see `assertNoCode`), and its run may have had no violation (see `assertViolation`).
  */
 export function readRepro(path: string): StoredRepro {
-  const at = (name: string): string => join(path, name);
-  const repro = existsSync(at("replay.json"))
-    ? ofReplayFile(at("replay.json"))
-    : existsSync(at("plan.json"))
-      ? ofRun(path)
-      : ofReplayFile(path);
-  if (!existsSync(at("regression.json"))) return { ...repro, path };
-  const { title, classes } = parseContent(regressionSchema, readJson(at("regression.json")), at("regression.json"));
-  const known = { path, valid: classes.length === 0, summary: repro.summary || title };
-  return { ...repro, ...known, classes, signature: { classes }, fingerprints: undefined };
+  const repro = readRecordedRun(path);
+  const regressionFile = join(path, "regression.json");
+  if (!existsSync(regressionFile)) return { ...repro, path };
+
+  // In the folder of a regression, `regression.json` says which failure to expect.
+  const { title, classes } = parseContent(regressionSchema, readJson(regressionFile), regressionFile);
+  const expected = { path, valid: classes.length === 0, summary: repro.summary || title };
+  return { ...repro, ...expected, classes, signature: { classes }, fingerprints: undefined };
 }
 
-function ofReplayFile(path: string): StoredRepro {
+function readRecordedRun(path: string): StoredRepro {
+  const replayInFolder = join(path, "replay.json");
+  if (existsSync(replayInFolder)) return readReplay(replayInFolder);
+  return existsSync(join(path, "plan.json")) ? readRunFolder(path) : readReplay(path);
+}
+
+function readReplay(path: string): StoredRepro {
   const replay = readReplayFile(path);
   const { plan, valid, summary, classes, fingerprints } = replay;
-  // The file does not say whether its violation is a documented one.
+  // The file does not say whether the system's documentation allows its violation, so such a violation must count too.
   const signature = { ...signatureOf(classes.map((name) => ({ class: name }))), excludesDocumented: false };
   return { path, plan, signature, valid, summary, classes, fingerprints, replay };
 }
 
-function ofRun(path: string): StoredRepro {
+function readRunFolder(path: string): StoredRepro {
   const directory = runDirectoryAt(path);
   const planFile = join(path, "plan.json");
   const plan = checkedPlan(readJson(planFile), planFile);
   if (!existsSync(directory.verdictFile)) return { path, plan, signature: noFailure, summary: "", classes: [] };
+
   const { valid, summary, violations } = readStoredVerdict(directory);
   const signature = signatureOf(violations);
   const classes = classesOf({ violations });
@@ -83,6 +92,7 @@ export function assertBugOfBuild(repro: StoredRepro): void {
   if (plan.canary !== undefined) throw new UsageError(`${path} is a canary run, so the system is not to blame`);
 }
 
+/** The error for comparing builds of a Maelstrom program, which the user edits in place. */
 export const noBuildsToCompare = (path: string): UsageError =>
   new UsageError(
     `${path} is the plan of a program, which has no builds to compare`,

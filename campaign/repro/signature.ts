@@ -1,4 +1,8 @@
-// Decides which violations of a new run are the same failure as a recorded one. Pure.
+// Decides which violations of a new run are the same failure as a recorded one.
+//
+// A new run never repeats the operations of the recorded one, so violations cannot be compared in detail. A signature
+// describes the failure just narrowly enough that shrinking or bisecting does not wander off to another bug. Usually it
+// is a list of classes, such as "stale read". A fingerprint is narrower: it also tells, for example, which assertion failed.
 import { isAsBad, type Violation } from "../../checker/index.js";
 import { UsageError } from "../../common/index.js";
 
@@ -7,6 +11,7 @@ export type Symptom = Pick<Violation, "class"> &
   Partial<Pick<Violation, "checker" | "fingerprint" | "documented" | "evidence">>;
 
 export interface Signature {
+  /** A violation of any of these classes counts. */
   readonly classes: readonly string[];
   /** Every other symptom of lost data counts too. */
   readonly isLoss?: boolean;
@@ -21,7 +26,10 @@ export interface Signature {
 /** The signature of a run without a violation. Under it, each violation is another failure. */
 export const noFailure: Signature = { classes: [] };
 
-/** The operation that happens to meet a loss first decides which of these it gets. So fingerprints are too narrow. */
+/**
+ * The classes under which lost data can show. The operation that happens to meet the loss first decides the class,
+ * so one bug gets different classes in different runs.
+ */
 const classesOfLoss = [
   "lost write",
   "stale read",
@@ -31,22 +39,24 @@ const classesOfLoss = [
   "replica divergence",
 ];
 
-/** The system's own log proves that a stale read lost nothing. */
+/** Whether a violation may be lost data. A stale read is not, if the system's own log shows that the write was kept. */
 const mayBeLoss = ({ class: name, evidence }: Symptom): boolean =>
   classesOfLoss.includes(name) && !(name === "stale read" && evidence === "decided-log");
 
 /**
- * The failure behind the first, and so the worst, of a verdict's violations. The classes that the user
- * `asked` for replace this choice. Throws UsageError if no violation has one of them.
+ * The signature of the first, and so the worst, of a verdict's violations. `askedClasses` come from `--class`, and
+ * replace this choice. Throws UsageError if no violation has one of them.
  */
-export function signatureOf(violations: readonly Symptom[], asked?: readonly string[]): Signature {
-  const seen = [...new Set(violations.map((one) => one.class))];
-  const worst = violations.find((one) => asked?.includes(one.class) ?? true);
-  if (worst === undefined && asked === undefined) return noFailure;
-  if (worst === undefined) throw new UsageError("--class: the run has no such violation", `it has: ${seen.join(", ")}`);
+export function signatureOf(violations: readonly Symptom[], askedClasses?: readonly string[]): Signature {
+  const seenClasses = [...new Set(violations.map((violation) => violation.class))];
+  const worst = violations.find((violation) => askedClasses?.includes(violation.class) ?? true);
+  if (worst === undefined && askedClasses === undefined) return noFailure;
+  if (worst === undefined)
+    throw new UsageError("--class: the run has no such violation", `it has: ${seenClasses.join(", ")}`);
+
   return {
-    classes: asked ?? seen.filter((name) => isAsBad(name, worst.class)),
-    isLoss: asked === undefined && mayBeLoss(worst),
+    classes: askedClasses ?? seenClasses.filter((name) => isAsBad(name, worst.class)),
+    isLoss: askedClasses === undefined && mayBeLoss(worst),
     // A bug must not shrink to what the system's documentation allows.
     excludesDocumented: worst.documented === undefined,
     // Each assertion is a bug of its own.
@@ -57,7 +67,7 @@ export function signatureOf(violations: readonly Symptom[], asked?: readonly str
 /** Whether a violation is the failure that the signature describes. */
 export function matches(signature: Signature, violation: Symptom): boolean {
   const { classes, isLoss = false, excludesDocumented = false, fingerprints, checker } = signature;
-  if (fingerprints !== undefined) return fingerprints.some((one) => one === violation.fingerprint);
+  if (fingerprints !== undefined) return fingerprints.some((fingerprint) => fingerprint === violation.fingerprint);
   if (excludesDocumented && violation.documented !== undefined) return false;
   if (checker !== undefined) return violation.checker === checker;
   return classes.includes(violation.class) || (isLoss && mayBeLoss(violation));
@@ -71,6 +81,6 @@ export const classesOfSignature = ({ classes, isLoss = false }: Signature): read
 /** The time by which the damage was certainly done. Infinity if no violation tells. */
 export function firstSeenMs(violations: readonly Pick<Violation, "checker" | "timeNs">[]): number {
   // This checker gives the time of the missing write, and the fault that loses it comes later.
-  const seen = violations.filter(({ checker }) => checker !== "acknowledged");
-  return seen.reduce((firstMs, { timeNs }) => Math.min(firstMs, (timeNs ?? Infinity) / 1e6), Infinity);
+  const timed = violations.filter(({ checker }) => checker !== "acknowledged");
+  return timed.reduce((firstMs, { timeNs }) => Math.min(firstMs, (timeNs ?? Infinity) / 1e6), Infinity);
 }

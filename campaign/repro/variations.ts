@@ -1,5 +1,6 @@
-// Any change of a program shifts its timing, so one schedule may miss a bug that is still there.
-// The variations of a case keep its requests and faults, and give the nodes and links other random numbers.
+// Tells whether a bug of a Maelstrom program is fixed. A case is the shrunk failing run that a hunt has found. Any change
+// of the program shifts its timing, so the case alone may pass although the bug is still there. So Minos also runs
+// variations: the same requests and faults with other seeds, which give the nodes and links other random numbers.
 import { noRequirements, type Plan } from "../../run/index.js";
 import { assertHasVerdict, type TryRun } from "../batch/guard.js";
 import { isOnlySmall } from "../batch/run-summary.js";
@@ -7,25 +8,31 @@ import { allRuns, oneByOne, repeat, seedsFrom, violatedRuns } from "./repeat.js"
 import type { ReplayFile } from "./replay-file.js";
 import { noFailure } from "./signature.js";
 
-const variations = 50;
+const variationCount = 50;
+/** The distance between the seeds of variations. It is large, so that they are not the next seeds of the hunt. */
+const seedStep = 104_729;
 
 /** The plan's own seed, and then those of its variations: `count` in all. */
-export const variationSeeds = ({ seed }: Plan, count: number) => seedsFrom(seed, { count, step: 104_729 });
+export const variationSeeds = ({ seed }: Plan, count: number) => seedsFrom(seed, { count, step: seedStep });
 
-/** Counts the variations that have any violation, for a replay file. It ends at a run that fails itself, or after `limitMs`. */
+/**
+ * Counts how many variations of a case show any violation, for its replay file.
+ * The count ends early at a run that ends with an error, or after `limitMs`.
+ */
 export async function measureVariations(plan: Plan, tryRun: TryRun, limitMs: number) {
   const untilMs = performance.now() + limitMs;
   const runner = oneByOne(async (_, seed) => {
     const run = await tryRun({ ...plan, seed });
     return run.error === undefined ? run : null;
   });
-  const seeds = [...variationSeeds(plan, variations + 1)].slice(1);
+
+  const seeds = [...variationSeeds(plan, variationCount + 1)].slice(1);
   const until = (): boolean => performance.now() >= untilMs;
   const tally = await repeat({ plan, signature: noFailure }, { runner, seeds, until });
   return { shown: violatedRuns(tally), runs: allRuns(tally) };
 }
 
-/** A drawn load that is long enough for a slow election. */
+/** The plan without faults and with a generated load, which lasts long enough for a slow election. */
 const withoutFaults = (plan: Plan): Plan => ({
   ...plan,
   workload: { ...plan.workload, options: {} },
@@ -43,25 +50,34 @@ export type Retried =
 export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, tryRun: TryRun): Promise<Retried> {
   let plan = { ...file.plan, requirements: noRequirements };
   let unknownReason = null as string | null;
-  const runner = oneByOne(async (_, seed) => assertHasVerdict(await tryRun((plan = { ...plan, seed }))));
+  const runner = oneByOne(async (_, seed) => {
+    plan = { ...plan, seed };
+    return assertHasVerdict(await tryRun(plan));
+  });
+
   const tally = await repeat(
     { plan, signature: noFailure },
     {
       runner,
-      seeds: variationSeeds(plan, variations + 1),
+      seeds: variationSeeds(plan, variationCount + 1),
       until: (soFar) => violatedRuns(soFar) > 0,
-      onRun: (run) => (unknownReason ??= run.valid === true || isOnlySmall(run) ? null : run.summary),
+      onRun: (run) => {
+        if (run.valid !== true && !isOnlySmall(run)) unknownReason ??= run.summary;
+      },
     },
   );
   if (violatedRuns(tally) > 0) return { kind: "violated", plan, isWithoutFaults: false };
-  const tried = `the case and ${variations} variations of its timing`;
-  // A correct program may refuse the few requests of a case. One that always refuses some type is not fixed.
-  const quietPlan = withoutFaults(file.plan);
-  const quiet = assertHasVerdict(await tryRun(quietPlan));
-  if (quiet.valid === false) return { kind: "violated", plan: quietPlan, isWithoutFaults: true };
-  if (quiet.valid !== true)
-    unknownReason ??= `no violation in ${tried}, but a run without faults is not valid. ${quiet.summary}`;
+
+  const tried = `the case and ${variationCount} variations of its timing`;
+  // A correct program may refuse the few requests of a case, but so does one that was "fixed" by refusing all requests
+  // of some type. A longer run without faults tells them apart.
+  const faultlessPlan = withoutFaults(file.plan);
+  const faultless = assertHasVerdict(await tryRun(faultlessPlan));
+  if (faultless.valid === false) return { kind: "violated", plan: faultlessPlan, isWithoutFaults: true };
+  if (faultless.valid !== true)
+    unknownReason ??= `no violation in ${tried}, but a run without faults is not valid. ${faultless.summary}`;
   if (unknownReason !== null) return { kind: "undecided", why: unknownReason };
+
   const { shown = 0, runs = 0 } = file.variations ?? {};
   const before =
     shown > 0

@@ -1,4 +1,5 @@
-// JUnit XML and SARIF. Messages may quote a system's answers, so they are escaped.
+// Writes the results of a command as JUnit XML and as SARIF, the formats that CI systems and code scanning read.
+// A message may quote any answer of the system under test, so all texts are escaped.
 import { exitCodes } from "../../run/index.js";
 import { casesOf, needsAnnotation, type Case, type Results } from "./results.js";
 
@@ -13,10 +14,11 @@ const entities: Readonly<Record<string, string>> = {
 function escapeXml(text: string): string {
   // XML forbids control characters, lone surrogates and non-characters, even when escaped.
   const allowed = text.replaceAll(/[^\n\u0020-\u007e\u00a0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu, " ");
-  return allowed.replaceAll(/[&<>"\n]/g, (one) => entities[one] ?? one);
+  return allowed.replaceAll(/[&<>"\n]/g, (character) => entities[character] ?? character);
 }
 
-const elements = {
+/** The element that a JUnit test case gets for each state. */
+const junitElements = {
   passed: null,
   violated: "failure",
   failed: "error",
@@ -25,24 +27,26 @@ const elements = {
   unneeded: "skipped",
 } as const;
 
-function testcaseOf({ group, name, tookMs, state, label, why, more }: Case): string {
-  const element = elements[state];
+/** The content of a `<testcase>`, which is empty for a case that passed. */
+function contentOf({ state, label, why, more }: Case): string {
+  const element = junitElements[state];
+  if (element === null) return "";
   const text = escapeXml([why, ...more].join("\n"));
-  const inner =
-    element === null
-      ? ""
-      : element === "skipped"
-        ? `<skipped message="${text}"/>`
-        : `<${element} type="${escapeXml(label)}" message="${escapeXml(why)}">${text}</${element}>`;
+  if (element === "skipped") return `<skipped message="${text}"/>`;
+  return `<${element} type="${escapeXml(label)}" message="${escapeXml(why)}">${text}</${element}>`;
+}
+
+function testcaseOf(testCase: Case): string {
+  const { group, name, tookMs } = testCase;
   const time = (tookMs / 1000).toFixed(3);
-  return `    <testcase classname="minos.${group}" name="${escapeXml(name)}" time="${time}">${inner}</testcase>`;
+  return `    <testcase classname="minos.${group}" name="${escapeXml(name)}" time="${time}">${contentOf(testCase)}</testcase>`;
 }
 
 /** JUnit XML. Violations are failures; all that has no verdict is an error. */
 export function junitOf(command: string, results: Results): string {
   const cases = casesOf(results);
-  const of = (element: string): number => cases.filter(({ state }) => elements[state] === element).length;
-  const counts = `tests="${cases.length}" failures="${of("failure")}" errors="${of("error")}" skipped="${of("skipped")}"`;
+  const countOf = (element: string): number => cases.filter(({ state }) => junitElements[state] === element).length;
+  const counts = `tests="${cases.length}" failures="${countOf("failure")}" errors="${countOf("error")}" skipped="${countOf("skipped")}"`;
   const suite = [`  <testsuite name="minos ${command}" ${counts}>`, ...cases.map(testcaseOf), "  </testsuite>"];
   return ['<?xml version="1.0" encoding="UTF-8"?>', "<testsuites>", ...suite, "</testsuites>", ""].join("\n");
 }
@@ -64,12 +68,12 @@ export function sarifOf(command: string, results: Results, version: string, toUr
             rules: [...new Set(failed.map(({ label }) => label))].map((id) => ({ id })),
           },
         },
-        // GitHub takes several files of one tool only if this tells them apart.
+        // GitHub accepts several SARIF files of one tool only if this id tells them apart.
         automationDetails: { id: `minos-${command}/` },
         invocations: [{ executionSuccessful: hasVerdict, exitCode }],
         results: failed.map(({ name, file, label, why, more, fingerprint }) => ({
           ruleId: label,
-          // A warning passes a check of code scanning.
+          // Code scanning fails a pull request for an error, and lets it pass with a warning.
           level: exitCode === exitCodes.valid ? "warning" : "error",
           message: { text: [`${name}: ${why}`, ...more].join("\n") },
           locations: file === null ? [] : [{ physicalLocation: { artifactLocation: { uri: encodeURI(toUri(file)) } } }],

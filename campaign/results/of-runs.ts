@@ -1,4 +1,4 @@
-// The results of one run, and of a campaign or a hunt.
+// Turns the end of one run, or the summary of a campaign or a hunt, into the `Results` that the tools of CI get.
 import { exitCodes, type ExitCode, type Plan } from "../../run/index.js";
 import { topicsOf } from "../../checker/index.js";
 import { formatDuration } from "../../common/index.js";
@@ -10,20 +10,21 @@ import { confidenceLines, describeSummary, headingOf } from "../record/summary-t
 import type { Summary, SummaryRow } from "../record/summary.js";
 import { stateOf, wholeCase, type Case, type Results } from "./results.js";
 
-type Ended = Pick<
+type EndedRun = Pick<
   SummaryRow,
   "exit_code" | "summary" | "violations" | "duration_ms" | "report" | "again" | "error" | "not_tested"
 >;
 
-function caseOf(name: string, file: string | null, run: Ended, isKnown = false): Case {
+function caseOf(name: string, file: string | null, run: EndedRun, isKnownBug = false): Case {
   const { exit_code: code, summary = "", violations: [violation] = [], report, again } = run;
   const notTested = code === exitCodes.valid ? topicsOf(run.not_tested ?? []) : "";
-  const more = Object.entries({ "not tested": notTested, report, again }).flatMap(([name, text]) =>
-    text ? [`${name}: ${text}`] : [],
-  );
+  const more = Object.entries({ "not tested": notTested, report, again })
+    .filter(([, text]) => text)
+    .map(([label, text]) => `${label}: ${text}`);
+
   const common = { group: "runs", name, file, tookMs: run.duration_ms ?? 0, more };
   if (code === null) return { ...common, state: "skipped", label: "not run", why: "it was not run" };
-  if (isKnown) return { ...common, state: "skipped", label: "known bug", why: summary };
+  if (isKnownBug) return { ...common, state: "skipped", label: "known bug", why: summary };
   const state = code !== exitCodes.violation && run.error !== undefined ? "failed" : stateOf(code);
   const label = violation?.class ?? exitLabels[code];
   return { ...common, state, label, why: summary, fingerprint: violation?.fingerprint };
@@ -36,10 +37,10 @@ function adviceOf(exitCode: ExitCode): string | null {
     : "nothing was shown to be wrong or right. Read the reason above, and see `docs/verdict.md#unknown`.";
 }
 
-/** The name of its case lacks the seed, so that tools can follow it from commit to commit. */
+/** The results of `minos run`. The name of the case leaves out the seed, so that tools can follow it from commit to commit. */
 export function resultsOfRun(
   plan: Plan,
-  run: Ended & { readonly exit_code: ExitCode },
+  run: EndedRun & { readonly exit_code: ExitCode },
   lines: readonly string[],
 ): Results {
   const name = [plan.workload.name, plan.nemesis.name, plan.settings ?? []].flat().join(" ");
@@ -47,20 +48,26 @@ export function resultsOfRun(
   return { exitCode, lines, advice: adviceOf(exitCode), cases: [caseOf(name, sourceOf(plan).file ?? null, run)] };
 }
 
-/** GitHub refuses a summary of more than 1 MiB. */
+/** How many runs the closing lines list. GitHub refuses a job summary of more than 1 MiB. */
 const maxLines = 50;
+
+/** The order of the cases by exit code. Null stands for a run that was not made. */
+const worstFirst = [exitCodes.violation, exitCodes.crash, exitCodes.usage, exitCodes.unknown, null, exitCodes.valid];
 
 /** A case for each run, and one for the whole: a missed canary or a missing shard is no run's fault. */
 export function resultsOfSummary(summary: Summary, file: string | null): Results {
   const { exit_code: exitCode, canary, stopped, missing_shards: missing } = summary;
   // The rough faults of a hunt leave many runs unknown, and that does not count against it.
-  const counts = (row: SummaryRow) => row.valid === false || (row.error !== undefined && exitCode !== exitCodes.valid);
-  const rows = summary.results.filter((row) => summary.hunt === null || counts(row));
-  const rank = ({ exit_code: code }: SummaryRow): number => [1, 255, 254, 2, null, 0].indexOf(code);
+  const mattersInHunt = (row: SummaryRow) =>
+    row.valid === false || (row.error !== undefined && exitCode !== exitCodes.valid);
+  const rows = summary.results.filter((row) => summary.hunt === null || mattersInHunt(row));
+  const rank = ({ exit_code: code }: SummaryRow): number => worstFirst.indexOf(code);
   const runs = rows
     .toSorted((one, other) => rank(one) - rank(other))
     .map((row) => caseOf(`run ${row.run} ${row.title}`, file, row, labelOf(row) === "known bug"));
-  const head = `${(headingOf(summary) ?? exitLabels[exitCode]).toUpperCase()}  ${describeSummary(summary)}, in ${formatDuration(summary.elapsed_ms)}`;
+
+  const heading = (headingOf(summary) ?? exitLabels[exitCode]).toUpperCase();
+  const head = `${heading}  ${describeSummary(summary)}, in ${formatDuration(summary.elapsed_ms)}`;
   const notes = [
     ...(stopped === null ? [] : [`stopped  ${stopped}`]),
     ...(missing.length > 0 ? [describeMissingShards(missing)] : []),
@@ -72,7 +79,7 @@ export function resultsOfSummary(summary: Summary, file: string | null): Results
     exitCode,
     lines: [
       head,
-      ...listed.flatMap(({ name, why, more }) => [`${name}: ${why}`, ...more.map((one) => `  ${one}`)]),
+      ...listed.flatMap(({ name, why, more }) => [`${name}: ${why}`, ...more.map((line) => `  ${line}`)]),
       ...notes,
     ],
     advice: adviceOf(exitCode),

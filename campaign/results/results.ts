@@ -1,19 +1,25 @@
-// What a command tells the tools of CI: one form for `minos run`, `campaign`, `hunt`, `merge` and `ci`.
+// What a command tells the tools of CI. `minos run`, `campaign`, `hunt`, `merge` and `ci` all describe their end as
+// `Results`, a list of test cases. `files.ts` and `github.ts` then write that as JUnit, as SARIF, or for GitHub.
 import { exitCodes, type ExitCode } from "../../run/index.js";
 
 /** One thing that was tested: a run, a regression, or a whole campaign. */
 export interface Case {
+  /** The heading under which tools list the case, such as `runs` or `regressions`. */
   readonly group: string;
   readonly name: string;
-  /** The file that an annotation belongs to. */
+  /** The file beside which GitHub shows an annotation about the case, if there is one. */
   readonly file: string | null;
   readonly tookMs: number;
-  /** Only `skipped` and `unknown` can go with exit code 0. `unneeded` is an optional case that was skipped. */
+  /**
+   * `failed` is an error that prevented a verdict, and `unneeded` an optional case that was skipped.
+   * A command with `skipped` or `unknown` cases may still end with the exit code 0.
+   */
   readonly state: "passed" | "violated" | "failed" | "unknown" | "skipped" | "unneeded";
   /** The class of a violation, or another label for the state. */
   readonly label: string;
+  /** One sentence about the result. */
   readonly why: string;
-  /** Further lines, such as the command that shows it again. */
+  /** Further lines, such as the command that repeats the case. */
   readonly more: readonly string[];
   readonly fingerprint?: string | undefined;
 }
@@ -22,9 +28,9 @@ export interface Results {
   readonly exitCode: ExitCode;
   /** The command's closing lines. */
   readonly lines: readonly string[];
-  /** What to do next, in Markdown. It quotes no system. */
+  /** What to do next, in Markdown. It never contains text from the system under test, and so needs no escaping. */
   readonly advice: string | null;
-  /** The worst first. */
+  /** The cases, the worst first. */
   readonly cases: readonly Case[];
 }
 
@@ -40,7 +46,10 @@ export function wholeCase(exitCode: ExitCode, why: string, more: readonly string
   return { group: "command", name: "verdict", file: null, tookMs: 0, state, label: state, why, more };
 }
 
-/** The cases, and one for the exit code if none explains it. Tools show a skipped test as green. */
+/**
+ * The cases, with one more for the whole command if it did not pass and no case shows that.
+ * Otherwise a command whose cases were all skipped would look green.
+ */
 export function casesOf({ exitCode, cases, lines: [first = "", ...rest] }: Results): readonly Case[] {
   const isExplained = cases.some(({ state }) => state === "violated" || state === "failed" || state === "unknown");
   return exitCode === exitCodes.valid || isExplained ? cases : [wholeCase(exitCode, first, rest), ...cases];
@@ -48,7 +57,7 @@ export function casesOf({ exitCode, cases, lines: [first = "", ...rest] }: Resul
 
 export const needsAnnotation = ({ state }: Case): boolean => state !== "passed" && state !== "unneeded";
 
-/** A command that ended with an error. */
+/** The results of a command that ended with an error. */
 export function resultsOfError(exitCode: ExitCode, why: string, hint: string | null): Results {
   const more = hint === null ? [] : [hint];
   return {

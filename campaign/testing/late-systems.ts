@@ -82,7 +82,8 @@ class LateNode implements DeterministicNode {
     if (this.#changed && !this.#writing) {
       this.#changed = false;
       this.#writing = true;
-      output.write = { number: (this.#writes += 1), batch: this.#values };
+      this.#writes += 1;
+      output.write = { number: this.#writes, batch: this.#values };
     }
     return output;
   }

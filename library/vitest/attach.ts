@@ -1,11 +1,12 @@
-// Adds a run's seed, report and repeat command to a failing test.
+// Adds the seed of a run, the path of its report and the command that repeats it to the message of a failing test.
 import type { TaskMeta } from "vitest";
 import { quoted } from "../../run/index.js";
 
 /** Describes the run behind a test. Reporters find it in `meta.minos`. */
 export interface RunAttachment {
+  /** The seed from which the run drew its random choices. */
   readonly seed: number;
-  /** Null: the run ended before there was one. */
+  /** The path of the HTML report, or null if the run ended before one was written. */
   readonly report: string | null;
   /** The command that repeats the run, from the tests' working directory. */
   readonly again: string;
@@ -27,7 +28,7 @@ interface AttachableTask {
   readonly result?: { readonly errors?: { message: string; stack?: string }[] | undefined } | undefined;
 }
 
-/** Appends the attachment to a failed test's first error. */
+/** Stores the attachment in a test's `meta`, and appends it to the test's first error, if it has one. */
 export function attachToFailure(task: AttachableTask, attachment: RunAttachment): void {
   task.meta.minos = attachment;
   const [error] = task.result?.errors ?? [];

@@ -27,31 +27,48 @@ export interface CampaignTests extends Pick<CampaignFile, "plan" | "matrix" | "e
   readonly timeoutMs?: number;
 }
 
+/** The time that a test gets beyond its load, for the boot of the cluster and for the verdict. */
 const overheadMs = 120_000;
+/** The length of the load that is assumed if the plan has no `time_limit_ms`. */
 const defaultLimitMs = 60_000;
 
-/** Declares a test for each run. Throws UsageError for an invalid campaign. */
+/**
+ * Declares a test for each run of a campaign's matrix, inside a `describe` with this title. Only a valid run passes.
+ * Throws UsageError for an invalid campaign.
+ *
+ * @example
+ * ```ts
+ * import { campaign } from "minos-suite/vitest";
+ *
+ * campaign("the store survives kills and pauses", {
+ *   plan: { on: "local", nodes: 3, time_limit_ms: "12s" },
+ *   matrix: { workloads: ["register"], nemeses: ["kill", "pause"], seeds: "1..5" },
+ * });
+ * ```
+ */
 export function campaign(title: string, { results = "store", timeoutMs, ...file }: CampaignTests): void {
   const { cells, plans } = campaignOf(file);
   describe(title, () => {
     for (const cell of cells) {
       const plan = plans[cell.entry ?? 0] ?? {};
-      const limitMs = timeoutMs ?? limitOf(plan) + overheadMs;
-      test(cellTitle(cell), { timeout: limitMs }, (context) => performCell(cell, plan, results, context));
+      const limitMs = timeoutMs ?? timeLimitMsOf(plan) + overheadMs;
+      test(cellTitle(cell), { timeout: limitMs }, (context) => runCell(cell, plan, results, context));
     }
   });
 }
 
-function limitOf({ time_limit_ms: limit }: PlanFields): number {
+function timeLimitMsOf({ time_limit_ms: limit }: PlanFields): number {
   if (typeof limit === "number") return limit;
   return typeof limit === "string" ? parseDuration(limit, "time_limit_ms") : defaultLimitMs;
 }
 
-async function performCell(cell: Cell, plan: PlanFields, results: string, context: TestContext): Promise<void> {
+/** The body of one test: makes the run, and throws unless it is valid. */
+async function runCell(cell: Cell, plan: PlanFields, results: string, context: TestContext): Promise<void> {
   const folder = scratchFolder("plan");
   context.onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const planFile = join(folder, "plan.json");
   writeFileSync(planFile, JSON.stringify(plan));
+
   const args = ["--plan", planFile, "--allow-code", ...cellFlags(cell), "--results", results];
   for await (const [, run] of batch([{ args }], { workers: 1, signal: context.signal })) {
     const attachment = attachmentOf(run);
@@ -63,7 +80,7 @@ async function performCell(cell: Cell, plan: PlanFields, results: string, contex
   throw new Error("the test ended before its run began");
 }
 
-/** Null: there was no run. */
+/** Returns null if the run did not get as far as a seed and a report. */
 function attachmentOf({ seed, report }: RunSummary): RunAttachment | null {
   if (seed === undefined || report === undefined) return null;
   // The stored plan holds everything that was drawn from the seed.
@@ -72,12 +89,14 @@ function attachmentOf({ seed, report }: RunSummary): RunAttachment | null {
   return { seed, report, again: asTyped(again) };
 }
 
-/** The lines of a failure; null for a valid run. */
+/** The lines of the test's error message, or null for a valid run. */
 export function whyNotValid(run: RunSummary): readonly string[] | null {
   const { valid, summary, unknown = [], stderr_tail: tail } = run;
   if (run.exit_code === exitCodes.usage) return [`minos did not run: ${summary}`];
-  if (valid === undefined)
-    return [`${run.exit_code === exitCodes.unknown ? "no verdict" : "minos crashed"}: ${summary}`, String(tail)];
+  if (valid === undefined) {
+    const heading = run.exit_code === exitCodes.unknown ? "no verdict" : "minos crashed";
+    return [`${heading}: ${summary}`, String(tail)];
+  }
   if (valid === "unknown")
     return [`unknown: ${summary}`, ...unknown.map(({ code, message }) => `  ${code}: ${message}`)];
   return valid ? null : [`violation: ${classesOf(run).join(", ")}`, summary];

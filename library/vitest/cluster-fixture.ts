@@ -1,4 +1,6 @@
-// A cluster that a test controls, with recording clients, confirmed kills and a report on failure.
+// The `cluster` that `clusterTest` gives to a test. No workload and no nemesis runs here: the test itself sends the
+// operations and kills the nodes. The fixture records what its clients see into a run's folder, as `minos run` does,
+// so that a failing test can leave a history and a report.
 import { rmSync } from "node:fs";
 import { rebuildReport, type PlanFields } from "../../campaign/index.js";
 import { UsageError, createRandom, type Random } from "../../common/index.js";
@@ -26,30 +28,34 @@ import { FileSink, Recorder, systemClock, type HistoryEvent } from "../../histor
 import { TestClient } from "./test-client.js";
 
 export interface ClusterFixture {
-  /** From `MINOS_SEED`, or drawn. */
+  /** The seed of `random`. It comes from the environment variable `MINOS_SEED`, or else is drawn. */
   readonly seed: number;
   /** A random generator that `seed` makes repeatable. */
   readonly random: Random;
   /** The nodes that faults target. */
   readonly nodes: readonly NodeName[];
-  /** Those that take clients: the nodes, unless the system names others. */
+  /** The nodes that take clients: all nodes, unless the system names other servers. */
   readonly servers: readonly NodeName[];
-  /** The underlying cluster. Its faults are not confirmed: the test must check their effect. */
+  /** The underlying cluster, for all other faults. These are not confirmed, so the test must check their effect. */
   readonly control: Cluster;
-  /** Creates a sequential client of one server. It stays there, unless it routes. At most 1,000 per test. */
+  /**
+   * Creates a client that sends one operation at a time to this server, unless the system's clients choose their servers
+   * themselves. A test may have up to 1,000 clients.
+   */
   client(server: string): TestClient;
-  /** Resolves when the node's process is seen to be gone. */
+  /** Kills a node, and resolves when its process is seen to be gone. */
   kill(node: string): Promise<void>;
-  /** Resolves when the node says that it is ready. */
+  /** Starts a node again, and resolves when it says that it is ready. */
   start(node: string): Promise<void>;
-  /** What the clients saw so far; for `expect`. */
+  /** The events that the clients have recorded so far, as in `expect(cluster.history()).toBeLinearizable(…)`. */
   history(): readonly HistoryEvent[];
 }
 
 export interface BootInput {
   readonly plan: PlanFields;
+  /** The results folder, in which the test gets a run's folder. */
   readonly results: string;
-  /** Null: one is drawn. */
+  /** With null, a seed is drawn. */
   readonly seed: number | null;
   readonly signal: AbortSignal;
 }
@@ -58,7 +64,10 @@ const maxClients = 1_000;
 const confirmWithinMs = 10_000;
 const pollEveryMs = 20;
 
-/** Rejects with UsageError or ClusterError; then nothing is left behind. */
+/**
+ * Boots a cluster. Returns the fixture for the test, and the functions that end it. After `end`, call either `keep` or
+ * `discard`. Rejects with UsageError or ClusterError, and then leaves no node running.
+ */
 export async function bootFixture({ plan: fields, results, seed, signal }: BootInput) {
   const file = parsePlanFile(JSON.stringify(fields), "the plan of clusterTest");
   const flags = { nemesis: "none", name: "vitest", ...(seed === null ? {} : { seed }) };
@@ -66,6 +75,7 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
   const { provenance, system, workload, on } = prepared;
   if (on.isVirtual === true)
     throw new UsageError("clusterTest: a simulated cluster runs in virtual time", "campaign(…) runs in simulation");
+
   const plan: Plan = { ...prepared.plan, concurrency: maxClients };
   const directory = createRunDirectory(results, plan.name, new Date());
   const runId = runIdOf(directory, plan.seed);
@@ -76,8 +86,9 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
     runId,
     directory: directory.path,
   });
-  const trouble: string[] = [];
-  cluster.onEvent((event) => trouble.push(...troubleOf(event)));
+
+  const problems: string[] = [];
+  cluster.onEvent((event) => problems.push(...problemsIn(event)));
   try {
     writeJson(directory.planFile, plan);
     writeJson(directory.environmentFile, describeEnvironment(prepared, null, provenance));
@@ -86,6 +97,7 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
     await cluster.teardown();
     throw error;
   }
+
   const recorder = new Recorder({
     clock: systemClock(),
     sink: new FileSink(directory.historyFile),
@@ -101,10 +113,10 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
     nodes: cluster.nodes,
     servers,
     control: cluster,
-    client(asked) {
-      if (!servers.some((server) => server === asked) && system.servers !== undefined)
-        throw new Error(`"${asked}" gets no clients; these do: ${servers.join(", ")}`);
-      const node = nodeOf({ nodes: servers }, asked);
+    client(server) {
+      if (!servers.some((name) => name === server) && system.servers !== undefined)
+        throw new Error(`"${server}" gets no clients; these do: ${servers.join(", ")}`);
+      const node = nodeOf({ nodes: servers }, server);
       if (clients.length >= maxClients) throw new Error(`more than ${maxClients} clients in one test`);
       const client = new TestClient({
         node: clientsRoute ? null : node,
@@ -117,8 +129,8 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
       clients.push(client);
       return client;
     },
-    kill: async (asked) => kill(cluster, nodeOf(cluster, asked)),
-    start: async (asked) => start(cluster, nodeOf(cluster, asked), system.timing.bootTimeoutMs),
+    kill: async (node) => kill(cluster, nodeOf(cluster, node)),
+    start: async (node) => start(cluster, nodeOf(cluster, node), system.timing.bootTimeoutMs),
     history: () => [...recorder.history.events],
   };
 
@@ -131,10 +143,10 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
       for (const client of clients) client.close();
       const { leftBehind } = await cluster.teardown();
       recorder.close();
-      return [...trouble, ...leftBehind.map((what) => `left behind: ${what}`)];
+      return [...problems, ...leftBehind.map((leftover) => `left behind: ${leftover}`)];
     },
 
-    /** Judges the history and writes the report. Returns its path, or null on failure. */
+    /** Judges the history, and writes the verdict and the report. Returns the report's path, or null if that failed. */
     keep(): string | null {
       const verdict = judge({
         mode: "history",
@@ -142,7 +154,7 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
         checker: workload.checker,
         initial: system.initialValue,
         corruptions: { count: 0 },
-        warnings: [...trouble, "the clients and faults of this run were a test's own"],
+        warnings: [...problems, "the clients and faults of this run were a test's own"],
       });
       storeVerdict(directory, verdict);
       try {
@@ -154,12 +166,13 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
       }
     },
 
+    /** Removes the run's folder, after a test that has passed. */
     discard: (): void => rmSync(directory.path, { recursive: true, force: true }),
   };
 }
 
-/** Describes an unexpected event. */
-function troubleOf(event: ClusterEvent): readonly string[] {
+/** A sentence for an event that should fail the test, such as a crash. Any other event gives an empty list. */
+function problemsIn(event: ClusterEvent): readonly string[] {
   switch (event.type) {
     case "exited":
       return event.expected ? [] : [`${event.node} ended by itself (${event.signal ?? `exit code ${event.code}`})`];
@@ -180,9 +193,9 @@ function troubleOf(event: ClusterEvent): readonly string[] {
   }
 }
 
-function nodeOf({ nodes }: Pick<Cluster, "nodes">, asked: string): NodeName {
-  const node = nodes.find((name) => name === asked);
-  if (node === undefined) throw new Error(`no node is called "${asked}"; there are ${nodes.join(", ")}`);
+function nodeOf({ nodes }: Pick<Cluster, "nodes">, wanted: string): NodeName {
+  const node = nodes.find((name) => name === wanted);
+  if (node === undefined) throw new Error(`no node is called "${wanted}"; there are ${nodes.join(", ")}`);
   return node;
 }
 
@@ -200,14 +213,15 @@ async function start(cluster: Cluster, node: NodeName, bootTimeoutMs: number): P
   await cluster.processes.start(node);
   const readiness = new Readiness();
   const withinMs = Math.max(confirmWithinMs, bootTimeoutMs);
-  const ask = () => readiness.isReady(cluster.status(node, AbortSignal.timeout(1_000)));
-  if (!(await holdsWithin(withinMs, ask))) throw new Error(readiness.message(node, withinMs));
+  const isReady = () => readiness.isReady(cluster.status(node, AbortSignal.timeout(1_000)));
+  if (!(await holdsWithin(withinMs, isReady))) throw new Error(readiness.message(node, withinMs));
 }
 
-async function holdsWithin(ms: number, holds: () => Promise<boolean>): Promise<boolean> {
+/** Polls a condition. Resolves to false if it does not hold within the limit. */
+async function holdsWithin(limitMs: number, holds: () => Promise<boolean>): Promise<boolean> {
   const beganMs = performance.now();
   while (!(await holds())) {
-    if (performance.now() - beganMs > ms) return false;
+    if (performance.now() - beganMs > limitMs) return false;
     await new Promise((resolve) => setTimeout(resolve, pollEveryMs));
   }
   return true;

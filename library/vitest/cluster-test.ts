@@ -12,12 +12,28 @@ export interface ClusterTestOptions {
   readonly results?: string;
 }
 
-/** Repeats what `random` drew in a failing test. */
+/** The environment variable that sets the seed, so that `cluster.random` draws the same as in a test that has failed. */
 const seedVariable = "MINOS_SEED";
 
 /**
- * A `test` whose body gets its own `{ cluster }` and injects the faults itself.
+ * Returns a `test` whose body gets its own `{ cluster }` and injects the faults itself.
  * The test also fails if a node exits unexpectedly or the teardown leaves something behind.
+ *
+ * @example
+ * ```ts
+ * import { expect } from "vitest";
+ * import { clusterTest } from "minos-suite/vitest";
+ *
+ * const test = clusterTest({ plan: { on: "local", nodes: 3, replication: 3 } });
+ *
+ * test("a write survives the node that took it", { timeout: 60_000 }, async ({ cluster }) => {
+ *   await cluster.client("n1").put("x", "a");
+ *   await cluster.kill("n1");
+ *   await cluster.start("n1");
+ *   await cluster.client("n1").get("x");
+ *   expect(cluster.history()).toBeLinearizable("cas-register");
+ * });
+ * ```
  */
 export function clusterTest(options: ClusterTestOptions = {}): TestAPI<{ cluster: ClusterFixture }> {
   return test.extend<{ cluster: ClusterFixture }>({
@@ -25,20 +41,23 @@ export function clusterTest(options: ClusterTestOptions = {}): TestAPI<{ cluster
       const seed = seedOf(process.env[seedVariable]);
       const booted = await bootFixture({ plan: options.plan ?? {}, results: options.results ?? "store", seed, signal });
       await use(booted.fixture);
-      const trouble = await booted.end();
+
+      const problems = await booted.end();
       const hasFailed = task.result?.state === "fail";
-      if (!hasFailed && trouble.length === 0) {
+      if (!hasFailed && problems.length === 0) {
         booted.discard();
         return;
       }
+
       const attachment = {
         seed: booted.fixture.seed,
         report: booted.keep(),
         again: `${seedVariable}=${booted.fixture.seed} npx --no-install vitest run ${quoted(task.file.name)} -t ${quotedPattern(task.name)}`,
       };
       attachToFailure(task, attachment);
-      if (trouble.length === 0) return;
-      throw new Error([...trouble, ...(hasFailed ? [] : ["", ...attachmentLines(attachment)])].join("\n"));
+      // A test that has failed already got the attachment with its own error.
+      if (problems.length === 0) return;
+      throw new Error([...problems, ...(hasFailed ? [] : ["", ...attachmentLines(attachment)])].join("\n"));
     },
   });
 }

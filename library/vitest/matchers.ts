@@ -1,4 +1,5 @@
-// The logic and messages of the matchers, independent of vitest.
+// The logic and the messages of the matchers `toBeLinearizable` and `toSatisfy`. `index.ts` registers them with vitest.
+// A checker has three answers, and a matcher only two. So an unknown result fails the test, with and without `.not`.
 import {
   checkInSlices,
   completed,
@@ -16,9 +17,12 @@ import {
 } from "../../checker/index.js";
 import type { JsonValue, Operation } from "../../history/index.js";
 
-/** A run's checker that needs only `operations`. It is an object, so that vitest's own `toSatisfy` rejects it. */
+/**
+ * A checker of your own that needs only a history's `operations`. It is an object and not a function, because vitest's
+ * own `toSatisfy` would call a function and pass on any result, whereas it rejects an object.
+ */
 export interface HistoryChecker {
-  /** For messages: `set`, `no lost wake-ups`, … */
+  /** The name that messages show, such as `set` or `no lost wake-ups`. */
   readonly name: string;
   check(run: Pick<Recorded, "operations">): Result;
 }
@@ -36,14 +40,17 @@ export interface Matched {
   readonly message: () => string;
 }
 
+/** A message explains at most this many violations. */
 const shownViolations = 3;
 
-/** An unknown result proves nothing, so it fails both the assertion and its negation. */
-function matched(what: string, result: Judged, isNot: boolean): Matched {
+/** Turns a judgement into a matcher's result. `property` continues "expected the history to". */
+function toMatched(property: string, result: Judgement, isNot: boolean): Matched {
   const { valid } = result;
+  // Under `.not`, vitest fails the test if `pass` is true.
   const pass = valid === "unknown" ? isNot : valid;
-  const finding = valid === "unknown" ? "the result is unknown" : isNot ? "it is" : "it is not";
-  const headline = `expected the history ${isNot ? "not " : ""}to ${what}: ${finding}`;
+  const opposite = isNot ? "it is" : "it is not";
+  const finding = valid === "unknown" ? "the result is unknown" : opposite;
+  const headline = `expected the history ${isNot ? "not " : ""}to ${property}: ${finding}`;
   return { pass, message: () => [headline, "", ...detailLines(result)].join("\n") };
 }
 
@@ -58,39 +65,40 @@ export function matchLinearizable(
   isNot: boolean,
 ): Matched {
   const name = typeof model === "string" ? model : model.name;
-  const found = finished(checkInSlices(historyIn(received), model, options));
-  // A weaker property is not what this matcher asserts.
-  const message = `the search did not end; it is only proved that ${found.proved}`;
-  const result = found.proved === undefined ? found : unknown({ code: "budget", message });
-  return matched(`be linearizable by ${name}`, result, isNot);
+  const checked = finished(checkInSlices(historyIn(received), model, options));
+  // If the search runs out of budget, it may still prove a weaker property. That is not what this matcher asserts.
+  const message = `the search did not end; it is only proved that ${checked.proved}`;
+  const result = checked.proved === undefined ? checked : unknownResult({ code: "budget", message });
+  return toMatched(`be linearizable by ${name}`, result, isNot);
 }
 
 /** Checks a history with a custom checker. */
 export function matchChecker(received: unknown, checker: HistoryChecker, isNot: boolean): Matched {
-  return matched(`satisfy ${checker.name}`, judged(historyIn(received), checker), isNot);
+  return toMatched(`satisfy ${checker.name}`, judgeWith(historyIn(received), checker), isNot);
 }
 
 export function isHistoryChecker(value: unknown): value is HistoryChecker {
   return typeof value === "object" && value !== null && "check" in value && typeof value.check === "function";
 }
 
-type Judged = Pick<CheckerResult, "valid" | "violations" | "unknown">;
+type Judgement = Pick<CheckerResult, "valid" | "violations" | "unknown">;
 
-function judged(history: GivenHistory, checker: HistoryChecker): Judged {
+function judgeWith(history: GivenHistory, checker: HistoryChecker): Judgement {
   let operations: readonly Operation[];
   try {
     operations = operationsIn(history);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
-    return unknown({ code: "malformed", message: error.message });
+    return unknownResult({ code: "malformed", message: error.message });
   }
+
   // Every model would accept a history without answers.
   if (!operations.some(({ outcome }) => outcome === "ok"))
-    return unknown({ code: "nothing-to-judge", message: "the history holds no answered operation" });
+    return unknownResult({ code: "nothing-to-judge", message: "the history holds no answered operation" });
   return completed(checker.name, checker.check({ operations: [...operations] }), operations);
 }
 
-const unknown = (reason: UnknownReason): Judged => ({ valid: "unknown", violations: [], unknown: [reason] });
+const unknownResult = (reason: UnknownReason): Judgement => ({ valid: "unknown", violations: [], unknown: [reason] });
 
 function historyIn(value: unknown): GivenHistory {
   const isHistory = Array.isArray(value)
@@ -100,7 +108,7 @@ function historyIn(value: unknown): GivenHistory {
   throw new TypeError("expected a history: events or operations in a list, or what readHistory gives");
 }
 
-function detailLines({ valid, violations, unknown: reasons }: Judged): readonly string[] {
+function detailLines({ valid, violations, unknown: reasons }: Judgement): readonly string[] {
   if (valid === true) return ["every answer has its place in one order"];
   const lines = violations.slice(0, shownViolations).flatMap(violationLines);
   const more = violations.length - shownViolations;
@@ -134,6 +142,7 @@ export function matchPredicate(
   const answer: unknown = expected(received);
   if (typeof answer === "object" && answer !== null)
     throw new TypeError("toSatisfy: the function gave an object, not a boolean; give a checker as { name, check }");
+
   const headline = `expected the value ${isNot ? "not " : ""}to satisfy`;
   const lines = () => [
     headline,

@@ -1,18 +1,21 @@
-// A sequential client for tests that records each call and return.
+// The client that `cluster.client(node)` gives to a test. It wraps the system's own client, sends one operation at a time,
+// and records each call and return in the history, by the same rules as the clients of a run.
 import { invokeClient, neverCalled, type Client, type ClientReply } from "../../cluster/index.js";
 import type { JsonValue, Recorder, ReceiveTime } from "../../history/index.js";
 
 export interface TestClientInput {
-  /** Null if the client routes. */
+  /** The node that the client talks to, or null if the system's client chooses nodes itself. */
   readonly node: string | null;
+  /** The number of this client among those of the test. It is also its first process number. */
   readonly thread: number;
-  /** The process number grows by this much after an indeterminate operation. */
+  /** The most clients that a test may have. The process number grows by this much after an indeterminate operation. */
   readonly threads: number;
   readonly recorder: Recorder;
   readonly timeoutMs: number;
   readonly connect: () => Promise<Client>;
 }
 
+/** Each method resolves to the reply, whose `outcome` is `ok`, `fail` or `info` (indeterminate). */
 export class TestClient {
   #process: number;
   #client: Client | null = null;
@@ -30,6 +33,7 @@ export class TestClient {
     return this.invoke("put", key, value);
   }
 
+  /** Compare-and-set: writes `next` only if the key has the value `expected`. */
   cas(key: JsonValue, expected: JsonValue, next: JsonValue): Promise<ClientReply> {
     return this.invoke("cas", key, { expected, new: next });
   }
@@ -59,20 +63,33 @@ export class TestClient {
       isCalled = true;
       recorder.call({ process, thread, node, function: name, key, input });
     };
-    const reply = await invokeClient(
-      async () => (this.#client ??= await this.options.connect()),
-      { function: name, key, input, timeoutMs },
-      { called, returned: () => (receiveTime ??= recorder.receiveTime()) },
-    );
+    const returned = (): void => {
+      receiveTime ??= recorder.receiveTime();
+    };
+    const connect = async (): Promise<Client> => {
+      this.#client ??= await this.options.connect();
+      return this.#client;
+    };
+
+    const reply = await invokeClient(connect, { function: name, key, input, timeoutMs }, { called, returned });
     if (!isCalled) {
       if (reply.outcome === "ok") throw new Error(neverCalled);
       // Nothing was handed to the socket: the call is recorded late, with its certain failure.
       called();
     }
+
     const error = reply.error === null ? {} : { error: reply.error };
-    const end = { type: reply.outcome, process, function: name, key, output: reply.output, attempts: reply.attempts };
-    recorder.complete({ ...end, ...error }, receiveTime);
+    const completion = {
+      type: reply.outcome,
+      process,
+      function: name,
+      key,
+      output: reply.output,
+      attempts: reply.attempts,
+    };
+    recorder.complete({ ...completion, ...error }, receiveTime);
     if (reply.outcome === "info") {
+      // The operation may still take effect, so this process never calls again. The client goes on as a new one.
       this.#process += threads;
       this.close();
     }

@@ -1,4 +1,9 @@
-// Wraps a driver so that its clients falsify some answers. The history records what they report.
+// Puts a canary between a run and its clients. A run sends each operation through a `Driver`. This file wraps that
+// driver, and hands each call to the canary's falsifier (`kinds.ts`), which may change the request or the answer.
+//
+//   run ──► canary driver ──► falsifier ──► real driver ──► client ──► system
+//
+// The history records what comes back to the run, and so has the falsified answers. The true ones are kept here.
 import { allowsStaleReads } from "../../checker/index.js";
 import type { Driver, Invocation, InvocationEvents, System } from "../../cluster/index.js";
 import { createRandom } from "../../common/index.js";
@@ -6,7 +11,7 @@ import { type JsonValue, type TimeNs } from "../../history/index.js";
 import { canaryKinds, type Call, type CanaryName } from "./kinds.js";
 
 export type FalsifiedAnswer = {
-  /** Operation.index in the run's history. */
+  /** The `index` of the operation in the run's history. */
   readonly operation: number;
   readonly time_ns: TimeNs;
   readonly thread: number;
@@ -15,31 +20,35 @@ export type FalsifiedAnswer = {
   readonly key: JsonValue;
   /** What the system answered, or what became of the operation. */
   readonly truth: JsonValue;
-  /** For stale reads: time from the reply that replaced the value to this call. */
+  /** For a stale read: the time from the first reply that showed the newer value to this call. Otherwise null. */
   readonly stale_ms: number | null;
 };
 
 export interface CanaryDriver extends Driver {
-  /** Chances to falsify an answer so far, taken or not. */
+  /** How many answers could have been falsified so far, including those that were. */
   readonly opportunities: number;
   readonly falsified: readonly FalsifiedAnswer[];
 }
 
 /** The first falsified answer comes within this many opportunities. */
 const firstWithin = 10;
-const secretTimeoutMs = 1_000;
+/** The timeout of a request that the history does not record. */
+const hiddenTimeoutMs = 1_000;
 
 type WrappedPlan = Parameters<NonNullable<System["wrapDriver"]>>[1];
 
-/** It falsifies answers until the final reads begin. If the model allows stale reads, those go on to the end. */
+/**
+ * Wraps a driver with the canary `name`. Answers are falsified until the final reads begin. The exception is the canary
+ * `stale-read` under a model that allows stale reads: there only a final read can reveal it, so it goes on to the end.
+ */
 export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan): CanaryDriver {
   const { oneIn, begin } = canaryKinds[name];
   const random = createRandom(plan.seed, `canary ${name}`);
   const falsified: FalsifiedAnswer[] = [];
-  // The load uses no thread from `concurrency` on.
-  let operations = 0;
+  let operationCount = 0;
   let opportunities = 0;
-  let secrets = plan.concurrency;
+  // Unrecorded requests use the threads from `concurrency` on, which the load never does.
+  let nextHiddenThread = plan.concurrency;
   let nextDue = random.integer(1, firstWithin);
   let isHonest = false;
 
@@ -48,48 +57,60 @@ export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan
     nowMs: () => driver.now() / 1e6,
     after: (ms, callback) => driver.at(Math.ceil((driver.now() / 1e6 + ms) * 1e6), callback),
     isDue() {
-      if (++opportunities < nextDue) return false;
+      opportunities += 1;
+      if (opportunities < nextDue) return false;
       // The gaps between falsified answers are uniform between 1 and twice the mean.
       nextDue += random.integer(1, 2 * oneIn - 1);
       return true;
     },
-    askInSecret({ node, function: asked, key, input }) {
+    askInSecret({ node, function: functionName, key, input }) {
       if (isHonest) return false;
-      const thread = secrets++;
+      const thread = nextHiddenThread;
+      nextHiddenThread += 1;
       const hooks = { called: () => undefined, returned: () => undefined, done: () => driver.retire(thread) };
-      driver.invoke({ function: asked, key, input, thread, node, timeoutMs: secretTimeoutMs }, hooks);
+      driver.invoke({ function: functionName, key, input, thread, node, timeoutMs: hiddenTimeoutMs }, hooks);
       return true;
     },
   });
 
   function callOf(invocation: Invocation, events: InvocationEvents): Call {
-    const { thread, node, function: asked, key } = invocation;
+    const { thread, node, function: functionName, key } = invocation;
     let index: number | null = null;
     let hasReturned: boolean = false;
-    // The history numbers an operation at its call, or at its answer if it was never sent.
-    const numbered = (): number => (index ??= operations++);
+
+    // The history numbers an operation at its call, or at its answer if it was never sent. This does the same.
+    const assignIndex = (): number => {
+      if (index === null) {
+        index = operationCount;
+        operationCount += 1;
+      }
+      return index;
+    };
     const called = (): void => {
-      numbered();
+      assignIndex();
       events.called();
     };
+    const returned = (): void => {
+      hasReturned = true;
+    };
+
     return {
       ...invocation,
-      ask: (done, request) =>
-        driver.invoke({ ...invocation, ...request }, { ...events, called, returned: () => (hasReturned = true), done }),
+      ask: (done, request) => driver.invoke({ ...invocation, ...request }, { ...events, called, returned, done }),
       answer(reply) {
-        numbered();
-        // The return is stamped only now, when the caller gets its answer.
+        assignIndex();
+        // A falsifier may hold a reply back, so the time of the return is taken only now, when the run gets its answer.
         if (hasReturned) events.returned();
         events.done(reply);
       },
       noteFalsified(truth, staleMs = null) {
         const time_ns = driver.now();
         falsified.push({
-          operation: numbered(),
+          operation: assignIndex(),
           time_ns,
           thread,
           node,
-          function: asked,
+          function: functionName,
           key,
           truth,
           stale_ms: staleMs,
@@ -108,7 +129,8 @@ export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan
     ...(driver.soon === undefined ? {} : { soon: (callback: () => void) => driver.soon?.(callback) }),
     retire: (thread) => driver.retire(thread),
     invoke(invocation, events) {
-      isHonest ||= invocation.phase === "final-read" && !(name === "stale-read" && allowsStaleReads(plan.consistency));
+      if (invocation.phase === "final-read")
+        isHonest ||= !(name === "stale-read" && allowsStaleReads(plan.consistency));
       if (isHonest) driver.invoke(invocation, events);
       else falsify(callOf(invocation, events));
     },

@@ -3,7 +3,8 @@
 import { expect, test } from "vitest";
 import { nodeNames, type ClientReply, type Driver, type JsonValue } from "../../cluster/index.js";
 import type { Phase } from "../../history/index.js";
-import { canaryOf, stalenessOf } from "./canary.js";
+import { canaryOf } from "./canary.js";
+import { stalenessOf } from "./staleness.js";
 import { canaryKinds, canaryNames, type CanaryName } from "./kinds.js";
 import { canaryDriver, type CanaryDriver } from "./canary-driver.js";
 import { prepareRun } from "../../plan/prepare.js";

@@ -1,18 +1,23 @@
-// The seven canaries. Each wraps the calls of a run, and has no clock or socket of its own.
-// The seed decides when it falsifies an answer: about once in `oneIn` opportunities. So most answers are true.
+// The seven canaries. Each imitates one sort of bug by falsifying some answers of a correct system (see `canary.ts`).
+//
+// A canary sees every call of a run. An opportunity is a call whose answer it could falsify, such as a read of a key that
+// has an earlier value. The seed picks about one in `oneIn` opportunities, so most answers stay true, as with a real bug.
+// A canary has no clock or socket of its own, and so works in real and in simulated runs.
 import { allowsStaleReads, getOrCreate, listOf } from "../../checker/index.js";
 import type { ClientReply, ClientRequest, Invocation } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import { fieldOf, type JsonValue } from "../../history/index.js";
 
 interface CanaryKind {
+  /** The bug that the canary imitates, in a few words. */
   readonly meaning: string;
   /** Functions that both the workload and the system must have. */
   readonly needs: readonly string[];
-  /** It also works with the `send` and `poll` of logs. */
+  /** The canary also works with the `send` and `poll` of logs, in place of `put` and `get`. */
   readonly fitsLogs?: true;
+  /** The mean number of opportunities per falsified answer. */
   readonly oneIn: number;
-  /** Creates a wrapper with fresh state. */
+  /** Creates the falsifier for one run. */
   readonly begin: (context: CanaryContext) => Falsifier;
 }
 
@@ -71,16 +76,17 @@ export const canaryNames = Object.keys(kinds) as readonly CanaryName[];
 export function whyNotApplicable(canary: CanaryName, functions: readonly string[], model?: string): string | null {
   if ((canary === "dropped-put" || canary === "late-put") && allowsStaleReads(model)) return `${model} may allow this`;
   if (canaryKinds[canary].fitsLogs === true && functions.includes("send") && functions.includes("poll")) return null;
-  const lacking = canaryKinds[canary].needs.filter((name) => !functions.includes(name));
-  return lacking.length === 0 ? null : `there is no ${lacking.join(" and no ")}`;
+  const missing = canaryKinds[canary].needs.filter((name) => !functions.includes(name));
+  return missing.length === 0 ? null : `there is no ${missing.join(" and no ")}`;
 }
 
-/** An operation between its caller and its client. */
+/** An operation on its way from the run to its client. */
 export interface Call extends Invocation {
-  /** Sends the caller's request, or another one in its place. */
+  /** Sends the run's request to the system, or another one in its place. */
   ask(onReply: (reply: ClientReply) => void, request?: ClientRequest): void;
+  /** Gives the run its answer, which the history records. */
   answer(reply: ClientReply): void;
-  /** Notes that the answer is falsified. */
+  /** Notes that the answer is falsified, and what the truth is. */
   noteFalsified(truth: JsonValue, staleMs?: number | null): void;
 }
 
@@ -91,15 +97,15 @@ export interface CanaryContext {
   after(ms: number, callback: () => void): void;
   /** Counts an opportunity, and returns whether to falsify an answer now. */
   isDue(): boolean;
-  /** Sends the call's request again through a client that is not recorded. False: the load is over. */
+  /** Sends the call's request again, without recording it. Returns false, and sends nothing, if the load is over. */
   askInSecret(call: Call): boolean;
 }
 
-/** Must ask once for each call, and answer it once. */
+/** Handles each call of a run. It must call `ask` once and `answer` once. */
 type Falsifier = (call: Call) => void;
 
 /** A canary that only changes replies. `change` returns null to keep the true reply. */
-const changing =
+const changingReplies =
   (change: (call: Call, reply: ClientReply) => ClientReply | null): Falsifier =>
   (call) =>
     call.ask((reply) => {
@@ -108,10 +114,10 @@ const changing =
       call.answer(changed ?? reply);
     });
 
-const text = (value: JsonValue): string => JSON.stringify(value);
+const jsonOf = (value: JsonValue): string => JSON.stringify(value);
 
 /** Whether this is a successful cas. */
-const swapped = (call: Call, reply: ClientReply): boolean =>
+const wasSwapped = (call: Call, reply: ClientReply): boolean =>
   call.function === "cas" && reply.outcome === "ok" && fieldOf(reply.output, "status") === "ok";
 const isPut = (call: Call): boolean => call.function === "put" || call.function === "send";
 const wasPut = (call: Call, reply: ClientReply): boolean => isPut(call) && reply.outcome === "ok";
@@ -122,79 +128,92 @@ function withField(output: JsonValue, name: string, value: JsonValue): JsonValue
   return fieldOf(output, name) === undefined ? output : { ...(output as object), [name]: value };
 }
 
-/** The key's value according to a true reply; undefined if it shows none. */
-function shownBy(call: Call, reply: ClientReply): JsonValue | undefined {
+/** The key's value according to a true reply, or undefined if the reply does not show it. */
+function valueShownBy(call: Call, reply: ClientReply): JsonValue | undefined {
   if (wasRead(call, reply)) return reply.output;
   if (wasPut(call, reply)) return call.input;
-  return swapped(call, reply) ? fieldOf(call.input, "new") : undefined;
+  return wasSwapped(call, reply) ? fieldOf(call.input, "new") : undefined;
 }
 
 interface Version {
   readonly value: JsonValue;
-  /** When the first reply showed it. */
+  /** When a reply first showed this value. */
   readonly sinceMs: number;
 }
 
 function staleRead({ nowMs, isDue }: CanaryContext): Falsifier {
-  /** The versions of each key, latest first. */
+  /** The latest two versions of each key, latest first. */
   const versions = new Map<string, readonly Version[]>();
-  /** The first value of each key. Its final reads return it: through all nodes, or for every second key through one. */
-  const firsts = new Map<string, { readonly output: JsonValue; readonly node: string | null }>();
-  const staleOf = (call: Call, reply: ClientReply, askedMs: number): ClientReply => {
-    const value = shownBy(call, reply);
+  /**
+   * The first value of each key, which its final reads return if they are falsified too. For every second key only
+   * `node` returns it, like a replica that never caught up. For the others, `node` is null and all nodes do.
+   */
+  const firstValues = new Map<string, { readonly output: JsonValue; readonly node: string | null }>();
+
+  const falsifiedReply = (call: Call, reply: ClientReply, askedMs: number): ClientReply => {
+    const value = valueShownBy(call, reply);
     if (value === undefined) return reply;
-    const key = text(call.key);
-    const first = getOrCreate(firsts, key, () => ({ output: value, node: firsts.size % 2 === 0 ? call.node : null }));
+
+    const key = jsonOf(call.key);
+    const first = getOrCreate(firstValues, key, () => ({
+      output: value,
+      node: firstValues.size % 2 === 0 ? call.node : null,
+    }));
     if (call.phase === "final-read") {
       if ((first.node ?? call.node) !== call.node || first.output === value) return reply;
       call.noteFalsified(value);
       return { ...reply, output: first.output };
     }
-    const [current, before] = versions.get(key) ?? [];
-    if (current === undefined || text(current.value) !== text(value)) {
+
+    const [current, previous] = versions.get(key) ?? [];
+    if (current === undefined || jsonOf(current.value) !== jsonOf(value)) {
       // A late answer may show the previous version, which is not a new one.
-      const late = before !== undefined && text(before.value) === text(value) && wasRead(call, reply);
-      if (!late) versions.set(key, [{ value, sinceMs: nowMs() }, ...(current === undefined ? [] : [current])]);
+      const isLateRead = previous !== undefined && jsonOf(previous.value) === jsonOf(value) && wasRead(call, reply);
+      if (!isLateRead) versions.set(key, [{ value, sinceMs: nowMs() }, ...(current === undefined ? [] : [current])]);
       return reply;
     }
+
     // A read concurrent with the write may legally return the previous version.
     const staleMs = askedMs - current.sinceMs;
-    if (!wasRead(call, reply) || before === undefined || staleMs < 0 || !isDue()) return reply;
+    if (!wasRead(call, reply) || previous === undefined || staleMs < 0 || !isDue()) return reply;
     call.noteFalsified(reply.output, staleMs);
-    return { ...reply, output: before.value };
+    return { ...reply, output: previous.value };
   };
+
   return (call) => {
     const askedMs = nowMs();
-    call.ask((reply) => call.answer(staleOf(call, reply, askedMs)));
+    call.ask((reply) => call.answer(falsifiedReply(call, reply, askedMs)));
   };
 }
 
 function droppedPut({ isDue }: CanaryContext): Falsifier {
-  /** How this system answers a put; undefined: not known yet. */
-  let template: JsonValue | undefined;
-  const honestly = changing((call, reply) => {
-    if (wasPut(call, reply)) template ??= reply.output;
+  /** A true output of a put, as a model for the invented ones. Undefined until the first put has succeeded. */
+  let trueOutput: JsonValue | undefined;
+  const honestly = changingReplies((call, reply) => {
+    if (wasPut(call, reply)) trueOutput ??= reply.output;
     return null;
   });
+
   return (call) => {
-    if (!isPut(call) || template === undefined || !isDue()) return honestly(call);
+    if (!isPut(call) || trueOutput === undefined || !isDue()) return honestly(call);
     const asPut = (reply: ClientReply): void => {
       if (reply.outcome !== "ok") return call.answer(reply);
       call.noteFalsified("never asked for");
-      call.answer({ ...reply, output: withField(template ?? null, "previous", reply.output) });
+      call.answer({ ...reply, output: withField(trueOutput ?? null, "previous", reply.output) });
     };
-    // A read takes as long, fails as often, and returns what the put would have replaced.
-    call.ask(asPut, {
-      key: call.key,
-      ...(call.function === "send" ? { function: "poll", input: 0 } : { function: "get", input: null }),
-    });
+    // Send a read instead. It takes as long, fails as often, and returns what the put would have replaced.
+    const read = call.function === "send" ? { function: "poll", input: 0 } : { function: "get", input: null };
+    call.ask(asPut, { key: call.key, ...read });
   };
 }
 
 function latePut({ random, after, isDue, askInSecret }: CanaryContext): Falsifier {
-  return changing((call, reply) => {
-    if (wasPut(call, reply) && isDue())
-      after(random.integer(50, 500), () => askInSecret(call) && call.noteFalsified("done once more"));
+  return changingReplies((call, reply) => {
+    if (wasPut(call, reply) && isDue()) {
+      after(random.integer(50, 500), () => {
+        if (askInSecret(call)) call.noteFalsified("done once more");
+      });
+    }
     return null;
   });
 }
@@ -203,41 +222,53 @@ function latePut({ random, after, isDue, askInSecret }: CanaryContext): Falsifie
 const maxSwapped = 8;
 
 function forkedCas({ isDue }: CanaryContext): Falsifier {
+  /** For each key, the latest values that a successful cas has replaced, as JSON. */
   const swappedAway = new Map<string, readonly string[]>();
-  let template: JsonValue | undefined;
-  return changing((call, reply) => {
+  /** A true output of a successful cas, as a model for the invented ones. */
+  let trueOutput: JsonValue | undefined;
+  return changingReplies((call, reply) => {
     if (call.function !== "cas" || reply.outcome !== "ok") return null;
+
     const expected = fieldOf(call.input, "expected") ?? null;
-    const key = text(call.key);
+    const key = jsonOf(call.key);
     const earlier = swappedAway.get(key) ?? [];
-    if (swapped(call, reply)) {
-      template ??= reply.output;
-      swappedAway.set(key, [text(expected), ...earlier].slice(0, maxSwapped));
+    if (wasSwapped(call, reply)) {
+      trueOutput ??= reply.output;
+      swappedAway.set(key, [jsonOf(expected), ...earlier].slice(0, maxSwapped));
       return null;
     }
-    if (template === undefined || !earlier.includes(text(expected)) || !isDue()) return null;
-    return { ...reply, output: withField(template, "observed", expected) };
+
+    if (trueOutput === undefined || !earlier.includes(jsonOf(expected)) || !isDue()) return null;
+    return { ...reply, output: withField(trueOutput, "observed", expected) };
   });
 }
 
 function failedButApplied({ isDue }: CanaryContext): Falsifier {
-  return changing((call, reply) => {
-    if (!(wasPut(call, reply) || swapped(call, reply)) || !isDue()) return null;
+  return changingReplies((call, reply) => {
+    if (!(wasPut(call, reply) || wasSwapped(call, reply)) || !isDue()) return null;
     return { ...reply, outcome: "fail", output: null, error: "refused", systemIndex: null };
   });
 }
 
 function readFromNowhere({ isDue }: CanaryContext): Falsifier {
-  let made = 0;
-  return changing((call, reply) => {
+  let invented = 0;
+  return changingReplies((call, reply) => {
     const { output } = reply;
+    // A poll answers with a list of [offset, message]. Its first message is replaced.
     const [first, ...rest] = call.function === "poll" ? listOf(output) : [];
-    if (first !== undefined && isDue())
-      return { ...reply, output: [[listOf(first)[0] ?? null, `?${(made += 1)}`], ...rest] };
+    if (first !== undefined && isDue()) {
+      invented += 1;
+      const offset = listOf(first)[0] ?? null;
+      return { ...reply, output: [[offset, `?${invented}`], ...rest] };
+    }
+
     // We can invent similar values only for strings and numbers.
     if (!wasRead(call, reply) || (typeof output !== "string" && typeof output !== "number") || !isDue()) return null;
-    made += 1;
-    return { ...reply, output: typeof output === "number" ? output + 1_000_000_000 + made : `${output}?${made}` };
+    invented += 1;
+    return {
+      ...reply,
+      output: typeof output === "number" ? output + 1_000_000_000 + invented : `${output}?${invented}`,
+    };
   });
 }
 
@@ -245,19 +276,24 @@ function readFromNowhere({ isDue }: CanaryContext): Falsifier {
 const heldForMs = 50;
 
 function swappedReplies({ after, isDue }: CanaryContext): Falsifier {
+  /** The reads that are under way. */
   const open = new Set<Call>();
+  /** A read whose answer is held back, and the reads that were under way then, with which it may swap. */
   let held: { readonly call: Call; readonly reply: ClientReply; readonly partners: ReadonlySet<Call> } | null = null;
+
   const onReply = (call: Call, reply: ClientReply): void => {
     open.delete(call);
     if (!wasRead(call, reply)) return call.answer(reply);
-    if (held?.partners.has(call) === true && text(held.reply.output) !== text(reply.output)) {
-      const other = held;
+
+    if (held?.partners.has(call) === true && jsonOf(held.reply.output) !== jsonOf(reply.output)) {
+      const partner = held;
       held = null;
-      other.call.noteFalsified(other.reply.output);
+      partner.call.noteFalsified(partner.reply.output);
       call.noteFalsified(reply.output);
-      other.call.answer({ ...other.reply, output: reply.output });
-      return call.answer({ ...reply, output: other.reply.output });
+      partner.call.answer({ ...partner.reply, output: reply.output });
+      return call.answer({ ...reply, output: partner.reply.output });
     }
+
     if (held !== null || open.size === 0 || !isDue()) return call.answer(reply);
     held = { call, reply, partners: new Set(open) };
     after(heldForMs, () => {
@@ -266,6 +302,7 @@ function swappedReplies({ after, isDue }: CanaryContext): Falsifier {
       call.answer(reply);
     });
   };
+
   return (call) => {
     if (call.function === "get") open.add(call);
     call.ask((reply) => onReply(call, reply));

@@ -1,5 +1,6 @@
-// Reads stored files without trusting them. A crash, a person or another program may have written
-// anything there.
+// Reads the files of the results folder without trusting them. A crash may have cut one off, and a person or another
+// program may have written anything there. Every such problem becomes a `DamagedFile`, whose message names the file, so
+// a command can report it, and a listing can show the run as damaged and go on.
 import { statSync } from "node:fs";
 import { basename } from "node:path";
 import * as v from "valibot";
@@ -18,7 +19,7 @@ export class DamagedFile extends UsageError {
   }
 }
 
-/** Returns a DamagedFile instead of throwing it. Other errors pass. */
+/** Calls `read`. If that throws a DamagedFile, returns it instead. Other errors are thrown on. */
 export function orDamage<T>(read: () => T): T | DamagedFile {
   try {
     return read();
@@ -28,14 +29,20 @@ export function orDamage<T>(read: () => T): T | DamagedFile {
   }
 }
 
-/** The code of an error that one file causes. Throws others, such as a lack of descriptors. */
+/**
+ * The code of a file system's error, such as `EACCES`, if the file is to blame.
+ * Throws the error again if it says nothing about the file, such as a lack of descriptors or memory.
+ */
 export function codeOfDamage(error: unknown): string {
   const { code } = error as NodeJS.ErrnoException;
   if (code === undefined || ["EMFILE", "ENFILE", "ENOMEM"].includes(code)) throw error;
   return code;
 }
 
-/** Calls `read` for a regular file with content; a pipe might never end. Throws DamagedFile. */
+/**
+ * Calls `read` if the path is a regular file with content; reading a pipe might never end.
+ * Throws DamagedFile if it is not, or if `read` fails because of the file.
+ */
 export function withStoredFile<T>(path: string, read: () => T): T {
   try {
     const status = statSync(path);
@@ -49,11 +56,11 @@ export function withStoredFile<T>(path: string, read: () => T): T {
   }
 }
 
-/** Throws DamagedFile. */
+/** Reads a stored file as UTF-8. Throws DamagedFile, also if it has more than `maxBytes`. */
 export const readStoredText = (path: string, maxBytes = maxBytesOf.text): string =>
   withStoredFile(path, () => readBounded(path, maxBytes).toString());
 
-/** Undefined if the text is not JSON. */
+/** Parses JSON. Returns undefined if the text is not JSON. */
 export function parsedJson(text: string): unknown {
   try {
     return JSON.parse(text);

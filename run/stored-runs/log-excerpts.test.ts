@@ -11,7 +11,9 @@ import { runDirectoryAt } from "./results-folder.js";
 
 const zeroMs = Date.parse("2025-01-14T03:12:07.000Z");
 let folder = "";
-beforeEach(() => (folder = mkdtempSync(join(tmpdir(), "minos-excerpt-"))));
+beforeEach(() => {
+ folder = mkdtempSync(join(tmpdir(), "minos-excerpt-"));
+});
 afterEach(() => rmSync(folder, { recursive: true }));
 
 /** A line every 100 ms from −1 s on; every third has no time of its own. */

@@ -1,4 +1,9 @@
-// Merges the nodes' logs and the runner's events by time, streaming only the requested window.
+// Merges the nodes' logs and the events of the history into one sequence by time, for `minos logs`. All files are
+// streamed, so only the requested window of time is ever in memory.
+//
+// A log line gets its time from a mark (`LogMark`). While a node runs, the runner polls its log, and stores for each new
+// piece the byte at which it ends, the time of the previous poll, and the time of this one. A line was written between
+// those two times. If it has a timestamp of its own that lies between them, that more exact time is used.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
@@ -10,12 +15,13 @@ import { lineStart, readLines } from "../read-lines.js";
 import type { RunDirectory } from "./results-folder.js";
 import { readStored, parsedJson } from "./damage.js";
 
-/** A log line. It uses the node's clock only if that agrees with when the runner saw it. */
+/** A line of a node's log. */
 export interface LogLine {
   readonly kind: "line";
   readonly timeNs: number;
   readonly node: string;
   readonly text: string;
+  /** `node` if the time is the line's own timestamp, and `runner` if it is when the runner saw the line. */
   readonly clock: "node" | "runner";
 }
 
@@ -30,14 +36,16 @@ export type LogEntry = LogLine | LogEvent;
 
 export interface LogQuery {
   readonly nodes: readonly string[];
+  /** The window, on the run's clock. Both ends belong to it. */
   readonly fromNs: number;
   readonly toNs: number;
   /** Lines of logs that do not match are left out. */
   readonly grep: RegExp | null;
-  /** Operations that failed or are indeterminate. */
+  /** Whether to include the operations that failed or are indeterminate. */
   readonly errors: boolean;
 }
 
+/** The schema of a `LogMark`. */
 export const markSchema = v.tuple([v.number(), v.number(), v.number()]);
 const clockSchema = v.object({ clock_zero_unix_ms: v.nullish(v.number()) });
 const eventSchema = v.object({ type: v.string() });
@@ -67,17 +75,17 @@ async function* merge(streams: readonly AsyncGenerator<LogEntry>[]): AsyncGenera
   try {
     const heads = await Promise.all(streams.map((stream) => stream.next()));
     for (;;) {
-      let first = -1;
+      let earliestIndex = -1;
       let earliest: LogEntry | null = null;
-      for (const [at, head] of heads.entries()) {
+      for (const [index, head] of heads.entries()) {
         if (head.done === true || (earliest !== null && earliest.timeNs <= head.value.timeNs)) continue;
         earliest = head.value;
-        first = at;
+        earliestIndex = index;
       }
-      const stream = streams[first];
+      const stream = streams[earliestIndex];
       if (earliest === null || stream === undefined) return;
       yield earliest;
-      heads[first] = await stream.next();
+      heads[earliestIndex] = await stream.next();
     }
   } finally {
     await Promise.all(streams.map((stream) => stream.return(undefined)));
@@ -85,7 +93,7 @@ async function* merge(streams: readonly AsyncGenerator<LogEntry>[]): AsyncGenera
 }
 
 /** Streams a JSON Lines file, up to its first damaged line. */
-async function* valuesIn<T>(path: string, schema: v.GenericSchema = eventSchema): AsyncGenerator<T> {
+async function* streamJsonLines<T>(path: string, schema: v.GenericSchema = eventSchema): AsyncGenerator<T> {
   for await (const { text } of readLines(path, 0)) {
     const value = parsedJson(text);
     if (!v.is(schema, value)) return;
@@ -93,6 +101,7 @@ async function* valuesIn<T>(path: string, schema: v.GenericSchema = eventSchema)
   }
 }
 
+/** Streams the lines of one node's log that fit the query. `zeroMs` is the Unix time at which the run's clock was 0. */
 export async function* linesOf(
   directory: RunDirectory,
   node: string,
@@ -101,24 +110,27 @@ export async function* linesOf(
 ): AsyncGenerator<LogLine> {
   const log = join(directory.path, "nodes", node, logFile);
   if (!existsSync(log)) return;
-  const marks = valuesIn<LogMark>(join(directory.path, "nodes", node, logTimesFile), markSchema);
+  const marks = streamJsonLines<LogMark>(join(directory.path, "nodes", node, logTimesFile), markSchema);
   try {
+    // Skip the pieces of the log that the runner had seen before the window begins.
     const fromMs = zeroMs + query.fromNs / 1e6;
-    let known: LogMark = [0, -Infinity, -Infinity];
-    let skipped = 0;
+    let mark: LogMark = [0, -Infinity, -Infinity];
+    let skippedBytes = 0;
     for (let next = await marks.next(); next.done !== true; next = await marks.next()) {
-      [skipped] = known;
-      known = next.value;
-      if (known[2] >= fromMs) break;
+      [skippedBytes] = mark;
+      mark = next.value;
+      if (mark[2] >= fromMs) break;
     }
+
     let lastNs = -Infinity;
-    for await (const line of readLines(log, await lineStart(log, skipped))) {
-      while (line.endByte > known[0]) {
+    for await (const line of readLines(log, await lineStart(log, skippedBytes))) {
+      while (line.endByte > mark[0]) {
         const next = await marks.next();
         // Lines without a mark were written after the runner's last poll.
-        known = next.done === true ? [Infinity, known[2], Infinity] : next.value;
+        mark = next.done === true ? [Infinity, mark[2], Infinity] : next.value;
       }
-      const { atMs, clock } = timeOfLine(line.text, known);
+
+      const { atMs, clock } = timeOfLine(line.text, mark);
       const timeNs = Math.max(lastNs, Math.round((atMs - zeroMs) * 1e6));
       lastNs = timeNs;
       if (timeNs > query.toNs) return;
@@ -132,27 +144,28 @@ export async function* linesOf(
 
 /** A line's own timestamp if it is plausible, else the time when the runner saw the line. */
 export function timeOfLine(text: string, [, sinceMs, seenMs]: LogMark): Pick<LogLine, "clock"> & { atMs: number } {
-  const own = ownTimeMs(text);
-  if (own !== null && own >= sinceMs - slackMs && own <= seenMs + slackMs) return { atMs: own, clock: "node" };
+  const stampMs = ownTimeMs(text);
+  if (stampMs !== null && stampMs >= sinceMs - slackMs && stampMs <= seenMs + slackMs)
+    return { atMs: stampMs, clock: "node" };
   return { atMs: seenMs === Infinity ? sinceMs : seenMs, clock: "runner" };
 }
 
-/** Times are written in whole milliseconds. */
+/** Timestamps have whole milliseconds, so a true one may miss the times of its mark by this much. */
 const slackMs = 1;
 const isoTime = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d{1,9})?(?:Z|[+-]\d\d:?\d\d)/;
 /** A timestamp counts only within this many leading characters. */
-const stampWithin = 120;
+const stampWithinCharacters = 120;
 
 /** Parses a line's timestamp to Unix milliseconds. It must have a time zone. */
 export function ownTimeMs(text: string): number | null {
-  const match = isoTime.exec(text.slice(0, stampWithin));
+  const match = isoTime.exec(text.slice(0, stampWithinCharacters));
   if (match === null) return null;
   const ms = Date.parse(match[0].replace(" ", "T").replace(",", "."));
   return Number.isNaN(ms) ? null : ms;
 }
 
 async function* eventsOf(directory: RunDirectory, query: LogQuery): AsyncGenerator<LogEvent> {
-  for await (const event of valuesIn<HistoryEvent>(directory.historyFile)) {
+  for await (const event of streamJsonLines<HistoryEvent>(directory.historyFile)) {
     if (event.type === "header") continue;
     if (event.time > query.toNs) return;
     if (event.time < query.fromNs) continue;
@@ -163,14 +176,23 @@ async function* eventsOf(directory: RunDirectory, query: LogQuery): AsyncGenerat
   }
 }
 
-/** An operation's call and return times, or null. An unanswered one ends at its call. */
-export async function operationTime(directory: RunDirectory, index: number) {
+/**
+ * When the operation with this index was called and when it returned, or null if the history has no such operation.
+ * For an operation that never returned, both times are that of its call.
+ */
+export async function operationTime(
+  directory: RunDirectory,
+  index: number,
+): Promise<{ readonly callNs: number; readonly returnNs: number } | null> {
   let count = -1;
   let called: { readonly process: number; readonly callNs: number } | null = null;
-  for await (const event of valuesIn<HistoryEvent>(directory.historyFile)) {
-    if (event.type === "invoke" && ++count === index) called = { process: event.process, callNs: event.time };
-    const ends = event.type === "ok" || event.type === "fail" || event.type === "info";
-    if (called !== null && ends && event.process === called.process)
+  for await (const event of streamJsonLines<HistoryEvent>(directory.historyFile)) {
+    if (event.type === "invoke") {
+      count += 1;
+      if (count === index) called = { process: event.process, callNs: event.time };
+    }
+    const isCompletion = event.type === "ok" || event.type === "fail" || event.type === "info";
+    if (called !== null && isCompletion && event.process === called.process)
       return { callNs: called.callNs, returnNs: event.time };
   }
   return called === null ? null : { callNs: called.callNs, returnNs: called.callNs };

@@ -1,4 +1,5 @@
-// Each run has a directory `store/<name>/<UTC timestamp>`. `store/latest` links to the newest.
+// The layout of the results folder, and helpers that read and write the files in it.
+// Each run has a directory `store/<name>/<UTC timestamp>`, and the link `store/latest` leads to the newest.
 import {
   accessSync,
   constants,
@@ -19,10 +20,26 @@ import { draftOf, messageOf, writeAtomically, UsageError, orUsageError } from ".
 import { maskedValue, maxBytesOf, readBounded } from "../../history/index.js";
 import { DamagedFile, orDamage, readStoredText, parsedJson } from "./damage.js";
 
-/** The files of one run's directory. */
-export type RunDirectory = Readonly<ReturnType<typeof runDirectoryAt>>;
+/** The absolute paths of one run's directory and of the files in it. The files need not exist. */
+export interface RunDirectory {
+  readonly path: string;
+  readonly planFile: string;
+  /** Describes the machine and Minos' version, and says where each option came from. */
+  readonly environmentFile: string;
+  readonly historyFile: string;
+  /** The history in Jepsen's format. */
+  readonly ednFile: string;
+  /** The fault events of the history once more, so that they can be read without it. */
+  readonly faultsFile: string;
+  /** How busy the machine was during the run. */
+  readonly machineFile: string;
+  readonly verdictFile: string;
+  readonly reportFile: string;
+  /** The messages between nodes. Only simulated runs and Maelstrom programs have this file. */
+  readonly traceFile: string;
+}
 
-export function runDirectoryAt(path: string) {
+export function runDirectoryAt(path: string): RunDirectory {
   const absolute = resolve(path);
   return {
     path: absolute,
@@ -34,7 +51,6 @@ export function runDirectoryAt(path: string) {
     machineFile: join(absolute, "machine.json"),
     verdictFile: join(absolute, "verdict.json"),
     reportFile: join(absolute, "report.html"),
-    /** Only simulated runs and programs have one. */
     traceFile: join(absolute, "trace.jsonl"),
   };
 }
@@ -46,12 +62,13 @@ export function runWithHistoryAt(path: string): RunDirectory {
   throw new UsageError(`${path} is not a run: it has no history.jsonl`, "give a folder below store/");
 }
 
-/** `20261122T194530.123Z`: sorts by time and is a file name everywhere. */
+/** A folder's name for a time, such as `20261122T194530.123Z`. Such names sort by time, and are valid on every system. */
 export const timestampName = (date: Date): string => date.toISOString().replaceAll(/[-:]/g, "");
 
-/** `20261122T194530.123Z`, and `…Z-2` for a second one of the same moment. */
+/** Matches `20261122T194530.123Z`, and `…Z-2` for a second run of the same millisecond. */
 const stampPattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)\.(\d{3})Z(?:-\d+)?$/;
 
+/** The Unix time in milliseconds of a name from `timestampName`, or null for any other name. */
 export function timeOfStamp(name: string): number | null {
   const iso = name.replace(stampPattern, "$1-$2-$3T$4:$5:$6.$7Z");
   const ms = Date.parse(iso);
@@ -73,7 +90,7 @@ export function makeFolder(path: string): void {
 export function makeResultsFolder(path: string): void {
   try {
     makeFolder(path);
-    // The dot refuses a file.
+    // With the trailing dot, this also fails if the path is a file.
     accessSync(`${path}/.`, constants.W_OK);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
@@ -104,7 +121,10 @@ export function createRunDirectory(resultsFolder: string, name: string, startedA
   throw new Error(`no free run directory under ${parent}`);
 }
 
-/** Replaces the link, atomically where possible, for concurrent campaigns. Does nothing without links. */
+/**
+ * Points the link `latest` at a run. Where possible a rename replaces it atomically, because runs may start at the same
+ * time. On a file system without links, nothing happens.
+ */
 function pointLatestAt(resultsFolder: string, path: string): void {
   const temporary = draftOf(join(resultsFolder, ".latest"));
   const link = join(resultsFolder, "latest");
@@ -121,7 +141,7 @@ function pointLatestAt(resultsFolder: string, path: string): void {
   }
 }
 
-/** Throws UsageError that names the file. */
+/** Reads and parses a JSON file. Throws a UsageError that names the file. */
 export const readJson = (path: string, maxBytes = maxBytesOf.document): unknown =>
   orUsageError(`${path} cannot be read`, () => JSON.parse(readBounded(path, maxBytes).toString()));
 
@@ -137,8 +157,8 @@ export const jsonLines = (values: readonly unknown[]): string =>
   values.map((value) => `${JSON.stringify(value)}\n`).join("");
 
 /** Writes JSON as `writeAtomically` does, with its secrets masked. */
-export function writeJson(path: string, value: unknown, how: { readonly durable?: boolean } = {}): void {
-  writeAtomically(path, `${JSON.stringify(maskedValue(value), null, 2)}\n`, how);
+export function writeJson(path: string, value: unknown, options: { readonly durable?: boolean } = {}): void {
+  writeAtomically(path, `${JSON.stringify(maskedValue(value), null, 2)}\n`, options);
 }
 
 export { writeAtomically as writeText };
@@ -146,7 +166,8 @@ export { writeAtomically as writeText };
 /** The names of the subfolders, without links. A missing folder has none. */
 export function foldersIn(path: string): readonly string[] {
   if (!existsSync(path)) return [];
-  return readdirSync(path, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? entry.name : []));
+  const entries = readdirSync(path, { withFileTypes: true });
+  return entries.filter((entry) => entry.isDirectory()).map((entry) => entry.name);
 }
 
 /** The nodes that have a folder in the run, by name, with n2 before n10. */
@@ -160,10 +181,16 @@ export function storedNodes({ path }: RunDirectory): readonly NodeName[] {
  * on disk, and three idle members of etcd alone take 370 MB.
  */
 export async function trimData(runFolder: string, filesToKeep: readonly string[]): Promise<void> {
-  const kept = new Set(filesToKeep.map((path) => normalize(path).split(sep)[0]));
-  if (kept.has(".")) return;
-  const folders = namesIn(join(runFolder, "nodes")).map((node) => join(runFolder, "nodes", node, "data"));
-  const paths = folders.flatMap((data) => namesIn(data).flatMap((name) => (kept.has(name) ? [] : join(data, name))));
+  // Data is removed by top-level entry, so a file to keep also keeps the whole entry that contains it.
+  const keptEntries = new Set(filesToKeep.map((path) => normalize(path).split(sep)[0]));
+  if (keptEntries.has(".")) return;
+
+  const dataFolders = namesIn(join(runFolder, "nodes")).map((node) => join(runFolder, "nodes", node, "data"));
+  const paths = dataFolders.flatMap((folder) =>
+    namesIn(folder)
+      .filter((name) => !keptEntries.has(name))
+      .map((name) => join(folder, name)),
+  );
   // A file that cannot be removed only costs space, so it must not cost the verdict.
   await Promise.allSettled(paths.map((path) => rm(path, { recursive: true })));
 }

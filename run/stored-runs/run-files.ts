@@ -1,4 +1,5 @@
-// The plan and the verdict of a stored run. The schemas name the fields that readers rely on.
+// Reads and writes `plan.json` and `verdict.json` of a stored run. The schemas check only the fields that readers rely
+// on. A verdict is stored with the hash of its history, so it is never shown for a history that has changed since.
 import { createHash, randomUUID, type Hash } from "node:crypto";
 import { closeSync, existsSync, openSync, readSync } from "node:fs";
 import * as v from "valibot";
@@ -12,7 +13,7 @@ import type { RunDirectory } from "./results-folder.js";
 
 const text = v.string();
 const number = v.number();
-const named = { name: text, options: v.looseObject({}) };
+const nameAndOptions = { name: text, options: v.looseObject({}) };
 
 /** The format version of a stored plan. */
 export const planVersion = 2;
@@ -22,8 +23,8 @@ export const planSchema = v.object({
   version: v.literal(planVersion),
   ...storedOptionSchemas,
   build: v.nullable(text),
-  workload: v.object(named),
-  nemesis: v.object({ ...named, faults: v.array(v.object({})) }),
+  workload: v.object(nameAndOptions),
+  nemesis: v.object({ ...nameAndOptions, faults: v.array(v.object({})) }),
   requirements: v.record(text, number),
   requirements_not_asked: v.optional(v.record(text, text)),
   checker: v.object({ time_ms: number, memory_mb: number }),
@@ -39,7 +40,7 @@ const measuresSchema = v.array(
   }),
 );
 
-/** A document whose test strength this version of Minos can show. */
+/** Accepts a verdict or a run's JSON output whose measures of test strength this version of Minos can describe. */
 export const withKnownMeasures = v.custom((document) => {
   try {
     const measures = strengthOf(document as object);
@@ -69,39 +70,50 @@ const verdictSchema = v.pipe(
   v.check((verdict) => (verdict.valid !== true || verdict.violations.length === 0) && v.is(withKnownMeasures, verdict)),
 );
 
-/** Throws DamagedFile. */
+/** Reads and checks a run's `plan.json`. Throws DamagedFile. */
 export const readStoredPlan = ({ planFile }: RunDirectory): Plan =>
   readStored(planFile, planSchema, planVersion) as Plan;
 
-/** An operation takes up to 9 bytes in a linearization, and a verdict must stay below `maxBytesOf.document`. */
-const maxOperationsWithOrders = 10_000_000;
+/**
+ * The verdict of a larger run is stored without its linearizations. They take up to 9 bytes for each operation, and the
+ * file must stay below `maxBytesOf.document` to be read again.
+ */
+const maxOperationsWithLinearizations = 10_000_000;
 
-/** Writes the verdict with the hash of the history, which goes to the disk first. */
+/** Writes `verdict.json` with the hash of the history. The history is synced first, so a power cut cannot part them. */
 export function storeVerdict(
   { historyFile, verdictFile }: RunDirectory,
   verdict: Verdict,
   historySha256 = sha256Of(historyFile),
 ): void {
   syncToDisk(historyFile);
-  // A linearization takes one line. With a line for each number, it would be most of the file.
-  const orders: unknown[] = [];
+
+  // Indented JSON would give each number of a linearization a line, and these would be most of the file. So each
+  // linearization is replaced by a mark, and is put back afterwards as a single line.
+  const linearizations: unknown[] = [];
   const mark = randomUUID();
-  const keepsOrders = verdict.counts.operations <= maxOperationsWithOrders;
-  const marked = (name: string, value: unknown): unknown => {
+  const keepsLinearizations = verdict.counts.operations <= maxOperationsWithLinearizations;
+  const replaceLinearization = (name: string, value: unknown): unknown => {
     if (name !== "linearization" || !Array.isArray(value)) return value;
-    if (!keepsOrders) return null;
-    orders.push(value);
+    if (!keepsLinearizations) return null;
+    linearizations.push(value);
     return mark;
   };
-  const pieces = `${JSON.stringify({ ...maskedValue(verdict), historySha256 }, marked, 2)}\n`.split(`"${mark}"`);
-  writeAtomically(verdictFile, joined(pieces, orders));
+
+  const pieces = `${JSON.stringify({ ...maskedValue(verdict), historySha256 }, replaceLinearization, 2)}\n`.split(
+    `"${mark}"`,
+  );
+  writeAtomically(verdictFile, interleave(pieces, linearizations));
 }
 
-function* joined(pieces: readonly string[], between: readonly unknown[]): Generator<string> {
-  for (const [at, piece] of pieces.entries()) yield at < between.length ? piece + JSON.stringify(between[at]) : piece;
+/** Yields the pieces of text, with one of the values as JSON after each. */
+function* interleave(pieces: readonly string[], values: readonly unknown[]): Generator<string> {
+  for (const [index, piece] of pieces.entries()) {
+    yield index < values.length ? piece + JSON.stringify(values[index]) : piece;
+  }
 }
 
-/** Throws DamagedFile, also if the verdict is about another history than the stored one. */
+/** Reads and checks a run's `verdict.json`. Throws DamagedFile, also if the history has changed since it was judged. */
 export function readStoredVerdict({ historyFile, verdictFile }: RunDirectory): Verdict {
   const verdict = readStored(verdictFile, verdictSchema, verdictVersion) as Verdict;
   if (verdict.historySha256 === undefined) {
@@ -118,7 +130,7 @@ export type RunFiles =
   | { readonly plan: Plan; readonly verdict: Verdict | null; readonly damage: null }
   | { readonly plan: Plan | null; readonly verdict: null; readonly damage: DamagedFile };
 
-/** Reads what a list needs. Throws only if the process itself cannot read files. */
+/** Reads a run's plan and verdict for a listing. Damage is returned; only a failure of the process itself is thrown. */
 export function readRunFiles(directory: RunDirectory): RunFiles {
   const plan = orDamage(() => readStoredPlan(directory));
   if (plan instanceof DamagedFile) return { plan: null, verdict: null, damage: plan };
@@ -129,7 +141,7 @@ export function readRunFiles(directory: RunDirectory): RunFiles {
 /** A file's hash in hexadecimal. */
 export const sha256Of = (path: string): string => hashOf(path).digest("hex");
 
-/** Reads in pieces, because a history can have gigabytes. */
+/** Feeds a file into a SHA-256 hash, which is not yet digested. Reads in pieces, because a history can have gigabytes. */
 export function hashOf(path: string): Hash {
   const hash = createHash("sha256");
   const piece = Buffer.allocUnsafe(2 ** 18);

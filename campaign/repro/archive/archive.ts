@@ -1,4 +1,8 @@
-// The files that repeat a run in an empty folder, without their secrets. They keep their places beside each other.
+// Collects the files with which someone else can repeat a run in an empty folder, for a bug report.
+//
+// The archive holds the plan, and every file that the plan's commands and its source lead to (`inputs.ts`). The files
+// keep their positions relative to each other, so that relative paths between them still work. Each secret that is
+// found is replaced by a stand-in: a harmless value that is the same wherever the secret appears.
 import { isUtf8 } from "node:buffer";
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
@@ -7,77 +11,146 @@ import { findProgram, hideCredentials, unmasked } from "../../../cluster/index.j
 import { hide, hideInFile, placeholder, privateKey, standInOf, withStandIns } from "../../../history/index.js";
 import { codeOf, sourceOf, withRelativePaths } from "../../../plan/index.js";
 import type { Plan } from "../../../run/index.js";
-import { isConfiguration, readInputs } from "./inputs.js";
+import { isConfiguration, readInputs, type Input } from "./inputs.js";
 
+/** The name of the plan's file in an archive. */
 export const archivedPlan = "minos-plan.json";
-const changedMs = (path: string): number | undefined => statSync(path, { throwIfNoEntry: false })?.mtimeMs;
-const words = /[\w.@+/-]+/g;
 
-/** An interpreter belongs to the machine, and so does a folder such as /tmp. */
-const isOfMachine = (path: string): boolean =>
-  /^\/(?:usr\/bin|dev|etc)\/|\/bin\/(?:python|java$|node$)/.test(path) ||
-  findProgram(basename(path)) === path ||
-  (isAbsolute(path) && relative(".", path).startsWith("..") && statSync(path).isDirectory());
+export interface ArchiveEntry {
+  /** Relative to the root of the archive, with forward slashes. */
+  readonly path: string;
+  /** The Unix permission bits. */
+  readonly mode: number;
+  /** Null for a folder. */
+  readonly content: Buffer | null;
+}
 
-/** The files and folders that a command names, also as a module of Python or a class of Java. */
-const pathsIn = (command: string): readonly string[] =>
-  [command, ...command.split(/["']/), ...(command.match(words) ?? [])]
-    .flatMap((word) => [word, `${word.replaceAll(".", "/")}.py`, `${word}.java`])
-    .flatMap((path) => (existsSync(path) && !isOfMachine(path) ? resolve(path) : []));
+export interface Archive {
+  readonly entries: ArchiveEntry[];
+  /** The entries that are configuration files of the system. */
+  readonly settings: ArchiveEntry[];
+  /** The folder of the archive that corresponds to the current working directory. */
+  readonly folder: string;
+  /** A line for the user about each input: its path, and whether it was left out or changed. */
+  readonly lines: string[];
+  /** False if the system's files are known to differ from the build that the run has tested. */
+  readonly isSameBuild: boolean;
+}
 
-/** The file of a plan with relative paths, and with a stand-in for each secret. Throws UsageError if one is unknown here. */
-function portable(file: object, paths: readonly string[]): string {
-  const text = JSON.stringify(file, null, 2).replaceAll(placeholder, (name) => {
+/** Matches each word of a text that could be a path. */
+const pathLikeWord = /[\w.@+/-]+/g;
+/** Matches the folders of the operating system, and the interpreters of Python, Java and Node.js. */
+const systemPath = /^\/(?:usr\/bin|dev|etc)\/|\/bin\/(?:python|java$|node$)/;
+
+const changedMsOf = (path: string): number | undefined => statSync(path, { throwIfNoEntry: false })?.mtimeMs;
+
+/** Whether a path is part of the machine and not of the user's project, such as an interpreter or the folder /tmp. */
+function belongsToMachine(path: string): boolean {
+  if (systemPath.test(path) || findProgram(basename(path)) === path) return true;
+  const isOutsideProject = isAbsolute(path) && relative(".", path).startsWith("..");
+  return isOutsideProject && statSync(path).isDirectory();
+}
+
+/** The existing files and folders that a shell command names, also as a module of Python or a class of Java. */
+function pathsIn(command: string): readonly string[] {
+  const words = [command, ...command.split(/["']/), ...(command.match(pathLikeWord) ?? [])];
+  const candidates = words.flatMap((word) => [word, `${word.replaceAll(".", "/")}.py`, `${word}.java`]);
+  return candidates.filter((path) => existsSync(path) && !belongsToMachine(path)).map((path) => resolve(path));
+}
+
+/**
+ * The text of a plan's file, in which `absolutePaths` are relative and each masked secret has become a stand-in.
+ * Throws UsageError if this machine does not know the value behind a masked secret.
+ */
+function portablePlanText(planFile: object, absolutePaths: readonly string[]): string {
+  const text = JSON.stringify(planFile, null, 2).replaceAll(placeholder, (name) => {
     const secret = unmasked(name, "the option with");
     hide(secret, "");
     hideCredentials(secret);
     return withStandIns(standInOf(secret)).text;
   });
-  return text.replaceAll(words, (word) => (paths.includes(word) ? `./${relative(".", word)}` : word));
+  return text.replaceAll(pathLikeWord, (word) => (absolutePaths.includes(word) ? `./${relative(".", word)}` : word));
 }
 
 /**
- * Strings are a history's files. `folder` is the working folder's place in the archive; `lines` describe the paths.
- * `settings` are the entries that configure the system.
+ * Packs the inputs of a run, or the files of a recorded history.
+ *
+ * @param subject The plan of the run, or the paths of the history's files.
+ * @param resultFile A file in the run's folder. That folder is not packed.
+ * @param planFileOf Turns the plan into what the archive stores under `archivedPlan`, such as a replay file.
  */
-export async function archiveOf(subject: Plan | string[], result: string, fileOf = (plan: Plan): object => plan) {
-  const [files, code, plan] = Array.isArray(subject) ? [subject, []] : [[], codeOf(subject), subject];
-  const ofSource = plan && (await sourceOf(plan).inputs?.());
-  const { paths = files, writable = [], outside = [], variables = {}, build } = ofSource ?? {};
-  const named = [...code.flatMap(pathsIn), ...paths.map((path) => resolve(path))];
-  const inputs = readInputs(named, writable, result, !plan);
-  for (const [path, text] of Object.entries(variables).filter(([, one]) => one !== ""))
-    inputs.set(path, { content: `${String(inputs.get(path)?.content ?? "")}\n${text}\n`, mode: 0o644 });
-  for (const [path, { content }] of inputs)
+export async function archiveOf(
+  subject: Plan | string[],
+  resultFile: string,
+  planFileOf = (plan: Plan): object => plan,
+): Promise<Archive> {
+  const plan = Array.isArray(subject) ? undefined : subject;
+  const historyFiles = Array.isArray(subject) ? subject : [];
+  const commands = plan === undefined ? [] : codeOf(plan);
+  const sourceInputs = plan && (await sourceOf(plan).inputs?.());
+  const { paths = historyFiles, writable = [], outside = [], variables = {}, build } = sourceInputs ?? {};
+
+  const namedPaths = [...commands.flatMap(pathsIn), ...paths.map((path) => resolve(path))];
+  const inputs = readInputs(namedPaths, writable, resultFile, !plan);
+  for (const [path, assignments] of Object.entries(variables)) {
+    if (assignments === "") continue;
+    const existing = String(inputs.get(path)?.content ?? "");
+    inputs.set(path, { content: `${existing}\n${assignments}\n`, mode: 0o644 });
+  }
+
+  // All secrets must be known before any file is written, because one file may repeat the secret of another.
+  for (const [path, { content }] of inputs) {
     if (typeof content === "string") hideInFile(content, !plan || !isConfiguration(path));
-  if (plan)
-    inputs.set(resolve(archivedPlan), { content: portable(fileOf(withRelativePaths(plan)), named), mode: 0o644 });
+  }
+  if (plan) {
+    const content = portablePlanText(planFileOf(withRelativePaths(plan)), namedPaths);
+    inputs.set(resolve(archivedPlan), { content, mode: 0o644 });
+  }
+
   const holdsAll = (folder: string) => [...inputs.keys()].every((path) => !relative(folder, path).startsWith(".."));
   const root = [...upwards(process.cwd())].find(holdsAll) ?? sep;
-  const lines = [] as string[];
-  const plannedMs = (plan && changedMs(join(dirname(result), "plan.json"))) ?? Infinity;
-  const entries = [...inputs].flatMap(([file, { content, mode, leftOut }]) => {
-    const path = relative(root, file).replaceAll(sep, "/") || ".";
-    const { text, names = [] } = typeof content === "string" ? withStandIns(content) : {};
-    const notes = [
-      leftOut && `left out, because ${leftOut}`,
-      names.length > 0 && `has stand-ins for ${names.join(", ")}`,
-      (leftOut !== undefined || names.includes(privateKey)) && "the run may need one of your own",
-      Buffer.isBuffer(content) && "not searched for secrets",
-      content !== undefined && (changedMs(file) ?? 0) > plannedMs && "changed after the run",
-    ];
-    lines.push([path, ...notes].filter(Boolean).join("; "));
-    return mode === undefined ? [] : { path, mode, content: content == null ? null : Buffer.from(text ?? content) };
-  });
-  for (const one of code) if (pathsIn(one).length === 0) lines.push(`${one}; left out, because it names no file here`);
+  const runBeganMs = (plan && changedMsOf(join(dirname(resultFile), "plan.json"))) ?? Infinity;
+  const { entries, lines } = packInputs(inputs, root, runBeganMs);
+  for (const command of commands) {
+    if (pathsIn(command).length === 0) lines.push(`${command}; left out, because it names no file here`);
+  }
   for (const path of outside) lines.push(`${path}; left out, because it is outside the project`);
-  const isSetting = ({ path, content }: (typeof entries)[number]): boolean =>
-    plan !== undefined && content !== null && isUtf8(content) && isConfiguration(path) && !path.endsWith(archivedPlan);
+
   return {
     entries,
-    settings: entries.filter(isSetting),
+    settings: plan === undefined ? [] : entries.filter(isSettingsFile),
     folder: relative(root, "."),
     lines,
     isSameBuild: build === undefined || build === plan?.build,
   };
+}
+
+const isSettingsFile = ({ path, content }: ArchiveEntry): boolean =>
+  content !== null && isUtf8(content) && isConfiguration(path) && !path.endsWith(archivedPlan);
+
+/** Turns the inputs into entries below `root`, with stand-ins for their secrets, and describes each in a line. */
+function packInputs(
+  inputs: ReadonlyMap<string, Input>,
+  root: string,
+  runBeganMs: number,
+): Pick<Archive, "entries" | "lines"> {
+  const entries: ArchiveEntry[] = [];
+  const lines: string[] = [];
+
+  for (const [file, { content, mode, leftOut }] of inputs) {
+    const path = relative(root, file).replaceAll(sep, "/") || ".";
+    const { text, names: secretNames = [] } = typeof content === "string" ? withStandIns(content) : {};
+
+    const notes: string[] = [];
+    if (leftOut) notes.push(`left out, because ${leftOut}`);
+    if (secretNames.length > 0) notes.push(`has stand-ins for ${secretNames.join(", ")}`);
+    if (leftOut !== undefined || secretNames.includes(privateKey)) notes.push("the run may need one of your own");
+    if (Buffer.isBuffer(content)) notes.push("not searched for secrets");
+    if (content !== undefined && (changedMsOf(file) ?? 0) > runBeganMs) notes.push("changed after the run");
+    lines.push([path, ...notes].join("; "));
+
+    if (mode === undefined) continue;
+    entries.push({ path, mode, content: content === undefined ? null : Buffer.from(text ?? content) });
+  }
+  return { entries, lines };
 }

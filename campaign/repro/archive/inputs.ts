@@ -1,79 +1,128 @@
 // Finds and reads the files that a run needs: those that its plan names, and those that these name in turn.
+//
+// The search parses no language. It looks for import statements and for words that look like file names, and follows
+// each that exists on the disk. So it may pack a file too many, or miss one whose name a program computes.
 import { isUtf8 } from "node:buffer";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, extname, join, sep } from "node:path";
 import { messageOf } from "../../../common/index.js";
 
-/** A folder has no content. `leftOut` says why a file, or all in a folder, is missing. */
-export type Input = { readonly content?: Buffer | string; readonly mode?: number; readonly leftOut?: string };
+/** A file or a folder that a run needs. */
+export interface Input {
+  /** A string for a text, which is searched for secrets. Absent for a folder, and for a file that is left out. */
+  readonly content?: Buffer | string;
+  /** The Unix permission bits. Absent if the input gets no entry in the archive. */
+  readonly mode?: number;
+  /** Why the file, or everything in the folder, is not packed. It continues "left out, because". */
+  readonly leftOut?: string;
+}
 
 const maxFilesInFolder = 200;
-/** GitHub takes attachments of 25 MB. */
+/** GitHub takes attachments of up to 25 MB. */
 const maxFileBytes = 20 * 2 ** 20;
-const notInputs = /^(?:\.(?!dockerignore$).*|node_modules|__pycache__|venv|target)$/;
-const imports = /(?:(?:from|import|require|URL|dirname,) ?\(?["']|^\s*(?:from|import) (?!.*["']))([\w./-]*\w)/gm;
-const comment = /(?:^|\s)(?:#|\/\/) .*/g;
+
+/** Matches hidden files other than `.dockerignore`, and the folders of installed packages and of build output. */
+const ignoredName = /^(?:\.(?!dockerignore$).*|node_modules|__pycache__|venv|target)$/;
+/** Captures the module in `from "./a.js"`, `require("./a")`, `new URL("a.json"` or Python's `import a.b`. */
+const importedName = /(?:(?:from|import|require|URL|dirname,) ?\(?["']|^\s*(?:from|import) (?!.*["']))([\w./-]*\w)/gm;
+const lineComment = /(?:^|\s)(?:#|\/\/) .*/g;
+/** Matches a word with a dot or a slash in it, and any word after the `env_file:` of a compose file. */
 const fileName = /(?<![\w./-])[\w./-]*[./][\w-]+|(?<=env_file: )[\w-]+/g;
+/** The files that list the packages of a program. */
 const manifests = ["package.json", "requirements.txt", "go.mod", "go.sum"];
 
 const isCode = (path: string): boolean => /\.(?:[cm]?[jt]s|py|go|java|rb|rs|clj|kt|cs|php|c|cpp)$/.test(path);
-/** A manifest may be a single word too, but that is no password. */
+const isYamlOrShell = (path: string): boolean => /\.(?:ya?ml|sh)$/.test(path);
+const isText = (content: Buffer): boolean => isUtf8(content) && !content.includes(0);
+const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
+
+/**
+ * Whether a file may hold settings, and so passwords. A manifest does not count: like a password file, it may consist
+ * of a single word, but that word is the name of a package.
+ */
 export const isConfiguration = (path: string): boolean =>
   !isCode(path) && ![...manifests, ".dockerignore"].includes(basename(path));
-const isText = (content: Buffer): boolean => isUtf8(content) && !content.includes(0);
 
-/** The files that a program or a YAML file names, and the modules and folders that a program imports. */
-function namedIn(path: string, text: string): readonly string[] {
-  if (!isCode(path) && !/\.(?:ya?ml|sh)$/.test(path)) return [];
+/** The files that a program, a shell script or a YAML file names, and the modules and folders that a program imports. */
+function pathsNamedIn(path: string, text: string): readonly string[] {
+  if (!isCode(path) && !isYamlOrShell(path)) return [];
   const folder = dirname(path);
-  const type = extname(path);
-  const names = isCode(path) ? [...text.matchAll(imports)].map(([, name = ""]) => name) : [];
-  const modules = names.flatMap((one) => [one, one + type, one.replace(/js$/, "ts"), one.replaceAll(".", "/") + type]);
-  const words = [...(isCode(path) ? manifests : []), ...(text.replaceAll(comment, "").match(fileName) ?? [])];
+  const extension = extname(path);
+
+  const imported = isCode(path) ? [...text.matchAll(importedName)].map(([, name = ""]) => name) : [];
+  const spellingsOf = (name: string): readonly string[] => [
+    name,
+    name + extension,
+    name.replace(/js$/, "ts"),
+    name.replaceAll(".", "/") + extension,
+  ];
+  const modules = imported.flatMap(spellingsOf).map((name) => join(folder, name));
+
+  const words = [...(isCode(path) ? manifests : []), ...(text.replaceAll(lineComment, "").match(fileName) ?? [])];
   const files = [...new Set(words)].flatMap((word) => [join(folder, word), join(process.cwd(), word)]);
-  const isFile = (one: string): boolean => existsSync(one) && statSync(one).isFile();
-  return [...modules.map((one) => join(folder, one)).filter(existsSync), ...files.filter(isFile)];
+  return [...modules.filter(existsSync), ...files.filter(isFile)];
 }
 
 /**
- * Reads the paths and all that they lead to. Nodes write to those in `writable`. `result` is a file of the run, whose
- * folder stays out. A recorded history is needed whatever its size and its form.
+ * Reads the paths and everything that they lead to. Returns the inputs by their absolute paths.
+ *
+ * @param writable The folders that nodes write to. One that holds binary files is packed empty.
+ * @param resultFile A file of the run. The folder that contains it is skipped.
+ * @param isHistory The paths are a recorded history, which is needed even if it is large or binary.
  */
-export function readInputs(paths: readonly string[], writable: readonly string[], result: string, isHistory = false) {
+export function readInputs(
+  paths: readonly string[],
+  writable: readonly string[],
+  resultFile: string,
+  isHistory = false,
+): Map<string, Input> {
+  // Reading an input may add to this set. The loop at the end also visits the additions.
   const queue = new Set(paths);
-  const inputs = new Map<string, Input>();
-  // A link may lead anywhere, so it is not followed.
+
   const filesBelow = (folder: string): readonly string[] =>
     readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
       const path = join(folder, entry.name);
-      if (notInputs.test(entry.name) || result.startsWith(path + sep)) return [];
-      return entry.isDirectory() ? filesBelow(path) : entry.isFile() ? path : [];
+      if (ignoredName.test(entry.name) || resultFile.startsWith(path + sep)) return [];
+      if (entry.isDirectory()) return filesBelow(path);
+      // A link may lead anywhere, so it is not followed.
+      return entry.isFile() ? [path] : [];
     });
-  const read = (path: string): Input => {
+
+  const readFolder = (path: string): Input => {
+    const files = filesBelow(path);
+    if (files.length > maxFilesInFolder) return { mode: 0o777, leftOut: `it has ${files.length} files` };
+
+    // Binary files are not packed, and a database that finds only the rest of its files may not start.
+    const holdsData = writable.includes(path) && files.some((file) => !isText(readFileSync(file)));
+    if (holdsData) return { mode: 0o777, leftOut: "it holds data" };
+    for (const file of files) queue.add(file);
+    return { mode: 0o777 };
+  };
+
+  const readInput = (path: string): Input => {
     const stats = statSync(path);
-    if (stats.isDirectory()) {
-      const files = filesBelow(path);
-      if (files.length > maxFilesInFolder) return { mode: 0o777, leftOut: `it has ${files.length} files` };
-      // A part of a database could keep it from starting.
-      const isData = writable.includes(path) && files.some((file) => !isText(readFileSync(file)));
-      for (const file of isData ? [] : files) queue.add(file);
-      return { mode: 0o777, ...(isData && { leftOut: "it holds data" }) };
-    }
+    if (stats.isDirectory()) return readFolder(path);
     const isLarge = stats.size > maxFileBytes;
     if (!stats.isFile() || (isLarge && !isHistory)) return { leftOut: "it is too large, or no regular file" };
+
     const content = readFileSync(path);
-    const mode = (stats.mode & 0o111) === 0 ? 0o644 : 0o755;
+    const isExecutable = (stats.mode & 0o111) !== 0;
+    const mode = isExecutable ? 0o755 : 0o644;
     const isProgram = content.toString("latin1", 1, 4) === "ELF" || /\.(?:jar|class|wasm)$/.test(path);
     if (isProgram || (isHistory && (isLarge || !isText(content)))) return { content, mode };
     if (!isText(content)) return { leftOut: "it is not text, and may be a key" };
-    for (const other of namedIn(path, content.toString())) queue.add(other);
+
+    for (const named of pathsNamedIn(path, content.toString())) queue.add(named);
     return { content: content.toString(), mode };
   };
-  for (const path of queue)
+
+  const inputs = new Map<string, Input>();
+  for (const path of queue) {
     try {
-      inputs.set(path, read(path));
+      inputs.set(path, readInput(path));
     } catch (error) {
       inputs.set(path, { leftOut: messageOf(error) });
     }
+  }
   return inputs;
 }

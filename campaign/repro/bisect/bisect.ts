@@ -1,6 +1,13 @@
-// Finds the commit that introduced an intermittent failure. One run that reproduces the failure makes a
-// commit bad. The failure's rate decides how many clean runs make a commit good, so that the
-// answer is wrong with a probability of at most 1 %. Finally, the two neighbours are checked again.
+// Finds the commit that introduced an intermittent failure, as `git bisect` does for a failure that comes every time.
+//
+// One run that reproduces the failure proves a commit bad, but a clean run proves little. So the search has four steps:
+//
+//   1. Measure how often the failure comes on the bad commit, and take a lower bound of that rate.
+//   2. Derive how many clean runs make a commit good. At a rate of 10 %, for example, about 70 are needed.
+//   3. Bisect: run seeds on each commit until one fails, or until enough were clean.
+//   4. Measure the rate again on the first bad commit. If it is lower there, give the last good commit more runs.
+//
+// The numbers are chosen so that the answer is wrong with a probability of at most 1 %.
 import { chanceOfMissing, cleanRunsNeeded, rateLowerBound, wilson, type Interval, type Rate } from "../rates.js";
 import {
   allRuns,
@@ -23,29 +30,37 @@ import { short, type Commit } from "./repository.js";
 import { itemAt } from "../../../history/index.js";
 
 export interface BisectInput {
-  /** The commits from the good one to the bad one. */
+  /** The commits from the good one to the bad one, oldest first. */
   readonly line: readonly Commit[];
+  /** The plan of the failed run, and the signature by which its failure is recognised. */
   readonly repro: Repro;
   readonly atCommit: AtCommit;
   /** Simulated runs are cheap and repeat exactly, unlike real ones. */
   readonly isSimulated: boolean;
   readonly firstSeed: number;
+  /** The time for the whole search. No run starts after it. */
   readonly budgetMs: number;
   readonly signal: AbortSignal;
   onProgress(progress: BisectProgress): void;
+  /** Called when the runs on a commit have ended. A commit that is visited twice is reported twice. */
   onDecided(entry: CommitEntry): void;
 }
 
-/** The seed null stands for the recorded run. Throws Untestable if the commit cannot run the plan. */
+/**
+ * Runs the plan with each seed on the system of one commit. The seed `null` asks for the recorded run itself.
+ * Throws Untestable if the commit cannot run the plan.
+ */
 export type CommitRunner = Runner<Plan, Result & { readonly summary: string }, number | null>;
 
-/** Lends `use` a runner for the system of a commit. Rejects with Untestable if the commit does not build. */
+/** Builds the system of a commit, and calls `use` with its runner. Rejects with Untestable if it does not build. */
 export type AtCommit = (commit: Commit, use: (runner: CommitRunner) => Promise<unknown>) => Promise<unknown>;
 
+/** A commit does not build, or cannot run the plan. The search skips it, like `git bisect skip`. */
 export class Untestable extends Error {}
 
 export interface BisectProgress {
   readonly commit: Commit;
+  /** `measuring` estimates the failure's rate on a bad commit; `deciding` finds out whether a commit is good or bad. */
   readonly what: "building" | "measuring" | "deciding";
   readonly tally: Tally;
   /** Clean runs that make it good; null while the rate is measured. */
@@ -54,24 +69,27 @@ export interface BisectProgress {
   readonly left: number;
 }
 
+/** What is known about one commit. */
 export interface CommitEntry {
   readonly commit: Commit;
   readonly state: CommitState;
   readonly tally: Tally;
   /**
-   * Whether the recorded schedule reproduces the failure; null: not tried. False proves little, because any change
-   * shifts the timing.
+   * Whether the recorded run itself reproduces the failure here, or null if that was not tried. False proves little,
+   * because any change of the code shifts the timing.
    */
   readonly recorded: boolean | null;
-  /** Why it cannot be tested; null where it can. */
+  /** Why the commit cannot be tested, or null if it can. */
   readonly reason: string | null;
   readonly tookMs: number;
 }
 
 export type BisectOutcome =
+  /** `commit` is the first bad commit, and `before` its good parent. `confidence` is a probability. */
   | { readonly kind: "found"; readonly commit: Commit; readonly before: Commit; readonly confidence: number }
   /** The remaining suspects cannot be tested. */
   | { readonly kind: "cannot narrow"; readonly commits: readonly Commit[]; readonly confidence: number }
+  /** The user's good commit is not good, the bad one is not bad, or one of them cannot be tested. */
   | { readonly kind: "not as said"; readonly why: string }
   /** `commits`: the remaining suspects. */
   | { readonly kind: "stopped"; readonly by: "budget" | "interrupt"; readonly commits: readonly Commit[] };
@@ -83,8 +101,9 @@ export interface BisectReport {
   readonly rate: (Rate & Interval) | null;
   /** Clean runs that make a commit good; null when it was never known. */
   readonly needed: number | null;
-  /** In the order of their first run. */
+  /** The commits that were visited, in the order of their first visits. */
   readonly tried: readonly CommitEntry[];
+  /** How many commits were suspects at the start. */
   readonly commits: number;
   readonly runs: number;
   readonly elapsedMs: number;
@@ -94,8 +113,11 @@ export interface BisectReport {
 const errorChanceOfRate = 0.002;
 /** Allowed probability that any commit is wrongly called good. */
 const errorChanceOfGood = 0.006;
-/** The first decision on a commit uses only this share of the allowed error probability. */
-const reserve = 0.5;
+/**
+ * A commit is called good with only this share of the allowed error probability, and so gets a few more clean runs.
+ * That spares it a second visit if a rate that is measured later is slightly lower.
+ */
+const firstDecisionShare = 0.5;
 /** Failures needed to estimate a rate. Real runs are slow, so fewer must do. */
 const enoughFailures = { simulation: 20, real: 12 };
 /** Share of the budget for measuring one rate. */
@@ -103,13 +125,13 @@ const measuringShare = 0.2;
 /** Distance between the seeds that measure rates and the seeds that judge commits. */
 const seedsApart = 2 ** 24;
 /** Inconclusive runs after which a commit counts as untestable. */
-const patience = { simulation: 40, real: 5 };
+const maxInconclusiveRuns = { simulation: 40, real: 5 };
 
 export function bisect(input: BisectInput): Promise<BisectReport> {
   return new Bisection(input).perform();
 }
 
-/** The results of one commit. */
+/** A commit of the search, with the results of its runs. */
 class Suspect implements CommitEntry {
   /** Keyed by seed, because a repeated seed gives the same result. */
   readonly #results = new Map<number | null, SeedResult>();
@@ -141,6 +163,7 @@ class Suspect implements CommitEntry {
     this.#results.set(result.seed, result);
   }
 
+  /** Counts all results anew, after the signature was narrowed. */
   countAgain(signature: Signature): void {
     const { results } = this;
     this.#results.clear();
@@ -151,7 +174,7 @@ class Suspect implements CommitEntry {
 
 class OutOfTime extends Error {}
 
-/** The runs of one visit to a commit; see `repeat`. */
+/** The runs of one visit to a commit. The fields mean the same as in `RepeatOptions`. */
 interface Attempt {
   readonly seeds: Iterable<number>;
   readonly from?: Tally;
@@ -162,22 +185,22 @@ interface Attempt {
 
 class Bisection {
   readonly #beganMs = performance.now();
-  readonly #patience: number;
+  readonly #maxInconclusiveRuns: number;
   readonly #enoughFailures: number;
-  readonly #line: readonly Suspect[];
+  readonly #suspects: readonly Suspect[];
   #signature: Signature;
   readonly #tried = new Set<Suspect>();
   /** Lower bounds of the rates that were measured. */
-  readonly #bounds: number[] = [];
+  readonly #rateBounds: number[] = [];
   /** Seeds that reproduced the failure on some commit. Other commits try them first. */
   readonly #failingSeeds: number[] = [];
 
   constructor(private readonly input: BisectInput) {
-    this.#line = input.line.map((commit) => new Suspect(commit));
+    this.#suspects = input.line.map((commit) => new Suspect(commit));
     this.#signature = input.repro.signature;
-    const where = input.isSimulated ? "simulation" : "real";
-    this.#patience = patience[where];
-    this.#enoughFailures = enoughFailures[where];
+    const backend = input.isSimulated ? "simulation" : "real";
+    this.#maxInconclusiveRuns = maxInconclusiveRuns[backend];
+    this.#enoughFailures = enoughFailures[backend];
   }
 
   async perform(): Promise<BisectReport> {
@@ -187,69 +210,77 @@ class Bisection {
     } catch (error) {
       const { aborted } = this.input.signal;
       if (!aborted && !(error instanceof OutOfTime)) throw error;
-      outcome = { kind: "stopped", by: aborted ? "interrupt" : "budget", commits: this.#left() };
+      outcome = { kind: "stopped", by: aborted ? "interrupt" : "budget", commits: this.#remainingCommits() };
     }
-    const rate = this.#line.at(-1)?.measured ?? null;
+    const rate = this.#suspects.at(-1)?.measured ?? null;
     return {
       outcome,
       signature: this.#signature,
       rate: rate === null ? null : { ...rate, ...wilson(rate.reproduced, rate.runs) },
-      needed: this.#bounds.length === 0 ? null : this.#needed(),
+      needed: this.#rateBounds.length === 0 ? null : this.#cleanRunsNeeded(),
       tried: [...this.#tried],
-      commits: this.#line.length - 1,
+      commits: this.#suspects.length - 1,
       runs: [...this.#tried].reduce((sum, { results }) => sum + results.length, 0),
       elapsedMs: performance.now() - this.#beganMs,
     };
   }
 
-  /** Null when the good commit is good and the bad one bad. */
+  /** Checks the user's two commits. Returns null if the good one is good and the bad one is bad. */
   async #verifyEnds(): Promise<BisectOutcome | null> {
-    const good = this.#at(0);
-    const bad = this.#at(this.#line.length - 1);
+    const good = this.#suspectAt(0);
+    const bad = this.#suspectAt(this.#suspects.length - 1);
     await this.#measure(bad);
-    const name = (suspect: Suspect): string => `${short(suspect.commit)} (${suspect.commit.subject})`;
-    const not = (why: string): BisectOutcome => ({ kind: "not as said", why });
-    if (bad.state === "untestable") return not(`the bad commit ${name(bad)} cannot be tested: ${bad.reason ?? ""}`);
+    const describe = (suspect: Suspect): string => `${short(suspect.commit)} (${suspect.commit.subject})`;
+    const wrongPremise = (why: string): BisectOutcome => ({ kind: "not as said", why });
+
+    if (bad.state === "untestable")
+      return wrongPremise(`the bad commit ${describe(bad)} cannot be tested: ${bad.reason ?? ""}`);
     const { reproduced, clean } = bad.tally;
     if (reproduced === 0) {
       const why =
         bad.recorded === true
           ? "reproduces the failure only in the recorded schedule, which cannot prove a commit good"
           : "is not bad: the recorded schedule does not reproduce the failure there";
-      return not(`the bad commit ${name(bad)} ${why}, and ${clean} other seeds are clean`);
+      return wrongPremise(`the bad commit ${describe(bad)} ${why}, and ${clean} other seeds are clean`);
     }
+
     await this.#decide(good);
-    if (good.state === "untestable") return not(`the good commit ${name(good)} cannot be tested: ${good.reason ?? ""}`);
+    if (good.state === "untestable")
+      return wrongPremise(`the good commit ${describe(good)} cannot be tested: ${good.reason ?? ""}`);
     return good.state === "bad"
-      ? not(`the good commit ${name(good)} is not good: it reproduces the failure too`)
+      ? wrongPremise(`the good commit ${describe(good)} is not good: it reproduces the failure too`)
       : null;
   }
 
+  /** Bisects until no testable commit is left between a good and a bad one, and then checks these two again. */
   async #search(): Promise<BisectOutcome> {
     for (;;) {
       const next = nextSuspect(this.#states());
       if (next !== null) {
-        await this.#decide(this.#at(next));
+        await this.#decide(this.#suspectAt(next));
         continue;
       }
+
       const range = rangeOf(this.#states());
-      const before = this.#at(range.good);
-      const first = this.#at(range.bad);
+      const lastGood = this.#suspectAt(range.good);
+      const firstBad = this.#suspectAt(range.bad);
       // The failure may be rarer here than on the user's bad commit. Clean runs then prove less.
-      if (!first.measured) await this.#measure(first);
-      if (before.tally.clean < this.#needed()) {
-        await this.#decide(before);
-        if (range.good === 0 && before.state !== "good")
+      if (!firstBad.measured) await this.#measure(firstBad);
+      if (lastGood.tally.clean < this.#cleanRunsNeeded()) {
+        await this.#decide(lastGood);
+        if (range.good === 0 && lastGood.state !== "good") {
           return {
             kind: "not as said",
             why: "the good commit is not good: in more runs it reproduces the failure too",
           };
+        }
         continue;
       }
-      const confidence = this.#confidenceIn(before);
+
+      const confidence = this.#confidenceIn(lastGood);
       if (range.bad === range.good + 1)
-        return { kind: "found", commit: first.commit, before: before.commit, confidence };
-      return { kind: "cannot narrow", commits: this.#left(), confidence };
+        return { kind: "found", commit: firstBad.commit, before: lastGood.commit, confidence };
+      return { kind: "cannot narrow", commits: this.#remainingCommits(), confidence };
     }
   }
 
@@ -257,24 +288,24 @@ class Bisection {
   async #measure(suspect: Suspect): Promise<void> {
     const { budgetMs, firstSeed } = this.input;
     const untilMs = performance.now() + budgetMs * measuringShare;
-    const drawn: SeedResult[] = [];
+    const results: SeedResult[] = [];
     const isTestable = await this.#repeatAt(suspect, "measuring", {
       seeds: seedsFrom(firstSeed),
       until: (tally) =>
         tally.reproduced >= this.#enoughFailures ||
-        isHopeless(tally, this.#patience) ||
+        isHopeless(tally, this.#maxInconclusiveRuns) ||
         (allRuns(tally) > 0 && performance.now() > untilMs),
-      onRun: (result) => drawn.push(result),
+      onRun: (result) => results.push(result),
     });
     if (!isTestable) return;
-    const rate = rateOf(tallyOf(drawn, this.#signature));
+
+    const rate = rateOf(tallyOf(results, this.#signature));
     if (suspect.isBad) suspect.state = "bad";
-    else if (isHopeless(suspect.tally, this.#patience)) this.#giveUp(suspect);
+    else if (isHopeless(suspect.tally, this.#maxInconclusiveRuns)) this.#markUntestable(suspect);
     suspect.measured = rate;
-    if (rate.reproduced > 0) this.#bounds.push(rateLowerBound(rate, errorChanceOfRate));
-    this.#failingSeeds.unshift(
-      ...drawn.filter((one) => reproductionIn(one, this.#signature)).flatMap(({ seed }) => seed ?? []),
-    );
+    if (rate.reproduced > 0) this.#rateBounds.push(rateLowerBound(rate, errorChanceOfRate));
+    const failures = results.filter((result) => reproductionIn(result, this.#signature));
+    this.#failingSeeds.unshift(...failures.flatMap(({ seed }) => seed ?? []));
     this.input.onDecided(suspect);
   }
 
@@ -284,28 +315,29 @@ class Bisection {
     const untried = function* (...lists: Iterable<number>[]) {
       for (const list of lists) for (const seed of list) if (!suspect.has(seed)) yield seed;
     };
-    // The reserve avoids a second visit if a later rate is slightly lower.
-    const needed = this.#needed(reserve);
+    const needed = this.#cleanRunsNeeded(firstDecisionShare);
+
     const isTestable = await this.#repeatAt(suspect, "deciding", {
       seeds: untried(new Set(this.#failingSeeds), fresh),
       from: suspect.tally,
-      until: (tally) => tally.clean >= needed || isHopeless(tally, this.#patience),
+      until: (tally) => tally.clean >= needed || isHopeless(tally, this.#maxInconclusiveRuns),
       isDecided: () => suspect.isBad,
     });
+
     if (!isTestable) return;
     const { tally } = suspect;
     if (suspect.isBad) suspect.state = "bad";
     else if (tally.clean >= needed) suspect.state = "good";
-    else if (isHopeless(tally, this.#patience)) this.#giveUp(suspect);
+    else if (isHopeless(tally, this.#maxInconclusiveRuns)) this.#markUntestable(suspect);
     else throw new OutOfTime();
     this.input.onDecided(suspect);
   }
 
-  #giveUp(suspect: Suspect): void {
+  #markUntestable(suspect: Suspect): void {
     const { other, unknown } = suspect.tally;
-    const said = suspect.results.find(({ valid }) => valid !== true)?.summary.split("\n")[0] ?? "";
+    const example = suspect.results.find(({ valid }) => valid !== true)?.summary.split("\n")[0] ?? "";
     suspect.state = "untestable";
-    suspect.reason = `${other} runs showed another failure and ${unknown} gave no verdict, as: ${said}`;
+    suspect.reason = `${other} runs showed another failure and ${unknown} gave no verdict, as: ${example}`;
   }
 
   /** Runs seeds on a commit. Reports it and returns false if it cannot be built or run. */
@@ -313,12 +345,13 @@ class Bisection {
     const { atCommit, repro, isSimulated, budgetMs } = this.input;
     const beganMs = performance.now();
     this.#tried.add(suspect);
-    this.#progress(suspect, "building");
+    this.#reportProgress(suspect, "building");
+
     const seeds = function* () {
       if (isSimulated && suspect.recorded === null) yield null;
       yield* attempt.seeds;
     };
-    const use = (runner: CommitRunner) =>
+    const runSeeds = (runner: CommitRunner) =>
       repeat(
         { plan: repro.plan, signature: this.#signature },
         {
@@ -329,17 +362,20 @@ class Bisection {
           onRun: (run, seed) => {
             suspect.add({ ...run, seed }, this.#signature);
             attempt.onRun?.({ ...run, seed });
-            this.#progress(suspect, what);
+            this.#reportProgress(suspect, what);
           },
         },
       );
+
     try {
-      await atCommit(suspect.commit, use);
+      await atCommit(suspect.commit, runSeeds);
     } catch (error) {
       if (!(error instanceof Untestable)) throw error;
       suspect.reason = error.message;
     }
     suspect.tookMs += performance.now() - beganMs;
+
+    // A regression's signature has only classes. The first reproductions narrow it to their fingerprints.
     if (this.#signature.fingerprints === undefined) {
       this.#signature = withFingerprints(this.#signature, suspect.results);
       suspect.countAgain(this.#signature);
@@ -351,40 +387,44 @@ class Bisection {
   }
 
   /** Clean runs that make a commit good. All decisions share the error probability. */
-  #needed(share = 1): number {
-    return cleanRunsNeeded(Math.min(...this.#bounds), (share * errorChanceOfGood) / this.#decisions());
+  #cleanRunsNeeded(share = 1): number {
+    return cleanRunsNeeded(Math.min(...this.#rateBounds), (share * errorChanceOfGood) / this.#maxGoodDecisions());
   }
 
-  /** Upper bound of commits called good: one per halving, one per skip, and the good end. */
-  #decisions(): number {
-    const skipped = this.#line.filter(({ state }) => state === "untestable").length;
-    return Math.ceil(Math.log2(Math.max(2, this.#line.length))) + 1 + skipped;
+  /** How many commits can be called good at most: one for each halving, one for each skip, and the user's good one. */
+  #maxGoodDecisions(): number {
+    const skipped = this.#suspects.filter(({ state }) => state === "untestable").length;
+    return Math.ceil(Math.log2(Math.max(2, this.#suspects.length))) + 1 + skipped;
   }
 
   /** The answer is wrong only if a commit was clean by chance, or a rate is below its bound. */
-  #confidenceIn(before: Suspect): number {
-    const missed = chanceOfMissing(Math.min(...this.#bounds), before.tally.clean);
-    return 1 - this.#bounds.length * errorChanceOfRate - this.#decisions() * missed;
+  #confidenceIn(lastGood: Suspect): number {
+    const missed = chanceOfMissing(Math.min(...this.#rateBounds), lastGood.tally.clean);
+    return 1 - this.#rateBounds.length * errorChanceOfRate - this.#maxGoodDecisions() * missed;
   }
 
   #states(): readonly CommitState[] {
-    return this.#line.map(({ state }) => state);
+    return this.#suspects.map(({ state }) => state);
   }
 
-  #at(index: number): Suspect {
-    return itemAt(this.#line, index);
+  #suspectAt(index: number): Suspect {
+    return itemAt(this.#suspects, index);
   }
 
-  #left(): readonly Commit[] {
+  /** The commits that may still be the first bad one. */
+  #remainingCommits(): readonly Commit[] {
     const states = this.#states();
-    const all = this.#line.map(({ commit }) => commit);
-    if (!states.includes("bad") || states.lastIndexOf("good", states.indexOf("bad")) === -1) return all.slice(1);
+    const all = this.#suspects.map(({ commit }) => commit);
+    const firstBad = states.indexOf("bad");
+    const hasRange = firstBad !== -1 && states.lastIndexOf("good", firstBad) !== -1;
+    if (!hasRange) return all.slice(1);
+
     const { good, bad } = rangeOf(states);
     return all.slice(good + 1, bad + 1);
   }
 
-  #progress({ commit, tally }: Suspect, what: BisectProgress["what"]): void {
-    const needed = what === "deciding" ? this.#needed(reserve) : null;
-    this.input.onProgress({ commit, what, tally, needed, left: this.#left().length });
+  #reportProgress({ commit, tally }: Suspect, what: BisectProgress["what"]): void {
+    const needed = what === "deciding" ? this.#cleanRunsNeeded(firstDecisionShare) : null;
+    this.input.onProgress({ commit, what, tally, needed, left: this.#remainingCommits().length });
   }
 }

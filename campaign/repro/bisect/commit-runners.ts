@@ -1,4 +1,5 @@
-// Runs seeds on the system of one commit, as one batch.
+// Gives a bisection its runners: for each commit, a function that runs the failed plan with many seeds on the system
+// as it was at that commit. The store and modules run in threads; a compose file or a client's command runs in a process.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -22,32 +23,34 @@ import { withSystemAt, type Checkout, type SystemAtCommitInput } from "./system-
 
 /** A simulated run takes hundredths of a second; one that takes this long hangs. */
 const simulatedLimitMs = 180_000;
-/** Time for the boot, quiet phase and check of a real run. */
+/** A real run counts as hung if it exceeds its time limit by this much, which leaves time for boot, recovery and check. */
 const realGraceMs = 300_000;
 
 interface RunnersInput extends Omit<SystemAtCommitInput, "commit"> {
+  /** How many simulated runs are made at a time. */
   readonly threads: number;
   /** The `minos` program's file. */
   readonly executable: string;
 }
 
-/** Builds the system of a commit, lends out its runner, and removes the build. Rejects if the signal aborts. */
+/** Builds the system of a commit, passes its runner to `use`, and removes the build. Rejects if the signal aborts. */
 export const commitRunners =
   (input: RunnersInput): AtCommit =>
   (commit, use) =>
-    withSystemAt({ ...input, commit }, async (made) => {
-      if ("reason" in made) throw new Untestable(made.reason);
-      await use("cwd" in made ? inCheckout(made, input) : inThreads(made, input));
+    withSystemAt({ ...input, commit }, async (built) => {
+      if ("reason" in built) throw new Untestable(built.reason);
+      await use("cwd" in built ? checkoutRunner(built, input) : threadRunner(built, input));
       input.signal.throwIfAborted();
     });
 
-const inThreads = (made: Build, { threads, signal }: RunnersInput): CommitRunner =>
+const threadRunner = (built: Build, { threads, signal }: RunnersInput): CommitRunner =>
   async function* (plan, seeds) {
-    const build = { ...made, settings: withKnownBad(plan, null).settings };
+    const build = { ...built, settings: withKnownBad(plan, null).settings };
     const planOf = await loadBuild(build, plan.on)
       .then((system) => plansLike(plan, system))
       .catch(messageOf);
     if (typeof planOf === "string") throw new Untestable(planOf);
+
     const requests = function* () {
       for (const seed of seeds) yield { seed, plan: planOf(seed), build };
     };
@@ -65,7 +68,7 @@ const inThreads = (made: Build, { threads, signal }: RunnersInput): CommitRunner
  * The paths of a compose file or a client's command start at the working directory, and threads share ours.
  * So each run is a process in the commit's checkout. Each seed keeps the recorded schedule of faults.
  */
-const inCheckout = ({ cwd, paths }: Checkout, { executable, signal }: RunnersInput): CommitRunner =>
+const checkoutRunner = ({ cwd, paths }: Checkout, { executable, signal }: RunnersInput): CommitRunner =>
   async function* (plan, seeds) {
     const folder = scratchFolder("bisect");
     const planFile = join(folder, "plan.json");
@@ -76,6 +79,7 @@ const inCheckout = ({ cwd, paths }: Checkout, { executable, signal }: RunnersInp
         yield { seed, cwd, args };
       }
     };
+
     try {
       writeJson(planFile, { ...plan, ...paths, requirements: lenientRequirements, on_violation: "end" });
       for await (const [{ seed }, run] of batch(requests(), { workers: 1, executable, signal })) {
@@ -88,40 +92,44 @@ const inCheckout = ({ cwd, paths }: Checkout, { executable, signal }: RunnersInp
     }
   };
 
-/** Runs on busy machines count despite their lag. */
+/** A bisection asks only whether a run fails, so it sets no minimum of test strength and tolerates a busy machine. */
 const lenientRequirements: Plan["requirements"] = { ...noRequirements, max_runner_lag_ms: 600_000 };
 
 /**
- * Gives the plan of a seed on this system, or for null the recorded plan itself, without a mutant.
- * It redraws what the seed decided, and keeps what the user specified. Rejects if the system cannot run the plan.
+ * Returns a function that gives the plan for a seed on this system, or the recorded plan for `null`. No plan has a mutant.
+ * Whatever the recorded seed had decided is drawn anew, and whatever the user had specified is kept.
+ * Rejects if the system cannot run the plan.
  */
 export async function plansLike(plan: Plan, system: System): Promise<(seed: number | null) => Plan> {
   const problem = system.refuses(plan.nodes, plan.replication);
   if (problem !== null) throw new Error(problem);
   const { requirements_not_asked: _, ...rest } = withKnownBad(plan, null);
-  const same = { ...rest, system: system.name, build: system.buildHash, requirements: lenientRequirements };
+  const recordedPlan = { ...rest, system: system.name, build: system.buildHash, requirements: lenientRequirements };
   const deterministic = isSimulated(plan) ? await deterministicOf(system) : null;
+
   if (deterministic !== null && plan.nemesis.name === huntNemesisName && plan.rate_per_s !== "max") {
     // A replay file was shrunk, so other seeds use full hunt plans again.
     const timeLimitMs = Math.max(defaultLoad.timeLimitMs, plan.time_limit_ms);
     const base = { system, deterministic, timeLimitMs, ratePerS: plan.rate_per_s, ...loadOf(plan) };
-    return (seed) => (seed === null ? same : huntPlan(seed, base));
+    return (seed) => (seed === null ? recordedPlan : huntPlan(seed, base));
   }
+
   const limits = await scheduleLimits({ plan, system, on: backendNamed(plan.on, system) });
   const { faults, name } = plan.nemesis;
   /** Redraws the schedule if the old seed generated it. Keeps a schedule that the user wrote. */
   const faultsOf = (seed: number): typeof faults => {
     try {
       const nemesis = nemesisNamed(name, system);
-      return isDeepStrictEqual(plain(nemesis.draw(plan.seed, limits).faults), plain(faults))
-        ? nemesis.draw(seed, limits).faults
-        : faults;
+      const wasDrawn = isDeepStrictEqual(asJson(nemesis.draw(plan.seed, limits).faults), asJson(faults));
+      return wasDrawn ? nemesis.draw(seed, limits).faults : faults;
     } catch {
-      // The name draws nothing here, so the schedule was written.
+      // No nemesis of this name can draw faults for the system, so the user wrote the schedule.
       return faults;
     }
   };
-  return (seed) => (seed === null ? same : { ...same, seed, nemesis: { ...plan.nemesis, faults: faultsOf(seed) } });
+  return (seed) =>
+    seed === null ? recordedPlan : { ...recordedPlan, seed, nemesis: { ...plan.nemesis, faults: faultsOf(seed) } };
 }
 
-const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
+/** The value as it is after being stored, so that a fresh draw can be compared with a plan from a file. */
+const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value));

@@ -1,4 +1,5 @@
-// Binary search over commits, some of which may be untestable. Pure.
+// Chooses the next commit of a bisection. This is a binary search in which some commits turn out to be untestable.
+// The functions see only a list of states, oldest commit first, and answer with indexes into it.
 
 /** `untestable`: it does not build, or its runs give no verdict. `open`: not looked at yet. */
 export type CommitState = "good" | "bad" | "untestable" | "open";
@@ -15,14 +16,17 @@ export function rangeOf(states: readonly CommitState[]): { readonly good: number
 export function nextSuspect(states: readonly CommitState[]): number | null {
   const { good, bad } = rangeOf(states);
   const middle = (good + bad) / 2;
-  const between = Array.from({ length: bad - good - 1 }, (_, at) => good + 1 + at);
-  const open = between
-    .filter((at) => states[at] === "open")
-    .toSorted((one, other) => Math.abs(one - middle) - Math.abs(other - middle));
-  const last = open.at(-1);
-  if (last === undefined) return null;
+  const between = Array.from({ length: bad - good - 1 }, (_, offset) => good + 1 + offset);
+  const distanceOf = (index: number): number => Math.abs(index - middle);
+
+  const nearestFirst = between
+    .filter((index) => states[index] === "open")
+    .toSorted((one, other) => distanceOf(one) - distanceOf(other));
+  const farthest = nearestFirst.at(-1);
+  if (farthest === undefined) return null;
+
   // Broken commits are usually adjacent, so each skip doubles the distance from the middle.
-  const skipped = between.filter((at) => states[at] === "untestable").length;
-  const away = skipped === 0 ? 0 : 2 ** (skipped - 1);
-  return open.find((at) => Math.abs(at - middle) >= away) ?? last;
+  const skipped = between.filter((index) => states[index] === "untestable").length;
+  const minDistance = skipped === 0 ? 0 : 2 ** (skipped - 1);
+  return nearestFirst.find((index) => distanceOf(index) >= minDistance) ?? farthest;
 }

@@ -1,4 +1,4 @@
-// What the runs of one commit say about it. Pure.
+// Evaluates the runs that a bisection has made on one commit.
 import { inconclusiveRuns, noRuns, rateOf, reproductionIn, withRun, type Result, type Tally } from "../repeat.js";
 import { matches, type Signature } from "../signature.js";
 
@@ -11,23 +11,28 @@ export interface SeedResult extends Result {
 export const tallyOf = (results: readonly SeedResult[], signature: Signature): Tally =>
   results.reduce((tally, result) => withRun(tally, result.seed, result, signature), noRuns);
 
-/** Whether so few runs are conclusive that more runs would not help. */
-export function isHopeless(tally: Tally, patience: number): boolean {
-  return inconclusiveRuns(tally) >= patience && rateOf(tally).runs * 10 < inconclusiveRuns(tally);
+/** Whether more runs would not help: at least `minInconclusive` were inconclusive, and over ten for each conclusive one. */
+export function isHopeless(tally: Tally, minInconclusive: number): boolean {
+  const inconclusive = inconclusiveRuns(tally);
+  return inconclusive >= minInconclusive && rateOf(tally).runs * 10 < inconclusive;
 }
 
 /**
- * Adds fingerprints to a signature that has only classes. Prefers those of the recorded schedule if
- * other seeds reproduce them too, else takes those of the first seed.
+ * Narrows a signature that has only classes to fingerprints, so that another bug of the same class does not mislead
+ * the search. The fingerprints come from the recorded run if other seeds reproduce them too, and otherwise from the
+ * first seed that failed.
  */
 export function withFingerprints(signature: Signature, results: readonly SeedResult[]): Signature {
   if (signature.fingerprints !== undefined) return signature;
+
   const narrowedTo = ({ violations = [] }: SeedResult): Signature => {
-    const ours = violations.filter((one) => matches(signature, one));
-    return { ...signature, fingerprints: [...new Set(ours.flatMap(({ fingerprint }) => fingerprint ?? []))] };
+    const matching = violations.filter((violation) => matches(signature, violation));
+    return { ...signature, fingerprints: [...new Set(matching.flatMap(({ fingerprint }) => fingerprint ?? []))] };
   };
+
   const candidates = results
-    .filter((one) => reproductionIn(one, signature) !== undefined)
+    .filter((result) => reproductionIn(result, signature) !== undefined)
+    // The recorded run, whose seed is null, comes first.
     .toSorted((one, other) => Number(one.seed !== null) - Number(other.seed !== null));
   return candidates.map(narrowedTo).find((candidate) => tallyOf(results, candidate).reproduced > 0) ?? signature;
 }

@@ -13,7 +13,8 @@ export interface Commit {
   readonly subject: string;
 }
 
-const format = "--format=%H%x00%an%x00%aI%x00%s";
+/** Makes git print a commit as one line: hash, author, date and subject, separated by NUL. */
+const commitFormat = "--format=%H%x00%an%x00%aI%x00%s";
 const maxCommits = 100_000;
 /** Enough for a large tree on a slow disk. */
 const gitTimeoutMs = 120_000;
@@ -41,16 +42,16 @@ export class Repository {
     }
   }
 
-  /** Null when there is no such commit. */
+  /** Resolves a hash, a branch or a tag. Returns null if there is no such commit. */
   async find(name: string): Promise<Commit | null> {
     return this.#commitBy(["rev-parse", "--verify", "--quiet", "--end-of-options", `${name}^{commit}`]);
   }
 
-  /** The commit whose hash a command prints; null if it fails. */
+  /** Runs a git command that prints a hash, and returns that commit. Returns null if the command fails. */
   async #commitBy(args: readonly string[]): Promise<Commit | null> {
     try {
       const hash = await this.#git(args);
-      const [commit] = parseCommits(await this.#git(["show", "--no-patch", format, hash.trim()]));
+      const [commit] = parseCommits(await this.#git(["show", "--no-patch", commitFormat, hash.trim()]));
       return commit ?? null;
     } catch (error) {
       this.signal?.throwIfAborted();
@@ -59,19 +60,23 @@ export class Repository {
     }
   }
 
-  /** Throws UsageError when there is no such commit. */
-  async commit(name: string, what: string): Promise<Commit> {
+  /** Like `find`, but throws a UsageError that names `option`, such as `--good`, if there is no such commit. */
+  async commit(name: string, option: string): Promise<Commit> {
     const commit = await this.find(name);
     if (commit !== null) return commit;
     throw new UsageError(
-      `${what} ${name}: ${this.root} has no such commit`,
+      `${option} ${name}: ${this.root} has no such commit`,
       "a shallow clone lacks old ones: git fetch --unshallow",
     );
   }
 
-  /** The first-parent commits up to `bad`, oldest first, from `good` or its last ancestor there. */
+  /**
+   * The commits to bisect, oldest first. They follow the first parents of `bad`, so a merged branch counts as one
+   * commit. The list begins with `good`, or with its last ancestor on that path if `good` is on a merged branch.
+   */
   async line(good: Commit, bad: Commit): Promise<readonly Commit[]> {
     if (good.hash === bad.hash) throw new UsageError("--good and --bad are the same commit");
+
     const base = await this.#commitBy(["merge-base", good.hash, bad.hash]);
     if (base?.hash !== good.hash)
       throw new UsageError(
@@ -80,21 +85,22 @@ export class Repository {
           ? "they share no commit"
           : `they parted at ${short(base)}: if that commit is good, pass it as --good`,
       );
-    const args = ["log", "--first-parent", "--reverse", `--max-count=${maxCommits + 1}`, format];
+
+    const args = ["log", "--first-parent", "--reverse", `--max-count=${maxCommits + 1}`, commitFormat];
     const since = parseCommits(await this.#git([...args, `${good.hash}..${bad.hash}`]));
     if (since.length > maxCommits) throw new UsageError(`more than ${maxCommits} commits lie between them`);
-    const begin = await this.find(`${since[0]?.hash ?? bad.hash}^1`);
-    return [begin ?? good, ...since];
+    const parent = await this.find(`${since[0]?.hash ?? bad.hash}^1`);
+    return [parent ?? good, ...since];
   }
 
-  /** Writes a commit's files into `target`. `part` limits them to a subfolder of `folder`. */
-  async checkOut(commit: Commit, target: string, part: string | null): Promise<void> {
+  /** Writes a commit's files into `target`: all of them, or only those of a subfolder of `this.folder`. */
+  async checkOut(commit: Commit, target: string, subfolder: string | null): Promise<void> {
     mkdirSync(target, { recursive: true });
     // A separate index leaves the user's index unchanged.
     const index = `${target}.index`;
     const environment = { GIT_INDEX_FILE: index };
     try {
-      const tree = part === null ? commit.hash : `${commit.hash}:./${part}`;
+      const tree = subfolder === null ? commit.hash : `${commit.hash}:./${subfolder}`;
       await git(this.folder, ["read-tree", tree], this.signal, environment);
       await git(this.root, ["checkout-index", "--all", `--prefix=${join(target, "/")}`], this.signal, environment);
     } finally {
@@ -105,6 +111,7 @@ export class Repository {
   readonly #git = (args: readonly string[]): Promise<string> => git(this.folder, args, this.signal);
 }
 
+/** The abbreviated hash that messages show. */
 export const short = ({ hash }: Pick<Commit, "hash">): string => hash.slice(0, 10);
 
 class GitFailed extends ClusterError {
@@ -112,14 +119,15 @@ class GitFailed extends ClusterError {
 }
 
 function git(cwd: string, args: readonly string[], signal?: AbortSignal, environment: NodeJS.ProcessEnv = {}) {
-  return new Promise<string>((done, fail) => {
+  return new Promise<string>((resolveOutput, reject) => {
     const env = { ...process.env, LC_ALL: "C", GIT_TERMINAL_PROMPT: "0", ...environment };
     const limits = { timeout: gitTimeoutMs, maxBuffer: 256 * 1024 * 1024, signal };
-    execFile("git", args, { cwd, env, ...limits }, (error, out, err) => {
-      if (error === null) done(out);
-      else if (signal?.aborted === true) fail(error);
-      else if (error.code === "ENOENT") fail(new UsageError("git cannot be run", "install it, or put it on the PATH"));
-      else fail(new GitFailed(err.trim() === "" ? error.message : err.trim()));
+    execFile("git", args, { cwd, env, ...limits }, (error, stdout, stderr) => {
+      if (error === null) resolveOutput(stdout);
+      else if (signal?.aborted === true) reject(error);
+      else if (error.code === "ENOENT")
+        reject(new UsageError("git cannot be run", "install it, or put it on the PATH"));
+      else reject(new GitFailed(stderr.trim() === "" ? error.message : stderr.trim()));
     });
   });
 }

@@ -1,4 +1,7 @@
-// Builds the system of a commit in a temporary folder.
+// Builds the system under test as it was at some commit, in a temporary folder. The user's working copy stays as it is.
+//
+// If the system is the included store, only its sources are checked out and compiled. If it is the user's, the whole
+// commit is checked out, gets links to the working copy's `node_modules`, and is built by the user's `prepare` command.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, realpathSync, rmSync, symlinkSync } from "node:fs";
@@ -9,6 +12,7 @@ import { buildSystem } from "../../../system/index.js";
 import { sourceOf, type Build, type SystemChoice, type SystemSource } from "../../../plan/index.js";
 import type { Commit, Repository } from "./repository.js";
 
+/** The files of a commit, for a system that must run inside them, such as a compose file. */
 export interface Checkout {
   /** The working directory of the runs. */
   readonly cwd: string;
@@ -16,7 +20,7 @@ export interface Checkout {
   readonly paths: SystemSource["paths"];
 }
 
-/** `reason` says why the commit does not build. */
+/** A build that a thread can load, a checkout in which a process must run, or the reason why the commit does not build. */
 export type SystemAtCommit = Build | Checkout | { readonly reason: string };
 
 export interface SystemAtCommitInput {
@@ -32,9 +36,11 @@ export interface SystemAtCommitInput {
 }
 
 /** The store's sources are in the subfolder `store`, or directly here in old commits. */
-const storeSources = "system";
+const includedSystemsFolder = "system";
 const prepareTimeoutMs = 15 * 60_000;
+/** How many characters of a failed build's output are shown. */
 const tailLength = 2_000;
+const maxReasonLines = 12;
 
 /**
  * Calls `use` with the system of a commit, then removes its files. Throws UsageError if the system
@@ -42,67 +48,85 @@ const tailLength = 2_000;
  */
 export async function withSystemAt<T>(
   input: SystemAtCommitInput,
-  use: (made: SystemAtCommit) => Promise<T>,
+  use: (built: SystemAtCommit) => Promise<T>,
 ): Promise<T> {
-  // The build of the store looks for no package.
-  const folder = isOwn(input) ? projectFolder("commit") : scratchFolder("commit");
+  // A user's module must be below the project to find its packages. The build of the store needs none.
+  const folder = isUsersSystem(input) ? projectFolder("commit") : scratchFolder("commit");
   try {
-    return await use(await make(input, folder));
+    return await use(await buildAtCommit(input, folder));
   } finally {
     rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   }
 }
 
 /** Whether the repository holds the user's own system, and not the sources of the store. */
-function isOwn({ system, plan }: SystemAtCommitInput): boolean {
+function isUsersSystem({ system, plan }: SystemAtCommitInput): boolean {
   const { paths, needsCheckout = false } = sourceOf({ ...plan, system });
   return needsCheckout || Object.keys(paths).length > 0;
 }
 
-async function make(input: SystemAtCommitInput, folder: string): Promise<SystemAtCommit> {
-  const { repository, commit, plan, system, prepare, signal } = input;
+async function buildAtCommit(input: SystemAtCommitInput, folder: string): Promise<SystemAtCommit> {
   const tree = join(folder, "tree");
   try {
-    if (!isOwn(input)) {
-      if (plan.system_version !== undefined)
-        throw new UsageError(
-          `${system} is installed on this machine, and no commit changes it`,
-          "compare its releases with --system-version",
-        );
-      await repository.checkOut(commit, tree, storeSources);
-      const directory = join(folder, "build");
-      const moved = join(tree, "store");
-      await buildSystem({ sourceDirectory: existsSync(moved) ? moved : tree, outDirectory: directory });
-      return { system, directory };
-    }
-    const inside = (path: string): string => pathWithin(repository, resolve(realpathSync(repository.folder), path));
-    const source = sourceOf({ ...plan, system });
-    const paths = Object.entries(source.paths).map(([field, path]) => [field, path.split(",").map(inside)] as const);
-    const here = relative(repository.root, realpathSync(repository.folder));
-    await repository.checkOut(commit, tree, null);
-    for (const place of [here || ".", ...paths.flatMap(([, list]) => list.map((path) => dirname(path)))])
-      linkPackages(repository.root, tree, place);
-    if (prepare !== null) await perform(prepare, tree, signal);
-    const lacking = [here, ...paths.flatMap(([, list]) => list)].find((path) => !existsSync(join(tree, path)));
-    if (lacking !== undefined) return { reason: `it has no ${lacking}` };
-    if (!source.needsCheckout) return { system: join(tree, inside(system)) };
-    return {
-      cwd: join(tree, here),
-      paths: Object.fromEntries(paths.map(([field, list]) => [field, list.map((path) => join(tree, path)).join()])),
-    };
+    return isUsersSystem(input) ? await buildUsersSystem(input, tree) : await buildStore(input, tree, folder);
   } catch (error) {
-    signal.throwIfAborted();
+    input.signal.throwIfAborted();
     if (error instanceof UsageError) throw error;
     return { reason: firstLines(messageOf(error).replaceAll(join(tree, "/"), "")) };
   }
 }
 
-/** Throws UsageError if the module or the compose file is outside the repository. */
-function pathWithin({ root }: Pick<Repository, "root">, system: string): string {
-  const path = relative(root, system);
+/** Checks out the sources of the included store into `tree`, and compiles them to a subfolder of `folder`. */
+async function buildStore(input: SystemAtCommitInput, tree: string, folder: string): Promise<Build> {
+  const { repository, commit, plan, system } = input;
+  if (plan.system_version !== undefined) {
+    throw new UsageError(
+      `${system} is installed on this machine, and no commit changes it`,
+      "compare its releases with --system-version",
+    );
+  }
+
+  await repository.checkOut(commit, tree, includedSystemsFolder);
+  const directory = join(folder, "build");
+  const storeFolder = join(tree, "store");
+  await buildSystem({ sourceDirectory: existsSync(storeFolder) ? storeFolder : tree, outDirectory: directory });
+  return { system, directory };
+}
+
+/** Checks out the whole commit into `tree`, builds it, and points the paths of the plan there. */
+async function buildUsersSystem(input: SystemAtCommitInput, tree: string): Promise<SystemAtCommit> {
+  const { repository, commit, plan, system, prepare, signal } = input;
+  const fromRoot = (path: string): string => pathWithin(repository, resolve(realpathSync(repository.folder), path));
+  const source = sourceOf({ ...plan, system });
+  // A field of the plan may hold several paths, separated by commas.
+  const pathsByField = Object.entries(source.paths).map(
+    ([field, paths]) => [field, paths.split(",").map(fromRoot)] as const,
+  );
+  const allPaths = pathsByField.flatMap(([, paths]) => paths);
+  const workingFolder = relative(repository.root, realpathSync(repository.folder));
+
+  await repository.checkOut(commit, tree, null);
+  const foldersWithCode = [workingFolder || ".", ...allPaths.map((path) => dirname(path))];
+  for (const folder of foldersWithCode) linkPackages(repository.root, tree, folder);
+  if (prepare !== null) await runShellCommand(prepare, tree, signal);
+
+  const missing = [workingFolder, ...allPaths].find((path) => !existsSync(join(tree, path)));
+  if (missing !== undefined) return { reason: `it has no ${missing}` };
+  if (!source.needsCheckout) return { system: join(tree, fromRoot(system)) };
+
+  const inTree = (paths: readonly string[]): string => paths.map((path) => join(tree, path)).join();
+  return {
+    cwd: join(tree, workingFolder),
+    paths: Object.fromEntries(pathsByField.map(([field, paths]) => [field, inTree(paths)])),
+  };
+}
+
+/** The path of a module or a compose file from the repository's root. Throws UsageError if it is outside. */
+function pathWithin({ root }: Pick<Repository, "root">, file: string): string {
+  const path = relative(root, file);
   if (path.startsWith("..") || path === "")
     throw new UsageError(
-      `the system ${system} is not in the repository ${root}`,
+      `the system ${file} is not in the repository ${root}`,
       "name its repository with --repository, or pass --system a path inside of this one",
     );
   return path;
@@ -112,22 +136,26 @@ function pathWithin({ root }: Pick<Repository, "root">, system: string): string 
 function linkPackages(root: string, tree: string, folder: string): void {
   const parts = folder === "." ? [] : folder.split(sep);
   for (let depth = 0; depth <= parts.length; depth += 1) {
-    const place = join(...parts.slice(0, depth), "node_modules");
-    const target = join(tree, place);
-    if (!existsSync(join(root, place)) || existsSync(target)) continue;
+    const packages = join(...parts.slice(0, depth), "node_modules");
+    const target = join(tree, packages);
+    if (!existsSync(join(root, packages)) || existsSync(target)) continue;
     mkdirSync(dirname(target), { recursive: true });
-    symlinkSync(join(root, place), target);
+    symlinkSync(join(root, packages), target);
   }
 }
 
-/** Runs the user's command. Rejects with the end of its output. */
-async function perform(command: string, cwd: string, signal: AbortSignal): Promise<void> {
+/** Runs the user's command. If it fails or takes too long, rejects with the last part of its output. */
+async function runShellCommand(command: string, cwd: string, signal: AbortSignal): Promise<void> {
   signal.throwIfAborted();
   // A separate process group lets us kill its children too.
   const child = spawn(command, { cwd, shell: true, detached: true, stdio: ["ignore", "pipe", "pipe"] });
   let tail = "";
-  for (const stream of [child.stdout, child.stderr])
-    stream.setEncoding("utf8").on("data", (text: string) => (tail = (tail + text).slice(-tailLength)));
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding("utf8").on("data", (text: string) => {
+      tail = (tail + text).slice(-tailLength);
+    });
+  }
+
   const why = await withLimit(signal, prepareTimeoutMs, async (limited) => {
     limited.addEventListener("abort", () => child.pid !== undefined && sendSignal({ pid: -child.pid }, "SIGKILL"));
     await once(child, "close");
@@ -137,4 +165,4 @@ async function perform(command: string, cwd: string, signal: AbortSignal): Promi
   if (why !== null) throw new Error(`${command} ${why}\n${tail.trim()}`);
 }
 
-const firstLines = (text: string): string => text.split("\n").slice(0, 12).join("\n").slice(0, tailLength);
+const firstLines = (text: string): string => text.split("\n").slice(0, maxReasonLines).join("\n").slice(0, tailLength);

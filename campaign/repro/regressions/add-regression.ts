@@ -1,4 +1,12 @@
-// Creates a regression from a failed run, after checking that it works.
+// `minos ci add`: turns a failed run into a regression, after checking that the regression would detect its bug.
+//
+// The kind of the regression (see `regressions.ts`) follows from the run:
+//
+//   the system is a Maelstrom program                    case
+//   a known-bad build and a measure are given            performance
+//   a known-bad build is given, the run was simulated    schedule
+//   a known-bad build is given, the run was real         campaign
+//   there is no known-bad build, the run was real        repeats
 import { rmSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { processFolder, scratchFolder } from "../../../cluster/index.js";
@@ -30,13 +38,13 @@ export interface AddInput extends CiSurroundings {
   readonly root: string;
   /** A replay file, or a run's folder. */
   readonly from: string;
-  /** Default: the known-bad build or the violation, and the seed. */
+  /** The name of the regression's folder. Default: made of the known-bad build or the violation, and the seed. */
   readonly name?: string;
-  /** Default: describe the mutant, or the known-bad build's violation. */
+  /** A sentence about the bug. Default: the description of the mutant, or of the violation. */
   readonly title?: string;
   /** Makes it a performance regression with this measure. */
   readonly measure?: MeasureName;
-  /** A mutant, the path of a patch or of a module. Default: the one that the run names. */
+  /** The build that still has the bug: a mutant's id, or the path of a patch or a module. Default: that of the run. */
   readonly knownBad?: string;
   /** Without a known-bad build: the most repeats that measure how often the run fails. */
   readonly repeats?: number;
@@ -44,28 +52,30 @@ export interface AddInput extends CiSurroundings {
   readonly allowCode?: boolean;
 }
 
-interface Added {
+interface AddedRegression {
   readonly folder: string;
   readonly regression: RegressionFile;
-  /** What the user must know about it. */
+  /** Sentences that the user should read, such as which paths work only on this machine. */
   readonly notes: readonly string[];
 }
 
 /** A regression that is ready to be written, and the user's patch that goes with it. */
-type Made = MadeRegression & Partial<Pick<Added, "notes">> & { readonly patch?: string | undefined };
+type NewRegression = MadeRegression & Partial<Pick<AddedRegression, "notes">> & { readonly patch?: string | undefined };
 
-const nameOf = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-");
+const slugOf = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-");
 
 /** Adds a regression. Throws UsageError if it would not detect its bug. */
-export async function addRegression(input: AddInput): Promise<Added> {
-  const read = readRepro(input.from);
-  const plan = read.replay === undefined ? read.plan : unpackPlan(read.replay, processFolder());
+export async function addRegression(input: AddInput): Promise<AddedRegression> {
+  const repro = readRepro(input.from);
+  const plan = repro.replay === undefined ? repro.plan : unpackPlan(repro.replay, processFolder());
   if (input.allowCode !== true)
     assertNoCode(input.knownBad === undefined ? plan : withKnownBad(plan, null), input.from);
+
   const knownBad = input.knownBad ?? knownBadOf(plan);
-  const subject = knownBad === null ? (read.classes[0] ?? "violation") : basename(knownBad).replace(/\.[a-z]+$/, "");
-  const folder = regressionFolder(input.root, input.name ?? nameOf(`${subject}-seed-${plan.seed}`));
-  const { file, run, patch, notes = [] } = await make({ ...read, plan }, { ...input, folder }, knownBad);
+  const subject = knownBad === null ? (repro.classes[0] ?? "violation") : basename(knownBad).replace(/\.[a-z]+$/, "");
+  const folder = regressionFolder(input.root, input.name ?? slugOf(`${subject}-seed-${plan.seed}`));
+
+  const { file, run, patch, notes = [] } = await createRegression({ ...repro, plan }, { ...input, folder }, knownBad);
   const regression = { ...file, title: input.title ?? file.title };
   writeRegression(folder, { file: regression, run }, patch);
   return { folder, regression, notes };
@@ -73,58 +83,68 @@ export async function addRegression(input: AddInput): Promise<Added> {
 
 type MakeInput = AddInput & { readonly folder: string };
 
-/** Chooses the kind of the regression. */
-function make(repro: StoredRepro, input: MakeInput, knownBad: string | null): Promise<Made> {
+/** Chooses the kind of the regression, and creates it in memory. */
+function createRegression(repro: StoredRepro, input: MakeInput, knownBad: string | null): Promise<NewRegression> {
   const { path, plan, replay } = repro;
   if (sourceOf(plan).isEditedInPlace) {
     if (replay === undefined || (input.knownBad ?? input.measure) !== undefined) throw noBuildsToCompare(path);
     assertViolation(repro);
     return makeCase(replay);
   }
-  if (knownBad !== null) return withKnownBadBuild(repro, input, knownBad);
-  if (input.measure === undefined && !isSimulated(plan)) return withoutKnownBad(repro, input);
+
+  if (knownBad !== null) return createWithKnownBad(repro, input, knownBad);
+  if (input.measure === undefined && !isSimulated(plan)) return createWithoutKnownBad(repro, input);
   throw new UsageError(
     `${path} names no mutant: nothing would show that the regression can still see its bug`,
     "fix the system, and give a patch that reverts the fix: --known-bad PATCH.json (docs/ci.md)",
   );
 }
 
-async function withoutKnownBad(repro: StoredRepro, input: MakeInput): Promise<Made> {
+async function createWithoutKnownBad(repro: StoredRepro, input: MakeInput): Promise<NewRegression> {
   assertBugOfBuild(repro);
   const { folder, repeats: maxRepeats = defaultRepeats } = input;
-  // A frozen run would only hold up CI.
+  // With `on_violation: freeze`, a failing run would wait for a person, and so hold up CI.
   const { on_violation: _, ...plan } = withRelativePaths({ ...repro.plan, build: null });
   const file = await withPlanFile(plan, (planFile) => makeRepeats(repro, { planFile, maxRepeats }, input));
+
   const { paths, commands } = sourceOf(plan);
   const outside = Object.values(paths).filter((path) => path.split("/").includes(".."));
-  const local = [...outside, ...commands.filter((command) => command.includes(process.cwd()))];
+  const machineSpecific = [...outside, ...commands.filter((command) => command.includes(process.cwd()))];
   const notes = [
     ...pinsOf(plan, join(folder, "plan.json")).map((pin) => `it runs ${pin}`),
-    ...local.map((path) => `another checkout may lack ${path}: give it a path below this folder in plan.json`),
+    ...machineSpecific.map(
+      (path) => `another checkout may lack ${path}: give it a path below this folder in plan.json`,
+    ),
   ];
   return { file, run: plan, notes };
 }
 
-async function withKnownBadBuild(repro: StoredRepro, input: MakeInput, knownBad: string): Promise<Made> {
+async function createWithKnownBad(repro: StoredRepro, input: MakeInput, knownBad: string): Promise<NewRegression> {
   const { from, folder, measure } = input;
   const plan = { ...withKnownBad(repro.plan, null), build: null };
   const portable = withRelativePaths(plan);
-  const ofPlanFile = (planFile: string): Promise<RegressionFile> =>
+  const measureWithPlanFile = (planFile: string): Promise<RegressionFile> =>
     measure === undefined
       ? makeCampaign(repro, { planFile, knownBad }, input)
       : makePerformance(from, { plan: portable, planFile, knownBad, measure }, input);
   const { file, run } =
     measure === undefined && isSimulated(plan)
       ? await makeSchedule(from, plan, knownBad)
-      : { file: await withPlanFile(portable, ofPlanFile), run: portable };
+      : { file: await withPlanFile(portable, measureWithPlanFile), run: portable };
+
   // A patch is copied into the folder. A module stays with its dependencies.
   const patch = isPath(knownBad) && !isModule(knownBad) ? knownBad : undefined;
-  const stored = patch !== undefined ? basename(patch) : isPath(knownBad) ? relative(folder, knownBad) : knownBad;
-  const named = { known_bad: stored, title: descriptionOf(knownBad) ?? file.title };
+  const storedAs = patch === undefined ? knownBadFrom(folder, knownBad) : basename(patch);
+  const title = descriptionOf(knownBad) ?? file.title;
+  const named = { known_bad: storedAs, title };
   return { file: { ...file, ...named }, run, patch };
 }
 
-/** Lets `use` run exactly the plan that will be stored. */
+/** How a regression in `folder` names a mutant or a module. */
+const knownBadFrom = (folder: string, knownBad: string): string =>
+  isPath(knownBad) ? relative(folder, knownBad) : knownBad;
+
+/** Writes the plan to a temporary file for `use`, so that the trial runs read exactly what will be stored. */
 async function withPlanFile<T>(plan: Plan, use: (planFile: string) => Promise<T>): Promise<T> {
   const temporary = scratchFolder("plan");
   try {

@@ -1,5 +1,6 @@
-// A regression that is a case of a program's hunt. It needs no known-bad build, so a user can add it
-// before or after the fix.
+// The regression of the kind `case`. A case is the shrunk failing run that a hunt has found in a Maelstrom program.
+// The user edits such a program in place, so there is no known-bad build to compare with, and the case can be added
+// before or after the fix. To make up for that, it also runs with other timings (`../variations.ts`).
 import { buildOf, loadBuild, simulateAndJudge, sourceOf } from "../../../plan/index.js";
 import { withGuard } from "../../batch/guard.js";
 import { notRepeatable } from "../../hunt/hunt.js";
@@ -8,28 +9,37 @@ import { retryCase } from "../variations.js";
 import { header, processorMsSince, type MadeRegression } from "./regressions.js";
 import { reasonOf, type Outcome } from "./check.js";
 
+/** Runs the case and its variations on the program as it is now. */
 export async function performCase(replay: ReplayFile): Promise<Outcome> {
   const system = await loadBuild(buildOf(replay.plan), replay.plan.on);
   const plan = { ...replay.plan, build: system.buildHash };
   const retried = await withGuard((tryRun) => retryCase({ ...replay, plan }, tryRun));
   if (retried.kind !== "violated") return retried;
-  const good = await simulateAndJudge(retried.plan, system);
-  const [violation] = good.verdict.violations;
+
+  // The guarded thread returns only a summary, so the failing plan runs again here, for the replay file and the report.
+  const simulation = await simulateAndJudge(retried.plan, system);
+  const [violation] = simulation.verdict.violations;
   if (violation === undefined) throw notRepeatable(retried.plan);
-  return { kind: "violated", violation, good };
+  return { kind: "violated", violation, good: simulation };
 }
 
-/** Throws UsageError, or SystemFailed if the program cannot run. `notes` say what it does with the case now. */
-export async function makeCase(given: ReplayFile): Promise<MadeRegression & { notes: string[] }> {
+/**
+ * Creates the regression from the replay file of a hunt. `notes` tell the user whether the program still fails.
+ * Throws UsageError, or SystemFailed if the program cannot run.
+ */
+export async function makeCase(found: ReplayFile): Promise<MadeRegression & { notes: string[] }> {
   // An absolute path would work on one machine only.
-  const replay = withSource(given, sourceOf(given.plan).relocate(process.cwd()));
+  const replay = withSource(found, sourceOf(found.plan).relocate(process.cwd()));
+
   const cpu = process.cpuUsage();
   const outcome = await performCase(replay);
-  const about = { title: replay.summary, classes: [...replay.classes], took_ms: processorMsSince(cpu) };
-  const now = outcome.kind === "violated" ? "it still fails, so minos ci is red until you fix it" : reasonOf(outcome);
+  const fields = { title: replay.summary, classes: [...replay.classes], took_ms: processorMsSince(cpu) };
+  const currentState =
+    outcome.kind === "violated" ? "it still fails, so minos ci is red until you fix it" : reasonOf(outcome);
+
   return {
-    file: { ...header, kind: "case", ...about },
+    file: { ...header, kind: "case", ...fields },
     run: replay,
-    notes: [`it runs ${sourceOf(replay.plan).name}`, now],
+    notes: [`it runs ${sourceOf(replay.plan).name}`, currentState],
   };
 }

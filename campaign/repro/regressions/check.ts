@@ -1,23 +1,29 @@
-// Runs the checks of `minos ci` within a budget. A check is a regression, a canary or a seed batch.
+// Runs the checks of `minos ci` one after another within a time budget. A check is a regression, a canary (a run with
+// falsified answers, which the checker must find) or a batch of simulated seeds.
+//
+// Most checks know how long they took when they were created. Comparing that with the time that they take here shows
+// how slow this machine is, and so whether the next check still fits. A check that does not fit is reported as skipped,
+// or as starved if only the machine's slowness is to blame.
 import { failureOf, moduleErrorOf, type ExitCode, type Plan } from "../../../run/index.js";
 import type { Violation } from "../../../checker/index.js";
 import type { JudgedSimulation } from "../../../plan/index.js";
 
+/** The groups of checks, as the summary names them. */
 export const parts = ["regressions", "canary", "fixed seeds", "seeds of this commit"] as const;
 export type Part = (typeof parts)[number];
 
 export interface Check {
   readonly part: Part;
   readonly name: string;
-  /** One sentence about what it tests. */
+  /** One sentence about what the check tests. */
   readonly title: string;
-  /** The file that an annotation belongs to. */
+  /** The file beside which GitHub shows an annotation about the check, if there is one. */
   readonly file: string | null;
-  /** Expected processor time; 0: it uses the remaining budget. */
+  /** The expected processor time. A check with 0 adapts to the budget that is left. */
   readonly needMs: number;
-  /** No known-bad build shows that it can still detect its bug. */
+  /** True for a regression without a known-bad build, so nothing shows that it can still detect its bug. */
   readonly lacksKnownBad?: boolean;
-  /** An optional check. Skipping it is reported, but does not make the result unknown. */
+  /** Skipping an optional check is reported, but does not make the result unknown. */
   readonly isOptional?: boolean;
   /** `leftMs`: the remaining budget, or Infinity. */
   perform(leftMs: number): Promise<Outcome>;
@@ -26,35 +32,38 @@ export interface Check {
 /** A reported violation. `minos ci` adds its own classes, such as "slower". */
 export type FoundViolation = Pick<Violation, "message" | "fingerprint" | "class"> & Partial<Pick<Violation, "timeNs">>;
 
+/** How a check has ended. `runs` counts the runs that it made, and `share` is the part of them without a verdict. */
 export type Outcome =
-  /** `leftOut`: what there was no time for. */
+  /** `leftOut` says which part of the check there was no time for. */
   | { readonly kind: "passed"; readonly why: string; readonly runs?: number; readonly leftOut?: string }
-  /** `good`: the violating run of the current build, if it was simulated. */
+  /** The current build has a violation. */
   | {
       readonly kind: "violated";
       readonly violation: FoundViolation;
+      /** The violating run, if it was simulated. */
       readonly good: JudgedSimulation | null;
-      /** The command that shows it again, where no replay file can. */
+      /** The command that shows the violation again, for a run that gets no replay file. */
       readonly again?: string;
       /** The plan of a real run. */
       readonly plan?: Partial<Plan>;
-      /** The report of the run, where there is one already. */
+      /** The path of the run's report, if it already has one. */
       readonly report?: string;
-      /** What else is known, such as how many of the runs showed it. */
+      /** What else is known, such as how many of the runs showed the violation. */
       readonly remarks?: readonly string[];
       readonly runs?: number;
     }
-  /** It would not have seen the bug. */
+  /** The check would not have seen its bug: for example, the known-bad build passes it too. */
   | { readonly kind: "ineffective"; readonly why: string }
   /** The current build got no verdict, in all runs or in `share` of them. */
   | { readonly kind: "undecided"; readonly why: string; readonly share?: number; readonly runs?: number }
-  /** The machine had too little time for it. */
+  /** The machine was too busy or too slow for a verdict. */
   | { readonly kind: "starved"; readonly why: string; readonly share?: number; readonly runs?: number }
+  /** The check was not started, because of the budget or an interrupt. */
   | { readonly kind: "skipped"; readonly why: string }
-  /** It could not be performed. `exitCode` says who is to blame; default: Minos. */
+  /** An error ended the check. `exitCode` tells wrong usage and a failing system from the default, a crash of Minos. */
   | { readonly kind: "crashed"; readonly why: string; readonly exitCode?: ExitCode };
 
-/** The violation's sentence, or the reason for another outcome. */
+/** The violation's message, or the reason for another outcome. */
 export const reasonOf = (outcome: Outcome): string =>
   outcome.kind === "violated" ? outcome.violation.message : outcome.why;
 
@@ -66,43 +75,46 @@ export interface CheckResult {
 
 interface ChecksInput {
   readonly checks: readonly Check[];
-  /** Null: no limit. */
+  /** The time for all checks together, or null for no limit. */
   readonly budgetMs: number | null;
   readonly onBegin?: (check: Check) => void;
   readonly onResult: (result: CheckResult) => void;
   readonly signal?: AbortSignal;
-  /** Milliseconds by the clock, for tests. */
+  /** The clock, which tests replace. Default: `performance.now`. */
   readonly nowMs?: () => number;
 }
 
-/** Room for a machine that is busier than a moment ago. */
-const reserve = 1.5;
+/** A check starts only if this multiple of its expected time is left, because the machine may get busier. */
+const safetyFactor = 1.5;
 /** A machine that is slower by this factor counts as starved. */
-const starvedFrom = 2;
+const starvedSlowness = 2;
 
 /** Performs checks in order. A check that would exceed the budget is reported but not started. */
 export async function performChecks(input: ChecksInput): Promise<readonly CheckResult[]> {
   const { checks, budgetMs, onBegin, onResult, signal, nowMs = () => performance.now() } = input;
   const beganMs = nowMs();
   const results: CheckResult[] = [];
-  let neededMs = 0;
-  let spentOnKnownMs = 0;
+  // Over the checks so far that have an expected time: the sum of those times, and the time that they really took.
+  let expectedMs = 0;
+  let spentMs = 0;
+
   for (const check of checks) {
     const checkBeganMs = nowMs();
     const leftMs = budgetMs === null ? Infinity : budgetMs - (checkBeganMs - beganMs);
     // How much slower this machine is than the one that made the regressions, as seen so far.
-    const slowness = neededMs === 0 ? 1 : Math.max(1, spentOnKnownMs / neededMs);
-    const whenIdleMs = neededMs + check.needMs * reserve;
-    const outcome: Outcome =
-      signal?.aborted === true
-        ? { kind: "skipped", why: "interrupted" }
-        : leftMs > 0 && check.needMs * slowness * reserve <= leftMs
-          ? await performed(check, leftMs, onBegin)
-          : notBegun(check, slowness, leftMs, whenIdleMs <= (budgetMs ?? Infinity));
+    const slowness = expectedMs === 0 ? 1 : Math.max(1, spentMs / expectedMs);
+    const fits = leftMs > 0 && check.needMs * slowness * safetyFactor <= leftMs;
+    const fitsWhenIdle = expectedMs + check.needMs * safetyFactor <= (budgetMs ?? Infinity);
+
+    let outcome: Outcome;
+    if (signal?.aborted === true) outcome = { kind: "skipped", why: "interrupted" };
+    else if (fits) outcome = await performCheck(check, leftMs, onBegin);
+    else outcome = outcomeWithoutTime(check, slowness, leftMs, fitsWhenIdle);
+
     const tookMs = nowMs() - checkBeganMs;
     if (check.needMs > 0 && outcome.kind !== "skipped" && outcome.kind !== "starved") {
-      neededMs += check.needMs;
-      spentOnKnownMs += tookMs;
+      expectedMs += check.needMs;
+      spentMs += tookMs;
     }
     const result = { check, outcome, tookMs };
     results.push(result);
@@ -111,7 +123,7 @@ export async function performChecks(input: ChecksInput): Promise<readonly CheckR
   return results;
 }
 
-async function performed(check: Check, leftMs: number, onBegin: ChecksInput["onBegin"]): Promise<Outcome> {
+async function performCheck(check: Check, leftMs: number, onBegin: ChecksInput["onBegin"]): Promise<Outcome> {
   onBegin?.(check);
   try {
     return await check.perform(leftMs);
@@ -121,16 +133,23 @@ async function performed(check: Check, leftMs: number, onBegin: ChecksInput["onB
   }
 }
 
+/** Formats milliseconds as `1.5 s`. */
 export const seconds = (ms: number): string => `${(Math.max(0, ms) / 1000).toFixed(1)} s`;
 
-function notBegun({ needMs, isOptional }: Check, slowness: number, leftMs: number, fitsWhenIdle: boolean): Outcome {
-  const room = `it may need ${seconds(needMs * slowness * reserve)}, and ${seconds(leftMs)} of the budget are left`;
-  if (isOptional !== true && fitsWhenIdle && slowness >= starvedFrom)
-    return { kind: "starved", why: `this machine takes ${slowness.toFixed(1)} times as long as expected; ${room}` };
-  return { kind: "skipped", why: room };
+/** The outcome of a check that does not fit into the budget. `fitsWhenIdle`: on a machine of normal speed, it would. */
+function outcomeWithoutTime(
+  { needMs, isOptional }: Check,
+  slowness: number,
+  leftMs: number,
+  fitsWhenIdle: boolean,
+): Outcome {
+  const shortage = `it may need ${seconds(needMs * slowness * safetyFactor)}, and ${seconds(leftMs)} of the budget are left`;
+  if (isOptional !== true && fitsWhenIdle && slowness >= starvedSlowness)
+    return { kind: "starved", why: `this machine takes ${slowness.toFixed(1)} times as long as expected; ${shortage}` };
+  return { kind: "skipped", why: shortage };
 }
 
-/** The share of a check without a verdict. Ineffective checks fail regardless of this share. */
+/** The share of a check that has no verdict, from 0 to 1. An ineffective check counts 0, because it fails CI anyway. */
 export function unknownShareOf({ check, outcome }: Pick<CheckResult, "check" | "outcome">): number {
   if (outcome.kind === "undecided" || outcome.kind === "starved") return outcome.share ?? 1;
   return outcome.kind === "skipped" && check.isOptional !== true ? 1 : 0;

@@ -1,4 +1,5 @@
-// The terminal output and exit code of `minos ci`, and its results for the tools of CI.
+// Turns the results of the checks of `minos ci` into its exit code, its terminal output, and the cases for JUnit,
+// SARIF and GitHub. The output leads with the worst result, and lists the other checks that did not pass below it.
 import { dirname } from "node:path";
 import { combineExitCodes, exitCodes, quoted, type ExitCode, type Plan } from "../../../run/index.js";
 import { allowingCode, sourceOf, type JudgedSimulation } from "../../../plan/index.js";
@@ -10,52 +11,61 @@ import { unknownShareOf, parts, reasonOf, seconds, type Outcome, type Part, type
 
 /** A check's result, with the files that the caller wrote for a violation. */
 export interface CiResult extends CheckResult {
-  /** Null unless a simulated run had a violation. */
+  /** The path of the replay file, if a simulated run had a violation. */
   readonly replayFile: string | null;
   /** The report of the violating run, if any. */
   readonly reportFile: string | null;
 }
 
-/** The actual and the allowed share without a verdict. All checks have equal weight. */
-export function unknownShareOfCi(results: readonly CheckResult[], allowed: number) {
-  const asked = results.filter(({ check, outcome }) => check.isOptional !== true || outcome.kind !== "skipped");
-  const sum = asked.reduce((total, result) => total + unknownShareOf(result), 0);
-  return { share: asked.length === 0 ? 1 : sum / asked.length, allowed };
+export interface UnknownShare {
+  /** The part of the checks that has no verdict, from 0 to 1. All checks have equal weight. */
+  readonly share: number;
+  /** With a larger share, `minos ci` ends as unknown. */
+  readonly allowed: number;
 }
 
-/** The exit code of other outcomes depends on all results together. */
-const codes: Partial<Record<Outcome["kind"], ExitCode>> = {
+/** How much of `minos ci` has no verdict. Optional checks that were skipped do not count. */
+export function unknownShareOfCi(results: readonly CheckResult[], allowed: number): UnknownShare {
+  const counted = results.filter(({ check, outcome }) => check.isOptional !== true || outcome.kind !== "skipped");
+  const sum = counted.reduce((total, result) => total + unknownShareOf(result), 0);
+  return { share: counted.length === 0 ? 1 : sum / counted.length, allowed };
+}
+
+/** The outcomes that decide the exit code by themselves. The others count only through the share without a verdict. */
+const exitCodeByKind: Partial<Record<Outcome["kind"], ExitCode>> = {
   violated: exitCodes.violation,
   crashed: exitCodes.crash,
   ineffective: exitCodes.unknown,
 };
 
-const codeOf = (outcome: Outcome): ExitCode | undefined =>
-  (outcome.kind === "crashed" ? outcome.exitCode : undefined) ?? codes[outcome.kind];
+const exitCodeOfOutcome = (outcome: Outcome): ExitCode | undefined =>
+  (outcome.kind === "crashed" ? outcome.exitCode : undefined) ?? exitCodeByKind[outcome.kind];
 
 /** The exit code of `minos ci`. `allowed` is the share that may be skipped or undecided. */
 export function exitCodeOfCi(results: readonly CheckResult[], allowed = 0): ExitCode {
   const isUnknown = unknownShareOfCi(results, allowed).share > allowed;
-  const own = results.flatMap(({ outcome }) => codeOf(outcome) ?? []);
-  return combineExitCodes([...own, isUnknown ? exitCodes.unknown : exitCodes.valid]);
+  const ofOutcomes = results.flatMap(({ outcome }) => exitCodeOfOutcome(outcome) ?? []);
+  return combineExitCodes([...ofOutcomes, isUnknown ? exitCodes.unknown : exitCodes.valid]);
 }
 
+/** The reason for an outcome, after a word for its kind, as in `unknown: starved: …`. */
 export function whyOf(outcome: Outcome): string {
   const reason = reasonOf(outcome);
   if (outcome.kind === "violated") return reason;
   if (outcome.kind === "passed") return `passed; ${reason}`;
-  const isOpen = outcome.kind !== "skipped" && outcome.kind !== "crashed";
-  return `${isOpen ? "unknown: " : ""}${outcome.kind}: ${reason}`;
+  const isUnknown = outcome.kind !== "skipped" && outcome.kind !== "crashed";
+  const prefix = isUnknown ? "unknown: " : "";
+  return `${prefix}${outcome.kind}: ${reason}`;
 }
 
-/** The command that shows a violation again; null: there is none. */
+/** The command that shows a violation again, or null if there is none. */
 export function againOf({ check, outcome, replayFile }: CiResult): string | null {
   if (outcome.kind !== "violated") return null;
   if (replayFile !== null) return allowingCode(`minos replay ${quoted(replayFile)}`, outcome.good?.plan ?? {});
   return outcome.again ?? (check.file === null ? null : commandOfRegression(dirname(check.file)));
 }
 
-/** The command that finds the commit behind a violation; null: no run was kept, or its system has no builds to compare. */
+/** The command that finds the commit behind a violation. Null if no run was kept, or if the system is a program. */
 export function bisectOf({ outcome, replayFile, reportFile }: CiResult): string | null {
   const run = replayFile ?? (reportFile === null ? null : dirname(reportFile));
   if (outcome.kind !== "violated" || run === null || sourceOf(outcome.good?.plan ?? {}).isEditedInPlace) return null;
@@ -68,10 +78,10 @@ const worstFirst = ["violated", "crashed", "ineffective", "undecided", "starved"
 export const inOrder = (results: readonly CiResult[]): readonly CiResult[] =>
   results.toSorted(
     ({ outcome: one }, { outcome: other }) =>
-      worstFirst.indexOf(one.kind) - worstFirst.indexOf(other.kind) || operationsOf(one) - operationsOf(other),
+      worstFirst.indexOf(one.kind) - worstFirst.indexOf(other.kind) || operationCountOf(one) - operationCountOf(other),
   );
 
-const operationsOf = (outcome: Outcome): number =>
+const operationCountOf = (outcome: Outcome): number =>
   outcome.kind === "violated" ? (outcome.good?.verdict.counts.operations ?? 0) : 0;
 
 /** A short summary, followed by each check that did not pass. */
@@ -80,70 +90,89 @@ export const ciLines = (results: readonly CiResult[], allowed = 0): readonly str
 
 function linesOf(results: readonly CiResult[], allowed: number): readonly string[] {
   const [worst] = inOrder(results);
-  const count = `ran      ${countsOf(results)}`;
+  const countLine = `ran      ${countsOf(results)}`;
   const unknown = unknownLine(unknownShareOfCi(results, allowed));
-  const more = inOrder(results).flatMap((result) => notPassed(result));
+  const details = inOrder(results).flatMap((result) => detailLines(result));
   if (worst === undefined || exitCodeOfCi(results, allowed) === exitCodes.valid)
-    return [...greenLines(results, count), unknown, ...more];
+    return [...passedLines(results, countLine), unknown, ...details];
+
+  // The first lines describe the worst result in full, so its detail line is dropped.
+  const otherDetails = details.slice(1);
+  if (worst.outcome.kind === "violated")
+    return [...violationLines(worst, worst.outcome), countLine, unknown, ...otherDetails];
+
   const { name, title, file } = worst.check;
-  if (worst.outcome.kind !== "violated")
-    return [
-      `${codeOf(worst.outcome) === exitCodes.crash ? "CRASH" : "UNKNOWN"}  ${name}: ${title}`,
-      whyOf(worst.outcome),
-      count,
-      "meaning  nothing is known to be wrong with the system, and nothing shows that it is right",
-      ...(file === null ? [] : [`rerun    ${commandOfRegression(dirname(file))}`]),
-      unknown,
-      ...more.slice(1),
-    ];
-  return [...redLines(worst, worst.outcome), count, unknown, ...more.slice(1)];
+  const heading = exitCodeOfOutcome(worst.outcome) === exitCodes.crash ? "CRASH" : "UNKNOWN";
+  return [
+    `${heading}  ${name}: ${title}`,
+    whyOf(worst.outcome),
+    countLine,
+    "meaning  nothing is known to be wrong with the system, and nothing shows that it is right",
+    ...(file === null ? [] : [`rerun    ${commandOfRegression(dirname(file))}`]),
+    unknown,
+    ...otherDetails,
+  ];
 }
 
 /** The detail line of a check, unless it passed completely. */
-function notPassed({ check, outcome }: CiResult): readonly string[] {
+function detailLines({ check, outcome }: CiResult): readonly string[] {
   if (outcome.kind !== "passed") return [`  ${check.name}: ${whyOf(outcome)}`];
   return outcome.leftOut === undefined ? [] : [`  ${check.name}: left out: ${outcome.leftOut}`];
 }
 
 /** `25 regressions: 24 passed, 1 skipped; 7 canaries: 7 passed; 50 fixed seeds`. */
 function countsOf(results: readonly CiResult[]): string {
-  return parts
-    .flatMap((part) => {
-      const own = results.filter(({ check }) => check.part === part);
-      if (own.length === 0) return [];
-      if (part !== "regressions" && part !== "canary")
-        return [`${own.reduce((sum, { outcome }) => sum + ("runs" in outcome ? (outcome.runs ?? 0) : 0), 0)} ${part}`];
-      const kinds = worstFirst.flatMap((kind) => {
-        const some = own.filter(({ outcome }) => outcome.kind === kind).length;
-        return some === 0 ? [] : [`${some} ${kind}`];
-      });
-      return [`${own.length} ${part === "canary" ? "canaries" : part}: ${kinds.join(", ")}`];
-    })
-    .join("; ");
+  const counts: string[] = [];
+  for (const part of parts) {
+    const outcomes = results.filter(({ check }) => check.part === part).map(({ outcome }) => outcome);
+    if (outcomes.length > 0) counts.push(describePart(part, outcomes));
+  }
+  return counts.join("; ");
 }
 
-const percent = (share: number): string => `${(share * 100).toFixed(share > 0 && share < 0.1 ? 1 : 0)} %`;
+/** Regressions and canaries are counted by their outcomes, and seeds by their runs. */
+function describePart(part: Part, outcomes: readonly Outcome[]): string {
+  if (part !== "regressions" && part !== "canary") {
+    const runs = outcomes.reduce((sum, outcome) => sum + ("runs" in outcome ? (outcome.runs ?? 0) : 0), 0);
+    return `${runs} ${part}`;
+  }
 
-function unknownLine({ share, allowed }: ReturnType<typeof unknownShareOfCi>): string {
+  const byKind: string[] = [];
+  for (const kind of worstFirst) {
+    const count = outcomes.filter((outcome) => outcome.kind === kind).length;
+    if (count > 0) byKind.push(`${count} ${kind}`);
+  }
+  const noun = part === "canary" ? "canaries" : part;
+  return `${outcomes.length} ${noun}: ${byKind.join(", ")}`;
+}
+
+/** Formats a share as `25 %`, and a small one with a decimal, as in `2.5 %`. */
+function percent(share: number): string {
+  const decimals = share > 0 && share < 0.1 ? 1 : 0;
+  return `${(share * 100).toFixed(decimals)} %`;
+}
+
+function unknownLine({ share, allowed }: UnknownShare): string {
   const rule = allowed === 0 ? "none may be (--allow-unknown)" : `up to ${percent(allowed)} may be (--allow-unknown)`;
   return `unknown  ${percent(share)} of it without a verdict; ${rule}`;
 }
 
-function redLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated" }>): readonly string[] {
+function violationLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated" }>): readonly string[] {
   const { check, reportFile } = result;
-  const { violation, good, remarks = [] } = outcome;
+  const { violation, good: simulation, remarks = [] } = outcome;
   const bisect = bisectOf(result);
-  return [
+  const rerunLabel = result.replayFile === null ? "rerun   " : "replay  ";
+
+  const lines = [
     `VIOLATION  ${violation.class} (${violation.fingerprint}) in ${check.name}: ${check.title}`,
     violation.message,
-    ...(good === null ? [] : [`fault    ${faultLine(violation.timeNs ?? null, good)}`]),
-    `${result.replayFile === null ? "rerun   " : "replay  "} ${againOf(result) ?? ""}`,
-    ...(reportFile === null && good === null
-      ? []
-      : [`report   ${reportFile ?? "none could be written; the line above gives one"}`]),
-    ...(bisect === null ? [] : [`bisect   ${bisect}`]),
-    ...remarks.map((remark) => `seen     ${remark}`),
   ];
+  if (simulation !== null) lines.push(`fault    ${faultLine(violation.timeNs ?? null, simulation)}`);
+  lines.push(`${rerunLabel} ${againOf(result) ?? ""}`);
+  if (reportFile !== null || simulation !== null)
+    lines.push(`report   ${reportFile ?? "none could be written; the line above gives one"}`);
+  if (bisect !== null) lines.push(`bisect   ${bisect}`);
+  return [...lines, ...remarks.map((remark) => `seen     ${remark}`)];
 }
 
 function faultLine(timeNs: number | null, { plan, verdict, run }: JudgedSimulation): string {
@@ -153,19 +182,27 @@ function faultLine(timeNs: number | null, { plan, verdict, run }: JudgedSimulati
 
 /** Describes the faults active at `timeNs`, else the last one before; null if there was none. */
 export function faultInForce(timeNs: number | null, events: readonly HistoryEvent[]): string | null {
-  const on = new Map<number, string>();
+  const active = new Map<number, string>();
   let last: string | null = null;
   for (const event of events) {
     if (event.type !== "fault" || (timeNs !== null && event.time > timeNs)) continue;
     const description = `${event.kind} of ${event.targets.join(", ")}`;
-    if (event.stage === "confirmed-on") on.set(event.fault, (last = description));
-    else if (event.stage === "confirmed-off") on.delete(event.fault);
+    if (event.stage === "confirmed-on") {
+      active.set(event.fault, description);
+      last = description;
+    } else if (event.stage === "confirmed-off") {
+      active.delete(event.fault);
+    }
   }
-  if (on.size > 0) return `in force ${[...on.values()].join("; ")}`;
+
+  if (active.size > 0) return `in force ${[...active.values()].join("; ")}`;
   return last === null ? null : `none in force any more, last ${last}`;
 }
 
-/** Describes triggers and scenes, which are not part of the schedule. */
+/**
+ * Describes the faults of a simulated plan that have no fixed times: triggers, which fire on a message, and scenes,
+ * which are scripted sequences of faults.
+ */
 function directedFaults(plan: Plan): string {
   const phrases = [
     ...triggersIn
@@ -176,28 +213,32 @@ function directedFaults(plan: Plan): string {
   return phrases.length === 0 ? "none is needed" : phrases.join("; ");
 }
 
-function greenLines(results: readonly CiResult[], count: string): readonly string[] {
+function passedLines(results: readonly CiResult[], count: string): readonly string[] {
   const passed = (part: Part): number =>
     results.filter(({ check, outcome }) => check.part === part && outcome.kind === "passed").length;
   const took = seconds(results.reduce((sum, { tookMs }) => sum + tookMs, 0));
   const canaries = passed("canary") === 0 ? "" : `, and ${passed("canary")} canaries were detected`;
+
   const repeated = results.filter(({ check, outcome }) => check.lacksKnownBad === true && outcome.kind === "passed");
   const detecting = passed("regressions") - repeated.length;
   const which =
     repeated.length === 0
       ? "each of these regressions still detects its"
       : `${detecting} regressions still detect their`;
+  const whatLooksFurther = detecting === 0 ? "minos campaign looks" : "minos hunt and minos campaign look";
+  const hasOnlyRepeats = repeated.length > 0 && detecting === 0;
+
   return [
     // We reserve "valid" for runs that meet all requirements of a verdict.
     `PASSED   ${passed("regressions")} regressions in ${took}, no violation`,
     count,
-    ...(repeated.length > 0 && detecting === 0 ? [] : [`checked  ${which} known-bad build${canaries}`]),
+    ...(hasOnlyRepeats ? [] : [`checked  ${which} known-bad build${canaries}`]),
     ...repeated.map(({ check, outcome }) => `repeated ${check.name}: ${reasonOf(outcome)}`),
-    `bound    these schedules and seeds only: ${detecting === 0 ? "minos campaign looks" : "minos hunt and minos campaign look"} for what is not yet known`,
+    `bound    these schedules and seeds only: ${whatLooksFurther} for what is not yet known`,
   ];
 }
 
-const states = {
+const caseStates = {
   passed: "passed",
   violated: "violated",
   crashed: "failed",
@@ -215,7 +256,7 @@ function caseOf(result: CiResult): Case {
     name: check.name,
     file: check.file,
     tookMs,
-    state: outcome.kind === "skipped" && check.isOptional === true ? "unneeded" : states[outcome.kind],
+    state: outcome.kind === "skipped" && check.isOptional === true ? "unneeded" : caseStates[outcome.kind],
     label: violation?.class ?? outcome.kind,
     why: whyOf(outcome),
     more: [againOf(result) ?? [], bisectOf(result) ?? []].flat(),
@@ -223,7 +264,7 @@ function caseOf(result: CiResult): Case {
   };
 }
 
-/** `allowed` is the share that may end without a verdict. */
+/** What `minos ci` reports to the tools of CI. `allowed` is the share that may end without a verdict. */
 export function resultsOfCi(results: readonly CiResult[], allowed = 0): Results {
   const exitCode = exitCodeOfCi(results, allowed);
   const advice = exitCode === exitCodes.valid ? null : adviceOf(results);

@@ -1,4 +1,4 @@
-// Runs a regression's plan on a real cluster, in a separate process.
+// Runs a regression's plan on a real cluster, once or repeatedly. Each run is a `minos run` in a process of its own.
 import { flagsOfKnownBad, readPlanFields } from "../../../plan/index.js";
 import { exitCodes, quoted } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
@@ -14,7 +14,7 @@ export interface CiSurroundings {
   readonly executable: string;
   readonly resultsFolder: string;
   readonly signal: AbortSignal;
-  /** Says how far a series of real runs has come. */
+  /** Receives a sentence that says how far a series of real runs has come. */
   readonly onProgress?: (text: string) => void;
 }
 
@@ -24,7 +24,7 @@ export type ClusterResult = Partial<RunSummary> & { readonly outcome: Outcome };
 export interface ClusterRun {
   readonly planFile: string;
   readonly seed: number;
-  /** Null: the current build. */
+  /** The known-bad build to run, or null for the current build. */
   readonly knownBad: string | null;
 }
 
@@ -32,7 +32,7 @@ export async function runOnCluster(
   { planFile, seed, knownBad }: ClusterRun,
   { executable, resultsFolder, signal }: CiSurroundings,
 ): Promise<ClusterResult> {
-  // A regression is part of the project, like a test.
+  // A regression is part of the project, like a test, so the code that its plan names is trusted.
   const args = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad), "--seed", String(seed)];
   const requests = [{ args: [...args, "--results", resultsFolder] }];
   for await (const [, run] of batch(requests, { workers: 1, executable, signal }))
@@ -42,6 +42,7 @@ export async function runOnCluster(
 
 interface ClusterRepeats extends Pick<ClusterRun, "knownBad"> {
   readonly seeds: Iterable<number>;
+  /** Asked before each run, with the outcome of the previous one. True ends the repeats. */
   until?(tally: Tally, last: Outcome | undefined): boolean;
   /** Says how far the runs have come, before each of them. */
   progressOf?(tally: Tally): string;
@@ -52,6 +53,7 @@ export async function repeatOnCluster(repro: Repro<string>, surroundings: CiSurr
   const { knownBad, seeds, until, progressOf } = options;
   const runs: ClusterResult[] = [];
   const runner = oneByOne((planFile: string, seed) => runOnCluster({ planFile, seed, knownBad }, surroundings));
+
   const tally = await repeat(repro, {
     runner,
     seeds,
@@ -66,21 +68,29 @@ export async function repeatOnCluster(repro: Repro<string>, surroundings: CiSurr
 }
 
 /** Combines the outcomes of the current build; null if every run was valid. */
-export function outcomeOfCurrent(ended: readonly Outcome[]): Outcome | null {
-  const all = ended.length;
-  const violated = ended.filter((outcome) => outcome.kind === "violated");
+export function outcomeOfCurrent(outcomes: readonly Outcome[]): Outcome | null {
+  const total = outcomes.length;
+  const violated = outcomes.filter((outcome) => outcome.kind === "violated");
   const [first] = violated;
   if (first !== undefined)
-    return { ...first, remarks: [`in ${violated.length} of ${all} runs on a real cluster`], runs: all };
-  const crashed = ended.find(({ kind }) => kind === "crashed");
+    return { ...first, remarks: [`in ${violated.length} of ${total} runs on a real cluster`], runs: total };
+
+  const crashed = outcomes.find(({ kind }) => kind === "crashed");
   if (crashed !== undefined) return crashed;
-  const open = ended.filter(({ kind }) => kind !== "passed");
-  const [one] = open;
-  if (one === undefined) return null;
-  const kind = open.every((outcome) => outcome.kind === "starved") ? "starved" : "undecided";
-  return { kind, why: `${open.length} of ${all} runs: ${reasonOf(one)}`, share: open.length / all, runs: all };
+
+  const withoutVerdict = outcomes.filter(({ kind }) => kind !== "passed");
+  const [example] = withoutVerdict;
+  if (example === undefined) return null;
+  const kind = withoutVerdict.every((outcome) => outcome.kind === "starved") ? "starved" : "undecided";
+  return {
+    kind,
+    why: `${withoutVerdict.length} of ${total} runs: ${reasonOf(example)}`,
+    share: withoutVerdict.length / total,
+    runs: total,
+  };
 }
 
+/** The outcome of one run. `again` is the command that repeats it. */
 function outcomeOf(run: RunSummary, again: string, planFile: string): Outcome {
   const { exit_code: exitCode, summary: why, violations: [violation] = [], report } = run;
   if (exitCode === exitCodes.violation && violation !== undefined)
@@ -93,7 +103,9 @@ function outcomeOf(run: RunSummary, again: string, planFile: string): Outcome {
       ...(report && { report }),
     };
   if (exitCode === exitCodes.valid) return { kind: "passed", why: "valid" };
-  if (exitCode !== exitCodes.unknown || run.error !== undefined)
-    return { kind: "crashed", why, exitCode: exitCode === exitCodes.violation ? exitCodes.crash : exitCode };
+
+  // A run that ends with the exit code of a violation, and names none, is a failure of Minos.
+  if (exitCode === exitCodes.violation) return { kind: "crashed", why, exitCode: exitCodes.crash };
+  if (exitCode !== exitCodes.unknown || run.error !== undefined) return { kind: "crashed", why, exitCode };
   return { kind: isStarved(run) ? "starved" : "undecided", why };
 }

@@ -1,4 +1,5 @@
-// The cost of operations. In simulation, a build gives the same figures on every machine.
+// The measures of a performance regression. Each turns a run into one figure for the cost of an operation.
+// In simulation, a build gives the same figures on every machine.
 import type { Operation } from "../../../history/index.js";
 
 export interface MeasuredRun {
@@ -11,8 +12,9 @@ export const measureNames = ["messages", "disk-writes", "latency", "slow-latency
 export type MeasureName = (typeof measureNames)[number];
 
 export interface Measure {
+  /** The words that follow a figure in a message. */
   readonly unit: string;
-  /** The figure of one run; null without answers or counts. */
+  /** The figure of one run, or null if no operation succeeded or the run lacks the counts. */
   readonly of: (run: MeasuredRun) => number | null;
 }
 
@@ -26,7 +28,7 @@ function perOperation(name: "messages" | "writes"): Measure["of"] {
   };
 }
 
-/** By nearest rank, in milliseconds. */
+/** The latency in milliseconds that this share of the successful operations does not exceed (by nearest rank). */
 function latencyAt(share: number): Measure["of"] {
   return (run) => {
     const sorted = answered(run)
@@ -43,7 +45,10 @@ export const measures: Readonly<Record<MeasureName, Measure>> = {
   "slow-latency": { unit: "ms p99 latency", of: latencyAt(0.99) },
 };
 
-/** The geometric mean over runs, so that runs with fast and slow links weigh the same. */
+/**
+ * The geometric mean over runs, so that runs with fast and slow links weigh the same.
+ * Null if there is no run, or if one has no positive figure.
+ */
 export function figureOf(name: MeasureName, runs: readonly MeasuredRun[]): number | null {
   const figures = runs.map((run) => measures[name].of(run) ?? 0);
   if (figures.length === 0 || figures.some((figure) => figure <= 0)) return null;

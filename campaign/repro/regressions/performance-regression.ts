@@ -1,6 +1,11 @@
-// A regression of cost: messages, disk writes or time per operation. Simulated figures are compared
-// with the stored one. On real clusters only the ratio to a slow build counts; both run in turns,
-// so that other load on the machine affects both.
+// The regression of the kind `performance`: operations must not get more costly, in messages, disk writes or time.
+//
+// Each check measures two builds: the current one, and a known-bad one that is slow. The current figure is compared
+// with the stored baseline. An increase within the noise band passes, one of twice the band is a violation, and one
+// in between is inconclusive. The known-bad build must still count as slower, or the regression has become blind.
+//
+// Times on real clusters depend on the machine. So there the figure is the ratio of the two builds, which run in
+// turns, so that other load on the machine affects both.
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { operationsOf, readHistory } from "../../../history/index.js";
@@ -22,13 +27,16 @@ import { reasonOf, type Outcome } from "./check.js";
 export type Change = "inside" | "between" | "slower";
 
 export function changeOf(figure: number, baseline: number, band: number): Change {
-  const more = figure / baseline - 1;
-  if (more <= band) return "inside";
-  return more >= 2 * band ? "slower" : "between";
+  const increase = figure / baseline - 1;
+  if (increase <= band) return "inside";
+  return increase >= 2 * band ? "slower" : "between";
 }
 
 /** The figures of the current and of the known-bad build, in the baseline's unit. */
-type Figures = Readonly<Record<"now" | "bad", number>>;
+interface Figures {
+  readonly now: number;
+  readonly bad: number;
+}
 
 interface Comparison {
   readonly measure: MeasureName;
@@ -41,19 +49,22 @@ interface Comparison {
 /** Measures both builds. Returns an outcome instead if a run gives no figure. */
 async function figuresOf(comparison: Comparison, surroundings: CiSurroundings): Promise<Figures | Outcome> {
   const { plan, planFile, measure, seeds, knownBad } = comparison;
-  const now: MeasuredRun[] = [];
-  const bad: MeasuredRun[] = [];
+  const currentRuns: MeasuredRun[] = [];
+  const knownBadRuns: MeasuredRun[] = [];
   // Alternate the builds, so that other load affects both.
-  for (const seed of seeds)
+  for (const seed of seeds) {
     for (const build of [null, knownBad]) {
       const run = isSimulated(plan)
-        ? await simulated(withKnownBad({ ...plan, seed }, build))
-        : await real({ planFile, seed, knownBad: build }, surroundings);
-      if ("kind" in run) return build === null ? run : ofKnownBad(run, build);
-      (build === null ? now : bad).push(run);
+        ? await measureSimulated(withKnownBad({ ...plan, seed }, build))
+        : await measureReal({ planFile, seed, knownBad: build }, surroundings);
+      if ("kind" in run) return build === null ? run : outcomeOfKnownBad(run, build);
+      const runsOfBuild = build === null ? currentRuns : knownBadRuns;
+      runsOfBuild.push(run);
     }
-  const costNow = figureOf(measure, now);
-  const costBad = figureOf(measure, bad);
+  }
+
+  const costNow = figureOf(measure, currentRuns);
+  const costBad = figureOf(measure, knownBadRuns);
   if (costNow === null || costBad === null)
     return { kind: "undecided", why: "no operation was answered that could be measured" };
   // On a real cluster the slow build is the unit.
@@ -61,23 +72,24 @@ async function figuresOf(comparison: Comparison, surroundings: CiSurroundings): 
 }
 
 /** A failure of the known-bad build says nothing about the current build. */
-function ofKnownBad(outcome: Outcome, knownBad: string): Outcome {
+function outcomeOfKnownBad(outcome: Outcome, knownBad: string): Outcome {
   const kind = outcome.kind === "starved" ? "starved" : "ineffective";
   return { kind, why: `the known-bad build ${knownBad}: ${reasonOf(outcome)}` };
 }
 
-async function simulated(plan: Plan): Promise<MeasuredRun | Outcome> {
+async function measureSimulated(plan: Plan): Promise<MeasuredRun | Outcome> {
   const system = await systemNamed(plan.system, plan);
-  const hunted = await simulateAndJudge({ ...plan, build: system.buildHash }, system, await deterministicOf(system));
-  const [violation] = hunted.verdict.violations;
-  if (violation !== undefined) return { kind: "violated", violation, good: hunted };
-  return { operations: operationsOf(hunted.run.events), counts: hunted.run.counts };
+  const judged = await simulateAndJudge({ ...plan, build: system.buildHash }, system, await deterministicOf(system));
+  const [violation] = judged.verdict.violations;
+  if (violation !== undefined) return { kind: "violated", violation, good: judged };
+  return { operations: operationsOf(judged.run.events), counts: judged.run.counts };
 }
 
-async function real(run: ClusterRun, surroundings: CiSurroundings): Promise<MeasuredRun | Outcome> {
+async function measureReal(run: ClusterRun, surroundings: CiSurroundings): Promise<MeasuredRun | Outcome> {
   const ended = await runOnCluster(run, surroundings);
-  const bad = outcomeOfCurrent([ended.outcome]);
-  if (bad !== null) return bad;
+  const failure = outcomeOfCurrent([ended.outcome]);
+  if (failure !== null) return failure;
+
   const { history } = ended;
   const document = typeof history === "string" ? readHistory(readFileSync(history)) : null;
   if (document === null || document instanceof Error)
@@ -85,6 +97,7 @@ async function real(run: ClusterRun, surroundings: CiSurroundings): Promise<Meas
   return { operations: document.operations, counts: null };
 }
 
+/** Measures both builds, and compares them with the regression's baseline. */
 export async function performPerformance(
   regression: PerformanceRegression,
   surroundings: CiSurroundings,
@@ -95,6 +108,7 @@ export async function performPerformance(
   const compared = { measure, seeds, plan, planFile, knownBad: knownBadIn(regression) };
   const figures = await figuresOf(compared, surroundings);
   if ("kind" in figures) return figures;
+
   const { now, bad } = figures;
   const comparison = `${formatFigure(now, plan, measure)}, and was ${formatFigure(baseline, plan, measure)}: ${percent(now / baseline - 1)}`;
   const change = changeOf(now, baseline, band);
@@ -125,24 +139,27 @@ const formatFigure = (figure: number, plan: Plan, measure: MeasureName): string 
     ? `${figure.toFixed(2)} ${measures[measure].unit}`
     : `${figure.toFixed(2)} times what the slow build takes`;
 
-/** Even in simulation, code changes shift elections. Several seeds average that out. */
+/** The relative increase that counts as noise. Even a simulation has some, because a change of code shifts elections. */
 const bands = { simulated: 0.05, real: 0.25 } as const;
+/** A figure is the mean over this many seeds, which evens out some of the noise. */
 const seedCount = 5;
 
-/** Creates a performance regression. Throws UsageError if it would not detect its bug. */
+/** Creates a performance regression from the run at the path `from`. Throws UsageError if it would not detect its bug. */
 export async function makePerformance(
   from: string,
-  asked: Omit<Comparison, "seeds">,
+  comparison: Omit<Comparison, "seeds">,
   surroundings: CiSurroundings,
 ): Promise<RegressionFile> {
-  const { plan, knownBad, measure } = asked;
+  const { plan, knownBad, measure } = comparison;
   const band = isSimulated(plan) ? bands.simulated : bands.real;
-  const seeds = Array.from({ length: seedCount }, (_, place) => plan.seed + place);
+  const seeds = Array.from({ length: seedCount }, (_, offset) => plan.seed + offset);
+
   const cpu = process.cpuUsage();
   const beganMs = performance.now();
-  const figures = await figuresOf({ ...asked, seeds }, surroundings);
+  const figures = await figuresOf({ ...comparison, seeds }, surroundings);
   const tookMs = isSimulated(plan) ? processorMsSince(cpu) : Math.ceil(performance.now() - beganMs);
   if ("kind" in figures) throw new UsageError(`${from} gives no figure: ${reasonOf(figures)}`);
+
   const { now, bad } = figures;
   if (changeOf(bad, now, band) !== "slower")
     throw new UsageError(

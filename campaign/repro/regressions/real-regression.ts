@@ -1,6 +1,10 @@
-// A regression on a real cluster: a plan that must be clean in a number of runs. With a known-bad build
-// (the kind `campaign`), a few seeds do, and that build must fail in one of them. Without one (the kind
-// `repeats`), Minos measures how often the plan fails while the bug is still there, and derives the number.
+// The two kinds of regression that run a plan on a real cluster, where no run repeats exactly.
+//
+// `campaign` has a known-bad build. The current build must be valid with a few seeds, and the known-bad build must fail
+// with at least one of them.
+//
+// `repeats` has none, and is added while the bug is still there. Minos measures how often the plan fails, and derives
+// from that rate how many valid repeats show that the bug is gone.
 import { join } from "node:path";
 import { UsageError } from "../../../common/index.js";
 import { type Plan } from "../../../run/index.js";
@@ -20,48 +24,55 @@ import {
   type RepeatsRegression,
 } from "./regressions.js";
 
-/** The chance that a system which still has the bug passes all repeats is below 1 minus this. */
+/** A system that still has the bug fails the regression with at least this probability. */
 export const fixedConfidence = 0.95;
 /** Half of the error probability is for the measured rate, and half for the repeats. */
 const errorChance = (1 - fixedConfidence) / 2;
-/** The measurement ends at this many failures. More would save few repeats. */
+/** The measurement of the rate ends at this many failures. A more exact rate would save only a few repeats. */
 const enoughFailures = 5;
+/** The default of `--repeats`: the most runs that the measurement makes. */
 export const defaultRepeats = 20;
-/** More would hold up every commit. */
+/** A regression that needs more clean repeats is refused, because it would hold up every commit. */
 const maxCleanRepeats = 60;
 /** Runs without a verdict after which more repeats are of no use. */
-const patience = 3;
+const maxUnknownRuns = 3;
 
 /** How many valid repeats make a bug of this rate fixed; Infinity if it was never reproduced. */
 export const cleanRepeatsFor = (rate: Rate): number => cleanRunsNeeded(rateLowerBound(rate, errorChance), errorChance);
 
-/** The plan stays in its file, which the user may edit. */
+/** The repro names the plan's file and does not copy it, because the user may edit that file. */
 const reproOf = ({ folder, classes, ...rest }: CampaignRegression | RepeatsRegression): Repro<string> => ({
   plan: join(folder, "plan.json"),
   signature: { classes, fingerprints: rest.kind === "campaign" ? rest.fingerprints : undefined },
 });
 
+/** Runs all seeds on the current build, and then on the known-bad build until that shows the bug. */
 export async function performCampaign(regression: CampaignRegression, surroundings: CiSurroundings): Promise<Outcome> {
   const { seeds, known_bad: name, classes, fingerprints = classes } = regression;
   const repro = reproOf(regression);
-  const current = outcomeOfCurrent((await repeatOnCluster(repro, surroundings, { knownBad: null, seeds })).outcomes);
+  const currentRuns = await repeatOnCluster(repro, surroundings, { knownBad: null, seeds });
+  const current = outcomeOfCurrent(currentRuns.outcomes);
   if (current !== null) return current;
+
   const until = ({ reproduced }: Tally): boolean => reproduced > 0;
   const knownBad = knownBadIn(regression);
   const { tally, outcomes } = await repeatOnCluster(repro, surroundings, { knownBad, seeds, until });
   if (tally.reproduced > 0)
     return { kind: "passed", why: `${name} is still detected, in run ${outcomes.length}`, runs: seeds.length };
+
   const starved = outcomes.find(({ kind }) => kind === "starved");
   if (starved !== undefined)
     return { kind: "starved", why: `its known-bad build ${name} had no time to show anything: ${reasonOf(starved)}` };
-  const ends = outcomes.map((outcome) => (outcome.kind === "violated" ? outcome.violation.class : reasonOf(outcome)));
+  const endings = outcomes.map((outcome) =>
+    outcome.kind === "violated" ? outcome.violation.class : reasonOf(outcome),
+  );
   return {
     kind: "ineffective",
-    why: `its known-bad build ${name} has no ${fingerprints.join(" or ")} in ${ends.length} runs: ${ends.join(", ")}`,
+    why: `its known-bad build ${name} has no ${fingerprints.join(" or ")} in ${endings.length} runs: ${endings.join(", ")}`,
   };
 }
 
-/** A run without a verdict does not count, and is made again. One violation ends it. */
+/** Repeats the plan until enough runs were valid, or one has a violation. A run without a verdict is made again. */
 export async function performRepeats(regression: RepeatsRegression, surroundings: CiSurroundings): Promise<Outcome> {
   const { name, seed, clean_repeats: needed, measured } = regression;
   const repro = reproOf(regression);
@@ -72,9 +83,10 @@ export async function performRepeats(regression: RepeatsRegression, surroundings
       soFar.clean >= needed ||
       violatedRuns(soFar) > 0 ||
       last?.kind === "crashed" ||
-      soFar.unknown >= (surroundings.signal.aborted ? 1 : patience),
+      soFar.unknown >= (surroundings.signal.aborted ? 1 : maxUnknownRuns),
     progressOf: ({ clean }) => `${name}: ${clean} of ${needed} clean repeats`,
   });
+
   const runs = allRuns(tally);
   const failed = tally.clean >= needed ? null : outcomeOfCurrent(outcomes);
   if (failed === null) {
@@ -90,17 +102,22 @@ export async function performRepeats(regression: RepeatsRegression, surroundings
   return { kind: failed.kind, runs, why: `only ${tally.clean} of ${needed} clean repeats; ${why}` };
 }
 
-/** Says what a fix outside of the code must change in the plan; nothing if the plan pins nothing. */
+/**
+ * A sentence for each of the plan's `settings` and `system_version`. If the fix is another setting or release, and not
+ * a change of code, the regression keeps failing until the user changes its plan too.
+ */
 export function pinsOf(plan: Partial<Plan> | undefined, planFile: string): readonly string[] {
   // With a command of the user's own, that is the code under test, and the version is only its surroundings.
   const version = sourceOf(plan ?? {}).commands.length === 0 ? plan?.system_version : undefined;
-  return Object.entries({ settings: plan?.settings, system_version: version }).flatMap(([field, value]) =>
-    value === undefined ? [] : [`with ${value}; if your fix changes that, also change "${field}" in ${planFile}`],
-  );
+  const pinned = Object.entries({ settings: plan?.settings, system_version: version });
+  return pinned
+    .filter(([, value]) => value !== undefined)
+    .map(([field, value]) => `with ${value}; if your fix changes that, also change "${field}" in ${planFile}`);
 }
 
-/** A known-bad build must fail in two of three runs, or the regression would be flaky. */
-const tries = 3;
+/** How many seeds a regression with a known-bad build has. */
+const seedCount = 3;
+/** When the regression is added, the known-bad build must fail with this many of them, or it would be flaky. */
 const minDetections = 2;
 
 /** Creates a regression with a known-bad build. Throws UsageError if it would not detect its bug. */
@@ -110,7 +127,7 @@ export async function makeCampaign(
   surroundings: CiSurroundings,
 ): Promise<RegressionFile> {
   const repro = { plan: planFile, signature };
-  const seeds = [...seedsFrom(plan.seed, { count: tries })];
+  const seeds = [...seedsFrom(plan.seed, { count: seedCount })];
   const beganMs = performance.now();
   const until = (tally: Tally): boolean => allRuns(tally) > tally.clean;
   const { outcomes } = await repeatOnCluster(repro, surroundings, { knownBad: null, seeds, until });
@@ -122,23 +139,26 @@ export async function makeCampaign(
         ? `fix it first: a regression shows that a bug has not come back; the report: ${failed.report ?? "none"}`
         : "a run that leaves the system without a verdict shows nothing",
     );
+
   const { runs } = await repeatOnCluster(repro, surroundings, { knownBad, seeds });
-  const bad = runs.filter(({ valid }) => valid === false);
-  const [first] = bad;
-  if (first === undefined || bad.length < minDetections)
+  const violating = runs.filter(({ valid }) => valid === false);
+  const [first] = violating;
+  if (first === undefined || violating.length < minDetections)
     throw new UsageError(
-      `${knownBad} is detected in ${bad.length} of ${tries} runs like ${path}: too rarely to be relied on`,
+      `${knownBad} is detected in ${violating.length} of ${seedCount} runs like ${path}: too rarely to be relied on`,
       "find the bug in simulation, where it comes every time: minos hunt, then minos ci add",
     );
-  const assertions = bad.flatMap(({ violations = [] }) => signatureOf(violations).fingerprints ?? []);
+
+  // Only a failed assertion gives a signature fingerprints. They are kept if each violating run has one.
+  const assertions = violating.flatMap(({ violations = [] }) => signatureOf(violations).fingerprints ?? []);
   return {
     ...header,
     kind: "campaign",
     title: reasonOf(first.outcome),
     took_ms: Math.ceil(performance.now() - beganMs),
     known_bad: knownBad,
-    classes: [...new Set(bad.flatMap(classesOf))],
-    ...(assertions.length === bad.length && { fingerprints: [...new Set(assertions)] }),
+    classes: [...new Set(violating.flatMap(classesOf))],
+    ...(assertions.length === violating.length && { fingerprints: [...new Set(assertions)] }),
     seeds,
   };
 }
@@ -152,25 +172,28 @@ export async function makeRepeats(
   { planFile, maxRepeats }: { readonly planFile: string; readonly maxRepeats: number },
   surroundings: CiSurroundings,
 ): Promise<RegressionFile> {
-  const judged = (tally: Tally): number => allRuns(tally) - tally.unknown;
-  const isEnough = (tally: Tally): boolean => tally.reproduced >= enoughFailures || judged(tally) >= maxRepeats;
+  const runsWithVerdict = (tally: Tally): number => allRuns(tally) - tally.unknown;
+  const isEnough = (tally: Tally): boolean =>
+    tally.reproduced >= enoughFailures || runsWithVerdict(tally) >= maxRepeats;
   const { tally, runs, outcomes } = await repeatOnCluster({ plan: planFile, signature }, surroundings, {
     knownBad: null,
     seeds: seedsFrom(plan.seed, { step: 0 }),
     until: (soFar, last) =>
       isEnough(soFar) ||
       last?.kind === "crashed" ||
-      soFar.unknown >= patience + judged(soFar) ||
+      soFar.unknown >= maxUnknownRuns + runsWithVerdict(soFar) ||
       surroundings.signal.aborted,
     progressOf: (soFar) =>
-      `${soFar.reproduced} of ${judged(soFar)} repeats failed; it ends at ${enoughFailures} failures or ${maxRepeats} repeats`,
+      `${soFar.reproduced} of ${runsWithVerdict(soFar)} repeats failed; it ends at ${enoughFailures} failures or ${maxRepeats} repeats`,
   });
+
   const last = outcomes.at(-1);
   if (last === undefined || surroundings.signal.aborted) throw new UsageError("interrupted: no regression was added");
   if (!isEnough(tally)) throw new UsageError(`the repeats of ${path} come to no verdict: ${reasonOf(last)}`);
-  const measured = { reproduced: tally.reproduced, runs: judged(tally) };
+
+  const measured = { reproduced: tally.reproduced, runs: runsWithVerdict(tally) };
   const needed = cleanRepeatsFor(measured);
-  if (needed > maxCleanRepeats) throw tooSeldom(path, measured, needed);
+  if (needed > maxCleanRepeats) throw tooRareError(path, measured, needed);
   return {
     ...header,
     kind: "repeats",
@@ -184,7 +207,7 @@ export async function makeRepeats(
   };
 }
 
-function tooSeldom(from: string, { reproduced, runs }: Rate, needed: number): UsageError {
+function tooRareError(from: string, { reproduced, runs }: Rate, needed: number): UsageError {
   const seen = `${reproduced} of ${runs} repeats of ${from} reproduce its violation`;
   return reproduced === 0
     ? new UsageError(

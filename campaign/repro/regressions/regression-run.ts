@@ -1,4 +1,6 @@
-// The checks of `minos ci`, in order: regressions, canary, fixed seeds, and the commit's seeds.
+// Lists the checks of `minos ci`. Each regression is one check. Each system or program that has a simulated regression
+// also gets a check of some fixed seeds, and one of new seeds that the commit decides. A system gets canaries too:
+// runs in which Minos falsifies answers, to show that the checker would notice a bug.
 import { join } from "node:path";
 import { simulateAndJudge, subjectOf, systemNamed, workloadNamed } from "../../../plan/index.js";
 import { defaultLoad, huntPlan, type HuntBase } from "../../hunt/hunt-plan.js";
@@ -49,25 +51,32 @@ export function performRegression(regression: Regression, surroundings: CiSurrou
 export interface CheckChoice {
   readonly regressions: readonly Regression[];
   readonly parts: readonly Part[];
-  /** Decides the last seeds; null: the system's build does. */
+  /** The hash from which the seeds of this commit are derived. If it is null, the hash of the system's build is used. */
   readonly commit: string | null;
 }
 
+/** The checks of the chosen parts, in the order of `choice.parts`. */
 export async function checksOf(choice: CheckChoice, surroundings: CiSurroundings): Promise<readonly Check[]> {
   const { regressions, commit } = choice;
   const { signal } = surroundings;
   const subjects = [...(await systemsOf(regressions)), ...(await programsOf(regressions))];
-  const simulated = subjects.flatMap(({ name, hunt, canary }, place) => {
-    const seedsOf = commit ?? `build ${hunt.system.buildHash ?? "without a hash"}`;
-    const last = commitSeedsCheck(hunt, seedsOf, 1 / (subjects.length - place), signal);
+
+  const simulated = subjects.flatMap(({ name, hunt, canary }, index) => {
+    const seedSource = commit ?? `build ${hunt.system.buildHash ?? "without a hash"}`;
+    // The subjects that are still to come share the remaining budget equally.
+    const commitSeeds = commitSeedsCheck(hunt, seedSource, 1 / (subjects.length - index), signal);
     const suffix = subjects.length === 1 ? "" : ` of ${name}`;
-    return [...canary, fixedSeedsCheck(hunt, signal), last].map((one) => ({ ...one, name: one.name + suffix }));
+    return [...canary, fixedSeedsCheck(hunt, signal), commitSeeds].map((check) => ({
+      ...check,
+      name: check.name + suffix,
+    }));
   });
-  const all = [...regressions.map((one) => regressionCheck(one, surroundings)), ...simulated];
-  return choice.parts.flatMap((wanted) => all.filter(({ part }) => part === wanted));
+
+  const all = [...regressions.map((regression) => regressionCheck(regression, surroundings)), ...simulated];
+  return choice.parts.flatMap((chosenPart) => all.filter(({ part }) => part === chosenPart));
 }
 
-/** Something that has simulated regressions, and so also gets seeds. */
+/** A system or a program that has simulated regressions, and so also gets checks of seeds. */
 interface Subject {
   readonly name: string;
   readonly hunt: Hunt;
@@ -76,7 +85,9 @@ interface Subject {
 
 async function systemsOf(regressions: readonly Regression[]): Promise<readonly Subject[]> {
   const subjects: Subject[] = [];
-  for (const name of new Set(regressions.flatMap((one) => (one.kind === "schedule" ? [one.replay.plan.system] : [])))) {
+  for (const name of new Set(
+    regressions.flatMap((regression) => (regression.kind === "schedule" ? [regression.replay.plan.system] : [])),
+  )) {
     const system = await systemNamed(name);
     const deterministic = await system.deterministic?.();
     if (deterministic === undefined) continue;
@@ -86,27 +97,28 @@ async function systemsOf(regressions: readonly Regression[]): Promise<readonly S
   return subjects;
 }
 
-/** A program gets the options of the hunts that found its cases. It may promise nothing under other faults. */
+/**
+ * A program is hunted with the options of each hunt that found one of its cases.
+ * Other faults could accuse it wrongly, because it may promise nothing under them.
+ */
 function programsOf(regressions: readonly Regression[]): Promise<readonly Subject[]> {
-  const loads = regressions.flatMap((one) => (one.kind === "case" ? (one.replay.hunt ?? []) : []));
+  const loads = regressions.flatMap((regression) => (regression.kind === "case" ? (regression.replay.hunt ?? []) : []));
   const byArgs = new Map(loads.map((load) => [argsOfLoad(load, load.system).join(" "), load]));
   return Promise.all(
     [...byArgs].map(async ([name, load]) => ({ name, hunt: await huntOf({ load, first_seed: 0 }), canary: [] })),
   );
 }
 
-// The canaries of `minos ci`: runs each in simulation, to show that the checker detects it.
-
-/** Duration of one run, measured with the store. */
-const needMs = 400;
-const loadMs = 5_000;
-const ratePerS = 100;
+/** The time that a canary's run takes, measured with the included store. */
+const canaryNeedMs = 400;
+const canaryLoadMs = 5_000;
+const canaryRatePerS = 100;
 /** Several seeds, because a falsified answer may be legal by chance. */
-const seeds = [1, 2, 3] as const;
+const canarySeeds = [1, 2, 3] as const;
 
 /** One check for each canary that the system's functions allow. */
 function canaryChecks(base: HuntBase): readonly Check[] {
-  const plan = planOf(base, 1);
+  const plan = planWithoutFaults(base, 1);
   const { functions } = formOf(workloadNamed(plan.workload.name, base.system), base.system, plan.workload.options);
   return canaryNames
     .filter((canary) => whyNotApplicable(canary, functions, plan.consistency) === null)
@@ -115,26 +127,27 @@ function canaryChecks(base: HuntBase): readonly Check[] {
       name: `canary ${canary}`,
       title: `a falsified answer: ${canaryKinds[canary].meaning}`,
       file: null,
-      needMs,
+      needMs: canaryNeedMs,
       perform: () => runCanary(base, canary),
     }));
 }
 
 /** A plan without faults, so that only the canary can cause a violation. */
-function planOf(base: HuntBase, seed: number): Plan {
-  const drawn = huntPlan(seed, { ...base, timeLimitMs: loadMs, ratePerS });
+function planWithoutFaults(base: HuntBase, seed: number): Plan {
+  const drawn = huntPlan(seed, { ...base, timeLimitMs: canaryLoadMs, ratePerS: canaryRatePerS });
   return { ...drawn, nemesis: { name: huntNemesisName, options: {}, faults: [] } };
 }
 
 async function runCanary(base: HuntBase, canary: CanaryName): Promise<Outcome> {
-  let told = 0;
-  for (const seed of seeds) {
+  let falsified = 0;
+  for (const seed of canarySeeds) {
     const system = withCanary(base.system, canary);
-    const { verdict } = await simulateAndJudge(planOf(base, seed), system, base.deterministic);
+    const { verdict } = await simulateAndJudge(planWithoutFaults(base, seed), system, base.deterministic);
     const outcome = canaryOf(verdict);
     if (outcome?.caught === true) return { kind: "passed", why: `found by ${outcome.caught_by}` };
-    told += outcome?.falsified ?? 0;
+    falsified += outcome?.falsified ?? 0;
   }
-  const why = told === 0 ? "there was no opportunity to tell it" : `it was told ${told} times and never found`;
-  return { kind: "ineffective", why: `${why}, in ${seeds.length} runs` };
+  const why =
+    falsified === 0 ? "there was no opportunity to tell it" : `it was told ${falsified} times and never found`;
+  return { kind: "ineffective", why: `${why}, in ${canarySeeds.length} runs` };
 }

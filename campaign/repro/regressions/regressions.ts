@@ -1,5 +1,9 @@
-// Regressions: a folder for each bug. `regression.json` says what to expect of the replay file
-// or plan beside it. A known-bad build, if it has one, shows that it can still detect the bug.
+// Reads and writes regressions. A regression keeps a fixed bug from coming back: it is a folder with the run that
+// showed the bug (`replay.json` or `plan.json`), and `regression.json`, which says what to expect of that run.
+//
+// A test that passes proves little if it can no longer fail. So most regressions name a known-bad build: a version of
+// the system that still has the bug. `minos ci` requires that the current build passes, and that this one fails.
+// The schemas below describe the five kinds of regression.
 import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
@@ -11,10 +15,11 @@ import { measureNames } from "./measures.js";
 
 const text = v.pipe(v.string(), v.nonEmpty());
 const strings = v.pipe(v.array(text), v.minLength(1));
-const whole = (min: number) => v.pipe(v.number(), v.safeInteger(), v.minValue(min));
-const seeds = v.pipe(v.array(whole(0)), v.minLength(1));
+const integerFrom = (min: number) => v.pipe(v.number(), v.safeInteger(), v.minValue(min));
+const seeds = v.pipe(v.array(integerFrom(0)), v.minLength(1));
 const positive = v.pipe(v.number(), v.finite(), v.gtValue(0));
 
+/** The fields with which every `regression.json` begins. */
 export const header = { format: "minos-regression", version: 1 } as const;
 
 const common = {
@@ -22,7 +27,7 @@ const common = {
   version: v.literal(header.version),
   /** What went wrong, in a sentence. */
   title: text,
-  /** Processor time measured at creation, for the budget. */
+  /** How long the regression took when it was created. `minos ci` plans its budget with this. */
   took_ms: v.pipe(v.number(), v.minValue(0)),
 };
 
@@ -36,15 +41,15 @@ const withKnownBad = {
 const schedule = v.object({
   ...withKnownBad,
   kind: v.literal("schedule"),
-  /** The known-bad build must show a violation of one of these. */
+  /** The known-bad build must show a violation of one of these classes. */
   classes: strings,
   /**
    * The verdict that the current build must get. A shrunk schedule is often vacuous, for example
    * without final reads. Then the known-bad build and the events show that it can detect the bug.
    */
   expect: v.picklist(["valid", "no violation"]),
-  /** Minimum count of each event in both builds, so that a run cannot pass by doing nothing. */
-  events: v.pipe(v.record(v.string(), whole(1)), v.minEntries(1)),
+  /** How often each trace event, such as `receive Prepare`, must occur in both builds. A run that does nothing fails. */
+  events: v.pipe(v.record(v.string(), integerFrom(1)), v.minEntries(1)),
 });
 
 /** Runs of `plan.json` on a real cluster. */
@@ -52,9 +57,9 @@ const campaign = v.object({
   ...withKnownBad,
   kind: v.literal("campaign"),
   classes: strings,
-  /** Of failed assertions. The known-bad build must fail one of these, and not just any. */
+  /** The fingerprints of failed assertions. The known-bad build must fail one of these, and not just any assertion. */
   fingerprints: v.exactOptional(strings),
-  /** The current build must pass all seeds. The known-bad build must fail at min one. */
+  /** The current build must pass with all seeds. The known-bad build must fail with at least one. */
   seeds,
 });
 
@@ -78,34 +83,41 @@ const repeats = v.object({
   ...common,
   kind: v.literal("repeats"),
   classes: strings,
-  seed: whole(0),
+  seed: integerFrom(0),
   /** How many repeats reproduced the failure while the system had the bug. */
-  measured: v.object({ shown: whole(1), runs: whole(1) }),
+  measured: v.object({ shown: integerFrom(1), runs: integerFrom(1) }),
   /** The system must be valid in this many repeats. */
-  clean_repeats: whole(1),
+  clean_repeats: integerFrom(1),
 });
 
-/** A case of a program's hunt, in `replay.json`. It has no known-bad build. */
+/** The failing run that a hunt has found in a Maelstrom program, in `replay.json`. It has no known-bad build. */
 const huntedCase = v.object({ ...common, kind: v.literal("case"), classes: strings });
 
 const regression = v.variant("kind", [schedule, huntedCase, campaign, performance, repeats]);
 
 export type RegressionFile = v.InferOutput<typeof regression>;
 
-interface Place {
+/** Where a regression is stored. Its name is that of its folder. */
+interface Location {
   readonly name: string;
   readonly folder: string;
 }
-export type ScheduleRegression = v.InferOutput<typeof schedule> & Place & { readonly replay: ReplayFile };
-export type CampaignRegression = v.InferOutput<typeof campaign> & Place;
-export type PerformanceRegression = v.InferOutput<typeof performance> & Place;
-export type RepeatsRegression = v.InferOutput<typeof repeats> & Place;
-export type Regression = ReturnType<typeof readRegression>;
+export type ScheduleRegression = v.InferOutput<typeof schedule> & Location & { readonly replay: ReplayFile };
+export type CampaignRegression = v.InferOutput<typeof campaign> & Location;
+export type PerformanceRegression = v.InferOutput<typeof performance> & Location;
+export type RepeatsRegression = v.InferOutput<typeof repeats> & Location;
+export type CaseRegression = v.InferOutput<typeof huntedCase> & Location & { readonly replay: ReplayFile };
+export type Regression =
+  | ScheduleRegression
+  | CaseRegression
+  | CampaignRegression
+  | PerformanceRegression
+  | RepeatsRegression;
 
 const hasReplay = (file: RegressionFile) => file.kind === "schedule" || file.kind === "case";
 
 const maxRegressions = 1_000;
-const nameForm = /^[a-z0-9][a-z0-9-]{0,79}$/;
+const namePattern = /^[a-z0-9][a-z0-9-]{0,79}$/;
 
 /** Reads all regressions, sorted by name. Throws UsageError naming the folder. */
 export function readRegressions(root: string): readonly Regression[] {
@@ -127,18 +139,19 @@ export function chosenRegressions(regressions: readonly Regression[], only: stri
   return regressions.filter(({ name }) => name === only);
 }
 
-function readRegression(root: string, name: string) {
+function readRegression(root: string, name: string): Regression {
   const folder = join(root, name);
   const path = join(folder, "regression.json");
-  const read = v.safeParse(regression, readJson(path));
-  if (!read.success) {
-    const [issue] = read.issues;
+  const parsed = v.safeParse(regression, readJson(path));
+  if (!parsed.success) {
+    const [issue] = parsed.issues;
     throw new UsageError(
       `${path} is not a valid regression: ${v.getDotPath(issue) ?? "file"}: ${issue.message}`,
       "docs/ci.md shows one of each kind",
     );
   }
-  const file = read.output;
+
+  const file = parsed.output;
   if (!hasReplay(file)) return { ...file, name, folder };
   return { ...file, name, folder, replay: readReplayFile(join(folder, "replay.json")) };
 }
@@ -153,10 +166,11 @@ export function commandOfRegression(folder: string): string {
 }
 
 /** The id of the known-bad build, or its path from the working directory. */
-export function knownBadIn({ known_bad: bad, folder }: Pick<CampaignRegression, "known_bad" | "folder">): string {
-  return isPath(bad) ? join(folder, bad) : bad;
+export function knownBadIn({ known_bad: knownBad, folder }: Pick<CampaignRegression, "known_bad" | "folder">): string {
+  return isPath(knownBad) ? join(folder, knownBad) : knownBad;
 }
 
+/** A new regression that is not written yet. */
 export interface MadeRegression {
   readonly file: RegressionFile;
   /** The replay file of a schedule or a case, or else the plan. */
@@ -179,7 +193,7 @@ export function writeRegression(folder: string, { file, run }: MadeRegression, p
 
 /** Throws UsageError for a name that is taken or not fit for a folder. */
 export function regressionFolder(root: string, name: string): string {
-  if (!nameForm.test(name)) throw new UsageError(`"${name}": small letters, digits and - only, at most 80`);
+  if (!namePattern.test(name)) throw new UsageError(`"${name}": small letters, digits and - only, at most 80`);
   const folder = join(root, name);
   if (existsSync(folder)) throw new UsageError(`${folder} exists already`, "--name gives it another name");
   return folder;

@@ -1,5 +1,9 @@
-// A regression that is a simulated schedule: your system must pass, the known-bad build must fail,
-// and both must reach the same events.
+// The regression of the kind `schedule`: a simulated run, which the current build must pass and the known-bad build must
+// fail.
+//
+// A change of the system shifts the timing of a simulation, so the same faults may one day miss the code that had the
+// bug. To notice that, the regression also stores some trace events that its faults cause, such as a node receiving
+// a snapshot, and both builds must still reach them. If they do not, `renewRegression` hunts for a new schedule.
 import { relative } from "node:path";
 import { messageOf, UsageError } from "../../../common/index.js";
 import type { TraceEvent } from "../../../cluster/index.js";
@@ -39,30 +43,41 @@ interface CountedEvent {
   readonly count: number;
   /** The kind of message, if the event concerns one. */
   readonly message?: string;
+  /** The event is a message that was sent and did not arrive. */
   readonly isLoss?: boolean;
 }
 
 /** Runs a plan on a known-bad build, or on the current one for null, and counts the trace events. */
-export async function tryPlan(given: Plan, knownBad: string | null) {
-  const plan = withKnownBad(given, knownBad);
+export async function tryPlan(basePlan: Plan, knownBad: string | null) {
+  const plan = withKnownBad(basePlan, knownBad);
   const system = await systemNamed(plan.system, plan);
   const deterministic = await deterministicOf(system);
   const trace = new Trace(deterministic);
   const built: Plan = { ...plan, build: system.buildHash };
   const hunted = await simulateAndJudge(built, system, deterministic, trace);
+
   const events = new Map<string, CountedEvent>();
   for (const event of trace.events()) {
-    const { name, ...about } = describe(event);
-    if (name !== null) events.set(name, { ...about, count: countIn(events, name) + 1 });
+    const { name, ...details } = describeEvent(event);
+    if (name !== null) events.set(name, { ...details, count: countIn(events, name) + 1 });
   }
   return { hunted, events };
 }
 
 const countIn = (events: Events, name: string): number => events.get(name)?.count ?? 0;
 
-const plainEvents: readonly TraceEvent["what"][] = ["start", "pause", "resume", "cut", "heal", "shape", "disk"];
+const eventsWithoutDetails: readonly TraceEvent["what"][] = [
+  "start",
+  "pause",
+  "resume",
+  "cut",
+  "heal",
+  "shape",
+  "disk",
+];
 
-function describe(event: TraceEvent): Omit<CountedEvent, "count"> & { readonly name: string | null } {
+/** Names an event for counting. The name is null for an event that regressions ignore. */
+function describeEvent(event: TraceEvent): Omit<CountedEvent, "count"> & { readonly name: string | null } {
   switch (event.what) {
     case "send": {
       const { kind } = event.message;
@@ -75,7 +90,7 @@ function describe(event: TraceEvent): Omit<CountedEvent, "count"> & { readonly n
     case "crash":
       return { name: event.batch === undefined ? "crash" : `crash, batch ${event.batch}` };
     default:
-      return { name: plainEvents.includes(event.what) ? event.what : null };
+      return { name: eventsWithoutDetails.includes(event.what) ? event.what : null };
   }
 }
 
@@ -88,15 +103,19 @@ export async function performSchedule(regression: ScheduleRegression): Promise<O
     if (violation === undefined) throw new Error("an invalid verdict without a violation");
     return { kind: "violated", violation, good: good.hunted };
   }
+
   if (verdict.valid === "unknown" && !(regression.expect === "no violation" && isOnlySmall(verdict)))
     return { kind: "undecided", why: verdict.summary };
-  const why = missing("the current build", good.events, regression.events) ?? (await whyNotRed(regression));
+
+  const why =
+    describeMissingEvents("the current build", good.events, regression.events) ?? (await whyKnownBadPasses(regression));
   return why === null
     ? { kind: "passed", why: `${regression.known_bad} is still detected` }
     : { kind: "ineffective", why };
 }
 
-async function whyNotRed(regression: ScheduleRegression): Promise<string | null> {
+/** Why the known-bad build does not show the bug as it should, or null if it does. */
+async function whyKnownBadPasses(regression: ScheduleRegression): Promise<string | null> {
   const { known_bad: name, replay, classes, events } = regression;
   const bad = await tryPlan(replay.plan, knownBadIn(regression)).catch(messageOf);
   if (typeof bad === "string") return `its known-bad build ${name} cannot be made or run: ${bad}`;
@@ -104,37 +123,53 @@ async function whyNotRed(regression: ScheduleRegression): Promise<string | null>
   if (valid !== false) return `its known-bad build ${name} is not detected any more: ${summary}`;
   if (!violations.some((violation) => matches({ classes }, violation)))
     return `its known-bad build ${name} shows ${violations[0]?.class ?? "nothing"}, and not ${classes.join(" or ")}`;
-  return missing(`its known-bad build ${name}`, bad.events, events);
+  return describeMissingEvents(`its known-bad build ${name}`, bad.events, events);
 }
 
-function missing(who: string, reached: Events, wanted: ScheduleRegression["events"]): string | null {
+/** Says which of the required events a build has not reached often enough, or returns null if it has reached all. */
+function describeMissingEvents(
+  buildName: string,
+  reached: Events,
+  wanted: ScheduleRegression["events"],
+): string | null {
   const lacking = Object.entries(wanted).filter(([name, min]) => countIn(reached, name) < min);
   if (lacking.length === 0) return null;
   const descriptions = lacking.map(([name, min]) => `"${name}" ${countIn(reached, name)} of ${min} times`);
-  return `${who} does not reach the required events: ${descriptions.join(", ")}`;
+  return `${buildName} does not reach the required events: ${descriptions.join(", ")}`;
 }
 
-/** Messages above this share of the most frequent one are background traffic. */
-const chatterShare = 0.1;
+/** A kind of message that is received more often than this share of the most frequent kind is background traffic. */
+const backgroundShare = 0.1;
 
-/** Events that both builds reach only with the faults, or else more often with them. */
-function eventsToReach(good: Events, bad: Events, quiet: Events): ScheduleRegression["events"] {
-  const received = new Map<string, number>();
-  for (const { message, isLoss, count } of good.values())
-    if (message !== undefined && isLoss !== true) received.set(message, count);
-  const chatter = chatterShare * Math.max(0, ...received.values());
-  const min = (name: string): number => Math.min(countIn(good, name), countIn(bad, name));
-  const relevant = [...bad.keys()].filter(
-    (name) => min(name) > 0 && (received.get(bad.get(name)?.message ?? "") ?? 0) <= chatter,
-  );
+/**
+ * Chooses the events that a new regression requires, from three runs: of the current build, of the known-bad build,
+ * and of the current build without faults. The best events are those that both builds reach only with the faults.
+ * Next come those that the faults make more frequent, and last any that both builds have in common.
+ */
+function eventsToReach(current: Events, knownBad: Events, faultless: Events): ScheduleRegression["events"] {
+  const receivedByKind = new Map<string, number>();
+  for (const { message, isLoss, count } of current.values()) {
+    if (message !== undefined && isLoss !== true) receivedByKind.set(message, count);
+  }
+  const backgroundCount = backgroundShare * Math.max(0, ...receivedByKind.values());
+  const isBackground = (name: string): boolean =>
+    (receivedByKind.get(knownBad.get(name)?.message ?? "") ?? 0) > backgroundCount;
+
+  const countInBoth = (name: string): number => Math.min(countIn(current, name), countIn(knownBad, name));
+  const common = [...knownBad.keys()].filter((name) => countInBoth(name) > 0 && !isBackground(name));
   const required = (names: readonly string[], minOf: (name: string) => number): ScheduleRegression["events"] =>
     Object.fromEntries(names.toSorted().map((name) => [name, minOf(name)]));
-  const own = relevant.filter((name) => !quiet.has(name));
-  // Use lost messages only as a last resort: any change of timing loses different ones.
-  const lasting = own.filter((name) => bad.get(name)?.isLoss !== true);
-  if (own.length > 0) return required(lasting.length > 0 ? lasting : own, () => 1);
-  const more = relevant.filter((name) => min(name) > countIn(quiet, name));
-  return more.length > 0 ? required(more, (name) => countIn(quiet, name) + 1) : required(relevant, () => 1);
+
+  const onlyWithFaults = common.filter((name) => !faultless.has(name));
+  if (onlyWithFaults.length > 0) {
+    // Use lost messages only as a last resort: any change of timing loses different ones.
+    const stable = onlyWithFaults.filter((name) => knownBad.get(name)?.isLoss !== true);
+    return required(stable.length > 0 ? stable : onlyWithFaults, () => 1);
+  }
+
+  const moreWithFaults = common.filter((name) => countInBoth(name) > countIn(faultless, name));
+  if (moreWithFaults.length > 0) return required(moreWithFaults, (name) => countIn(faultless, name) + 1);
+  return required(common, () => 1);
 }
 
 /** The plan without faults, or without load if it has no faults. */
@@ -145,7 +180,7 @@ function withoutFaults(plan: Plan): Plan {
   return needsFaults ? quiet : withWorkload(quiet, { [listOption]: [], [finalReadsOption]: false });
 }
 
-/** Creates a schedule regression, or throws UsageError. */
+/** Creates a schedule regression. `from` names the run in errors. Throws UsageError if it would not detect its bug. */
 export async function makeSchedule(from: string, plan: Plan, knownBad: string): Promise<MadeRegression> {
   const cpu = process.cpuUsage();
   const good = await tryPlan(plan, null);
@@ -157,14 +192,17 @@ export async function makeSchedule(from: string, plan: Plan, knownBad: string): 
         ? "fix it first: a regression shows that a bug has not come back"
         : "a schedule that leaves the system without a verdict shows nothing; take another seed",
     );
+
   const bad = await tryPlan(plan, knownBad);
   const { valid, violations, summary } = bad.hunted.verdict;
   if (valid !== false) throw new UsageError(`${knownBad} is not detected by ${from}: ${summary}`);
   const tookMs = processorMsSince(cpu);
+
   const quiet = await tryPlan(withoutFaults(plan), null);
   const events = eventsToReach(good.events, bad.events, quiet.events);
   if (Object.keys(events).length === 0)
     throw new UsageError(`${from} reaches no event that both builds have in common`);
+
   const replay = replayOf(bad.hunted);
   // An absolute path would work on one machine only.
   const system = isPath(plan.system) ? relative(process.cwd(), plan.system) : plan.system;
@@ -184,6 +222,7 @@ export async function makeSchedule(from: string, plan: Plan, knownBad: string): 
 }
 
 interface RenewOptions {
+  /** How long to search for a new failing seed. */
   readonly huntMs: number;
   readonly signal: AbortSignal;
   readonly onProgress: (doing: string) => void;
@@ -195,20 +234,32 @@ export async function whyRenew(regression: ScheduleRegression): Promise<string |
   return outcome.kind === "ineffective" ? outcome.why : null;
 }
 
-/** Hunts the known-bad build again. Throws UsageError if the bug is not found, or the current build fails. */
+/**
+ * Replaces the schedule of an ineffective regression: hunts the known-bad build again, shrinks the failing run, and
+ * writes it to the regression's folder. Throws UsageError if the bug is not found, or if the current build fails.
+ */
 export async function renewRegression(regression: ScheduleRegression, options: RenewOptions): Promise<RegressionFile> {
-  const { name, folder, replay, known_bad: stored, title } = regression;
+  const { name, folder, replay, known_bad: storedKnownBad, title } = regression;
   const { huntMs, signal, onProgress } = options;
   const knownBad = knownBadIn(regression);
   const bad = withKnownBad<BuildChoice>({ system: replay.plan.system }, knownBad);
   const system = await systemNamed(bad.system, bad);
   const deterministic = await deterministicOf(system);
   const base = { system, deterministic, ...defaultLoad, ...loadOf(replay.plan), settings: bad.settings };
+
   const seeds = { first: replay.plan.seed + 1, count: maxSeeds };
   let runs = 0;
-  const found = await findViolation(huntIn(base), seeds, huntMs, signal, () => onProgress(`${name}: ${++runs} runs`));
+  const onRun = (): void => {
+    runs += 1;
+    onProgress(`${name}: ${runs} runs`);
+  };
+  const found = await findViolation(huntIn(base), seeds, huntMs, signal, onRun);
   if (found === null)
-    throw new UsageError(`${name}: ${stored} is not detected in ${seconds(huntMs)}`, "give it more --search-time");
+    throw new UsageError(
+      `${name}: ${storedKnownBad} is not detected in ${seconds(huntMs)}`,
+      "give it more --search-time",
+    );
+
   const { plan } = found;
   const shrunk = await shrinkSimulation({
     ...found,
@@ -216,8 +267,8 @@ export async function renewRegression(regression: ScheduleRegression, options: R
     onProgress: ({ tried }) => onProgress(`${name}: seed ${plan.seed} shows it; made smaller in ${tried} tries`),
   });
   const small = { ...(shrunk?.hunted.plan ?? plan), system: replay.plan.system };
-  const made = await makeSchedule(`seed ${plan.seed}`, small, knownBad);
-  const file = { ...made.file, known_bad: stored, title };
-  writeRegression(folder, { ...made, file });
+  const renewed = await makeSchedule(`seed ${plan.seed}`, small, knownBad);
+  const file = { ...renewed.file, known_bad: storedKnownBad, title };
+  writeRegression(folder, { ...renewed, file });
   return file;
 }

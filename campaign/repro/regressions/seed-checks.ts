@@ -1,4 +1,5 @@
-// Simulated runs of `minos ci`: fixed seeds, and new but repeatable seeds for each commit.
+// The checks of `minos ci` that look for new bugs with simulated seeds. One check runs the same 50 seeds every time.
+// The other derives its first seed from the commit's hash, so each commit tries new seeds, and a rerun tries the same.
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
 import { simulateAndJudge } from "../../../plan/index.js";
@@ -18,9 +19,10 @@ interface Seeds {
 const fixedSeeds: Seeds = { first: 1, count: 50 };
 /** Upper limit of a commit's seeds. Usually the budget ends first. */
 export const maxSeeds = 1_000_000;
+/** The time limit for shrinking a failing run. */
 export const shrinkMs = 30_000;
 /** Starting threads does not pay off for less time. */
-const shortestMs = 3_000;
+const minUsefulMs = 3_000;
 /** A run takes hundredths of a second; one that takes this long hangs. */
 const hangMs = 180_000;
 /** Threads that got less than this share of their processors were starved. */
@@ -38,7 +40,7 @@ export const fixedSeedsCheck = (hunt: Hunt, signal: AbortSignal): Check => ({
 
 /** The check of a commit's seeds. It may use `share` of the remaining budget. */
 export function commitSeedsCheck(hunt: Hunt, commit: string, share: number, signal: AbortSignal): Check {
-  // These seeds are far from the fixed ones.
+  // Adding `maxSeeds` keeps these seeds apart from the fixed ones.
   const first = maxSeeds + (createHash("sha256").update(commit).digest().readUInt32BE() % 2 ** 31);
   return {
     ...optionalCheck,
@@ -50,8 +52,8 @@ export function commitSeedsCheck(hunt: Hunt, commit: string, share: number, sign
 }
 
 /**
- * Simulates a hunt's seeds on all processors, up to the first violation. Returns its plan, or null.
- * It starts no run that is unlikely to end within `leftMs`.
+ * Simulates a hunt's seeds on all processors, up to the first violation. Returns its system and plan, or null.
+ * No run starts that is unlikely to end within `leftMs`.
  */
 export async function findViolation(
   hunt: Hunt,
@@ -64,44 +66,56 @@ export async function findViolation(
   const untilMs = performance.now() + leftMs;
   let ended = 0;
   let spentMs = 0;
-  const requests = function* () {
-    for (let at = 0; at < count && performance.now() + (2 * spentMs) / Math.max(1, ended) < untilMs; at += 1)
-      yield { plan: { ...hunt.planOf(first + at), requirements: noRequirements }, build };
+  const hasTimeForRun = (): boolean => {
+    const meanRunMs = spentMs / Math.max(1, ended);
+    return performance.now() + 2 * meanRunMs < untilMs;
   };
+  const requests = function* () {
+    for (let offset = 0; offset < count && hasTimeForRun(); offset += 1) {
+      yield { plan: { ...hunt.planOf(first + offset), requirements: noRequirements }, build };
+    }
+  };
+
   for await (const [{ plan }, run] of batch(requests(), { workers: availableParallelism(), signal, hangMs })) {
     ended += 1;
     spentMs += run.duration_ms;
     onRun(run);
     if (run.valid === false) return { system, plan };
-    // Each further seed could take as long.
+    // Each further seed could hang for just as long.
     if (run.error?.code === "hung") break;
   }
   return null;
 }
 
 async function runSeeds(hunt: Hunt, seeds: Seeds, leftMs: number, signal: AbortSignal): Promise<Outcome> {
-  if (leftMs < shortestMs) return { kind: "skipped", why: `${seconds(leftMs)} of the budget are left` };
+  if (leftMs < minUsefulMs) return { kind: "skipped", why: `${seconds(leftMs)} of the budget are left` };
+
   const beganMs = performance.now();
   const cpu = process.cpuUsage();
-  const open: RunSummary[] = [];
+  const withoutVerdict: RunSummary[] = [];
   let runs = 0;
   const found = await findViolation(hunt, seeds, leftMs, signal, (run) => {
     runs += 1;
-    // Ignore runs that are too small to show anything.
-    if (run.valid === undefined || run.unknown?.some(({ code }) => !smallRunCodes.has(code)) === true) open.push(run);
+    // A run that is unknown only because it is too small to show anything does not count against the check.
+    const isSeriouslyUnknown = run.unknown?.some(({ code }) => !smallRunCodes.has(code)) === true;
+    if (run.valid === undefined || isSeriouslyUnknown) withoutVerdict.push(run);
   });
   const tookMs = performance.now() - beganMs;
-  if (found !== null) return violatedBy({ ...found, limitMs: Math.min(shrinkMs, leftMs - tookMs) }, runs);
+
+  if (found !== null) return shrinkToOutcome({ ...found, limitMs: Math.min(shrinkMs, leftMs - tookMs) }, runs);
   if (signal.aborted) return { kind: "undecided", why: "interrupted", runs };
-  const threw = open.find(({ valid }) => valid === undefined);
-  if (threw !== undefined)
-    return { kind: "crashed", why: `seed ${threw.seed}: ${threw.summary}`, exitCode: threw.exit_code };
-  const [first] = open;
+
+  const crashed = withoutVerdict.find(({ valid }) => valid === undefined);
+  if (crashed !== undefined)
+    return { kind: "crashed", why: `seed ${crashed.seed}: ${crashed.summary}`, exitCode: crashed.exit_code };
+  const [first] = withoutVerdict;
   if (first !== undefined) {
-    const why = `${open.length} of ${runs} runs without a verdict; seed ${first.seed}: ${first.summary}`;
-    const starved = open.every(ranOutOfTime) && processorMsSince(cpu) < tookMs * availableParallelism() * starvedShare;
-    return { kind: starved ? "starved" : "undecided", why, share: open.length / runs, runs };
+    const why = `${withoutVerdict.length} of ${runs} runs without a verdict; seed ${first.seed}: ${first.summary}`;
+    const starved =
+      withoutVerdict.every(ranOutOfTime) && processorMsSince(cpu) < tookMs * availableParallelism() * starvedShare;
+    return { kind: starved ? "starved" : "undecided", why, share: withoutVerdict.length / runs, runs };
   }
+
   if (runs === 0) return { kind: "skipped", why: "no run ended within the budget" };
   const missing = seeds.count === maxSeeds ? 0 : seeds.count - runs;
   return {
@@ -115,20 +129,21 @@ async function runSeeds(hunt: Hunt, seeds: Seeds, leftMs: number, signal: AbortS
 const ranOutOfTime = ({ unknown = [] }: RunSummary): boolean =>
   unknown.every(({ code }) => code === "starved" || code === "budget" || smallRunCodes.has(code));
 
-async function violatedBy(found: Omit<ShrinkOptions, "onProgress">, runs: number): Promise<Outcome> {
+async function shrinkToOutcome(found: Omit<ShrinkOptions, "onProgress">, runs: number): Promise<Outcome> {
   const { plan, system, limitMs } = found;
-  const whole = await simulateAndJudge(plan, system);
+  const original = await simulateAndJudge(plan, system);
   const shrunk =
-    limitMs < shortestMs ? null : await shrinkSimulation({ ...found, keepsNodes: true, onProgress: () => undefined });
-  const good = shrunk?.hunted ?? whole;
-  const [violation] = good.verdict.violations;
+    limitMs < minUsefulMs ? null : await shrinkSimulation({ ...found, keepsNodes: true, onProgress: () => undefined });
+  const simulation = shrunk?.hunted ?? original;
+
+  const [violation] = simulation.verdict.violations;
   if (violation === undefined) throw new Error(`seed ${plan.seed} showed a violation, and not again`);
-  const size = `${whole.run.faults} faults and ${whole.verdict.counts.operations} operations`;
+  const size = `${original.run.faults} faults and ${original.verdict.counts.operations} operations`;
   const smaller = shrunk === null ? "not made smaller: no time was left" : `made smaller from ${size}`;
   return {
     kind: "violated",
     violation,
-    good,
+    good: simulation,
     runs,
     remarks: [`found at seed ${plan.seed} in ${runs} runs; ${smaller}`],
   };

@@ -1,5 +1,5 @@
-// Faults that name their times and targets. Each acts in the same way when the others are gone,
-// which a trigger or a fault on the leader does not. Pure.
+// Rewrites the faults of a simulated run so that each names its time and its nodes, for shrinking.
+// Such a fault acts in the same way when the other faults are removed. A trigger, or a fault on "the leader", does not.
 import type { NodeName } from "../../../cluster/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { builtInKinds, renamed, type Fault } from "../../../nemesis/index.js";
@@ -8,50 +8,58 @@ import { injectedFaults } from "../injected-faults.js";
 import { faultsIn, operationsIn } from "./plan-lists.js";
 
 /** A fault ends this much earlier, because the next one may need its target at the same instant. */
-const earlyNs = 1_000;
+const healEarlierNs = 1_000;
 
 /** The plan with the faults that were injected in its run, and without triggers. */
 export function withNamedFaults(plan: Plan, events: readonly HistoryEvent[], nodes: readonly NodeName[]): Plan {
   const faults = injectedFaults(events, builtInKinds).map(({ fault, targets, startNs, healNs }): Fault => {
-    const forNs = (healNs ?? plan.time_limit_ms * 1e6) - startNs - earlyNs;
+    const forNs = (healNs ?? plan.time_limit_ms * 1e6) - startNs - healEarlierNs;
     const times = { at_ms: startNs / 1e6, for_ms: Math.max(1, forNs / 1e6), glitch: true };
+
     const { series: _series, ...spec } = fault;
     if ("shape" in spec) return { kind: spec.kind, ...times, shape: "custom", mode: spec.mode, links: targets };
     if ("links" in spec) return { ...spec, ...times, links: targets };
-    // A fault on the links of a node takes all that leave it.
+    // A fault that targets a node's links is recorded as those links. It has hit the node whose outgoing links it all has.
     const isHit = (node: NodeName): boolean =>
       targets.includes(node) ||
       targets.filter((link) => link.startsWith(`${node}>`)).length === Math.max(1, nodes.length - 1);
     return { ...spec, ...times, target: { by: "name", nodes: nodes.filter(isHit) } };
   });
-  // A load goes on while the nodes settle. A few operations can meet no minimum.
-  const endMs = operationsIn.of(plan).reduce((max, one) => Math.max(max, Math.ceil(one.at_ms)), plan.time_limit_ms);
+
+  // The load went on past the time limit while the nodes settled, and those operations must still fit.
+  const endMs = operationsIn
+    .of(plan)
+    .reduce((max, operation) => Math.max(max, Math.ceil(operation.at_ms)), plan.time_limit_ms);
   return {
     ...plan,
     time_limit_ms: endMs,
+    // A shrunk run has too few operations for any minimum of test strength.
     requirements: noRequirements,
     nemesis: { name: plan.nemesis.name, options: {}, faults },
   };
 }
 
-/** The plan on the `kept` ones of its nodes, which take the first names. Its operations must be listed. */
-export function onNodes(plan: Plan, all: readonly NodeName[], kept: readonly string[]): Plan {
-  const faults = faultsIn.of(plan).flatMap((fault) => renamed(fault, (node) => all[kept.indexOf(node)]));
-  // The number of a thread decides its node.
+/**
+ * The plan for a cluster of only `keptNodes`, which are renamed to the first names of `allNodes`: n2 and n4 become n1
+ * and n2. The plan must list its operations.
+ */
+export function onNodes(plan: Plan, allNodes: readonly NodeName[], keptNodes: readonly string[]): Plan {
+  const faults = faultsIn.of(plan).flatMap((fault) => renamed(fault, (node) => allNodes[keptNodes.indexOf(node)]));
+  // Thread `t` talks to the node at index `t % nodes`, so a thread needs a new number to stay with its node.
   const operations = operationsIn.of(plan).map((operation) => {
-    const place = kept.indexOf(all[operation.thread % all.length] ?? "");
-    const row = Math.floor(operation.thread / all.length);
-    return { ...operation, thread: place === -1 ? operation.thread : row * kept.length + place };
+    const keptIndex = keptNodes.indexOf(allNodes[operation.thread % allNodes.length] ?? "");
+    const clientOfNode = Math.floor(operation.thread / allNodes.length);
+    return { ...operation, thread: keptIndex === -1 ? operation.thread : clientOfNode * keptNodes.length + keptIndex };
   });
-  const sized = { ...plan, nodes: kept.length, replication: kept.length };
-  return operationsIn.put(faultsIn.put(sized, faults), operations);
+  const resized = { ...plan, nodes: keptNodes.length, replication: keptNodes.length };
+  return operationsIn.put(faultsIn.put(resized, faults), operations);
 }
 
-/** Simpler faults that may do the same: on fewer nodes, or a cut that holds nothing back. */
+/** Simpler faults that may have the same effect: one node fewer, or a cut that drops messages instead of holding them. */
 export function simplerThan(fault: Fault, nodes: readonly NodeName[]): readonly Fault[] {
   if ("target" in fault && fault.target.by === "name" && fault.target.nodes.length > 1)
     return fault.target.nodes.flatMap((dropped) =>
-      renamed(fault, (node) => nodes.find((one) => one === node && one !== dropped)),
+      renamed(fault, (node) => nodes.find((name) => name === node && name !== dropped)),
     );
   return "links" in fault && "mode" in fault && fault.mode !== "drop" ? [{ ...fault, mode: "drop" }] : [];
 }

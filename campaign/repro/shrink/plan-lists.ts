@@ -1,4 +1,5 @@
-// Reads and replaces the lists of a plan that shrinking can shorten.
+// Reads and replaces the lists of a plan that shrinking can shorten: its faults, scenes, triggers and operations.
+// Each list is stored in another part of the plan. `ListIn` hides where, so that one pass can shorten any of them.
 import { nodeNames } from "../../../cluster/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import {
@@ -12,7 +13,9 @@ import {
 import { listOption, parseOperations, type ListedOperation, type Plan } from "../../../run/index.js";
 
 export interface ListIn<T> {
+  /** Reads the list from a plan. */
   of(plan: Plan): readonly T[];
+  /** Returns a copy of the plan in which the list has these items. */
   put(plan: Plan, items: readonly T[]): Plan;
 }
 
@@ -26,16 +29,18 @@ export const scenesIn: ListIn<Scene> = {
   put: (plan, scenes) => withNemesis(plan, { scenes }),
 };
 
-/** The steps of the hand-over scene at this index. */
-export const stepsIn = (place: number): ListIn<HandOverStep> => ({
+/** The steps of one scene. Only a scene that hands over the leadership has steps; for any other, the list is empty. */
+export const stepsIn = (sceneIndex: number): ListIn<HandOverStep> => ({
   of: (plan) => {
-    const scene = scenesIn.of(plan)[place];
+    const scene = scenesIn.of(plan)[sceneIndex];
     return scene === undefined || isConnectivity(scene) ? [] : scene.steps;
   },
   put: (plan, steps) =>
     scenesIn.put(
       plan,
-      scenesIn.of(plan).map((scene, at) => (at === place && !isConnectivity(scene) ? { ...scene, steps } : scene)),
+      scenesIn
+        .of(plan)
+        .map((scene, index) => (index === sceneIndex && !isConnectivity(scene) ? { ...scene, steps } : scene)),
     ),
 });
 
@@ -53,10 +58,12 @@ export const operationsIn: ListIn<ListedOperation> = {
 export const listedIn = (plan: Plan): readonly ListedOperation[] | null =>
   parseOperations(plan.workload.options[listOption]);
 
+/** The plan with these options added to those of its nemesis. */
 export function withNemesis(plan: Plan, options: { readonly [name: string]: JsonValue }): Plan {
   return { ...plan, nemesis: { ...plan.nemesis, options: { ...plan.nemesis.options, ...options } } };
 }
 
+/** The plan with these options added to those of its workload. */
 export function withWorkload(plan: Plan, options: { readonly [name: string]: JsonValue }): Plan {
   return { ...plan, workload: { ...plan.workload, options: { ...plan.workload.options, ...options } } };
 }
@@ -65,14 +72,16 @@ export function withWorkload(plan: Plan, options: { readonly [name: string]: Jso
 export function withNodes(plan: Plan, nodes: number): Plan {
   const operations = operationsIn.of(plan).map((operation) => {
     const { node, ...rest } = operation;
-    // Only roaming threads name a node. The others derive it from their number.
+    // Only a thread that moves between nodes names one. For the others, the node follows from the thread's number.
     return node === undefined ? rest : { ...rest, node: nodeNames(nodes)[operation.thread % nodes] ?? node };
   });
+
   const faults = plan.nemesis.faults.map((fault) => {
     const moved = "group" in fault ? { ...fault, group: 0 } : fault;
     return "target" in moved && "group" in moved.target ? { ...moved, target: { ...moved.target, group: 0 } } : moved;
   });
+
   const scenes = scenesIn.of(plan).map((scene) => ({ ...scene, group: 0 }));
-  const sized = { ...plan, nodes, replication: nodes };
-  return operationsIn.put(scenesIn.put(faultsIn.put(sized, faults), scenes), operations);
+  const resized = { ...plan, nodes, replication: nodes };
+  return operationsIn.put(scenesIn.put(faultsIn.put(resized, faults), scenes), operations);
 }

@@ -25,7 +25,9 @@ async function search(rule: Rule, more: Partial<SearchOptions> = {}) {
     early: (injected) => ({ injected, loadMs: 5 }),
     asRecorded: (injected) => ({ injected, loadMs: 60 }),
     run: (one) => Promise.resolve(rule((...all) => all.every((at) => indexesOf(one).includes(at)), ++number, one)),
-    onBest: (best) => (written = indexesOf(best)),
+    onBest: (best) => {
+ written = indexesOf(best);
+},
     onRun: () => undefined,
     budgetMs: Infinity,
     maxRuns: 1000,

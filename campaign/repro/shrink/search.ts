@@ -1,5 +1,11 @@
-// Finds few faults that still reproduce a failure on a real cluster, and then counts what each of them does.
-// The search favours lucky candidates, so none of its runs enters the counts.
+// Shrinks the faults of a failure on a real cluster, where the same plan fails only in some runs. It has two phases.
+//
+// The search looks for few faults that still reproduce the failure. It starts with the last faults before the
+// violation, takes more until the failure comes, and then removes faults by delta debugging.
+//
+// The count then measures the result with fresh runs: how often it fails with all its faults, and how often without
+// each one. That tells the user which faults are needed. The search keeps whichever candidate happened to fail, so its
+// runs would overstate the rates, and none of them is counted.
 import { grouped } from "../../../checker/index.js";
 import type { RunSummary } from "../../batch/run-summary.js";
 import type { InjectedFault } from "../injected-faults.js";
@@ -24,17 +30,20 @@ export interface SearchLimits {
   /** No run starts after this time, or after `maxRuns` runs. */
   readonly budgetMs: number;
   readonly maxRuns: number;
-  /** Fresh runs with a verdict that the result gets. */
+  /** How many conclusive runs the count gives to the result. */
   readonly repeats: number;
   readonly signal: AbortSignal;
 }
 
 export interface SearchOptions extends SearchLimits {
+  /** The faults of the recorded run, up to its violation. */
   readonly injected: readonly InjectedFault[];
   readonly signature: Signature;
+  /** Moves faults to the start of the run (see `candidate.ts`). */
   readonly early: Timing;
+  /** Leaves faults at their recorded times. */
   readonly asRecorded: Timing;
-  /** Null: it was interrupted. */
+  /** Makes one run of a candidate. Resolves to null if the run was interrupted. */
   readonly run: (candidate: Candidate) => Promise<RunSummary | null>;
   /** Gets the first candidate, and each better one. */
   readonly onBest: (candidate: Candidate) => void;
@@ -42,7 +51,7 @@ export interface SearchOptions extends SearchLimits {
 }
 
 export interface EndedRun {
-  /** From 1. */
+  /** The position of the run among all runs of the shrinking, from 1. */
   readonly number: number;
   readonly phase: "search" | "count";
   readonly candidate: Candidate;
@@ -51,9 +60,11 @@ export interface EndedRun {
   readonly reproducedAs: string | null;
 }
 
+/** A fault of the result, and whether the failure needs it. */
 export interface Need extends InjectedFault {
   /** Fresh runs of the result without this fault. */
   readonly without: Tally;
+  /** False if the failure came without this fault, and true if so many runs were clean that chance cannot explain it. */
   readonly needed: boolean | "unknown";
 }
 
@@ -70,39 +81,42 @@ export interface SearchResult {
 
 /** One failure may be luck, and would lead to a plan that hardly ever fails. */
 const reproductionsNeeded = 2;
-/** The effort is the number of clean runs that reject a candidate. It grows only until a plan has `fewSeries`. */
+/** The limit of the effort, which here is the number of clean runs after which a candidate is rejected. */
 const maxEffort = 8;
+/** Once the plan has at most this many series of faults, a further round with more effort is not worth its time. */
 const fewSeries = 3;
-/** The rest of the budget is for the counts. */
+/** The search may use this share of the budget once it has reproduced the failure. The rest is for the count. */
 const shareOfSearch = 0.6;
-/** For the lower bound of the rate, and again for the clean runs without a fault: 5 % together. */
+/** The error probability of the rate's lower bound, and again of the clean runs without a fault: 5 % together. */
 const errorChance = 0.025;
 
 export const searchFaults = (options: SearchOptions): Promise<SearchResult> => new FaultSearch(options).perform();
 
-const shareOf = ({ reproduced, clean }: Tally): number => reproduced / Math.max(1, reproduced + clean);
-/** Whether to go on for `wanted` runs that count. As many that do not count end the attempt. */
-const lacks = (tally: Tally, wanted: number): boolean => Math.max(rateOf(tally).runs, inconclusiveRuns(tally)) < wanted;
+const reproductionRateOf = ({ reproduced, clean }: Tally): number => reproduced / Math.max(1, reproduced + clean);
+/** Whether a tally has fewer than `wanted` conclusive runs. That many inconclusive runs end the attempt too. */
+const needsMoreRuns = (tally: Tally, wanted: number): boolean =>
+  Math.max(rateOf(tally).runs, inconclusiveRuns(tally)) < wanted;
 
-/** The faults of a series make sense together, so they come and go together at first. */
+/** Groups the faults by the series in which the nemesis drew them. A fault outside any series is a group of its own. */
 const seriesOf = (injected: readonly InjectedFault[]): readonly (readonly InjectedFault[])[] => [
   ...grouped(injected, ({ fault, index }) => fault.series ?? index).values(),
 ];
 
-/** Some of the faults, at their recorded times, and the way to move them. */
+/** Some of the faults, still at their recorded times, and the function that gives them their new times. */
 type Choice = Repro<{ readonly injected: readonly InjectedFault[]; readonly timing: Timing }>;
 
 /** Removes whole series, and then single faults. */
 const fewerFaults: Pass<Choice> = async (search, effort) => {
   const { timing } = search.best.plan;
   const accepts = (injected: readonly InjectedFault[]) => search.accepts({ injected, timing }, effort);
-  await ddmin(seriesOf(search.best.plan.injected), (left) => accepts(left.flat()), search.hasTime);
+  await ddmin(seriesOf(search.best.plan.injected), (remaining) => accepts(remaining.flat()), search.hasTime);
   await ddmin(seriesOf(search.best.plan.injected).flat(), accepts, search.hasTime);
 };
 
 class FaultSearch {
   readonly #beganMs = performance.now();
   readonly #runs: EndedRun[] = [];
+  /** The runs of the search so far, by the candidate as JSON. */
   readonly #tallies = new Map<string, Tally>();
   #best: Candidate;
   #isReproduced = false;
@@ -116,18 +130,23 @@ class FaultSearch {
     this.options.onBest(this.#best);
     await this.#search();
     const counts = await this.#count();
-    const end = this.options.signal.aborted ? "interrupted" : this.#isCutShort ? "budget" : "finished";
-    return { end, isReproduced: this.#isReproduced, best: this.#best, ...counts, runs: this.#runs };
+    return { end: this.#end(), isReproduced: this.#isReproduced, best: this.#best, ...counts, runs: this.#runs };
+  }
+
+  #end(): SearchResult["end"] {
+    if (this.options.signal.aborted) return "interrupted";
+    return this.#isCutShort ? "budget" : "finished";
   }
 
   async #search(): Promise<void> {
     const { injected, signature, asRecorded } = this.options;
     const passes: readonly Pass<Choice>[] = [
       async (search, effort) => {
-        for (const start of this.#starts()) if (!this.#isReproduced) await search.accepts(start, effort);
+        for (const start of this.#startingPoints()) if (!this.#isReproduced) await search.accepts(start, effort);
       },
       async (search, effort) => this.#isReproduced && fewerFaults(search, effort),
     ];
+
     const all: Choice = { plan: { injected, timing: asRecorded }, signature };
     await shrink(all, passes, (choice, effort) => this.#reproduces(choice, effort), {
       hasTime: () => !this.#isCutShort,
@@ -136,8 +155,8 @@ class FaultSearch {
     });
   }
 
-  /** The last 1, 2, 3, 6, 12, … faults. The first list that reproduces the failure is shrunk. */
-  *#starts(): Generator<Choice["plan"]> {
+  /** The last 1, 2, 3, 6, 12, … series of faults, and finally all. The first that reproduces the failure is shrunk. */
+  *#startingPoints(): Generator<Choice["plan"]> {
     const { injected, early, asRecorded } = this.options;
     const series = seriesOf(injected);
     for (let count = 1; count < series.length; count += count < 3 ? 1 : count)
@@ -150,70 +169,92 @@ class FaultSearch {
     const candidate = choice.plan.timing(choice.plan.injected);
     const key = JSON.stringify(candidate);
     const tally = await this.#repeat("search", candidate, this.#tallies.get(key) ?? noRuns, (soFar) => {
+      // A candidate that has failed once is promising, and gets twice as many runs.
       const allowed = effort * (soFar.reproduced + 1);
       return soFar.reproduced >= reproductionsNeeded || soFar.clean >= allowed || inconclusiveRuns(soFar) > allowed;
     });
+
     this.#tallies.set(key, tally);
     if (tally.reproduced < reproductionsNeeded) return null;
-    this.#keep(candidate);
+    this.#keepAsBest(candidate);
     return choice;
   }
 
-  /** Counts the best candidate, and then each one with a fault less. These keep all times, so only the fault differs. */
+  /**
+   * Measures the best candidate, and then each candidate that lacks one of its faults.
+   * The other faults keep their times, so a difference in the rate comes from that fault alone.
+   */
   async #count(): Promise<Pick<SearchResult, "withAll" | "needs">> {
     const { repeats } = this.options;
     const best = this.#best;
-    const withAll = await this.#repeat("count", best, noRuns, (soFar) => !this.#isReproduced || !lacks(soFar, repeats));
+    const withAll = await this.#repeat(
+      "count",
+      best,
+      noRuns,
+      (soFar) => !this.#isReproduced || !needsMoreRuns(soFar, repeats),
+    );
     const cleanNeeded = cleanRunsNeeded(rateLowerBound(rateOf(withAll), errorChance), errorChance);
-    const rows = best.injected.map((one) => ({ ...one, without: noRuns }));
-    const isOpen = ({ without }: Pick<Need, "without">): boolean =>
-      withAll.reproduced > 0 && lacks(without, without.reproduced > 0 ? repeats : Math.min(cleanNeeded, 2 * repeats));
-    while (rows.some(isOpen) && this.#hasRoom())
-      for (const [at, row] of rows.entries()) {
-        if (!isOpen(row) || !this.#hasRoom()) continue;
-        const fewer = { ...best, injected: best.injected.toSpliced(at, 1) };
-        const runs = allRuns(row.without);
-        row.without = await this.#repeat("count", fewer, row.without, (soFar) => allRuns(soFar) > runs);
-        const isAsGood =
-          row.without.reproduced >= reproductionsNeeded && shareOf(row.without) >= Math.min(0.5, shareOf(withAll));
-        if (isOpen(row) || !isAsGood) continue;
-        // The search has missed this one by chance.
-        this.#keep(fewer);
+
+    const rows = best.injected.map((fault) => ({ ...fault, without: noRuns }));
+    const isUndecided = ({ without }: Pick<Need, "without">): boolean => {
+      const wanted = without.reproduced > 0 ? repeats : Math.min(cleanNeeded, 2 * repeats);
+      return withAll.reproduced > 0 && needsMoreRuns(without, wanted);
+    };
+
+    // The faults take turns, one run each, so that all have about equally many runs when the budget ends.
+    while (rows.some(isUndecided) && this.#mayStartRun()) {
+      for (const [index, row] of rows.entries()) {
+        if (!isUndecided(row) || !this.#mayStartRun()) continue;
+        const fewer = { ...best, injected: best.injected.toSpliced(index, 1) };
+        const runsBefore = allRuns(row.without);
+        row.without = await this.#repeat("count", fewer, row.without, (soFar) => allRuns(soFar) > runsBefore);
+
+        const failsAsOften =
+          row.without.reproduced >= reproductionsNeeded &&
+          reproductionRateOf(row.without) >= Math.min(0.5, reproductionRateOf(withAll));
+        if (isUndecided(row) || !failsAsOften) continue;
+
+        // The search has missed this smaller candidate by chance. Take it, and count anew.
+        this.#keepAsBest(fewer);
         return this.#count();
       }
-    const needOf = ({ reproduced, clean }: Tally): Need["needed"] =>
-      reproduced > 0 ? false : clean >= cleanNeeded || "unknown";
+    }
+
+    const needOf = ({ reproduced, clean }: Tally): Need["needed"] => {
+      if (reproduced > 0) return false;
+      return clean >= cleanNeeded ? true : "unknown";
+    };
     return { withAll, needs: rows.map((row) => ({ ...row, needed: needOf(row.without) })) };
   }
 
-  #keep(candidate: Candidate): void {
+  #keepAsBest(candidate: Candidate): void {
     this.#best = candidate;
     this.#isReproduced = true;
     this.options.onBest(candidate);
   }
 
-  /** Whether a run that is due may start within this share of the budget. */
-  #hasRoom(share = 1): boolean {
+  /** Whether another run may start within this share of the budget. If not, the result is marked as cut short. */
+  #mayStartRun(share = 1): boolean {
     const { signal, budgetMs, maxRuns } = this.options;
     const hasTime = performance.now() - this.#beganMs < share * budgetMs;
-    const hasRoom = !signal.aborted && hasTime && this.#runs.length < share * maxRuns;
-    this.#isCutShort ||= !hasRoom;
-    return hasRoom;
+    const mayStart = !signal.aborted && hasTime && this.#runs.length < share * maxRuns;
+    this.#isCutShort ||= !mayStart;
+    return mayStart;
   }
 
   /** Runs a candidate until its tally is enough, or the budget ends. */
   #repeat(phase: EndedRun["phase"], candidate: Candidate, from: Tally, isEnough: (tally: Tally) => boolean) {
     const { signature, signal, run: start, onRun } = this.options;
-    const runner = oneByOne((one: Candidate) => start(one).then((run) => (signal.aborted ? null : run)));
+    const runner = oneByOne((plan: Candidate) => start(plan).then((run) => (signal.aborted ? null : run)));
     return repeat(
       { plan: candidate, signature },
       {
         from,
         runner,
-        // Each run keeps the seed of the recorded one.
+        // The runner ignores the seeds, because each run keeps the seed of the recorded plan.
         seeds: seedsFrom(0, { step: 0 }),
         until: (tally) =>
-          isEnough(tally) || !this.#hasRoom(phase === "search" && this.#isReproduced ? shareOfSearch : 1),
+          isEnough(tally) || !this.#mayStartRun(phase === "search" && this.#isReproduced ? shareOfSearch : 1),
         onRun: (run) => {
           const reproducedAs = reproductionIn(run, signature)?.class ?? null;
           const ended = { number: this.#runs.length + 1, phase, candidate, run, reproducedAs };

@@ -1,4 +1,5 @@
-// Shrinks a stored real run: lists its faults, and runs each candidate as a plan file.
+// `minos shrink`: shrinks a stored run of a real cluster. This file reads the run's faults, and makes each candidate's
+// run as a `minos run --plan`. `search.ts` decides which candidates to try.
 import { existsSync, mkdirSync, realpathSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
@@ -23,6 +24,7 @@ import { asRecorded, early, inOrder, planFileFor, type Candidate } from "./candi
 import { searchFaults, type SearchLimits, type SearchOptions } from "./search.js";
 
 export interface ShrinkRequest {
+  /** Whether the commands and modules that the plan names may run. */
   readonly allowCode: boolean;
   /** The classes that count as the failure. Default: see `signatureOf`. */
   readonly classes: readonly string[] | undefined;
@@ -35,20 +37,22 @@ export type ShrunkRun = Awaited<ReturnType<typeof shrinkRun>>;
 /** Loads the system of a run, and lists its faults. Throws UsageError, or ClusterError if this machine cannot repeat it. */
 export async function prepareShrink(repro: StoredRepro, { allowCode, classes, cluster }: ShrinkRequest) {
   const { path, plan, summary, violations = [] } = repro;
-  // Any other run moves the link `latest`.
+  // Resolve links first: the path may be `store/latest`, which moves with every new run.
   const directory = runDirectoryAt(realpathSync(runWithHistoryAt(path).path));
   const file = planFileOf(plan, directory.planFile);
   if (!allowCode) assertNoCode(plan, directory.planFile);
   assertViolation(repro);
   if (isVirtualBackend(plan.on))
     throw new UsageError(`${path} is a simulated run`, "minos hunt shrinks the simulated runs that it finds");
+
   const signature = signatureOf(violations, classes);
   const prepared = await prepareRun({ flags: {}, file }, cluster);
   const limits = await scheduleLimits(prepared);
-  const untilMs = firstSeenMs(violations.filter((one) => matches(signature, one)));
+  const untilMs = firstSeenMs(violations.filter((violation) => matches(signature, violation)));
   const injected = inOrder(faultsOfRun(directory, limits.kinds)).filter(
     ({ startNs }) => Math.floor(startNs / 1e6) <= untilMs,
   );
+
   // A workload that brings its own faults expects them at their times.
   const timings =
     prepared.workload.ownFaults == null
@@ -59,7 +63,7 @@ export async function prepareShrink(repro: StoredRepro, { allowCode, classes, cl
 
 const faultEvent = v.looseObject({ type: v.literal("fault"), fault: v.number(), time: v.number(), stage: v.string() });
 
-/** The file has the fault events of the history, which may be too long to read again. */
+/** Reads the faults from `faults.jsonl`, which repeats the history's fault events. The history may be too long to read. */
 function faultsOfRun({ faultsFile }: RunDirectory, kinds: FaultKinds): readonly InjectedFault[] {
   // A violation may end a run before its first paced fault.
   if (statSync(faultsFile, { throwIfNoEntry: false })?.size === 0) return [];
@@ -79,16 +83,17 @@ export interface ShrinkRunOptions extends SearchLimits, Pick<SearchOptions, "onR
   readonly onStart: (candidate: Candidate) => void;
 }
 
-/** Works in a new folder inside the run's. Its `planFile` has the best plan at any time. */
+/** Shrinks in a new folder `shrink-N` inside the run's folder. At any time, `planFile` there has the best plan so far. */
 export async function shrinkRun(prepared: PreparedShrink, options: ShrinkRunOptions) {
   const { plan, cluster } = prepared;
   const { executable, signal, onStart } = options;
-  const folder = newFolderIn(prepared.directory.path);
-  // With the name plan.json, a plan still needs --allow-code.
+  const folder = createShrinkFolder(prepared.directory.path);
+  // A file with the name plan.json counts as a stored plan, and so still needs --allow-code.
   const planFile = join(folder, "plan.json");
-  const triedFile = join(folder, "candidate.json");
+  const candidateFile = join(folder, "candidate.json");
+
   const flags = {
-    plan: triedFile,
+    plan: candidateFile,
     results: join(folder, "runs"),
     toxiproxy: cluster.toxiproxy,
     "base-image": cluster.baseImage,
@@ -96,21 +101,22 @@ export async function shrinkRun(prepared: PreparedShrink, options: ShrinkRunOpti
     "on-violation": plan.on_violation === "freeze" ? "end" : null,
   };
   const args = Object.entries(flags).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, value]));
+
   const result = await searchFaults({
     ...prepared,
     ...options,
     onBest: (best) => writeJson(planFile, planFileFor(plan, best)),
     run: async (candidate) => {
-      writeJson(triedFile, planFileFor(plan, candidate));
+      writeJson(candidateFile, planFileFor(plan, candidate));
       onStart(candidate);
       for await (const [, run] of batch([{ args }], { workers: 1, executable, signal })) return run;
       return null;
     },
-  }).finally(() => rmSync(triedFile, { force: true }));
+  }).finally(() => rmSync(candidateFile, { force: true }));
   return { ...result, folder, planFile };
 }
 
-function newFolderIn(path: string): string {
+function createShrinkFolder(path: string): string {
   let number = 1;
   while (existsSync(join(path, `shrink-${number}`))) number += 1;
   const folder = join(path, `shrink-${number}`);

@@ -1,5 +1,7 @@
-// Shrinks a failing simulated run. A removal shifts later random choices, so a candidate that
-// passes is tried again with other seeds.
+// Shrinks a failing simulated run with the passes of `passes.ts`.
+//
+// Removing anything from a plan shifts the random choices after it, so a smaller plan may pass only by chance. Each
+// candidate therefore gets several seeds, and is kept with the first seed that reproduces the failure.
 import { createHash } from "node:crypto";
 import { simulateAndJudge, sourceOf, type JudgedSimulation } from "../../../plan/index.js";
 import type { Plan, SystemWithParts } from "../../../run/index.js";
@@ -14,9 +16,9 @@ import { shrink } from "./shrink.js";
 export interface ShrinkOptions {
   readonly plan: Plan;
   readonly system: SystemWithParts;
-  /** A program keeps its number of nodes, because it may work with no other. */
+  /** Do not try fewer nodes for a Maelstrom program, which may work with no other number. */
   readonly keepsNodes?: boolean;
-  /** Tries a program's candidates. Default: a new thread. */
+  /** Runs a program's candidates in a thread that can be stopped (see `withGuard`). Default: a new thread. */
   readonly tryRun?: TryRun;
   readonly limitMs: number;
   /** Clock of the limit; default: wall time. Use processor time on a shared machine. */
@@ -26,11 +28,13 @@ export interface ShrinkOptions {
 }
 
 export interface Shrunk {
+  /** The smallest run that still fails. */
   readonly hunted: JudgedSimulation;
+  /** How many runs were made. */
   readonly tried: number;
-  /** By `nowMs`. */
+  /** The time that the shrinking took, by the clock `nowMs`. */
   readonly elapsedMs: number;
-  /** The limit of time ended the search. */
+  /** Whether the time limit ended the search. */
   readonly isOutOfTime: boolean;
   /** Why the first candidate without a verdict had none, such as a program that never waits. */
   readonly unjudged: string | null;
@@ -45,23 +49,26 @@ export const shrinkSimulation = (options: ShrinkOptions): Promise<Shrunk | null>
 async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }): Promise<Shrunk | null> {
   const { system, tryRun, limitMs, onProgress, nowMs = () => performance.now() } = options;
   const beganMs = nowMs();
-  const whole = await simulateAndJudge(options.plan, system);
-  const [worst] = whole.verdict.violations;
+  const original = await simulateAndJudge(options.plan, system);
+  const [worst] = original.verdict.violations;
   if (worst === undefined) return null;
+
   const isBlackBox = sourceOf(options.plan).shrinkPasses === "black-box";
   // One mistake in a black box shows in many classes, and the simplest one explains it best.
   const signature: Signature = {
-    ...signatureOf(whole.verdict.violations),
+    ...signatureOf(original.verdict.violations),
     ...(isBlackBox ? { checker: worst.checker } : {}),
   };
+
   let tried = 1;
   let longestMs = nowMs() - beganMs;
   let unjudged: string | null = null;
-  /** The candidates of a program that did not fail. Each round would try many of them again. */
+  /** The hashes of a program's candidates that did not fail. Without them, each round would try many of these again. */
   const passed = new Set<string>();
   /** Whether the slowest candidate so far would still fit into the limit. */
   const hasTime = (): boolean => tried < maxTries && nowMs() - beganMs + longestMs < limitMs;
 
+  /** Tries a program's plan where an endless loop can be stopped. Only a plan that fails there runs in this thread. */
   async function failsInThread(plan: Plan): Promise<boolean> {
     const hash = createHash("sha1").update(JSON.stringify(plan)).digest("base64");
     if (passed.has(hash)) return false;
@@ -86,7 +93,7 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
     }
   }
 
-  function kept(judged: JudgedSimulation): SimulatedRepro {
+  function acceptAsBest(judged: JudgedSimulation): SimulatedRepro {
     onProgress({ tried, faults: judged.run.faults, operations: judged.verdict.counts.operations });
     return { ...judged, signature };
   }
@@ -94,22 +101,26 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
   async function reproduces(candidate: Repro, seeds: number): Promise<SimulatedRepro | null> {
     let last: JudgedSimulation | undefined;
     const runner = oneByOne((plan, seed) => simulate({ ...plan, seed }));
+
     const tally = await repeat(candidate, {
       runner,
       seeds: variationSeeds(candidate.plan, seeds),
       until: ({ reproduced }) => reproduced > 0 || !hasTime(),
-      onRun: ({ judged }) => (last = judged),
+      onRun: ({ judged }) => {
+        last = judged;
+      },
     });
-    return tally.reproduced > 0 && last !== undefined ? kept(last) : null;
+
+    return tally.reproduced > 0 && last !== undefined ? acceptAsBest(last) : null;
   }
 
   const passes = isBlackBox ? blackBoxPasses(system, options.keepsNodes === true) : worldPasses(system);
-  const hunted = await shrink(kept(whole), passes, reproduces, { hasTime, goesOn });
+  const hunted = await shrink(acceptAsBest(original), passes, reproduces, { hasTime, goesOn: deservesAnotherRound });
   return { hunted, tried, unjudged, isOutOfTime: tried < maxTries && !hasTime(), elapsedMs: nowMs() - beganMs };
 }
 
-/** A run that is still large gets more rounds without progress. */
-function goesOn(seeds: number, before: SimulatedRepro, { plan, run, verdict }: SimulatedRepro): boolean {
+/** A round that made the plan smaller is followed by another. Otherwise the rounds end at 8 seeds, or at 64 for a large run. */
+function deservesAnotherRound(seeds: number, before: SimulatedRepro, { plan, run, verdict }: SimulatedRepro): boolean {
   const isSmall = verdict.counts.operations <= smallOperations && run.faults <= smallFaults;
   return JSON.stringify(before.plan) !== JSON.stringify(plan) || seeds < (isSmall ? 8 : 64);
 }

@@ -1,10 +1,14 @@
-// Makes a failure smaller while it can still be reproduced. Real and simulated runs differ only in
-// their passes, and in what it takes to reproduce the failure.
+// The loop that makes a failure smaller while it can still be reproduced, as a property-based test shrinks its input.
+//
+// A pass proposes smaller plans of one sort, such as those with fewer faults. Each proposal that reproduces the failure
+// becomes the best plan, from which the next proposals start. A failure may need luck, so the passes are repeated in
+// rounds with growing effort: a number that says how many runs a proposal gets. Real runs (`search.ts`) and simulated
+// ones (`passes.ts`) differ only in their passes, and in what it takes to reproduce the failure.
 import type { Repro } from "../repro.js";
 
 /** What a pass works with. `R` is a repro together with what is known about its run. */
 export interface Search<R extends Repro<unknown>> {
-  /** The smallest one so far. */
+  /** The smallest repro so far. */
   readonly best: R;
   hasTime(): boolean;
   /** Tries a smaller plan, and keeps it if it reproduces the failure. More `effort` allows more runs. */
@@ -20,6 +24,7 @@ interface Limits<R> {
   goesOn(effort: number, before: R, after: R): boolean;
 }
 
+/** The effort of the first round. */
 export const firstEffort = 2;
 
 /** Applies the passes in rounds. A plan may pass by chance, so each round has twice the effort. Returns the best. */
@@ -38,6 +43,7 @@ export async function shrink<R extends Repro<unknown>>(
       return smaller !== null;
     },
   };
+
   for (let effort = firstEffort; hasTime(); effort *= 2) {
     const before = search.best;
     for (const pass of passes) await pass(search, effort);
@@ -48,24 +54,25 @@ export async function shrink<R extends Repro<unknown>>(
 
 /**
  * Delta debugging (Zeller and Hildebrandt, 2002). Removes ever smaller pieces of a list, until no single item can go
- * or the time is over. `accepts` says whether the items that are `left` still fail, without a piece of `size` items.
+ * or the time is over. `accepts` says whether the remaining items still fail, after a piece of `size` items was removed.
  */
 export async function ddmin<T>(
   all: readonly T[],
-  accepts: (left: readonly T[], size: number) => Promise<boolean>,
+  accepts: (remaining: readonly T[], size: number) => Promise<boolean>,
   hasTime: () => boolean,
 ): Promise<void> {
   if (all.length > 0 && (await accepts([], Infinity))) return;
+
   let items = all;
   for (let parts = 2; items.length > 1 && hasTime(); parts = Math.min(items.length, parts * 2)) {
-    const before = items.length;
-    const size = Math.ceil(before / parts);
+    const lengthBefore = items.length;
+    const size = Math.ceil(lengthBefore / parts);
     // Start at the front: early items are the least likely to matter.
     for (let from = 0; from < items.length && hasTime();) {
-      const left = items.toSpliced(from, size);
-      if (await accepts(left, size)) items = left;
+      const remaining = items.toSpliced(from, size);
+      if (await accepts(remaining, size)) items = remaining;
       else from += size;
     }
-    if (size <= 1 && items.length === before) break;
+    if (size <= 1 && items.length === lengthBefore) break;
   }
 }

@@ -1,4 +1,5 @@
-// Simpler plans for the run of a program. Each function lists candidates of one sort, the boldest first. Pure.
+// Simpler plans for the failing run of a Maelstrom program. Each function takes the run, and lists candidates of one
+// sort, with the largest simplification first. `passes.ts` tries them, and keeps those that still fail.
 import type { NodeName } from "../../../cluster/index.js";
 import type { JudgedSimulation } from "../../../plan/index.js";
 import { listOperations, type Plan } from "../../../run/index.js";
@@ -7,13 +8,14 @@ import { faultsIn, listedIn, operationsIn } from "./plan-lists.js";
 
 export type Candidates = (failing: JudgedSimulation) => readonly Plan[];
 
+/** The nodes of a simulated run. Each node has a log, even if it is empty. */
 export const nodesOf = ({ run }: JudgedSimulation): readonly NodeName[] => [...run.logs.keys()];
 
 /** Only the operations that the violation names, or those on their keys. */
 export const onlyCore: Candidates = ({ plan, run, verdict }) => {
   const all = listOperations(run.events);
-  const core = all.filter((_, at) => verdict.violations[0]?.operations.includes(at));
-  const onKeys = all.filter(({ key }) => core.some((one) => one.key === key));
+  const core = all.filter((_, index) => verdict.violations[0]?.operations.includes(index));
+  const onKeys = all.filter(({ key }) => core.some((operation) => operation.key === key));
   const fewer = [core, onKeys].filter(({ length }) => length < operationsIn.of(plan).length);
   return fewer.map((operations) => operationsIn.put(plan, operations));
 };
@@ -23,31 +25,36 @@ export const fewerNodes: Candidates = (failing) => {
   const all = nodesOf(failing);
   const { plan } = failing;
   if (all.length <= 3) return [];
-  const from = (first: number, count: number) => all.filter((_, at) => (at + first) % all.length < count);
-  const kept = [...new Set([3, all.length - 1])].flatMap((count) => all.map((_, first) => from(first, count)));
+
+  const consecutiveNodes = (first: number, count: number) =>
+    all.filter((_, index) => (index + first) % all.length < count);
+  const kept = [...new Set([3, all.length - 1])].flatMap((count) =>
+    all.map((_, first) => consecutiveNodes(first, count)),
+  );
   const isListed = listedIn(plan) !== null;
   return kept.map((nodes) => ({ ...onNodes(plan, all, nodes), ...(isListed ? {} : { workload: plan.workload }) }));
 };
 
+/** Replaces one fault by a simpler one. */
 export const simplerFaults: Candidates = (failing) => {
   const faults = faultsIn.of(failing.plan);
-  return faults.flatMap((fault, at) =>
-    simplerThan(fault, nodesOf(failing)).map((simpler) => faultsIn.put(failing.plan, faults.with(at, simpler))),
+  return faults.flatMap((fault, index) =>
+    simplerThan(fault, nodesOf(failing)).map((simpler) => faultsIn.put(failing.plan, faults.with(index, simpler))),
   );
 };
 
-/** One of two faults in a row lasts as long as both. */
+/** Replaces two faults in a row by one of them, which then lasts as long as both did. */
 export const mergedFaults: Candidates = ({ plan }) => {
   const faults = faultsIn.of(plan);
-  return faults.flatMap((one, at) => {
-    const next = faults[at + 1];
+  return faults.flatMap((fault, index) => {
+    const next = faults[index + 1];
     if (next === undefined) return [];
-    const times = { at_ms: one.at_ms, for_ms: Math.max(one.for_ms, next.at_ms + next.for_ms - one.at_ms) };
-    return [one, next].map((kept) => faultsIn.put(plan, faults.toSpliced(at, 2, { ...kept, ...times })));
+    const times = { at_ms: fault.at_ms, for_ms: Math.max(fault.for_ms, next.at_ms + next.for_ms - fault.at_ms) };
+    return [fault, next].map((kept) => faultsIn.put(plan, faults.toSpliced(index, 2, { ...kept, ...times })));
   });
 };
 
-/** A pause below this is not worth a try. */
+/** A pause or a load that is no longer than this is not worth shortening. */
 const shortPauseMs = 700;
 
 /** Shortens one of the pauses in which no operation starts, and no fault starts or ends. */
@@ -55,23 +62,25 @@ export const shorterPauses: Candidates = ({ plan }) => {
   const faults = faultsIn.of(plan);
   const operations = listedIn(plan);
   if (operations === null) return [];
+
   const moments = [
-    ...operations.map((one) => one.at_ms),
-    ...faults.flatMap((one) => [one.at_ms, one.at_ms + one.for_ms]),
+    ...operations.map((operation) => operation.at_ms),
+    ...faults.flatMap((fault) => [fault.at_ms, fault.at_ms + fault.for_ms]),
   ].toSorted((one, other) => one - other);
-  return moments.flatMap((endMs, at) => {
-    const pauseMs = endMs - (moments[at - 1] ?? 0);
-    if (pauseMs <= shortPauseMs + 1 || endMs > plan.time_limit_ms) return [];
+
+  return moments.flatMap((pauseEndMs, index) => {
+    const pauseMs = pauseEndMs - (moments[index - 1] ?? 0);
+    if (pauseMs <= shortPauseMs + 1 || pauseEndMs > plan.time_limit_ms) return [];
     return [Math.floor(pauseMs - shortPauseMs), Math.floor(pauseMs / 2)].map((byMs) => {
-      const moved = (ms: number): number => (ms >= endMs ? ms - byMs : ms);
-      const early = faults.map((one) => ({
-        ...one,
-        at_ms: moved(one.at_ms),
-        for_ms: Math.max(1, moved(one.at_ms + one.for_ms) - moved(one.at_ms)),
+      const moved = (ms: number): number => (ms >= pauseEndMs ? ms - byMs : ms);
+      const movedFaults = faults.map((fault) => ({
+        ...fault,
+        at_ms: moved(fault.at_ms),
+        for_ms: Math.max(1, moved(fault.at_ms + fault.for_ms) - moved(fault.at_ms)),
       }));
-      const shorter = faultsIn.put({ ...plan, time_limit_ms: plan.time_limit_ms - byMs }, early);
-      const sooner = operations.map((one) => ({ ...one, at_ms: moved(one.at_ms) }));
-      return operationsIn.put(shorter, sooner);
+      const shorter = faultsIn.put({ ...plan, time_limit_ms: plan.time_limit_ms - byMs }, movedFaults);
+      const movedOperations = operations.map((operation) => ({ ...operation, at_ms: moved(operation.at_ms) }));
+      return operationsIn.put(shorter, movedOperations);
     });
   });
 };
@@ -79,39 +88,40 @@ export const shorterPauses: Candidates = ({ plan }) => {
 /** Moves an operation to the first client of its node, so that the diagram needs fewer lanes. */
 export const fewerClients: Candidates = ({ plan }) => {
   const operations = operationsIn.of(plan);
-  return operations.flatMap((one, at) =>
-    one.thread < plan.nodes
+  return operations.flatMap((operation, index) =>
+    operation.thread < plan.nodes
       ? []
-      : operationsIn.put(plan, operations.with(at, { ...one, thread: one.thread % plan.nodes })),
+      : operationsIn.put(plan, operations.with(index, { ...operation, thread: operation.thread % plan.nodes })),
   );
 };
 
-/** Without the clients that make only final reads. */
+/** Drops the clients after the last one that has a listed operation. They make only final reads. */
 export const noIdleClients: Candidates = ({ plan }) => {
   const concurrency = operationsIn.of(plan).reduce((max, { thread }) => Math.max(max, thread + 1), plan.nodes);
   return concurrency < plan.concurrency ? [{ ...plan, concurrency }] : [];
 };
 
-/** For a load that is not listed: fewer requests or keys, or a shorter time. */
+/** For a plan that generates its operations instead of listing them: one key, half the time, or half the rate. */
 export const lighterLoad: Candidates = ({ plan }) => {
   const { rate_per_s: rate, time_limit_ms: limitMs, keys } = plan;
   if (listedIn(plan) !== null) return [];
   const halfMs = Math.ceil(limitMs / 2);
-  const early = faultsIn.of(plan).filter((one) => one.at_ms < halfMs);
+  const earlyFaults = faultsIn.of(plan).filter((fault) => fault.at_ms < halfMs);
   return [
     ...(keys > 1 ? [{ ...plan, keys: 1 }] : []),
-    ...(limitMs > shortPauseMs ? [faultsIn.put({ ...plan, time_limit_ms: halfMs }, early)] : []),
+    ...(limitMs > shortPauseMs ? [faultsIn.put({ ...plan, time_limit_ms: halfMs }, earlyFaults)] : []),
     ...(rate !== "max" && rate > 1 ? [{ ...plan, rate_per_s: Math.ceil(rate / 2) }] : []),
   ];
 };
 
-/** Gives one of the plan's settings its value in `settings`. */
+/** Changes one of the plan's settings to the value under which it is not random. Each of those is `NAME=VALUE`. */
 export const lessRandom =
-  (settings: readonly string[]): Candidates =>
+  (deterministicSettings: readonly string[]): Candidates =>
   ({ plan }) => {
-    const pairs = plan.settings?.split(",") ?? [];
-    return settings.flatMap((pair) => {
-      const at = pairs.findIndex((one) => one !== pair && one.split("=")[0] === pair.split("=")[0]);
-      return at === -1 ? [] : { ...plan, settings: pairs.with(at, pair).join(",") };
+    const settings = plan.settings?.split(",") ?? [];
+    const nameOf = (setting: string) => setting.split("=")[0];
+    return deterministicSettings.flatMap((wanted) => {
+      const index = settings.findIndex((setting) => setting !== wanted && nameOf(setting) === nameOf(wanted));
+      return index === -1 ? [] : { ...plan, settings: settings.with(index, wanted).join(",") };
     });
   };
