@@ -1,87 +1,147 @@
-// Follows the file to which Antithesis' SDKs write a node's assertions as JSON lines (protocol 1.1.0).
+// Reads the assertions that a system makes about itself.
+//
+// A program that uses one of Antithesis' SDKs appends a JSON line (protocol 1.1.0) to a file when it declares an
+// assertion, and when it evaluates one. Minos gives each node such a file, follows it as `tail -f` does, and turns the
+// lines into `assertion` events. checker/checkers/assertions.ts judges the events.
 import { chmodSync, closeSync, fstatSync, mkdirSync, openSync, readSync, rmSync, watch } from "node:fs";
 import { dirname, join } from "node:path";
 import * as v from "valibot";
 import type { ClusterEvent } from "../cluster.js";
 import type { NodeName } from "../names.js";
 
-/** Names the file for an SDK. Only nodes get it: Python's SDK then prints a line, which would break a client. */
+/**
+ * The environment variable that tells an SDK where to write. Only nodes get the variable, and clients do not: with it,
+ * Python's SDK prints a line to standard output, which would break the protocol of a client command.
+ */
 export const assertionsVariable = "ANTITHESIS_SDK_LOCAL_OUTPUT";
 /** Where a container mounts the file. No image has data below /dev, and no write there is a crash point. */
 export const assertionsInside = "/dev/minos-assertions.jsonl";
 export const assertionsFileIn = (nodeDirectory: string): string => join(nodeDirectory, "assertions", "sdk.jsonl");
-const max = { comparedBytes: 2 ** 14, fileBytes: 2 ** 27, reports: 10_000 } as const;
 
-/** Creates the file, in a private folder because a container may have any user. */
-export function followAssertions(node: NodeName, path: string, emit: (event: ClusterEvent) => void) {
+/** Each read begins this many bytes before the end of the previous one, to notice a file that was written anew. */
+const overlapBytes = 2 ** 14;
+const maxFileBytes = 2 ** 27;
+const maxReports = 10_000;
+const maxQuotedLength = 500;
+
+/** The lines that hold an assertion, or the greeting of an SDK. */
+const relevantLine = /"antithesis_(?:assert|sdk)"/;
+
+export interface AssertionFollower {
+  readonly path: string;
+  /** Emits an event for each new assertion. With `hasEnded`, a last line that lacks its line break counts too. */
+  readonly read: (hasEnded?: boolean) => void;
+  /**
+   * Stops following the file, and removes it. With a `problem`, the file stays and the run ends with an error,
+   * because an assertion that Minos cannot read may be a failed one.
+   */
+  readonly close: (problem?: string) => void;
+}
+
+/**
+ * Creates the file at `path` and follows it. Every user may write to the file, because a container may run as any
+ * user. The folder around it is private.
+ */
+export function followAssertions(node: NodeName, path: string, emit: (event: ClusterEvent) => void): AssertionFollower {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-  // It stays open, so a node cannot put a link or a pipe in its place.
+  // The file stays open, so a node cannot make Minos read a link or a pipe instead.
   const file = openSync(path, "w+");
-  const reported = new Set<string | number>();
-  const over = new AbortController();
   chmodSync(path, 0o666);
-  let offset = 0;
-  let before = Buffer.alloc(0);
 
-  /** Reports what is new. `hasEnded`: nothing will follow, so a line without its end counts too. */
+  const reported = new Set<string | number>();
+  const closed = new AbortController();
+  /** The last bytes that were handled, and their offset in the file. */
+  let overlap = Buffer.alloc(0);
+  let offset = 0;
+
   function read(hasEnded = false): void {
-    if (over.signal.aborted) return;
+    if (closed.signal.aborted) return;
     const { size } = fstatSync(file);
-    if (size > max.fileBytes) return close("their file is too large");
+    if (size > maxFileBytes) return close("their file is too large");
+
     const buffer = Buffer.allocUnsafe(Math.max(0, size - offset));
     const bytes = buffer.subarray(0, readSync(file, buffer, { position: offset }));
-    // Older SDKs empty the file at each start, so the last bytes are read again and compared.
-    if (!bytes.subarray(0, before.length).equals(before)) {
-      [offset, before] = [0, Buffer.alloc(0)];
+
+    // Older SDKs empty the file at each start of their program.
+    const wasRewritten = !bytes.subarray(0, overlap.length).equals(overlap);
+    if (wasRewritten) {
+      offset = 0;
+      overlap = Buffer.alloc(0);
       return read(hasEnded);
     }
-    const end = hasEnded ? bytes.length : Math.max(before.length, bytes.lastIndexOf("\n") + 1);
+
+    const end = hasEnded ? bytes.length : Math.max(overlap.length, bytes.lastIndexOf("\n") + 1);
     // A process that goes on writing after another has emptied the file leaves a gap of zeros.
-    const lines = bytes.toString("utf8", before.length, end).split(/[\n\0]+/);
-    before = Buffer.from(bytes.subarray(Math.max(0, end - max.comparedBytes), end));
-    offset += end - before.length;
-    for (const line of lines.filter((one) => /"antithesis_(?:assert|sdk)"/.test(one))) {
-      const said = saidBy(line);
-      if (said === null || reported.size === max.reports) return close(said ? "there are too many" : shown(line));
-      // Each failure is new, because the one before may have been excused.
-      const key = said.state === "failed" ? reported.size : `${said.state} ${said.id}`;
-      if (reported.size < reported.add(key).size) emit({ type: "assertion", node, ...said });
+    const lines = bytes.toString("utf8", overlap.length, end).split(/[\n\0]+/);
+    overlap = Buffer.from(bytes.subarray(Math.max(0, end - overlapBytes), end));
+    offset += end - overlap.length;
+
+    for (const line of lines) {
+      if (!relevantLine.test(line)) continue;
+      const assertion = parseAssertion(line);
+      if (assertion === null) return close(excerptOf(line));
+      if (reported.size === maxReports) return close("there are too many");
+
+      // A failure is reported every time, because a fault may have excused the previous one. Other states only once.
+      const key = assertion.state === "failed" ? reported.size : `${assertion.state} ${assertion.id}`;
+      if (reported.has(key)) continue;
+      reported.add(key);
+      emit({ type: "assertion", node, ...assertion });
     }
   }
 
-  /** Removes the file. With `why`, it ends the run instead, because what Minos cannot read may be a failure. */
-  function close(why?: string): void {
-    if (!over.signal.aborted) closeSync(file);
-    over.abort();
-    if (why) emit({ type: "error", endsRun: true, detail: `the assertions of ${node} cannot be read: ${why}` });
+  function close(problem?: string): void {
+    if (!closed.signal.aborted) closeSync(file);
+    closed.abort();
+
+    if (problem) emit({ type: "error", endsRun: true, detail: `the assertions of ${node} cannot be read: ${problem}` });
     else rmSync(dirname(path), { recursive: true, force: true });
   }
 
   try {
-    watch(path, { signal: over.signal, persistent: false }, () => read()).on("error", () => undefined);
+    watch(path, { signal: closed.signal, persistent: false }, () => read()).on("error", () => undefined);
   } catch {
-    // The machine has no watch left. The file is still read at each exit, and at the end of the run.
+    // The machine has reached its limit of watched files. The file is still read at each exit, and after the run.
   }
   return { path, read, close };
 }
 
-const shown = (text: string): string => text.slice(0, 500).replaceAll(/\p{Cc}/gu, " ");
+/** Shortens a text that a node wrote, and replaces its control characters. */
+const excerptOf = (text: string): string => text.slice(0, maxQuotedLength).replaceAll(/\p{Cc}/gu, " ");
+
 /** Go's SDK fails this assertion by itself, which says nothing about the system. */
 const idAboutCgo = "Go application under test compiled with CGO enabled";
-const flags = { hit: v.boolean(), must_hit: v.boolean(), condition: v.boolean() };
-const names = { id: v.string(), message: v.string(), assert_type: v.picklist(["always", "sometimes", "reachability"]) };
-const assertSchema = v.looseObject({ ...names, ...flags, location: v.nullish(v.record(v.string(), v.unknown())) });
+/** Python writes NaN and Infinity as values, which JSON does not allow. */
+const nonFiniteNumber = /-?(?:NaN|Infinity)(?=[,}\]])/g;
+
+const assertSchema = v.looseObject({
+  id: v.string(),
+  message: v.string(),
+  assert_type: v.picklist(["always", "sometimes", "reachability"]),
+  /** False if the line only declares the assertion, and true if the program has evaluated it. */
+  hit: v.boolean(),
+  /** Whether the program must reach the assertion at least once. */
+  must_hit: v.boolean(),
+  condition: v.boolean(),
+  location: v.nullish(v.record(v.string(), v.unknown())),
+});
 const lineSchema = v.pipe(v.string(), v.parseJson(), v.object({ antithesis_assert: v.optional(assertSchema) }));
 
-/** Null if the line is torn or malformed. Python writes NaN and Infinity, which JSON lacks. */
-function saidBy(text: string): Omit<Extract<ClusterEvent, { type: "assertion" }>, "type" | "node"> | null {
-  const { success, output } = v.safeParse(lineSchema, text.replaceAll(/-?(?:NaN|Infinity)(?=[,}\]])/g, "null"));
-  const one = success ? output.antithesis_assert : null;
-  if (!one || one.id === idAboutCgo) return success ? { state: "declared", id: "" } : null;
-  const { assert_type: type, hit, must_hit: mustHit, condition, message, location, details } = one;
-  const id = shown(one.id);
-  if (hit && (type === "reachability" ? mustHit : condition)) return { state: "reached", id };
+type Assertion = Omit<Extract<ClusterEvent, { type: "assertion" }>, "type" | "node">;
+
+/** Returns null if the line is torn or malformed. The greeting of an SDK gives a declaration with an empty id. */
+function parseAssertion(text: string): Assertion | null {
+  const { success, output } = v.safeParse(lineSchema, text.replaceAll(nonFiniteNumber, "null"));
+  if (!success) return null;
+  const fields = output.antithesis_assert;
+  if (!fields || fields.id === idAboutCgo) return { state: "declared", id: "" };
+
+  const { assert_type: type, hit, must_hit: mustHit, condition, message, location, details } = fields;
+  const id = excerptOf(fields.id);
+  const holds = type === "reachability" ? mustHit : condition;
+  if (hit && holds) return { state: "reached", id };
   if (!hit || type === "sometimes") return { state: mustHit ? "unmet" : "declared", id };
-  const place = [location?.["file"], location?.["begin_line"]].join(":");
-  return { state: "failed", id, line: shown(`"${message}" at ${place}, with ${JSON.stringify(details ?? {})}`) };
+
+  const source = [location?.["file"], location?.["begin_line"]].join(":");
+  return { state: "failed", id, line: excerptOf(`"${message}" at ${source}, with ${JSON.stringify(details ?? {})}`) };
 }

@@ -1,9 +1,10 @@
-// Starts `cluster/scripts/disk-holder.pl`, the program that holds one node's disk.
+// Builds the command of a disk holder: the Perl program that creates and mounts a node's disk, and cuts its power.
+// cluster/scripts/disk-holder.pl is that program and explains its requests. loop-disk.ts sends them.
 import { scriptText } from "../../common/index.js";
 import type { PowerCut } from "../parts.js";
 import { findProgram } from "./programs.js";
 
-/** What the disk holder runs. */
+/** The programs that a disk holder needs. */
 export const diskHolderPrograms = [
   "perl",
   "mkfs.ext4",
@@ -29,12 +30,12 @@ export type DiskHolderRequest =
   | "watch-names"
   | `cut ${NonNullable<PowerCut["unsynced"]> | "flush"} ${number}`;
 
-/** The image is sparse: it takes only the room that the node uses. */
+/** The size of a disk. Its image is a sparse file, so it takes only the space that the node uses. */
 const diskBytes = 8 * 2 ** 30;
 
 /**
  * The command of a disk holder that mounts its disk on `folder`.
- * `deviceName`: the device file that it makes, because a container's /dev shows no new devices.
+ * In a container, /dev shows no new loop devices, so the holder creates a device file at `deviceName` there.
  */
 export const diskHolderCommand = (folder: string, deviceName = ""): string[] => [
   "perl",
@@ -48,11 +49,12 @@ export const diskHolderCommand = (folder: string, deviceName = ""): string[] => 
   String(diskBytes),
 ];
 
-/** Why this machine's programs cannot keep a disk; null if they can. */
+/** Says why this machine cannot run a disk holder, or returns null if it can. */
 export function whyNoDiskHolder(morePrograms: readonly string[] = []): string | null {
-  // Other processors number their ioctls differently.
+  // The script contains the numbers of ioctl requests, which differ on other processors.
   if (process.platform !== "linux" || !["x64", "arm64"].includes(process.arch))
     return "a power cut needs Linux on x64 or arm64";
+
   const missing = [...diskHolderPrograms, ...morePrograms].filter((name) => findProgram(name) === null);
   if (missing.length === 0) return null;
   return `this machine lacks ${missing.join(", ")} (Debian: perl-base, e2fsprogs, mount, util-linux)`;

@@ -1,16 +1,21 @@
-// A disk that no fault has filled is the machine's failure, and not that of its nodes.
+// Detects a full disk. A node that ends because the machine ran out of space has not crashed by its own mistake, so
+// node-watch.ts checks the disks of each node while it runs.
 import { statfsSync } from "node:fs";
 import { orElse } from "../../common/index.js";
 
-/** Not zero, because a node that ends frees a few blocks and files. */
+/** A disk counts as full below these limits. They are above zero, because a node that ends frees a little space. */
 const fullBelowBytes = 1024 * 1024;
 const fullBelowInodes = 4;
 
-/** Whether the disk of this path lacks space or inodes now. False if the disk does not say. */
+/** Whether the file system of this path is out of space or inodes. Returns false if it cannot be asked. */
 export const lacksRoom = (path: string): boolean =>
   orElse(false, () => {
-    const { blocks, bavail, bsize, files, ffree } = statfsSync(path);
-    // A file system without a limit reports no blocks or no inodes, and a tiny one is not full while it is half empty.
-    const lacksBytes = bavail * bsize < Math.min(fullBelowBytes, (blocks * bsize) / 2);
-    return lacksBytes || ffree < Math.min(fullBelowInodes, files / 2);
+    const stats = statfsSync(path);
+    const freeBytes = stats.bavail * stats.bsize;
+    const totalBytes = stats.blocks * stats.bsize;
+
+    // A file system without a limit reports a total of zero, and a tiny one is not full while it is half empty.
+    const lacksBytes = freeBytes < Math.min(fullBelowBytes, totalBytes / 2);
+    const lacksInodes = stats.ffree < Math.min(fullBelowInodes, stats.files / 2);
+    return lacksBytes || lacksInodes;
   });

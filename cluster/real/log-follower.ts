@@ -1,4 +1,8 @@
-// Follows a node's log. The log is a file, so that a busy or dead Minos never blocks the node.
+// Follows a node's log while the node runs, and reports the lines that show a crash.
+//
+// The node writes to a file and not to a pipe, so a busy or dead Minos never blocks it. Minos polls the file. Two kinds
+// of lines are reported: those that match one of the system's `crashPatterns`, and the panics of common runtimes, which
+// panics.ts recognizes. One file holds all lives of a node; a life lasts from one start to the next exit.
 import { appendFileSync, closeSync, openSync, readSync, statSync } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -9,26 +13,29 @@ import { logRestartsFile, steadyUnixMs, type LogTimes } from "./log-times.js";
 import { PanicReader } from "./panics.js";
 
 const pollEveryMs = 100;
-/** One turn of the event loop takes so much. Small chunks fell seconds behind on a busy runner. */
+/** The most that is read in one turn of the event loop. With smaller chunks, a busy Minos falls seconds behind. */
 const chunkBytes = 1024 * 1024;
 /** A longer line is judged by its beginning. */
 const maxLineLength = 16 * 1024;
 /** The limit for each life of a node, because one panic prints many lines. */
 const maxReports = 20;
-/** By then a panic has printed its trace, and its process has ended. */
+/** The wait after the first line of a panic. By then the process has printed its stack trace and ended. */
 const panicWithinMs = 500;
-/** A program that gives up over an error has ended by then, or names it again. */
+/** A logged error can explain an exit for this long. A program that gives up over it ends sooner, or repeats it. */
 const recentMs = 3_000;
 
-export const tailLines = 40;
+/** An error or an exit quotes at most this many of the last lines of a log. */
 const tailBytes = 16 * 1024;
 
 const polls = new Set<() => void>();
 let timer: NodeJS.Timeout | undefined;
 
-/** All logs share one timer, because waking up costs more than looking. Returns a function that ends the polls. */
+/**
+ * Calls `check` regularly, until the returned function is called. All callers share one timer, because waking the
+ * process costs more than a check.
+ */
 export function poll(check: () => void): () => void {
-  if (polls.size === 0) timer = setInterval(() => polls.forEach((one) => one()), pollEveryMs).unref();
+  if (polls.size === 0) timer = setInterval(() => polls.forEach((registered) => registered()), pollEveryMs).unref();
   polls.add(check);
   return () => {
     if (polls.delete(check) && polls.size === 0) clearInterval(timer);
@@ -37,24 +44,24 @@ export function poll(check: () => void): () => void {
 
 export class LogFollower {
   readonly #stopPolling: () => void;
-  /** Lines that Minos added to the log. They never count as a crash. */
+  /** Lines that Minos itself has added to the log. Such a line never counts as a crash. */
   readonly notes = new Set<string>();
   readonly #decoder = new StringDecoder("utf8");
   #offset = 0;
-  #rest = "";
-  #reports = 0;
+  #partialLine = "";
+  #reportCount = 0;
   readonly #panics = new PanicReader();
   #panicTimer: NodeJS.Timeout | undefined;
-  /** Where the present life of the node begins. */
+  /** The offset in the file at which the current life of the node begins. */
   #lifeOffset = 0;
-  /** How Minos has asked this life to end. */
+  /** How Minos is ending the current life, or null if it is not. */
   #requestedEnd: "signal" | "out-of-memory" | null = null;
   #recent: { readonly text: string; readonly atMs: number }[] = [];
-  /** Matches that wait until the exit is reported. */
-  #held: string[] | null = null;
+  /** While an exit is being reported, matching lines wait here, so that they follow the exit. Otherwise null. */
+  #deferredMatches: string[] | null = null;
   #reading: Promise<void> | null = null;
-  /** The read after the current one. All callers in the meantime share it. */
-  #next: Promise<void> | null = null;
+  /** The read that follows the current one. All callers of `catchUp` during the current read share it. */
+  #nextRead: Promise<void> | null = null;
   /** The time just before the last poll. New bytes were written after it. */
   #polledAtMs = steadyUnixMs();
 
@@ -64,7 +71,7 @@ export class LogFollower {
     private readonly onMatch: (line: string, isException: boolean) => void,
     private readonly onTrouble: (detail: string) => void,
     private readonly times: LogTimes | null = null,
-    /** Whether a server of the node has just ended whose program has such a name. */
+    /** Whether a server process of the node (see node-watch.ts) has just ended, and its program matches. */
     private readonly hasEnded: (program: RegExp) => boolean = () => false,
   ) {
     this.#stopPolling = poll(() => {
@@ -75,21 +82,24 @@ export class LogFollower {
   /** Resolves when everything that was in the file at the time of the call has been looked at. */
   catchUp(): Promise<void> {
     if (this.#reading !== null) {
-      this.#next ??= this.#reading.then(() => {
-        this.#next = null;
+      this.#nextRead ??= this.#reading.then(() => {
+        this.#nextRead = null;
         return this.catchUp();
       });
-      return this.#next;
+      return this.#nextRead;
     }
-    this.#reading = this.#read().finally(() => (this.#reading = null));
+
+    this.#reading = this.#read().finally(() => {
+      this.#reading = null;
+    });
     return this.#reading;
   }
 
   /** Treats the unterminated rest as a line. Call this when the writer has ended. */
   async finishLine(): Promise<void> {
     await this.catchUp();
-    if (this.#rest !== "") this.judge(this.#rest);
-    this.#rest = "";
+    if (this.#partialLine !== "") this.judge(this.#partialLine);
+    this.#partialLine = "";
   }
 
   tail(): Promise<readonly string[]> {
@@ -98,18 +108,21 @@ export class LogFollower {
 
   /** What this life has logged in the last seconds. */
   get recent(): string {
-    return this.#recent.flatMap(({ text, atMs }) => (steadyUnixMs() - atMs < recentMs ? text : [])).join("");
+    const pieces = this.#recent.filter(({ atMs }) => steadyUnixMs() - atMs < recentMs);
+    return pieces.map(({ text }) => text).join("");
   }
 
-  /** Call this before each start, while the rules of the last life are in force. */
+  /** Reports the rest of the last life and resets the state. Call this before each start, while its exit is expected. */
   async beginLife(): Promise<void> {
     await this.finishLine();
     this.reportPanic();
+
     this.#panics.outlived = undefined;
     this.#lifeOffset = this.#offset;
-    this.#reports = 0;
+    this.#reportCount = 0;
     this.#requestedEnd = null;
     this.#recent = [];
+
     try {
       if (this.#offset > 0)
         appendFileSync(join(dirname(this.path), logRestartsFile), `[${this.#offset},${steadyUnixMs()}]\n`);
@@ -118,24 +131,29 @@ export class LogFollower {
     }
   }
 
-  /** Call this before Minos ends the node. From then on, only a certain panic counts, and none for lack of memory. */
-  expectEnd(how: "signal" | "out-of-memory" = "signal"): void {
+  /**
+   * Call this before Minos ends the node. From then on, a panic is reported only if it is certain (see panics.ts),
+   * and none at all if Minos makes the node run out of memory.
+   */
+  expectEnd(cause: "signal" | "out-of-memory" = "signal"): void {
     void this.catchUp();
     this.reportPanic();
-    this.#requestedEnd = how;
+    this.#requestedEnd = cause;
   }
 
   /** Gives `report` what the log says about an exit. Matches in the last lines are reported after it. */
   async endLife(
-    report: (said: { readonly logTail: readonly string[]; readonly panic?: Panic }) => void,
+    report: (evidence: { readonly logTail: readonly string[]; readonly panic?: Panic }) => void,
   ): Promise<void> {
-    const held: string[] = (this.#held = []);
+    const held: string[] = [];
+    this.#deferredMatches = held;
     // A long log takes long to read, and must not delay a fault.
     if (this.#requestedEnd !== null) void this.finishLine();
     else await this.finishLine();
+
     const panic = this.#requestedEnd === null ? this.#panics.find(() => true) : undefined;
     report({ logTail: await this.tail(), ...(panic && { panic }) });
-    this.#held = null;
+    this.#deferredMatches = null;
     for (const line of held) this.onMatch(line, false);
   }
 
@@ -143,16 +161,23 @@ export class LogFollower {
   reportPanic(): void {
     clearTimeout(this.#panicTimer);
     const panic = this.#panics.find((program) => this.#requestedEnd === null && this.hasEnded(program));
-    if (panic === undefined || this.#requestedEnd === "out-of-memory" || this.#matchesCrashPattern(panic.line)) return;
-    if (this.#reports++ < maxReports) this.onMatch(panic.line, panic.isException);
+    if (panic === undefined || this.#requestedEnd === "out-of-memory") return;
+    // `judge` has already reported a line that matches a crash pattern.
+    if (this.#matchesCrashPattern(panic.line)) return;
+    if (this.#reportCount++ < maxReports) this.onMatch(panic.line, panic.isException);
   }
 
-  /** Reports a panic after which a server took a while to end. False: Minos itself is ending the node. */
+  /**
+   * Call this when a server process that ended at `atMs` has been replaced. Reports a panic that it logged shortly
+   * before, which was not counted while it still ran. Returns false if Minos itself is ending the node.
+   */
   reportReplaced({ program, atMs }: { readonly program: string; readonly atMs: number }): boolean {
     if (this.#requestedEnd !== null) return false;
+
     const panic = this.#panics.outlived;
-    if (panic?.endOf.test(program) === true && panic.atMs <= atMs && atMs - panic.atMs < recentMs)
-      this.onMatch(panic.line, panic.isException);
+    if (panic === undefined || !panic.endOf.test(program)) return true;
+    const isShortlyBeforeEnd = panic.atMs <= atMs && atMs - panic.atMs < recentMs;
+    if (isShortlyBeforeEnd) this.onMatch(panic.line, panic.isException);
     return true;
   }
 
@@ -180,7 +205,7 @@ export class LogFollower {
     return false;
   }
 
-  /** It reads synchronously, because each step through the thread pool costs more than the read. */
+  /** Reads the new bytes. The calls are synchronous, because a trip through the thread pool costs more than a read. */
   async #read(): Promise<void> {
     let file: number | null = null;
     try {
@@ -189,12 +214,13 @@ export class LogFollower {
       const end = statSync(this.path).size;
       if (end > this.#offset) this.times?.grown(end, this.#polledAtMs, steadyUnixMs());
       this.#polledAtMs = polledAtMs;
+
       const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, Math.max(0, end - this.#offset)));
       while (this.#offset < end) {
         const bytesRead = readSync(file, buffer, 0, Math.min(buffer.length, end - this.#offset), this.#offset);
         if (bytesRead === 0) break;
         this.#offset += bytesRead;
-        this.#take(this.#decoder.write(buffer.subarray(0, bytesRead)));
+        this.#handleText(this.#decoder.write(buffer.subarray(0, bytesRead)));
         if (this.#offset < end) await nextTurn();
       }
     } catch (error) {
@@ -204,28 +230,31 @@ export class LogFollower {
     }
   }
 
-  #take(text: string): void {
+  #handleText(text: string): void {
     this.#recent.push({ text: text.slice(-4 * tailBytes), atMs: steadyUnixMs() });
     if (this.#recent.length > recentMs / pollEveryMs) this.#recent.shift();
-    const lines = (this.#rest + text).split("\n");
-    this.#rest = (lines.pop() ?? "").slice(0, maxLineLength);
+
+    const lines = (this.#partialLine + text).split("\n");
+    this.#partialLine = (lines.pop() ?? "").slice(0, maxLineLength);
     for (const line of lines) this.judge(line);
   }
 
-  /** Reports the line if it matches a crash pattern. */
+  /** Reports the line if it matches a crash pattern, and collects it in case it belongs to a panic. */
   judge(text: string): void {
     const line = text.replace(/\r$/, "");
     if (this.notes.has(line)) return;
+
     if (this.#panics.take(line)) this.#panicTimer = setTimeout(() => this.reportPanic(), panicWithinMs).unref();
     if (this.#panics.isFull) this.reportPanic();
-    if (this.#reports >= maxReports || !this.#matchesCrashPattern(line)) return;
-    this.#reports += 1;
-    if (this.#held === null) this.onMatch(line.slice(0, maxLineLength), false);
-    else this.#held.push(line.slice(0, maxLineLength));
+
+    if (this.#reportCount >= maxReports || !this.#matchesCrashPattern(line)) return;
+    this.#reportCount += 1;
+    if (this.#deferredMatches === null) this.onMatch(line.slice(0, maxLineLength), false);
+    else this.#deferredMatches.push(line.slice(0, maxLineLength));
   }
 }
 
-/** The last lines of a log from this byte on; empty when there is none. */
+/** Reads the last lines of a log, but nothing before `firstByte`. Returns no lines if the file cannot be read. */
 export async function readTail(path: string, firstByte = 0): Promise<readonly string[]> {
   let file: FileHandle | null = null;
   try {
@@ -234,6 +263,7 @@ export async function readTail(path: string, firstByte = 0): Promise<readonly st
     const from = Math.min(size, Math.max(firstByte, size - tailBytes));
     const buffer = Buffer.alloc(size - from);
     const { bytesRead } = await file.read(buffer, 0, buffer.length, from);
+
     const lines = buffer.toString("utf8", 0, bytesRead).trimEnd().split("\n");
     if (from > firstByte) lines.shift();
     return lines.filter((line, index) => line !== "" || index > 0).slice(-tailLines);

@@ -1,12 +1,13 @@
-// The programs of a real node, so that a fault can pause one of them while the others run on.
+// Lists the programs of a real node, and pauses one of them while the others run on. A node may consist of several
+// processes, such as a server and its helpers. All processes with the same name count as one program.
 import { basename } from "node:path";
 import type { NodeName } from "../names.js";
 import type { Programs } from "../parts.js";
 import type { RealInterceptors } from "./interceptor/real-interceptors.js";
 import { operatingSystem, sendSignal, type ProcessFacts } from "./os/index.js";
 
-/** These only wait for their children, so a pause of them would test nothing. */
-const wrapper = /^(?:(?:a|ba|da)?sh|sleep|tini|dumb-init|docker-init|minos-interceptor)$/;
+/** Shells and other wrappers only wait for their children, so pausing them would test nothing. */
+const wrapperName = /^(?:(?:a|ba|da)?sh|sleep|tini|dumb-init|docker-init|minos-interceptor)$/;
 
 /** `pidsOf` gives all processes of a node on this machine. */
 export function programsOf(
@@ -17,24 +18,29 @@ export function programsOf(
     const pids = await pidsOf(node);
     const table = await operatingSystem.processes(pids);
     const living = pids.flatMap((pid) => table.factsOf(pid) ?? []).filter(({ state }) => state !== "exited");
+
     // A server may write its role behind its name, as in "postgres: walsender".
     const nameOf = ({ pid }: ProcessFacts): string => basename(table.commandOf(pid).split(/[ :]/)[0] ?? "");
-    const names = living.map(nameOf).filter((name) => name !== "" && !wrapper.test(name));
-    return { living, byName: new Map(names.map((name) => [name, living.filter((one) => nameOf(one) === name)])) };
+    const names = living.map(nameOf).filter((name) => name !== "" && !wrapperName.test(name));
+    return { living, byName: new Map(names.map((name) => [name, living.filter((facts) => nameOf(facts) === name)])) };
   }
+
   return {
     async observe(node) {
       const { byName } = await processesOf(node);
-      return [...byName].map(([name, all]) => ({ name, isPaused: all.some(({ state }) => state === "paused") }));
+      return [...byName].map(([name, processes]) => ({ name, isPaused: processes.some(({ state }) => state === "paused") }));
     },
+
     async setPaused(node, name, isPaused) {
       const { living, byName } = await processesOf(node);
-      const own = byName.get(name) ?? [];
-      // `su` and `runuser` stop themselves when their child stops, and a new child may have changed its name meanwhile.
-      const all = isPaused ? own : living.filter((one) => own.includes(one) || one.state === "paused");
-      const signalAll = async () => all.forEach((one) => sendSignal(one, isPaused ? "SIGSTOP" : "SIGCONT"));
+      const named = byName.get(name) ?? [];
+      // Resuming takes every paused process of the node: `su` and `runuser` stop themselves when their child stops, and
+      // a new child may have changed its name since the pause.
+      const targets = isPaused ? named : living.filter((facts) => named.includes(facts) || facts.state === "paused");
+
+      const signalAll = async () => targets.forEach((facts) => sendSignal(facts, isPaused ? "SIGSTOP" : "SIGCONT"));
       if (isPaused) return interceptors.pausing(node, signalAll);
-      interceptors.of(node)?.beforeResume(all.map(({ pid }) => pid));
+      interceptors.of(node)?.beforeResume(targets.map(({ pid }) => pid));
       await signalAll();
     },
   };

@@ -1,23 +1,28 @@
-// Gathers evidence while a real node runs, because it is gone by the time of the node's end: a disk
-// may be free again, and a supervisor may have replaced a process.
+// Gathers evidence about a real node while it runs, so that cluster/crashes.ts can judge its exit. By the time of the
+// exit the evidence may be gone: a full disk may have room again, and a supervisor may have replaced a process.
+//
+// A `NodeWatch` follows the node's log and assertions, checks its disks, and tracks its servers: the processes that
+// listen on a TCP port. A server that ends and is replaced reveals a crash that the node's supervisor would hide.
+// If a node is designed to exit and be restarted from outside, the watch restarts it.
 import { basename, join } from "node:path";
 import type { ClusterEvent } from "../cluster.js";
 import type { Evidence } from "../crashes.js";
 import type { NodeName } from "../names.js";
-import { assertionsFileIn, followAssertions } from "./assertion-file.js";
+import { assertionsFileIn, followAssertions, type AssertionFollower } from "./assertion-file.js";
 import { lacksRoom } from "./disk-room.js";
 import { LogFollower, poll } from "./log-follower.js";
 import { logFile, LogTimes, logTimesFile, steadyUnixMs } from "./log-times.js";
 import { linkOf, listeningSockets, readProcess, socketInodes } from "./os/index.js";
 import type { RealNode } from "./real-node.js";
 
-/** How long a node that counts on a supervisor stays down. */
+/** The delay before Minos restarts a node that is designed to be restarted from outside. */
 const restartAfterMs = 500;
 const disksEveryMs = 250;
-/** The search for servers is costly, so its interval doubles. The maximum applies only until one is found. */
+/** Searching for servers is costly, so the interval doubles after each search. */
 const firstSearchMs = 200;
+/** The interval stops growing here for as long as no server has been found. */
 const maxSearchMs = 2_000;
-/** A line belongs to the end of a server for this long. */
+/** For this long after the end of a server, a panic in the log is attributed to it. */
 const recentMs = 2_000;
 
 const isAlive = (pid: number): boolean => (readProcess(pid)?.state ?? "exited") !== "exited";
@@ -27,22 +32,27 @@ export interface NodeWatchOptions {
   /** `<run>/nodes/<n>`. */
   readonly directory: string;
   readonly crashPatterns: readonly RegExp[];
+  /** Returns the node itself, which does not exist yet when the watch is created. */
   readonly member: () => RealNode;
   readonly emit: (event: ClusterEvent) => void;
 }
 
 export class NodeWatch {
   readonly log: LogFollower;
-  readonly assertions: ReturnType<typeof followAssertions>;
+  readonly assertions: AssertionFollower;
   /** The programs of the processes that listen on a TCP port, by pid. */
   readonly #servers = new Map<number, string>();
-  #ended: { readonly program: string; readonly atMs: number }[] = [];
-  /** When the last server of a program ended, until another replaces it. The end of one worker of several is normal. */
+  #endedServers: { readonly program: string; readonly atMs: number }[] = [];
+  /**
+   * The programs whose last server has ended and is not replaced yet, with the time of that end. Only the last one
+   * counts, because it is normal for one of several workers to end.
+   */
   readonly #missing = new Map<string, number>();
   #pids: readonly number[] = [];
   #hasListened: boolean | undefined;
   #fullDisk: string | undefined;
   #stopPolling = (): void => undefined;
+  /** The times of the next check of the disks and of the next search for servers, and the interval of searches. */
   #due = { disksMs: 0, searchMs: 0, searchEveryMs: firstSearchMs };
   #timer: NodeJS.Timeout | undefined;
   #restarting = Promise.resolve();
@@ -57,7 +67,7 @@ export class NodeWatch {
       (detail) => emit({ type: "error", detail }),
       new LogTimes(join(directory, logTimesFile), (detail) => emit({ type: "notice", detail: `${node}: ${detail}` })),
       // If the whole node has ended, its exit is judged with the panic.
-      (program) => this.#pids.some(isAlive) && this.#recentlyEnded().some((one) => program.test(one.program)),
+      (program) => this.#pids.some(isAlive) && this.#updateEndedServers().some((server) => program.test(server.program)),
     );
   }
 
@@ -66,15 +76,17 @@ export class NodeWatch {
     return { fullDisk: this.#fullDisk, hasListened: this.#hasListened, recentLog: this.log.recent };
   }
 
-  /** Takes the judged events of its node. */
+  /** Call this with each event of the node, after it was judged. A start begins the polling, and an exit ends it. */
   see(event: ClusterEvent): void {
     if (event.type !== "started" && event.type !== "exited") return;
-    // The next start may empty the file, and ends the rules of this life.
+
+    // Read now, because the next start may empty the file, and ends the excuses that hold for this life of the node.
     this.assertions.read(event.type === "exited");
     this.#stopPolling();
     this.#servers.clear();
     this.#missing.clear();
-    this.#ended = [];
+    this.#endedServers = [];
+
     if (event.type === "started") {
       this.#due = { disksMs: 0, searchMs: 0, searchEveryMs: firstSearchMs };
       this.#stopPolling = poll(() => this.#poll());
@@ -94,9 +106,9 @@ export class NodeWatch {
 
   #restart(): void {
     const { node, member, emit } = this.options;
-    const failed = (error: unknown) =>
+    const reportFailure = (error: unknown) =>
       emit({ type: "notice", detail: `${node} was not started again: ${String(error)}` });
-    this.#restarting = member().start().catch(failed);
+    this.#restarting = member().start().catch(reportFailure);
   }
 
   #poll(): void {
@@ -105,8 +117,9 @@ export class NodeWatch {
     if (nowMs >= due.disksMs) {
       due.disksMs = nowMs + disksEveryMs;
       this.#checkDisks();
-      this.#recentlyEnded();
+      this.#updateEndedServers();
     }
+
     if (nowMs < due.searchMs || process.platform !== "linux") return;
     due.searchMs = nowMs + due.searchEveryMs;
     due.searchEveryMs = Math.min(2 * due.searchEveryMs, this.#servers.size > 0 ? Infinity : maxSearchMs);
@@ -116,46 +129,54 @@ export class NodeWatch {
 
   #checkDisks(): void {
     const { node, member, emit } = this.options;
-    const full = this.#fullDisk === undefined ? member().diskPaths().find(lacksRoom) : undefined;
-    if (full === undefined) return;
-    this.#fullDisk = `the disk of ${node} had no room for more bytes or files (${full})`;
+    const fullPath = this.#fullDisk === undefined ? member().diskPaths().find(lacksRoom) : undefined;
+    if (fullPath === undefined) return;
+
+    this.#fullDisk = `the disk of ${node} had no room for more bytes or files (${fullPath})`;
     emit({ type: "notice", detail: this.#fullDisk, cause: "disk-full" });
   }
 
   async #findServers(): Promise<void> {
-    const pids = (this.#pids = await this.options.member().pids("search"));
+    const pids = await this.options.member().pids("search");
+    this.#pids = pids;
     // The program of a zombie or of another user's process cannot be read, and neither can its sockets.
-    const programs = pids
-      .map((pid) => [pid, linkOf(`/proc/${pid}/exe`)] as const)
-      .filter(([, program]) => program !== "");
-    if (programs[0] === undefined) return;
-    const listening = listeningSockets(programs[0][0]);
-    for (const [pid, program] of programs) {
-      const held = socketInodes(pid);
-      if (listening.some(({ inode }) => held.has(inode))) this.#addServer(pid, program);
+    const processes = pids
+      .map((pid) => ({ pid, program: linkOf(`/proc/${pid}/exe`) }))
+      .filter(({ program }) => program !== "");
+    const [first] = processes;
+    if (first === undefined) return;
+
+    const listening = listeningSockets(first.pid);
+    for (const { pid, program } of processes) {
+      const openInodes = socketInodes(pid);
+      if (listening.some(({ inode }) => openInodes.has(inode))) this.#addServer(pid, program);
     }
     this.#hasListened ||= this.#servers.size > 0;
   }
 
   #addServer(pid: number, program: string): void {
     const { node, emit } = this.options;
-    this.#recentlyEnded();
+    this.#updateEndedServers();
     this.#servers.set(pid, program);
+
     const atMs = this.#missing.get(program);
     this.#missing.delete(program);
     if (atMs !== undefined && this.log.reportReplaced({ program, atMs }))
       emit({ type: "server-replaced", node, server: basename(program) });
   }
 
-  #recentlyEnded() {
+  /** Notices the servers that have ended, and returns those that ended recently. */
+  #updateEndedServers() {
     const nowMs = steadyUnixMs();
     for (const [pid, program] of this.#servers) {
       if (isAlive(pid)) continue;
       this.#servers.delete(pid);
-      this.#ended.push({ program, atMs: nowMs });
+      this.#endedServers.push({ program, atMs: nowMs });
       if (![...this.#servers.values()].includes(program)) this.#missing.set(program, nowMs);
       this.#due = { ...this.#due, searchMs: 0, searchEveryMs: firstSearchMs };
     }
-    return (this.#ended = this.#ended.filter(({ atMs }) => nowMs - atMs < recentMs));
+
+    this.#endedServers = this.#endedServers.filter(({ atMs }) => nowMs - atMs < recentMs);
+    return this.#endedServers;
   }
 }

@@ -1,5 +1,9 @@
-// Identifies the owner of a run, so that another process can check whether it is alive. Pids are
-// reused, so an owner also has a start time and a boot id. Nothing is removed unless its owner is certainly dead.
+// Decides whether the leftovers of a run may be removed. The owner of a run is the Minos process that started it, and
+// its record is stored with the run's processes, containers and folders. `minos clean` removes them only if the owner
+// is certainly dead.
+//
+// A pid does not identify a process: pids are reused, and mean nothing on another machine or in another PID namespace.
+// So the record also has the start time of the process, the id of the machine's boot, and the namespaces.
 import * as v from "valibot";
 import { pidNamespaceOf, placeOfProcess } from "../../common/index.js";
 import { operatingSystem, readText } from "./os/index.js";
@@ -10,7 +14,7 @@ export const ownerSchema = v.object({
   startTime: v.string(),
   /** Opaque; changes when the machine boots. */
   bootId: v.string(),
-  /** Its machine and its namespaces (`placeOfProcess`). Owners of an older Minos lack it, and count as local. */
+  /** The owner's machine and namespaces, from `placeOfProcess`. An owner without this field counts as local. */
   place: v.optional(v.string()),
 });
 export type Owner = Readonly<v.InferOutput<typeof ownerSchema>>;
@@ -36,63 +40,75 @@ export function currentOwner(): Owner {
   return { pid: process.pid, startTime, bootId: operatingSystem.bootId(), place: placeOfProcess() };
 }
 
-/** `hidden`: this process cannot know. `why` describes a process that is not dead, for the user. */
+/**
+ * Whether an owner still runs. It is `hidden` if this process cannot find out, for example because the owner is on
+ * another machine. `why` is a sentence for the user.
+ */
 export type Fate = { readonly is: "dead" } | { readonly is: "alive" | "hidden"; readonly why: string };
 
 /** Linux gives this number to the PID namespace that sees all processes (PROC_PID_INIT_INO). */
-const firstNamespace = "4026531836";
+const rootPidNamespace = "4026531836";
 
 /** The pids of a process, from the namespace that /proc shows down to its own. */
-const pidsOf = (pid: number | "self"): readonly string[] =>
+const namespacedPidsOf = (pid: number | "self"): readonly string[] =>
   /^NSpid:\s*(.*)$/m.exec(readText(`/proc/${pid}/status`) ?? "")?.[1]?.split(/\s+/) ?? [];
 
 /**
- * Whether a process still runs. `isSame` compares it with the process that now has its pid, and is asked only if that
- * pid means the same here. Without a boot id, a machine is known only by its name.
+ * Finds out whether a process still runs. `isSame` says whether the process that now has the pid is the same one; it
+ * is called only if the pid belongs to our own namespace. Without a boot id, a machine is known only by its name.
  */
 export function fateOfProcess(
   { pid, place = placeOfProcess(), bootId }: Pick<Owner, "pid" | "place"> & Partial<Pick<Owner, "bootId">>,
   isSame: () => boolean,
 ): Fate {
-  const [machine, namespace = "", clock] = place.split("_");
-  const [ownMachine, ownNamespace, ownClock] = placeOfProcess().split("_");
+  const [machine, namespace = "", timeNamespace] = place.split("_");
+  const [ownMachine, ownNamespace, ownTimeNamespace] = placeOfProcess().split("_");
   const hidden = (where: string): Fate => ({ is: "hidden", why: `its owner, process ${pid} ${where}, may be alive` });
+
   if (bootId !== operatingSystem.bootId()) {
     if (machine !== ownMachine) return hidden("of another machine or container");
     if (bootId !== undefined) return { is: "dead" };
   }
+
   const alive = (where = ""): Fate => ({ is: "alive", why: `its owner, process ${pid}${where}, lives` });
-  if (namespace === ownNamespace && clock === ownClock) return isSame() ? alive() : { is: "dead" };
-  // Whoever sees one process of a namespace sees them all.
-  let seesAll = ownNamespace === firstNamespace;
-  const showsOwnNamespace = pidsOf("self").length === 1;
-  for (const seen of operatingSystem.processesSync().pids()) {
-    const pids = pidsOf(seen);
+  if (namespace === ownNamespace && timeNamespace === ownTimeNamespace) return isSame() ? alive() : { is: "dead" };
+
+  // The process is in another namespace. It is dead only if we can see into that namespace and do not find it there.
+  // The root namespace sees into all others, and seeing one process of a namespace means seeing them all.
+  let seesOwnersNamespace = ownNamespace === rootPidNamespace;
+  const showsOwnNamespace = namespacedPidsOf("self").length === 1;
+  for (const visiblePid of operatingSystem.processesSync().pids()) {
+    const pids = namespacedPidsOf(visiblePid);
     // The namespace of another user's process cannot be read.
-    const itsNamespace = showsOwnNamespace && pids.length === 1 ? ownNamespace : pidNamespaceOf(seen);
-    if (itsNamespace === namespace && pids.length > 0) seesAll = true;
-    if (Number(pids.at(-1)) !== pid || startTimeOf(seen) === null) continue;
-    if (itsNamespace === namespace) return alive(" of another namespace");
-    if (itsNamespace === "") return hidden("of another PID namespace");
+    const visibleNamespace = showsOwnNamespace && pids.length === 1 ? ownNamespace : pidNamespaceOf(visiblePid);
+    if (visibleNamespace === namespace && pids.length > 0) seesOwnersNamespace = true;
+
+    if (Number(pids.at(-1)) !== pid || startTimeOf(visiblePid) === null) continue;
+    if (visibleNamespace === namespace) return alive(" of another namespace");
+    if (visibleNamespace === "") return hidden("of another PID namespace");
   }
-  return seesAll && namespace !== "" ? { is: "dead" } : hidden("of another PID namespace");
+
+  return seesOwnersNamespace && namespace !== "" ? { is: "dead" } : hidden("of another PID namespace");
 }
 
 export const fateOf = (owner: Owner): Fate => fateOfProcess(owner, () => startTimeOf(owner.pid) === owner.startTime);
 
 export const mayLive = (owner: Owner): boolean => fateOf(owner).is !== "dead";
 
-/** Why a run must stay, or null. The user says that the runs in `ended` have ended, which counts only if Minos cannot know. */
+/**
+ * Says why a run must not be removed, or returns null if it may. `ended` lists the runs that the user has declared
+ * ended (`minos clean --ended`), which counts only if their owner is hidden.
+ */
 export function reasonToKeepRun(run: string, owner: Owner, ended: readonly string[] = []): string | null {
   const fate = fateOf(owner);
   if (fate.is !== "hidden") return fate.is === "alive" ? fate.why : null;
   return ended.includes(run) ? null : `${fate.why}; if it has ended: minos clean --ended ${run}`;
 }
 
-/** For files; the inverse of `parseOwner`. */
+/** The text that is stored for an owner. `parseOwner` reads it. */
 export const formatOwner = (owner: Owner): string => JSON.stringify(owner);
 
-/** Returns null for an invalid owner. Minos must not remove anything that has one. */
+/** Returns null if the text is no valid owner. The caller must then not remove what the text belongs to. */
 export function parseOwner(text: string): Owner | null {
   const { success, output } = v.safeParse(v.pipe(v.string(), v.parseJson(), ownerSchema), text);
   return success ? output : null;

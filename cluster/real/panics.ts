@@ -1,12 +1,18 @@
-// The default patterns: what runtimes, shells and supervisors print when a process dies of its own mistake.
+// Recognizes panics in a node's log: what runtimes, shells and supervisors print when a process dies of its own mistake.
+//
+// An exit code is not enough to find crashes, because a supervisor or a start script may hide the death of a server.
+// But text alone can mislead: a server may log the stack trace of an error that it has handled. So there are two kinds
+// of patterns. A certain one is printed only by a dying process, and always counts. The others (with `endOf`) count
+// only if a server process of the node has ended at about the same time, which node-watch.ts finds out.
 import type { Panic } from "../cluster.js";
 import { steadyUnixMs } from "./log-times.js";
 
 interface Pattern {
   /** Matches whole lines. The group `line`, or else the match, is what a verdict quotes. */
   readonly text: RegExp;
-  /** Set if a living program or a helper may print the same. It then counts only if a server with such a program has ended. */
+  /** Set if the pattern is not certain. A match then counts only if a server has ended whose program matches this. */
   readonly endOf?: RegExp;
+  /** Set for an uncaught exception. Such a match is ignored if it is about a lost connection. */
   readonly isException?: true;
 }
 
@@ -16,36 +22,44 @@ const anyProgram = /^/;
 const patterns: readonly Pattern[] = [
   // Go. The trace of a recovered panic has no empty line before it, or has the call of `panic` near its top.
   { text: /^(?<line>(?:panic|fatal error): .*)\n(?:.+\n){0,20}\n(?:goroutine \d+ .*|runtime stack):\n(?!runtime\/debug\.Stack|(?:.*\n){0,6}panic\()/m },
+  // A fatal signal in Go.
   { text: /^SIG(?:SEGV|BUS|ILL|FPE|ABRT|TRAP|SYS): .*(?=\nPC=)/m },
+  // Rust's main thread.
   { text: /^(?<line>thread 'main'(?: \(\d+\))? panicked at .*(?::\n.*)?)$/m },
+  // Aborts of the runtimes of Rust and C++, and of the checks against overflows in glibc.
   { text: /^(?:fatal runtime error: |terminate called |libc\+\+abi: terminating|\*\*\* (?:stack smashing|buffer overflow) detected).*/m },
+  // glibc's assert and its checks of the heap.
   { text: /^(?:\S+: \S+:\d+: .+: Assertion `.*' failed\.|double free or corruption \(.+\)|(?:free|malloc|realloc)\(\): (?:invalid|corrupted|double free).*)$/m },
+  // The sanitizers of Clang and GCC.
   { text: /^(?:==\d+== ?(?:ERROR|WARNING): (?:Address|Memory|UndefinedBehavior)|WARNING: Thread)Sanitizer: .*/m },
+  // Fatal errors of the JVM, Python, .NET and Node.js.
   { text: /^(?:# A fatal error has been detected by the Java Runtime|Fatal Python error: |Unhandled exception\. [\w.]+Exception|FATAL ERROR: .*JavaScript heap out of memory).*/m },
   // dash and BusyBox print the bare text; bash adds the script, the line, the pid and the command.
   { text: /^(?:\S+: line \d+: +\d+ (?:Segmentation fault|Bus error|Illegal instruction|Floating point exception|Aborted)\b.*|(?:Segmentation fault|Bus error|Illegal instruction|Floating point exception)(?: \(core dumped\))?|Aborted \(core dumped\))$/m },
   // supervisord, PostgreSQL and nginx report the fatal signal of a child.
   { text: /^.{0,80}(?:exited: \S+ \(terminated by SIG(?:SEGV|BUS|ILL|FPE|ABRT)\b|LOG: .{1,60} \(PID \d+\) was terminated by signal (?:4|6|7|8|11):|\[alert\] .{1,40} exited on signal (?:4|6|7|8|11)\b).*/m },
-  // A supervisor may put its own prefix before each line.
+  // Panics of Go and Rust that may have been recovered. A supervisor may put its own prefix before each line.
   { text: /^(?:(?:.{0,60} )?(?:panic: |fatal error: |thread '.*'(?: \(\d+\))? panicked at ).*|Aborted)$/m, endOf: anyProgram },
+  // Uncaught exceptions of Python, Java, Node.js and Erlang, in this order.
   { text: /^(?:  \+ Exception Group )?Traceback \(most recent call last\):\n(?: .*\n)+?(?: {4}\| (?!Traceback))?(?<line>\w.*)\n(?!\n(?:During handling|The above exception))/m, endOf: /python|pypy/, isException: true },
   { text: /^Exception in thread ".*" .*/m, endOf: /java/, isException: true },
   { text: /^(?: *\^+\n+|(?=\w*Error\b))(?<line>.+)\n(?:(?! *\^+\n|\w*Error\b).*\n){0,60}?Node\.js v\d+/m, endOf: /node/, isException: true },
   { text: /^(?:Kernel pid terminated|Crash dump is being written to).*/m, endOf: /beam/, isException: true },
 ];
 
-/** Each pattern has a line that this matches. It is all that an ordinary line costs. */
-const suspicious =
+/** A cheap first test: every panic has a line that matches this. The `patterns` are tried only after such a line. */
+const suspiciousLine =
   /panic|[Ff]atal |FATAL |terminat|\*\*\* |Assertion|free|alloc\(|Sanitizer|Segmentation|Bus error|Illegal|Floating|Aborted|on signal|Traceback|Exception in|^Unhandled|^SIG|Node\.js v|^Crash dump/;
 
-/** What a supervisor such as pm2 puts before each line of an exception. Its width stays, also if it holds the time. */
-const prefix = /^[^+\n]{1,80}(?=Traceback \(most|Exception in thread "|Node\.js v\d)/m;
+/** The text that a supervisor such as pm2 puts before each line of an exception. It has the same width in each line. */
+const supervisorPrefix = /^[^+\n]{1,80}(?=Traceback \(most|Exception in thread "|Node\.js v\d)/m;
 
 /** A program that gives up when it loses a connection has made no mistake. A variable named `connection` does not match. */
 const lostConnection =
   /(?:connect|timeout|socket|brokenpipe|(?<!sqlite3\.)operational|unknownhost|gai|URL)\w*(?:error|exception)\b|\.(?:timeout|\w*disconnected)(?::|$)|\bE(?:CONN[A-Z]+|PIPE|TIMEDOUT|NOTFOUND|AI_AGAIN|(?:HOST|NET)UNREACH)\b|connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|broken pipe|socket hang up|fetch failed|no route to host/i;
 
-const linesBefore = 64;
+/** At least this many lines before a suspicious one are kept, because a panic may begin earlier. */
+const contextLines = 64;
 const maxLines = 2_000;
 const maxLineLength = 500;
 
@@ -53,40 +67,52 @@ const maxLineLength = 500;
 export class PanicReader {
   #lines: string[] = [];
   #hasSuspect = false;
-  /** A start script may print the end of an old log again. */
-  readonly #known = new Set<string>();
-  /** The last panic whose server still ran, and which may yet end with it. */
+  /** A panic that was seen before is not certain, because a start script may print the end of an old log again. */
+  readonly #seenPanics = new Set<string>();
+  /** The last match that did not count because no server had ended. Its server may still end a moment later. */
   outlived: (Panic & { readonly endOf: RegExp; readonly atMs: number }) | undefined;
 
-  /** Returns true at the first line that may belong to a panic. Call `find` a moment later. */
+  /** Collects a line. Returns true for the first line that may belong to a panic; call `find` a moment after that. */
   take(line: string): boolean {
     if (this.#lines.length < maxLines) this.#lines.push(line.slice(0, maxLineLength));
     if (this.#hasSuspect) return false;
-    if (this.#lines.length > 2 * linesBefore) this.#lines = this.#lines.slice(-linesBefore);
-    return (this.#hasSuspect = suspicious.test(line));
+
+    if (this.#lines.length > 2 * contextLines) this.#lines = this.#lines.slice(-contextLines);
+    this.#hasSuspect = suspiciousLine.test(line);
+    return this.#hasSuspect;
   }
 
-  /** Whether it can take no further lines before `find`. */
+  /** Whether further lines would be dropped. Call `find` then. */
   get isFull(): boolean {
     return this.#lines.length >= maxLines;
   }
 
-  /** The panic in the lines since the last call. `hasEnded` says whether a server with such a program has just ended. */
+  /**
+   * Searches the lines that were collected since the last call, and forgets them. `hasEnded` says whether a server
+   * whose program matches has just ended.
+   */
   find(hasEnded: (program: RegExp) => boolean): Panic | undefined {
     const text = this.#hasSuspect ? `${this.#lines.join("\n")}\n` : "";
-    const width = prefix.exec(text)?.[0].length;
-    const bare = width === undefined ? "" : `${this.#lines.map((line) => line.slice(width)).join("\n")}\n`;
+    const prefixWidth = supervisorPrefix.exec(text)?.[0].length;
+    const unprefixed = prefixWidth === undefined ? "" : `${this.#lines.map((line) => line.slice(prefixWidth)).join("\n")}\n`;
+
     this.#lines = [];
     this.#hasSuspect = false;
-    for (const { text: pattern, endOf, isException = false } of patterns)
-      for (const match of [...(isException ? bare + text : text).matchAll(new RegExp(pattern, "gm"))].toReversed()) {
+
+    for (const { text: pattern, endOf, isException = false } of patterns) {
+      const searched = isException ? unprefixed + text : text;
+      const matches = [...searched.matchAll(new RegExp(pattern, "gm"))];
+
+      for (const match of matches.toReversed()) {
         const line = (match.groups?.["line"] ?? match[0]).replace("\n", " ");
         if (isException && lostConnection.test(line)) continue;
-        const isCertain = endOf === undefined && !this.#known.has(line);
-        if (this.#known.size < maxLines) this.#known.add(line);
+
+        const isCertain = endOf === undefined && !this.#seenPanics.has(line);
+        if (this.#seenPanics.size < maxLines) this.#seenPanics.add(line);
         if (isCertain || hasEnded(endOf ?? anyProgram)) return { line, isCertain, isException };
         this.outlived = { line, isCertain, isException, endOf: endOf ?? anyProgram, atMs: steadyUnixMs() };
       }
+    }
     return undefined;
   }
 }

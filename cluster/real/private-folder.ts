@@ -1,7 +1,14 @@
-// The user's private folder in the temporary folder, which all users share.
-// - `<tmp>/minos-<uid>`, or `<tmp>/minos-<uid>-<random>` if somebody else took that name
-// - in it, `tmp/<pid>.<place>.<hash of the owner>`: all temporary files and builds of one process
-// - `<cache>/minos/tmp/<host>/<the same name>`: those of its files that look for packages
+// The folders for Minos' temporary files.
+//
+// All users share the system's temporary folder, and Minos runs programs from its temporary files. So it keeps them in
+// a folder that only this user can enter. Each process has its own folder there, whose name identifies the process.
+// If the process is killed, a later one can tell from the name that the folder is abandoned, and removes it.
+//
+//   <tmp>/minos-<uid>                the private folder; <tmp>/minos-<uid>-<random> if somebody else took that name
+//     tmp/<pid>.<place>.<hash>       the files and builds of one process. <place> names its machine and namespaces,
+//                                    and <hash> covers its start time and the machine's boot
+//   <cache>/minos/tmp/<host>/
+//     <pid>.<place>.<hash>           the npm projects of that process (see `projectFolder`)
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { lstatSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
@@ -18,16 +25,20 @@ const defaultName = (): string => `minos-${userId()}`;
 const stickyBit = 0o1000;
 
 /** The real path of the temporary folder. Throws if another user could swap what is in it. */
-function sharedFolder(): string {
+function systemTemporaryFolder(): string {
   // Windows has no modes, so we cannot tell who else may write there.
   if (process.platform === "win32") throw new ClusterError("this needs Linux or macOS", "on Windows, use WSL");
+
   mkdirSync(tmpdir(), { recursive: true, mode: 0o700 });
   const shared = realpathSync(tmpdir());
+
   for (let path = shared; path !== dirname(path); path = dirname(path)) {
     const { uid, gid, mode } = lstatSync(path);
     // By convention, the group with a user's number has no other member.
     const writableByOthers = gid === uid ? 0o002 : 0o022;
-    if ((uid !== 0 && uid !== userId()) || ((mode & writableByOthers) !== 0 && (mode & stickyBit) === 0))
+    const isOwnedByOther = uid !== 0 && uid !== userId();
+    const isOpenToOthers = (mode & writableByOthers) !== 0 && (mode & stickyBit) === 0;
+    if (isOwnedByOther || isOpenToOthers)
       throw new ClusterError(
         `another user can replace the temporary files in ${path}`,
         "set TMPDIR to a folder of your own",
@@ -38,20 +49,20 @@ function sharedFolder(): string {
 
 /** A link is never private, because its owner can point it elsewhere. */
 function isPrivate(path: string): boolean {
-  const facts = lstatSync(path, { throwIfNoEntry: false });
-  return facts?.isDirectory() === true && facts.uid === userId() && (facts.mode & 0o077) === 0;
+  const stats = lstatSync(path, { throwIfNoEntry: false });
+  return stats?.isDirectory() === true && stats.uid === userId() && (stats.mode & 0o077) === 0;
 }
 
 /** All private folders of this user. There can be several if the default name was once taken. */
 export function privateFolders(): readonly string[] {
-  const shared = sharedFolder();
+  const shared = systemTemporaryFolder();
   const others = namesIn(shared).filter((name) => name.startsWith(`${defaultName()}-`));
   return [defaultName(), ...others.toSorted()].map((name) => join(shared, name)).filter(isPrivate);
 }
 
 /** A folder that only this user can enter. Throws ClusterError if TMPDIR can hold none. */
 export function privateFolder(): string {
-  const defaultFolder = join(sharedFolder(), defaultName());
+  const defaultFolder = join(systemTemporaryFolder(), defaultName());
   try {
     mkdirSync(defaultFolder, { mode: 0o700 });
   } catch (error) {
@@ -68,8 +79,8 @@ function hashOfProcess(pid: number): string {
 const removedAtExit = new Set<string>();
 
 /**
- * The private folder of this process and its threads. It goes at exit if the main thread asked for
- * it. Otherwise, and after a kill, `minos clean` or the next process that asks removes it.
+ * The private folder of this process and its threads. If the main thread has asked for it, it is removed at exit.
+ * Otherwise, and after a kill, `minos clean` or the next process that asks for its own folder removes it.
  */
 export const processFolder = (): string => processFolderIn(join(privateFolder(), "tmp"));
 
@@ -77,17 +88,22 @@ function processFolderIn(parent: string): string {
   // The name identifies the owner, so a kill at any moment leaves no folder without one.
   const folder = join(parent, `${process.pid}.${placeOfProcess()}.${hashOfProcess(process.pid)}`);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
+
   if (isMainThread && !removedAtExit.has(folder)) {
-    if (removedAtExit.size === 0) process.once("exit", () => remove(removedAtExit));
+    if (removedAtExit.size === 0) process.once("exit", () => removeFolders(removedAtExit));
     removedAtExit.add(folder);
     removeDeadFolders();
   }
   return folder;
 }
 
-/** Until the result is called, a shell removes the folders of this process if a signal ends it without an exit handler. */
+/**
+ * Starts a shell that removes the folders of this process as soon as the process is gone, even if a signal ends it
+ * without running the exit handler. Returns a function that cancels this.
+ */
 export function removeFoldersIfKilled(): () => void {
   if (removedAtExit.size === 0) return () => undefined;
+
   const args = ["-c", 'read -r line; rm -rf -- "$@"', "sh", ...removedAtExit];
   const shell = spawn("/bin/sh", args, { stdio: ["pipe", "ignore", "ignore"], detached: true });
   // Without the shell, the next process of Minos removes them.
@@ -101,7 +117,7 @@ export const scratchFolder = (purpose: string): string => mkdtempSync(join(proce
 /** The folder of Minos in the user's cache. It may not exist. */
 export const cacheFolder = (): string => resolve(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "minos");
 
-/** Machines may share a home, and cannot see each other's processes. */
+/** The path contains the host name, because machines may share a home and cannot see each other's processes. */
 const temporaryInCache = (): string => join(cacheFolder(), "tmp", hostname());
 
 /**
@@ -128,21 +144,23 @@ export function removeDeadFolders(): CleanReport {
   } catch {
     // A user without a home has no cache.
   }
+
   const dead: string[] = [];
   const kept: string[] = [];
   for (const parent of parents)
     for (const name of namesIn(parent)) {
-      // The folders of an older Minos have a dash instead of a place.
+      // A name is `<pid>.<place>.<hash>`, or `<pid>-<hash>` if an older version of Minos made it.
       const [, pid, place, hash] = /^(\d+)(?:-|\.(\w+)\.)(.*)$/.exec(name) ?? [];
       if (pid === undefined) continue;
       const fate = fateOfProcess({ pid: Number(pid), place }, () => hash === hashOfProcess(Number(pid)));
       if (fate.is === "dead") dead.push(join(parent, name));
       if (fate.is === "hidden") kept.push(`temporary folder ${join(parent, name)}: ${fate.why}`);
     }
-  return { ...remove(dead), kept };
+
+  return { ...removeFolders(dead), kept };
 }
 
-function remove(folders: Iterable<string>): Omit<CleanReport, "kept"> {
+function removeFolders(folders: Iterable<string>): Omit<CleanReport, "kept"> {
   const removed: string[] = [];
   const failed: string[] = [];
   for (const folder of folders) {

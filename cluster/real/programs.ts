@@ -1,4 +1,4 @@
-// Programs of this machine.
+// Finds and inspects the executables that are installed on this machine.
 import { accessSync, closeSync, constants, openSync, readSync, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import type { Program } from "../launch.js";
@@ -6,13 +6,14 @@ import { orElse } from "../../common/index.js";
 
 export const systemFolders: readonly string[] = ["/usr/local/bin", "/usr/bin", "/bin", "/usr/sbin", "/sbin"];
 
+/** Whether the path is a file that this user may execute. */
 export const isProgram = (path: string): boolean =>
   orElse(false, () => {
     accessSync(path, constants.X_OK);
     return statSync(path).isFile();
   });
 
-/** As many bytes of a file as the kernel reads to decide how it runs it. */
+/** Reads the first 256 bytes of a file. The kernel reads as many to decide how to run it, as from a `#!` line. */
 export function headOf(path: string): string {
   const head = Buffer.alloc(256);
   const file = openSync(path, "r");
@@ -29,7 +30,7 @@ export function findProgram(name: string): string | null {
   return folders.map((folder) => join(folder, name)).find(isProgram) ?? null;
 }
 
-/** What runs where there is no image. A program that has only an image stays as it is. */
+/** For nodes that run without Docker: replaces a program that is an image by its alternative, if it has one. */
 export function withoutImage(program: Program): Program {
   return program.kind === "image" ? (program.otherwise ?? program) : program;
 }

@@ -1,4 +1,9 @@
-// What clusters of processes and of containers share: boot, teardown, links and expected exits.
+// The base class of clusters whose nodes are real programs: local processes (cluster/local/) or containers (docker/).
+//
+// A subclass starts and removes the nodes and the proxies between them, and presents them as `RealNode` and
+// `LinkProxies`. This class builds the rest of `Cluster` from those two: the boot and the teardown, and the parts
+// through which faults act on processes, links, disks, power and clocks. Every event passes `ExpectedExits` before the
+// listeners get it, so that an exit that a fault has caused is not taken for a crash.
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { messageOf, allOrFirstError, withLimit, UsageError } from "../../common/index.js";
@@ -43,7 +48,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly members: SystemMembers;
   readonly versions: RealVersions;
   readonly exits = new ExpectedExits();
-  /** Empty unless power cuts were prepared. */
+  /** The disks that can lose power. Empty unless the run has power cuts. */
   protected readonly loopDisks = new Map<NodeName, LoopDisk>();
   readonly interceptors = new RealInterceptors(this.exits, (event) => this.emit(event), this.loopDisks);
   readonly nodePrograms = programsOf((node) => this.member(node).pids("search"), this.interceptors);
@@ -55,6 +60,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   protected readonly readyAnswerMs: number = callLimitMs;
   protected stage: "new" | "booting" | "running" | "torn-down" = "new";
   readonly #listeners: ((event: ClusterEvent) => void)[] = [];
+  /** The files that Minos writes for each node before it starts, and the context of its last launch. */
   readonly #configurations = new Map<NodeName, Launch["files"]>();
   readonly #contexts = new Map<NodeName, NodeContext>();
   readonly #watches = new Map<NodeName, NodeWatch>();
@@ -67,18 +73,19 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const { system, nodes } = shared;
     const addresses = () => new Map(nodes.map((node) => [node, this.clientAddress(node)]));
     const emit = (event: ClusterEvent): void => this.emit(event);
+
     this.nodes = nodes;
     this.exits.addEvidence((node) => (this.realNodes.has(node) ? this.watchOf(node).evidence() : {}));
     this.exits.addEvidence((node) => (this.realNodes.has(node) && !this.damaged.has(node) ? this.designOf(node) : {}));
     this.adminActions = adminActionsOf(this, shared);
     this.members = new SystemMembers(system, this, this.#contexts);
     this.versions = new RealVersions(this, shared, emit);
-    this.clients = system.clientsAt?.({ ...shared, addresses, emit, logOf: (n) => this.member(n).log.path, ...site });
+    this.clients = system.clientsAt?.({ ...shared, addresses, emit, logOf: (node) => this.member(node).log.path, ...site });
   }
 
   /** Starts proxies and nodes, and sets `proxies` and `realNodes`. Returns the details of the boot. */
   protected abstract launch(signal: AbortSignal): Promise<BootReport["details"]>;
-  /** Removes everything, and says what is left. */
+  /** Removes the nodes, the proxies and all else that `launch` made. Returns what could not be removed. */
   protected abstract remove(wasRunning: boolean): Promise<readonly string[]>;
   abstract clientAddress(node: NodeName): Address;
   abstract adminAddress(node: NodeName): Address;
@@ -89,8 +96,9 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   async boot(signal: AbortSignal): Promise<BootReport> {
     if (this.stage !== "new") throw new ClusterError("a cluster is booted once");
-    const began = performance.now();
+    const beganMs = performance.now();
     this.stage = "booting";
+
     try {
       assertValidOptions(this.shared);
       await this.versions.open();
@@ -98,24 +106,18 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       const prepared = this.shared.prepare?.filter((name) => this.whyUnsupported(name) === null) ?? [];
       await this.interceptors.open(this.nodes, (node) => this.directoryOf(node), prepared);
       this.clients?.warmUp(this.shared.plan?.concurrency ?? 1);
+
       const details = await this.launch(signal);
       await this.#waitUntilReady(signal);
-      const clients = new Map(this.nodes.map((node) => [node, this.clientAddress(node)]));
-      const [first] = this.#contexts.values();
-      try {
-        if (first !== undefined) await this.shared.system.setUp?.(clients, signal, first, this.shared.functions);
-        await this.clients?.setUp(signal);
-      } catch (error) {
-        throw error instanceof ClusterError
-          ? error
-          : new SystemFailed(`the set-up of the system failed: ${messageOf(error)}`);
-      }
+      await this.#setUpSystem(signal);
+
       await this.versions.booted();
       this.interceptors.endBoot();
-      // A cut shall hit an established cluster. A node without any state just waits for the others.
+      // Make the state after the boot durable, so that a power cut hits an established cluster. A node that has lost
+      // all its state would only wait for the others.
       await allOrFirstError([...this.loopDisks.values()].map((disk) => disk.flush()));
       this.stage = "running";
-      return { bootMs: performance.now() - began, details };
+      return { bootMs: performance.now() - beganMs, details };
     } catch (error) {
       const refusal = this.interceptors.refusalOfClocks(error instanceof SystemFailed);
       await this.teardown();
@@ -127,21 +129,36 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     }
   }
 
+  async #setUpSystem(signal: AbortSignal): Promise<void> {
+    const addresses = new Map(this.nodes.map((node) => [node, this.clientAddress(node)]));
+    const [firstContext] = this.#contexts.values();
+
+    try {
+      if (firstContext !== undefined)
+        await this.shared.system.setUp?.(addresses, signal, firstContext, this.shared.functions);
+      await this.clients?.setUp(signal);
+    } catch (error) {
+      if (error instanceof ClusterError) throw error;
+      throw new SystemFailed(`the set-up of the system failed: ${messageOf(error)}`);
+    }
+  }
+
   async readLogs(): Promise<void> {
     await Promise.all([...this.#watches.values()].map(({ log }) => log.catchUp().then(() => log.reportPanic())));
     for (const { assertions } of this.#watches.values()) assertions.read(true);
   }
 
   async teardown(): Promise<TeardownReport> {
-    const began = performance.now();
+    const beganMs = performance.now();
     const wasRunning = this.stage === "running";
     this.stage = "torn-down";
+
     await Promise.all([...this.#watches.values()].map((watch) => watch.close()));
     if (wasRunning) await this.versions.close();
     await this.clients?.close();
     const leftBehind = await this.interceptors.closeAfter(() => this.remove(wasRunning));
     for (const { log, assertions } of this.#watches.values()) await log.stop().finally(assertions.close);
-    return { teardownMs: performance.now() - began, leftBehind };
+    return { teardownMs: performance.now() - beganMs, leftBehind };
   }
 
   async status(node: NodeName, signal: AbortSignal): Promise<NodeStatus> {
@@ -153,6 +170,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     return this.toJudge(status);
   }
 
+  /** Removes what the status says about the replicated log if Minos has corrupted the node's files. */
   protected toJudge(status: NodeStatus): NodeStatus {
     return this.damaged.get(status.node) === "corrupt" ? withoutLog(status) : status;
   }
@@ -162,7 +180,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   abstract readonly processes: Processes;
-  /** What the `processes` of all real clusters have. */
+  /** The operations on processes that all real clusters share. A subclass builds its `processes` from them. */
   protected readonly realProcesses: Processes = {
     start: async (node) => {
       this.#assertRunning();
@@ -177,7 +195,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       await this.member(node).resume();
     },
     observe: async (node) => this.member(node).observe(),
-    pids: async (node, how = "known") => this.member(node).pids(how),
+    pids: async (node, lookup = "known") => this.member(node).pids(lookup),
   };
 
   readonly links: Links = {
@@ -208,19 +226,19 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   readonly disks: Disks = {
     wipe: async (node, isReplaced = false) => {
-      await (await this.#stopped(node)).wipe();
+      await (await this.#stoppedNode(node)).wipe();
       // A node that may not rejoin is allowed to exit when it notices the wipe.
       if (!isReplaced && !this.shared.system.wipedNodeMayRejoin) this.markDamaged(node, "wiped");
     },
     dataFiles: () => this.shared.system.dataFiles,
     read: async (node, isWanted) => {
       const files = this.#configurations.get(node) ?? [];
-      return (await this.#stopped(node)).readDisk((path) => isWanted(path) && !isRewritten(path, files));
+      return (await this.#stoppedNode(node)).readDisk((path) => isWanted(path) && !isRewritten(path, files));
     },
     breakSector: async () => this.assertCapable("latent-error"),
     overwrite: async (node, damage) => {
       this.assertCapable("damage-file");
-      const member = await this.#stopped(node);
+      const member = await this.#stoppedNode(node);
       // Mark the node first, because a failed write may leave damage too.
       this.markDamaged(node, "corrupt");
       await member.writeDamage(damage);
@@ -228,10 +246,10 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   };
 
   readonly power: Power = {
-    cut: async (node, how) => {
+    cut: async (node, cut) => {
       this.assertCapable("power-cut");
       const user = { end: () => this.#kill(node), observe: () => this.member(node).observe() };
-      return made(this.loopDisks.get(node), "disks that can lose power").cutPower(user, how);
+      return made(this.loopDisks.get(node), "disks that can lose power").cutPower(user, cut);
     },
     cuts: async (node) => this.loopDisks.get(node)?.cuts() ?? [],
   };
@@ -247,7 +265,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     };
   }
 
-  /** Each node asks before each of its starts, so the answer may change during a run. */
+  /** How to start a node. A node asks before each start, because upgrades and changes of members alter the answer. */
   protected launchOf(node: NodeName, addresses: Addresses, dataDirectory: string, step = this.versions.stepOf(node)) {
     const { system, nodes, replication, runId: clusterId, plan } = this.shared;
     const joined = this.shared.prepare?.includes("change-members") === true ? this.members.joinedOf(node) : undefined;
@@ -264,7 +282,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     return join(resolve(this.shared.directory), "nodes", node);
   }
 
-  /** Watches a node for evidence about its ends and for its assertions, from the first call on. */
+  /** The watch of a node (see node-watch.ts). The first call creates and starts it. */
   protected watchOf(node: NodeName): NodeWatch {
     const directory = this.directoryOf(node);
     const { crashPatterns } = this.shared.system;
@@ -275,7 +293,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     return watch;
   }
 
-  /** What the user has declared about the ends of a node. */
+  /** Whether the system declares that this node may exit by design. */
   protected designOf(node: NodeName): Evidence {
     const { mayExit = false } = this.shared.system;
     return { mayExit: typeof mayExit === "boolean" ? mayExit : mayExit.includes(node) };
@@ -285,11 +303,13 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     await Promise.all([...this.loopDisks.values()].map((disk) => disk.close()));
   }
 
+  /** Records that Minos has damaged the node's disk. The node may then refuse to run, which is no crash. */
   protected markDamaged(node: NodeName, state: DiskState): void {
     this.damaged.set(node, state);
     this.exits.expectExit(node, { ...exitOnDamage(state), until: () => !this.damaged.has(node) });
   }
 
+  /** Judges an event, for example whether an exit was expected, and publishes the result. */
   protected emit(event: ClusterEvent): void {
     if (event.type === "exited" || event.type === "panic") this.interceptors.of(event.node)?.inspect(event);
     for (const judged of this.exits.judge(event)) this.publish(judged);
@@ -304,6 +324,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     assertCapable(this, this.shared.system, ...names);
   }
 
+  /** The process or container of a node. Throws ClusterError if there is none. */
   protected member(node: NodeName): Node {
     const found = this.realNodes.get(node);
     if (found !== undefined) return found;
@@ -317,13 +338,14 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     try {
       await this.member(node).end("SIGKILL");
     } catch (error) {
-      if (this.interceptors.of(node) === undefined || (await this.member(node).observe()).state !== "exited")
-        throw error;
+      if (this.interceptors.of(node) === undefined) throw error;
+      const { state } = await this.member(node).observe();
+      if (state !== "exited") throw error;
     }
   }
 
-  /** While a node runs, only it may touch its disk. */
-  async #stopped(node: NodeName): Promise<Node> {
+  /** Returns a node whose files Minos is about to use. Throws if it runs, because only the node may touch them then. */
+  async #stoppedNode(node: NodeName): Promise<Node> {
     const member = this.member(node);
     const { state } = await member.observe();
     if (state === "running" || state === "paused") throw new ClusterError(`${node} must be stopped for that`);
@@ -344,19 +366,21 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     }
   }
 
-  async #waitForNode(member: Node, until: AbortSignal): Promise<void> {
+  async #waitForNode(member: Node, signal: AbortSignal): Promise<void> {
     const { node } = member;
     const hint = `its log is ${member.log.path}`;
     const readiness = new Readiness();
+
     for (;;) {
-      const asked = withLimit(until, this.readyAnswerMs, (limited) => this.status(node, limited));
-      if (await readiness.isReady(asked, until)) return;
+      const answer = withLimit(signal, this.readyAnswerMs, (limited) => this.status(node, limited));
+      if (await readiness.isReady(answer, signal)) return;
+
       const { state } = await member.observe();
       if (state === "exited") {
-        const how = await member.ending();
-        throw new SystemFailed(`${node} ended while it booted (${how})`, hint, await member.log.tail());
+        const ending = await member.ending();
+        throw new SystemFailed(`${node} ended while it booted (${ending})`, hint, await member.log.tail());
       }
-      if (until.aborted)
+      if (signal.aborted)
         throw readiness.error(node, this.shared.system.timing.bootTimeoutMs, hint, await member.log.tail());
       await new Promise((resolve) => setTimeout(resolve, readyPollMs));
     }
@@ -371,6 +395,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     if (this.stage !== "running") throw new ClusterError("the cluster is not running");
   }
 
+  /** The proxies between the nodes. Throws before the boot. */
   protected mesh(): Proxies {
     return made(this.proxies, "proxies");
   }

@@ -8,9 +8,12 @@ import type { DiskFile } from "../system.js";
 export interface RealNode {
   readonly node: NodeName;
   readonly log: { readonly path: string; tail(): Promise<readonly string[]> };
-  /** Its processes, as this machine's kernel knows them. Empty if they run on another. */
-  pids(how: "known" | "search"): Promise<readonly number[]>;
-  /** Paths on this machine that lead to the disks on which it writes, except one that a fault may fill. */
+  /**
+   * The node's processes, as this machine's kernel numbers them; none if they run on another machine. `known` is cheap
+   * and may miss some, and `search` looks for all of them.
+   */
+  pids(lookup: "known" | "search"): Promise<readonly number[]>;
+  /** A path on this machine for each disk on which the node writes. A disk that a fault may fill is left out. */
   diskPaths(): readonly string[];
   start(): Promise<void>;
   /** Sends a signal that asks the node to end. */
@@ -18,7 +21,7 @@ export interface RealNode {
   pause(): Promise<void>;
   resume(): void | Promise<void>;
   observe(): ProcessObservation | Promise<ProcessObservation>;
-  /** Ends the node's own faults and makes it run, from any state. */
+  /** Ends the faults of this node, and starts or resumes it if it does not run. */
   restore(): Promise<void>;
   /** Empties the disk of a stopped node. */
   wipe(): Promise<void>;
@@ -26,16 +29,16 @@ export interface RealNode {
   readDisk(isWanted?: (path: string) => boolean): Promise<readonly DiskFile[]>;
   /** Damages, removes or restores a file of a stopped node. Only a read shows that a removal has worked. */
   writeDamage(damage: DamagedFile): Promise<void>;
-  /** Describes the node's last exit. */
+  /** Describes the node's last exit in words, for an error message. */
   ending(): Promise<string>;
 }
 
-/** The proxies that a change had to recreate, and why. They have lost the bytes that they held. */
+/** The proxies that had to be recreated to change a link, and why. A recreated proxy has lost the bytes that it held. */
 export interface Recreated {
   readonly recreated: readonly { readonly proxy: string; readonly reason: string }[];
 }
 
-/** The proxies between the nodes. */
+/** The proxies between the nodes. The methods carry out those of `Links` in cluster/parts.ts, which describes them. */
 export interface LinkProxies {
   cut(links: readonly DirectedLink[], mode: CutMode): Promise<Recreated>;
   heal(links: readonly DirectedLink[]): Promise<Recreated>;

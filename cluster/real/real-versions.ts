@@ -1,4 +1,8 @@
-// Knows which version each real node is to run, and which versions it was seen to run.
+// Carries out rolling upgrades on real nodes.
+//
+// An upgrade (`--upgrade-to`) has one step for each new version. A fault stops a node and calls `replace`, which assigns
+// the step to the node and starts it again. Minos does not trust that this worked: it asks the node which version it
+// runs. A step is complete when all nodes have reported its version, and the system's `completeUpgrade` has agreed.
 import type { Checker } from "../../checker/index.js";
 import { messageOf, allOrFirstError, unlessAborted, withLimit, UsageError } from "../../common/index.js";
 import { made, SystemFailed, type Cluster, type ClusterEvent, type ClusterOptions } from "../cluster.js";
@@ -8,16 +12,17 @@ import { resultOfUpgrade } from "../upgrades/result.js";
 
 const answerWithinMs = 5_000;
 
-const limited = <T>(ask: (signal: AbortSignal) => Promise<T>): Promise<T> =>
+const withTimeLimit = <T>(ask: (signal: AbortSignal) => Promise<T>): Promise<T> =>
   withLimit(new AbortController().signal, answerWithinMs, (signal) => unlessAborted(signal, ask(signal)));
 
 export class RealVersions implements Versions {
   readonly checker: Checker | undefined;
   steps: readonly UpgradeStep[] = [];
-  readonly #given = new Map<NodeName, UpgradeStep>();
-  readonly #seen = new Map<NodeName, readonly string[]>();
-  /** How many of the steps are complete. */
-  #completed = 0;
+  /** The step that each upgraded node is meant to run. */
+  readonly #assignedSteps = new Map<NodeName, UpgradeStep>();
+  /** The versions that each node has reported, in order and without immediate repetitions. */
+  readonly #observedVersions = new Map<NodeName, readonly string[]>();
+  #completedSteps = 0;
 
   constructor(
     protected readonly cluster: Pick<Cluster, "nodes" | "adminAddress" | "processes">,
@@ -25,19 +30,20 @@ export class RealVersions implements Versions {
     private readonly emit: (event: ClusterEvent) => void,
   ) {
     const check = () =>
-      resultOfUpgrade({ steps: this.steps, completed: this.#completed, given: this.#given, seen: this.#seen });
+      resultOfUpgrade({ steps: this.steps, completed: this.#completedSteps, given: this.#assignedSteps, seen: this.#observedVersions });
     if (options.plan?.upgrade_to !== undefined) this.checker = { name: "upgrade", check };
   }
 
-  /** Call it before the nodes start. Rejects with UsageError. */
+  /** Loads the steps of the upgrade. Call this before the nodes start. Rejects with UsageError. */
   async open(): Promise<void> {
     this.steps = await upgradeStepsOf(this.options.system, this.options.plan?.upgrade_to);
   }
 
-  /** Reads the first versions. A node that names the new one already could confirm no upgrade. */
+  /** Reads the versions after the boot. Rejects if a node reports the new one, since no upgrade would then show. */
   async booted(): Promise<void> {
     const [first] = this.steps;
     if (first === undefined) return;
+
     for (const node of this.cluster.nodes) {
       const version = await this.observe(node).catch((error: unknown) => {
         throw new SystemFailed(`${node} does not say which version it runs: ${messageOf(error)}`);
@@ -49,24 +55,25 @@ export class RealVersions implements Versions {
 
   /** Reads the last versions, because a later restart may have brought an old one back. */
   async close(): Promise<void> {
-    await Promise.allSettled([...this.#given.keys()].map((node) => this.observe(node)));
+    await Promise.allSettled([...this.#assignedSteps.keys()].map((node) => this.observe(node)));
   }
 
-  /** Undefined while the node has its first version. */
+  /** The step that is assigned to the node. Undefined while it has its original version. */
   stepOf(node: NodeName): UpgradeStep | undefined {
-    return this.#given.get(node);
+    return this.#assignedSteps.get(node);
   }
 
   whyNotNext(node: NodeName, version: string): string | null {
-    const due = this.steps[this.#completed]?.version;
+    const dueVersion = this.steps[this.#completedSteps]?.version;
     if (this.stepOf(node)?.version === version) return `${node} has ${version} already`;
-    if (due === undefined) return "all steps of the upgrade are complete";
-    return due === version ? null : `the step to ${due} is not complete`;
+    if (dueVersion === undefined) return "all steps of the upgrade are complete";
+    return dueVersion === version ? null : `the step to ${dueVersion} is not complete`;
   }
 
   async replace(node: NodeName, version: string): Promise<void> {
-    const step = this.steps.find((one) => one.version === version);
-    this.#given.set(node, made(step, `the version ${version}`));
+    const step = this.steps.find((candidate) => candidate.version === version);
+    this.#assignedSteps.set(node, made(step, `the version ${version}`));
+
     try {
       await this.start(node, version);
     } catch (error) {
@@ -77,27 +84,30 @@ export class RealVersions implements Versions {
   }
 
   async observe(node: NodeName): Promise<string> {
-    const version = await limited((signal) => this.read(node, signal));
-    const seen = this.#seen.get(node) ?? [];
-    if (seen.at(-1) !== version) this.#seen.set(node, [...seen, version]);
+    const version = await withTimeLimit((signal) => this.read(node, signal));
+    const seen = this.#observedVersions.get(node) ?? [];
+    if (seen.at(-1) !== version) this.#observedVersions.set(node, [...seen, version]);
     return version;
   }
 
   async complete(): Promise<boolean> {
     const { nodes } = this.cluster;
     const { system } = this.options;
-    const at = this.#completed;
-    if (nodes.some((node) => this.#seen.get(node)?.at(-1) !== this.steps[at]?.version)) return true;
+    const stepIndex = this.#completedSteps;
+    if (nodes.some((node) => this.#observedVersions.get(node)?.at(-1) !== this.steps[stepIndex]?.version)) return true;
+
     const isDone = (node: NodeName) =>
-      limited(async (signal) =>
+      withTimeLimit(async (signal) =>
         system.completeUpgrade === undefined ? true : system.completeUpgrade(this.cluster.adminAddress(node), signal),
       );
-    if (!(await allOrFirstError(nodes.map(isDone))).every(Boolean)) return false;
-    this.#completed = at + 1;
+    const answers = await allOrFirstError(nodes.map(isDone));
+    if (!answers.every(Boolean)) return false;
+
+    this.#completedSteps = stepIndex + 1;
     return true;
   }
 
-  /** The node asks for its launch, which is that of its step. */
+  /** Starts a node in its new version. A plain start is enough here, because each start looks up `stepOf`. */
   protected start(node: NodeName, _version: string): Promise<void> {
     return this.cluster.processes.start(node);
   }

@@ -1,4 +1,5 @@
-// Polls the status of every node, and writes it to `nodes/<n>/status.jsonl`.
+// Polls the status of every node, and writes the samples to `nodes/<n>/status.jsonl`. Faults use them to find the
+// leader, and checkers and reports use them afterwards. `LeaderWatch` derives the changes of leaders from the samples.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf, withLimit } from "../../common/index.js";
@@ -15,7 +16,7 @@ export interface StatusSample {
   /** Null when the node did not answer; then `error` says why. */
   readonly status: NodeStatus | null;
   readonly error: string | null;
-  /** The incarnation of the process that answered; null or absent if unknown. */
+  /** Identifies the process that answered, and changes with each restart (its incarnation). Null or absent if unknown. */
   readonly process?: string | null;
   readonly cpu_time_ms: number | null;
   readonly resident_bytes: number | null;
@@ -25,7 +26,7 @@ export interface LeaderChange {
   readonly timeNs: number;
   readonly group: number;
   readonly leader: NodeName;
-  /** Absent if the nodes report no ballot. */
+  /** The leader's term or epoch. Absent if the nodes report none. */
   readonly ballot?: string | undefined;
   readonly previous: Omit<LeaderChange, "timeNs" | "group" | "previous"> | null;
 }
@@ -34,11 +35,11 @@ export interface StatusSamplerOptions {
   readonly cluster: Cluster;
   /** The run's directory. */
   readonly directory: string;
-  /** Asked before each pause. */
+  /** The interval between two rounds of polls. It is asked for again in each round, so it may change. */
   readonly everyMs: () => number;
   /** Ends the sampling. */
   readonly signal: AbortSignal;
-  /** The run's clock; safe integers. */
+  /** The time on the run's clock, in whole nanoseconds. */
   readonly nowNs: () => number;
   readonly onSample?: (sample: StatusSample) => void;
   /** Called once per node if its file cannot be written. Sampling continues. */
@@ -51,25 +52,33 @@ const answerTimeoutMs = 1_000;
 /** Resolves when sampling has ended and all lines are written. Never rejects. */
 export async function sampleStatus(options: StatusSamplerOptions): Promise<void> {
   const files = options.cluster.nodes.map((node) => ({ node, file: openFile(node, options) }));
-  const nextRound = roundsOf(options);
+  const nextRound = createRoundTimer(options);
   await Promise.all(files.map(({ node, file }) => sampleNode(node, file, nextRound, options)));
 }
 
-/** All nodes that have answered wait for the same round, because waking up costs more than asking. */
-function roundsOf({ everyMs, signal }: StatusSamplerOptions): () => Promise<void> {
+/**
+ * Returns a function that waits for the next round of polls. All nodes share one timer, because waking the process
+ * costs more than a request.
+ */
+function createRoundTimer({ everyMs, signal }: StatusSamplerOptions): () => Promise<void> {
   let next: Promise<void> | null = null;
-  let begin = (): void => undefined;
+  let beginRound = (): void => undefined;
   let beganMs = performance.now();
-  signal.addEventListener("abort", () => begin(), { once: true });
-  return () =>
-    (next ??= new Promise((resolve) => {
-      const timer = setTimeout(() => begin(), Math.max(0, Math.ceil(beganMs + everyMs() - performance.now())));
-      begin = () => {
+  signal.addEventListener("abort", () => beginRound(), { once: true });
+
+  return () => {
+    next ??= new Promise((resolve) => {
+      const waitMs = Math.max(0, Math.ceil(beganMs + everyMs() - performance.now()));
+      const timer = setTimeout(() => beginRound(), waitMs);
+      beginRound = () => {
         clearTimeout(timer);
-        [next, beganMs] = [null, performance.now()];
+        next = null;
+        beganMs = performance.now();
         resolve();
       };
-    }));
+    });
+    return next;
+  };
 }
 
 async function sampleNode(
@@ -79,13 +88,16 @@ async function sampleNode(
   options: StatusSamplerOptions,
 ): Promise<void> {
   const { signal } = options;
-  let before: string | null = null;
+  let previousIncarnation: string | null = null;
+
   while (!signal.aborted) {
-    const { observed, ...taken } = await takeSample(node, options);
+    const { observed, ...measured } = await takeSample(node, options);
     if (signal.aborted) break;
+
     // We know which process answered only if we saw the same one before and after.
-    const sample: StatusSample = { ...taken, process: before === observed ? observed : null };
-    before = observed;
+    const sample: StatusSample = { ...measured, process: previousIncarnation === observed ? observed : null };
+    previousIncarnation = observed;
+
     file.append(Buffer.from(`${JSON.stringify(sample)}\n`));
     options.onSample?.(sample);
     if (!signal.aborted) await nextRound();
@@ -97,11 +109,12 @@ function openFile(node: NodeName, { directory, onTrouble }: StatusSamplerOptions
   const folder = join(directory, "nodes", node);
   mkdirSync(folder, { recursive: true });
   const file = new LimitedFile(join(folder, "status.jsonl"), (reason) => onTrouble?.(`status of ${node}: ${reason}`));
-  // A node that is never asked has the file too.
+  // Create the file now, so that it exists even if the node is never asked.
   file.append(Buffer.alloc(0));
   return file;
 }
 
+/** Asks a node for its status. `observed` is the incarnation of its process just after the answer, if that is known. */
 async function takeSample(
   node: NodeName,
   options: StatusSamplerOptions,
@@ -111,13 +124,16 @@ async function takeSample(
     (status) => ({ status, error: null }),
     (error: unknown) => ({ status: null, error: masked(messageOf(error)) }),
   );
-  // Observing may be slow. With a later time, the status would show a replica that lags.
+
+  // Take the time before observing the process, which may be slow. A later time would make the replica seem to lag.
   const answeredNs = nowNs();
-  // CPU time and memory cost little on a local cluster.
-  const observeProcesses = cluster.processes.isCheapToObserve === true || leadsUncounted(answer.status);
+
+  // Where observing is costly, it is done only if nothing else would reveal the restart of a leader.
+  const observeProcesses = cluster.processes.isCheapToObserve === true || isLeaderWithoutIncarnation(answer.status);
   const process = observeProcesses ? await cluster.processes.observe(node).catch(() => null) : null;
+
   return {
-    // The clock starts again when the load begins.
+    // The run's clock is reset to zero when the load begins, which may have happened meanwhile.
     time_ns: Math.min(answeredNs, nowNs()),
     node,
     ...answer,
@@ -128,15 +144,15 @@ async function takeSample(
 }
 
 /** Whether the node leads but reports no incarnation. Only its process then shows a restart. */
-const leadsUncounted = (status: NodeStatus | null): boolean =>
+const isLeaderWithoutIncarnation = (status: NodeStatus | null): boolean =>
   status !== null && status.incarnation === undefined && status.groups.some(({ leads }) => leads === true);
 
 /** A group as one node sees it. */
 type View = { readonly node: NodeName; readonly view: GroupStatus };
 
-/** Tracks each group's leader by majority, because a deposed leader may not know its state. */
+/** Tracks the leader of each group. It trusts only a majority, because a deposed leader may think that it still leads. */
 export class LeaderWatch {
-  readonly #believed = new Map<number, NonNullable<LeaderChange["previous"]>>();
+  readonly #leaders = new Map<number, NonNullable<LeaderChange["previous"]>>();
 
   constructor(private readonly onChange: (change: LeaderChange) => void) {}
 
@@ -145,25 +161,27 @@ export class LeaderWatch {
     for (const { node, status } of latest.values())
       for (const view of status?.groups ?? [])
         views.set(view.group, [...(views.get(view.group) ?? []), { node, view }]);
-    for (const [group, all] of views) this.#judge(timeNs, group, all);
+
+    for (const [group, groupViews] of views) this.#countVotes(timeNs, group, groupViews);
   }
 
-  #judge(timeNs: number, group: number, views: readonly View[]): void {
+  #countVotes(timeNs: number, group: number, views: readonly View[]): void {
     const votes = new Map<string, number>();
     for (const { node, view } of views) {
       const { leader = null, ballot, members } = view;
       if (leader === null || !members.includes(node)) continue;
+
       const key = JSON.stringify([leader, ballot]);
       const count = (votes.get(key) ?? 0) + 1;
       votes.set(key, count);
-      if (count * 2 > members.length) return this.#believe(timeNs, group, leader, ballot);
+      if (count * 2 > members.length) return this.#recordLeader(timeNs, group, leader, ballot);
     }
   }
 
-  #believe(timeNs: number, group: number, leader: NodeName, ballot: string | undefined): void {
-    const previous = this.#believed.get(group) ?? null;
+  #recordLeader(timeNs: number, group: number, leader: NodeName, ballot: string | undefined): void {
+    const previous = this.#leaders.get(group) ?? null;
     if (previous?.leader === leader && previous.ballot === ballot) return;
-    this.#believed.set(group, { leader, ballot });
+    this.#leaders.set(group, { leader, ballot });
     this.onChange({ timeNs, group, leader, ballot, previous });
   }
 }

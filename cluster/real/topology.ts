@@ -1,4 +1,8 @@
-// The ports and programs of a node, in the form that all real clusters need.
+// Works out the addresses and the command with which a real node starts.
+//
+// A system names its ports: `client`, `admin` (for status requests), `peer`, and any others, which peers dial too. A
+// cluster maps them to actual addresses, so that the traffic between nodes passes its proxies. `nodeContext` presents
+// these addresses to the system's `launch`.
 import { ClusterError } from "../cluster.js";
 import type { Address, NodeName } from "../names.js";
 import type { Plan } from "../plan.js";
@@ -6,6 +10,7 @@ import type { NodeContext, Ports } from "../launch.js";
 import type { System } from "../system.js";
 import { thresholdsIn } from "../thresholds.js";
 
+/** Whether all nodes dial a peer at the same address. The alternative is one address for each pair of nodes. */
 export const sharesAddresses = ({ peerAddressing }: System): boolean => peerAddressing !== "per-observer";
 
 /** The distinct numbers of the ports that peers dial. `peer` comes first. */
@@ -19,20 +24,24 @@ export const mixesTraffic = (ports: Ports): boolean =>
 
 /** The addresses of a cluster. `port` is a number of the system's `ports`. */
 export interface Addresses {
+  /** Where the node itself listens. */
   listen(node: NodeName, port: number): Address;
-  /** What `from` dials to reach `to`, which may be itself. */
+  /** The address that node `from` dials to reach node `to`. Both may be the same node. */
   dial(from: NodeName, to: NodeName, port: number): Address;
 }
 
-type Settings = Pick<NodeContext, "node" | "nodes" | "dataDirectory" | "replication" | "clusterId" | "joined">;
+type NodeSettings = Pick<NodeContext, "node" | "nodes" | "dataDirectory" | "replication" | "clusterId" | "joined">;
 
-export function nodeContext(system: System, addresses: Addresses, settings: Settings, plan?: Plan): NodeContext {
+/** Builds what a system's `launch` gets to know about one node. */
+export function nodeContext(system: System, addresses: Addresses, settings: NodeSettings, plan?: Plan): NodeContext {
   const { node, nodes } = settings;
+
   const numberOf = (name: string): number => {
     const port = system.ports[name];
     if (port === undefined) throw new ClusterError(`${system.name} has no port "${name}"`, "add it to `ports`");
     return port;
   };
+
   const listenOn = (name: string): Address => addresses.listen(node, numberOf(name));
   const addressOf = (to: NodeName, name = "peer"): Address => {
     if (!peerPortsOf(system.ports).includes(numberOf(name)))
@@ -42,6 +51,7 @@ export function nodeContext(system: System, addresses: Addresses, settings: Sett
       );
     return addresses.dial(node, to, numberOf(name));
   };
+
   return {
     ...settings,
     thresholds: thresholdsIn(plan?.thresholds),
@@ -56,14 +66,15 @@ export function nodeContext(system: System, addresses: Addresses, settings: Sett
 export const quotedForShell = (arg: string): string => `'${arg.replaceAll("'", "'\\''")}'`;
 
 /**
- * One command that starts the companions and then becomes the main program.
- * A companion that ends kills the main program. The cluster must kill what outlives that one.
+ * Builds one command that starts the companions (helper programs of a node) in the background, and then executes the
+ * main program. When a companion ends, it kills the main program. The cluster must kill the companions that are left.
  */
 export function withCompanions(main: readonly string[], companions: readonly (readonly string[])[]): readonly string[] {
   if (companions.length === 0) return main;
-  const starts = companions.map(
-    (args, index) =>
-      `(${args.map(quotedForShell).join(" ")}; echo "minos: companion ${index + 1} ended with code $?"; kill -KILL $$) &`,
-  );
+
+  const starts = companions.map((args, index) => {
+    const command = args.map(quotedForShell).join(" ");
+    return `(${command}; echo "minos: companion ${index + 1} ended with code $?"; kill -KILL $$) &`;
+  });
   return ["/bin/sh", "-c", `${starts.join(" ")} exec "$@"`, "sh", ...main];
 }

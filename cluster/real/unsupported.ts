@@ -1,4 +1,5 @@
-// What no real cluster can do or be made of. It depends on the machine, and on what the system declares.
+// Says which abilities a cluster of real nodes lacks, and why, so that a run can refuse a fault before it starts. That
+// depends on the machine, and on what the system declares. Each backend adds reasons of its own.
 import { capabilityNames, needsLinks, type UnsupportedReasons } from "../capabilities.js";
 import { ClusterError, type ClusterOptions } from "../cluster.js";
 import { unsupportedByInterceptors } from "./interceptor/program.js";
@@ -9,24 +10,25 @@ import { mixesTraffic } from "./topology.js";
 export const kernelCountsOnly =
   "the kernel's counters of Toxiproxy's sockets do not distinguish lost bytes from late ones";
 
-/** `isBuiltin`: whether the built-in proxy carries the links, and not a real Toxiproxy. */
+/** `isBuiltin` says whether Minos' built-in proxy carries the links, and not a real Toxiproxy. */
 export function unsupportedOnRealNodes({ system }: RealClusterOptions, isBuiltin: boolean): UnsupportedReasons {
   const { name } = system;
-  const unless = (isAble: boolean | undefined, reason: string) => (isAble === true ? null : reason);
-  const links = unless(
+  const reasonUnless = (isSupported: boolean | undefined, reason: string) => (isSupported === true ? null : reason);
+  const whyNoLinkFaults = reasonUnless(
     isBuiltin || !mixesTraffic(system.ports),
     `clients and peers of ${name} use one port, and only the built-in proxy counts them apart`,
   );
+
   return {
-    ...Object.fromEntries(capabilityNames.filter(needsLinks).map((ability) => [ability, links])),
-    "wipe-disk": unless(
+    ...Object.fromEntries(capabilityNames.filter(needsLinks).map((ability) => [ability, whyNoLinkFaults])),
+    "wipe-disk": reasonUnless(
       system.wipedNodeMayRejoin || system.rejectsWipedNodes,
       `a node of ${name} may not come back with an empty disk, and nothing says that it is refused then`,
     ),
     ...unsupportedByInterceptors(),
     "latent-error": "only the simulation has sectors that cannot be read",
     "simulated-disk": "only a simulated disk has this fault; real nodes take disk-full, disk-slow and crash-point",
-    upgrade: unless(
+    upgrade: reasonUnless(
       system.runningVersion !== undefined,
       `${name} does not say which version a node runs (runningVersion)`,
     ),
@@ -39,6 +41,7 @@ export function assertValidOptions({ system, nodes, replication, runId }: Cluste
   if (!/^[a-z0-9-]{1,100}$/.test(runId))
     throw new ClusterError(`invalid run id "${runId}": use lower-case letters, digits and "-"`);
   if (new Set(nodes).size !== nodes.length) throw new ClusterError("two nodes have the same name");
+
   const problem = system.refuses(nodes.length, replication);
   if (problem !== null) throw new ClusterError(problem);
 }

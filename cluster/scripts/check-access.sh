@@ -1,5 +1,18 @@
 #!/bin/sh
-# Fails unless this user may write to the folder $1, and read the files that follow it.
-[ -w "$1" ] || { echo "user $(id -u) cannot reach $1"; exit 1; }
+# check-access.sh FOLDER FILE...
+# Runs as the user of a local node before the node starts, so that a missing permission gets a clear message.
+# Fails unless this user may write to FOLDER and read each FILE.
+folder=$1
 shift
-for file; do [ -r "$file" ] || { echo "user $(id -u) may not read $file"; exit 1; }; done
+
+if [ ! -w "$folder" ]; then
+  echo "user $(id -u) cannot reach $folder"
+  exit 1
+fi
+
+for file; do
+  if [ ! -r "$file" ]; then
+    echo "user $(id -u) may not read $file"
+    exit 1
+  fi
+done

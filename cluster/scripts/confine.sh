@@ -1,19 +1,34 @@
 #!/bin/sh -e
 # confine.sh DIRECTORY USER [STEP FROM TO]... -- COMMAND...
-# Prepares the files that a node sees, and then becomes its command. USER may be empty.
-# The steps come from cluster/local/view.ts, and need a mount namespace of their own.
+# Prepares the files that a local node sees, and then executes its command in DIRECTORY. If USER is not empty, the
+# node's data is given to that user.
+#
+# The steps come from cluster/local/view.ts. They change mounts, so they need a mount namespace of their own.
+#
+#   cover MODE FOLDER    hides the content of FOLDER under an empty tmpfs with this mode
+#   link TARGET PATH     creates a symbolic link
+#   file FROM TO         makes the file FROM visible at TO
+#   folder FROM TO       makes the folder FROM visible at TO
+#
+# The arguments stay in $1 and $2, because a named variable could overwrite one in the environment of the node.
 
-# Minos writes files before each start.
-[ -z "$2" ] || chown -hR "$2:$2" "$1/data/."
-[ -z "$2" ] || [ ! -d "$1/assertions" ] || chown -h "$2:$2" "$1/assertions"
+# Minos writes files into the data directory before each start, so the owner is set each time.
+if [ -n "$2" ]; then
+  chown -hR "$2:$2" "$1/data/."
+  [ ! -d "$1/assertions" ] || chown -h "$2:$2" "$1/assertions"
+fi
+
+# The steps, if there are any, run in a subshell, which keeps their changes of umask and directory from the node.
 [ "$3" = -- ] || (
   shift 2
   umask 022
-  # A new namespace copies all mounts. These copies would hold the disks of runs on docker.
+
+  # A new namespace has copies of all mounts. Copies of the disks of runs on Docker would keep those disks busy.
   # shellcheck disable=SC2013 # The kernel escapes the spaces in this table.
   for disk in $(grep -o '[^ ]*/volumes/minos-[^ ]*-disk/_data' /proc/self/mounts); do
     umount -nl "$disk" 2>/dev/null || :
   done
+
   while [ "$1" != -- ]; do
     case $1 in
       cover)
@@ -38,6 +53,8 @@
     shift 3
   done
 )
+
+# Skip the arguments up to the command.
 cd "$1"
 shift 2
 while [ "$1" != -- ]; do shift 3; done

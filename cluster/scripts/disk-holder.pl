@@ -1,168 +1,341 @@
-# Holds one node's disk: ext4 in a loop-mounted file. It is Perl, because Node.js cannot call ioctl.
-# It uses no module, so Debian's `perl-base` is enough. unsynced-data.pl, unsynced-names.pl and failed-sync.pl
-# are parts of it.
+# Holds one node's disk, and cuts its power on request. cluster/real/loop-disk.ts is the other side.
 #
-# It must run in a mount namespace of its own. The image has no name, and the loop device clears
-# itself. So the kernel removes all three when their last process ends.
+# The disk is ext4 in an image file, mounted through a loop device. A power cut shuts the file system down without
+# flushing anything, and mounts it again. What the node has not synced is then gone, as after a real loss of power.
+#
+# The arguments are FOLDER DEVICE_NAME DISK_BYTES. Each line of input is a request, and is answered with a line
+# "ok RESULT" or "error REASON":
+#
+#   create              makes the disk, and mounts it on FOLDER
+#   check               fails unless the disk is mounted
+#   flush, empty        syncs all files, or removes them
+#   hang, thaw          freezes the file system, so that writes block, or ends that
+#   watch-names         begins to note which names of files are not synced (unsynced-names.pl)
+#   cut FATE SEED       cuts the power. FATE says what becomes of unsynced data (unsynced-data.pl)
+#   cuts                describes the cuts so far
+#   lose DEVICE INODE   drops the unsynced data of one file (failed-sync.pl)
+#
+# The three scripts named above are put before this one, and all four run as one program. It is Perl, because Node.js
+# cannot call ioctl, and uses no module, so Debian's `perl-base` is enough.
+#
+# The program must run in a mount namespace of its own. The image has no name, and the loop device clears itself. So the
+# kernel removes the mount, the device and the image when their last process ends, even after a kill.
 my ($folder, $device_name, $disk_bytes) = @ARGV;
-my ($LOOP_CTL_GET_FREE, $LOOP_CONFIGURE, $LO_FLAGS_AUTOCLEAR) = (0x4C82, 0x4C0A, 4);
-my ($FIFREEZE, $FITHAW, $EXT4_IOC_SHUTDOWN) = (0xC0045877, 0xC0045878, 0x8004587D);
-my ($FLUSH_ALL, $FLUSH_NOTHING, $O_RDWR, $O_CREAT, $O_EXCL) = (0, 2, 2, 0100, 0200);
-my ($loop, $image, $device, $frozen, @cuts, @watched);
-# A file without a name beside the image, and the time up to which all files are on the disk.
-my ($scratch, $synced_at);
+
+# Constants of Linux, from loop(4), linux/fs.h, linux/ext4.h, open(2) and errno(3).
+my $LOOP_CTL_GET_FREE = 0x4C82;
+my $LOOP_CONFIGURE = 0x4C0A;
+my $LO_FLAGS_AUTOCLEAR = 4;
+my $FIFREEZE = 0xC0045877;
+my $FITHAW = 0xC0045878;
+my $EXT4_IOC_SHUTDOWN = 0x8004587D;
+my $FLUSH_ALL = 0;
+my $FLUSH_NOTHING = 2;
+my $O_RDWR = 2;
+my $O_CREAT = 0100;
+my $O_EXCL = 0200;
+my $ENOENT = 2;
+
+# Positions in the list that `stat` returns.
+my $STAT_DEVICE = 0;
+my $STAT_SPECIAL_DEVICE = 6;
+my $STAT_ACCESS_TIME = 8;
+my $STAT_CHANGE_TIME = 10;
+
+my $MAX_WATCHED_FILES = 100;
+my $MAX_LISTED_CHANGES = 20;
+
+# Handles of the loop device, of the image, and of the scratch file for unsynced-data.pl.
+my ($loop, $image, $scratch);
+# The path of the loop device.
+my $device;
+# A handle of the file system while it is frozen.
+my $frozen;
+# The time up to which all files are on the disk.
+my $synced_at;
+# Each cut so far, as { cut_at, written_at, read_back_at, torn_read_back_at, had_new_names }. See `cuts`.
+my @cuts;
+# The files that `watch_reads` watches since the last cut, as { written_at, handle, is_torn }.
+my @watched;
+
 $0 = "minos-disk $folder";
+# Send each answer at once.
 $| = 1;
 $ENV{PATH} .= ":/usr/sbin:/sbin:/usr/bin:/bin";
 $SIG{$_} = sub { exit } for qw(HUP INT PIPE TERM);
-# A frozen file system would outlive its processes, and they could not even die.
-END { thaw(); unwatch_names(); unlink $device_name if $device_name }
 
+# A frozen file system would outlive this program, and processes that write to it could not even be killed.
+END {
+  thaw();
+  unwatch_names();
+  unlink $device_name if $device_name;
+}
+
+# Runs a command and returns its output, or dies with the output if the command fails.
 sub run {
-  my $pid = open(my $output, "-|") // die "fork: $!\n";
-  if (!$pid) { open STDERR, ">&", STDOUT; exec(@_) or print $!; kill KILL => $$ }
-  my $said = join "", <$output>;
-  close $output or die "$_[0] failed: $said\n";
-  $said;
+  my @command = @_;
+  my $pid = open(my $pipe, "-|") // die "fork: $!\n";
+  if (!$pid) {
+    open STDERR, ">&", STDOUT;
+    exec(@command) or print $!;
+    # `exit` would run the END block in this child.
+    kill KILL => $$;
+  }
+
+  my $output = join "", <$pipe>;
+  close $pipe or die "$command[0] failed: $output\n";
+  return $output;
 }
 
-# No process can give our loop device another file while $loop is open.
-sub ours {
+# Returns the handle, or dies unless its file is on our disk. No process can reuse the loop device while $loop is open.
+sub checked_handle {
   my ($handle) = @_;
-  $loop && -b $loop && (stat $handle)[0] == (stat $loop)[6] or die "$folder is not on our loop device\n";
-  $handle;
+  my $is_ours = $loop && -b $loop && (stat $handle)[$STAT_DEVICE] == (stat $loop)[$STAT_SPECIAL_DEVICE];
+  die "$folder is not on our loop device\n" if !$is_ours;
+  return $handle;
 }
-sub root { open my $root, "<", $folder or die "$folder: $!\n"; ours($root) }
-# Every ioctl on a file system goes through here. On the machine's own it would stop the machine.
+
+# Returns a handle of the disk's top folder, or dies if the disk is not mounted there.
+sub open_root {
+  open my $root, "<", $folder or die "$folder: $!\n";
+  return checked_handle($root);
+}
+
+# Freezes, thaws or shuts down the file system, after checking that it is ours. On the machine's own file system, such
+# an ioctl would stop the machine.
 sub control {
   my ($handle, $call, $flag) = @_;
-  ioctl(ours($handle), $call, my $argument = pack("L", $flag)) or die "ioctl: $!\n";
+  my $argument = pack("L", $flag);
+  ioctl(checked_handle($handle), $call, $argument) or die "ioctl: $!\n";
 }
-sub hang { control($frozen = root(), $FIFREEZE, 0) }
-sub thaw { control($frozen, $FITHAW, 0) if $frozen; undef $frozen }
 
+sub hang {
+  $frozen = open_root();
+  control($frozen, $FIFREEZE, 0);
+}
+
+sub thaw {
+  control($frozen, $FITHAW, 0) if $frozen;
+  undef $frozen;
+}
+
+# Connects the image to a free loop device, and sets $loop and $device.
 sub attach {
   open my $loops, "+<", "/dev/loop-control" or die "/dev/loop-control: $!\n";
   # Another process may take the free device first.
   for (1 .. 100) {
     my $number = 0 + (ioctl($loops, $LOOP_CTL_GET_FREE, 0) or last);
     $device = $device_name || "/dev/loop$number";
+
+    # In a container, /dev does not show new devices, so the holder makes a device file of its own.
     if ($device_name) {
       open my $numbers, "<", "/sys/block/loop$number/dev" or last;
       unlink $device_name;
       run("mknod", $device_name, "b", <$numbers> =~ /(\d+):(\d+)/);
     }
+
     open my $free, "+<", $device or next;
+    # A `struct loop_config` that has only the image and the flags.
     my $config = pack("L x56 L x240", fileno $image, $LO_FLAGS_AUTOCLEAR);
-    return $loop = $free if ioctl($free, $LOOP_CONFIGURE, $config);
+    next if !ioctl($free, $LOOP_CONFIGURE, $config);
+    $loop = $free;
+    return;
   }
   die "no loop device (it takes Linux 5.8): $!\n";
 }
 
 sub mount {
-  # While the old file system is mounted anywhere, a mount would return that dead one.
+  # While the file system from before a cut is mounted anywhere, a mount would return that dead one. So wait, for up to
+  # five seconds, until the device can be opened exclusively.
   for (my $tries = 0; !sysopen(my $alone, $device, $O_EXCL); $tries++) {
     $tries < 500 or die "another process or mount namespace still holds $device\n";
     select undef, undef, undef, 0.01;
   }
-  # By default, ext4 saves a file that replaces another, although no program has synced it.
+
+  # noauto_da_alloc: by default, ext4 saves a file that replaces another although no program has synced it.
   run("mount", "-n", "-t", "ext4", "-o", "noinit_itable,noauto_da_alloc", $device, $folder);
   $synced_at = time;
 }
-sub empty { root(); run("find", $folder, "-xdev", "-mindepth", "1", "-delete") }
+
+sub empty {
+  open_root();
+  run("find", $folder, "-xdev", "-mindepth", "1", "-delete");
+}
 
 sub create {
-  # A new namespace copies all mounts. These copies would hold the disks of runs on docker.
+  # A new namespace has copies of all mounts. Copies of the disks of runs on Docker would keep those disks busy.
   open my $mounts, "<", "/proc/self/mounts" or die "mounts: $!\n";
-  eval { run("umount", "-nl", $_) } for map m{^\S+ (\S+/volumes/minos-\S+-disk/_data) ext4 }, <$mounts>;
+  my @docker_disks = map m{^\S+ (\S+/volumes/minos-\S+-disk/_data) ext4 }, <$mounts>;
+  eval { run("umount", "-nl", $_) } for @docker_disks;
+
+  # Both files lose their names at once, so that nothing is left when the program ends.
   mkdir $folder;
   sysopen $scratch, "$folder/scratch", $O_RDWR | $O_CREAT | $O_EXCL, 0600 or die "$folder/scratch: $!\n";
   unlink "$folder/scratch";
   sysopen $image, "$folder/image", $O_RDWR | $O_CREAT | $O_EXCL, 0600 or die "$folder/image: $!\n";
   unlink "$folder/image";
   truncate $image, $disk_bytes or die "$folder/image: $!\n";
+
   attach();
   run("mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init,lazy_journal_init", $device);
   mount();
   empty();
 }
 
-# Perl's own times are whole seconds, so find reads them, and a new pipe gives the present.
-sub now { run("find", "-L", "/proc/self/fd/1", "-printf", '%T@') }
-
-# The files with data, the last changed first, as [time, path]. The counters of the device would miss what is not synced.
-sub newest_files {
-  my $files = run("find", $folder, "-xdev", "-type", "f", "-size", "+0", "-printf", '%T@ %p\0');
-  sort { $b->[0] <=> $a->[0] } map { [split " ", $_, 2] } split /\0/, $files;
+# The current time, with fractions of a second. Perl's `time` has none, so `find` reads the time of its own new pipe.
+sub now {
+  return run("find", "-L", "/proc/self/fd/1", "-printf", '%T@');
 }
 
-# A node reads its data again after a cut, but not its text log. The access time shows that, and a handle keeps
-# it when the node removes the file.
+# The files that have data, as { written_at, path }, the last changed first. The times of the files show when the node
+# last wrote; the counters of the device would miss what is not synced.
+sub newest_files {
+  my $listing = run("find", $folder, "-xdev", "-type", "f", "-size", "+0", "-printf", '%T@ %p\0');
+  my @files;
+  for my $line (split /\0/, $listing) {
+    my ($written_at, $path) = split " ", $line, 2;
+    push @files, { written_at => $written_at, path => $path };
+  }
+
+  @files = sort { $b->{written_at} <=> $a->{written_at} } @files;
+  return @files;
+}
+
+# A cut tests something only if the node had recently written to a file that it reads again when it restarts, and not
+# just to a text log. So after a cut, this sets the access times of the newest files to zero, and `collect_reads` later
+# sees which have changed. The open handles keep that visible even if the node removes a file.
 sub watch_reads {
   my ($is_torn, @files) = @_;
-  splice @files, 100 if @files > 100;
-  eval { run("touch", "-a", "-c", "-d", '@0', map $_->[1], @files) } // return;
-  @watched = map { my $file; open($file, "<", $_->[1]) ? [$_->[0], $file, $is_torn->{ $_->[1] }] : () } @files;
-}
-sub collect_reads {
-  my @read = grep { (stat $_->[1])[8] > 0 } splice @watched or return;
-  @{ $cuts[-1] }[2, 3] = map $_ && $_->[0], $read[0], (grep $_->[2], @read)[0];
+  splice @files, $MAX_WATCHED_FILES if @files > $MAX_WATCHED_FILES;
+  eval { run("touch", "-a", "-c", "-d", '@0', map $_->{path}, @files) } // return;
+
+  @watched = ();
+  for my $file (@files) {
+    open my $handle, "<", $file->{path} or next;
+    push @watched, { written_at => $file->{written_at}, handle => $handle, is_torn => $is_torn->{ $file->{path} } };
+  }
 }
 
-# Answers with the JSON of `Power.cuts`. The disk may be on another machine, so it gives ages and no times.
+# Ends the watch. Of the files that the node has read since the last cut, it notes when the newest one was written, and
+# when the newest torn one was.
+sub collect_reads {
+  my @read = grep { (stat $_->{handle})[$STAT_ACCESS_TIME] > 0 } splice @watched;
+  return if !@read;
+
+  my ($torn) = grep $_->{is_torn}, @read;
+  $cuts[-1]{read_back_at} = $read[0]{written_at};
+  $cuts[-1]{torn_read_back_at} = $torn && $torn->{written_at};
+}
+
+# Answers with the JSON of `Power.cuts` (cluster/parts.ts). It gives ages and no times, because the disk may be on a
+# machine with another clock.
 sub cuts {
   collect_reads();
   my $now = eval { now() } // return "[]";
-  my $ago = sub { defined $_[0] ? int(1000 * ($now - $_[0])) : "null" };
-  my $form = '{"cut_ms_ago":%s,"written_ms_ago":%s,"read_back_ms_ago":%s,"torn_read_back_ms_ago":%s,"had_new_names":%s}';
-  "[" . join(",", map { sprintf $form, map($ago->($_), @$_[0 .. 3]), $_->[4] ? "true" : "false" } @cuts) . "]";
+  my $format = '{"cut_ms_ago":%s,"written_ms_ago":%s,"read_back_ms_ago":%s,"torn_read_back_ms_ago":%s,"had_new_names":%s}';
+
+  my @objects;
+  for my $cut (@cuts) {
+    my @times = @$cut{qw(cut_at written_at read_back_at torn_read_back_at)};
+    my @ages_ms = map { defined $_ ? int(1000 * ($now - $_)) : "null" } @times;
+    push @objects, sprintf $format, @ages_ms, $cut->{had_new_names} ? "true" : "false";
+  }
+  return "[" . join(",", @objects) . "]";
 }
 
-# The JSON of a `CutFile`.
-sub file_as_json {
-  my ($path, @rest) = @{ $_[0] };
-  my $file = substr($path, 1 + length $folder) =~ s/["\\\0-\x1f]/sprintf "\\u%04x", ord $&/ger;
-  sprintf '{"file":"%s","what":"%s","offset":%d,"bytes":%d}', $file, @rest;
+# Turns a change of a file, [path, kind, offset, bytes], into the JSON of a `CutFile` (cluster/parts.ts).
+sub change_as_json {
+  my ($change) = @_;
+  my ($path, $kind, $offset, $bytes) = @$change;
+  my $relative_path = substr $path, 1 + length $folder;
+  my $escaped_path = $relative_path =~ s/["\\\0-\x1f]/sprintf "\\u%04x", ord $&/ger;
+  return sprintf '{"file":"%s","what":"%s","offset":%d,"bytes":%d}', $escaped_path, $kind, $offset, $bytes;
 }
 
-# $fate is what becomes of data that is not synced: drop, tear, zero, or flush. Answers with the JSON of a `CutResult`.
+# Adds a cut to @cuts, and returns `newest_files`. If they cannot be listed, the cut is not recorded and tests less,
+# which is no reason to fail it.
+sub record_cut {
+  my ($had_new_names) = @_;
+  my @files = eval {
+    my @found = newest_files();
+    push @cuts, { cut_at => now(), written_at => @found ? $found[0]{written_at} : undef };
+    @found;
+  };
+  $cuts[-1]{had_new_names} = $had_new_names if @files;
+  return @files;
+}
+
+# Returns the content of the marker, or "" if it is gone, and removes it.
+sub take_marker {
+  my ($path) = @_;
+  my $content = "";
+  if (open my $marker, "<", $path) { sysread($marker, $content, 100) // die "marker: $!\n" }
+  elsif ($! != $ENOENT) { die "marker: $!\n" }
+
+  unlink $path;
+  return $content;
+}
+
+# Cuts the power, and answers with the JSON of a `CutResult` (cluster/parts.ts). The node must be dead.
+# $fate says what becomes of data that is not synced: drop, tear or zero; or flush, which keeps it as a control.
+#
+# The marker proves that the cut has worked. It is a file that is written, but not synced, just before the shutdown.
+# So its content must be lost afterwards, or kept if the fate is flush.
 sub cut {
   my ($fate, $seed) = @_;
-  my ($root, $path, $text) = (root(), "$folder/.minos-marker", "" . rand);
+  my $root = open_root();
+  my $marker_path = "$folder/.minos-marker";
+  my $marker_text = "" . rand;
+
   collect_reads();
   my ($had_new_names, @undone) = undo_names($folder);
-  # Without these times the cut tests less, and that is no reason to fail it.
-  my @files = eval { my @found = newest_files(); push @cuts, [now(), @found ? $found[0][0] : undef]; @found };
-  $cuts[-1][4] = $had_new_names if @files;
-  open my $marker, ">", $path or die "marker: $!\n";
+  my @files = record_cut($had_new_names);
+
+  open my $marker, ">", $marker_path or die "marker: $!\n";
   # This commits the journal, as ext4 does every five seconds. So all names stay, and only data is lost.
   run("sync", $folder) if $fate eq "tear" || $fate eq "zero" || defined $had_new_names;
-  # The clock of files lags a little.
-  my @changed = $fate eq "flush" ? () : grep { (stat)[10] >= $synced_at - 1 } map $_->[1], @files;
+  # The times of files lag a little behind `time`, so one more second is included.
+  my @changed = $fate eq "flush" ? () : grep { (stat)[$STAT_CHANGE_TIME] >= $synced_at - 1 } map $_->{path}, @files;
   my @cached = remember_cache($scratch, @changed);
-  syswrite $marker, $text or die "marker: $!\n";
+  syswrite $marker, $marker_text or die "marker: $!\n";
+
+  # The cut itself.
   control($root, $EXT4_IOC_SHUTDOWN, $fate eq "flush" ? $FLUSH_ALL : $FLUSH_NOTHING);
   close $_ for $marker, $root;
   run("umount", "-nl", $folder);
   mount();
-  root();
-  my $found = "";
-  if (open $marker, "<", $path) { sysread($marker, $found, 100) // die "marker: $!\n" }
-  elsif ($! != 2) { die "marker: $!\n" }
-  unlink $path;
+  open_root();
+  my $marker_state = take_marker($marker_path) eq $marker_text ? "kept" : "lost";
+
+  # The seed decides how files are torn, but must not decide the text of the next marker.
   srand $seed;
   my @lost = map apply_fate($scratch, $fate, $_), @cached;
   srand;
   truncate $scratch, 0;
-  watch_reads({ map { ($_->[0] => $_->[1] eq "torn" || $_->[1] eq "zeroed") } @lost }, @files);
-  my @listed = grep defined, (@undone, @lost)[0 .. 19];
-  sprintf '{"marker":"%s","files":[%s]}', $found eq $text ? "kept" : "lost", join ",", map file_as_json($_), @listed;
+
+  my %is_torn;
+  for my $change (@lost) {
+    my ($path, $kind) = @$change;
+    $is_torn{$path} = $kind eq "torn" || $kind eq "zeroed";
+  }
+  watch_reads(\%is_torn, @files);
+
+  my @listed = grep defined, (@undone, @lost)[0 .. $MAX_LISTED_CHANGES - 1];
+  return sprintf '{"marker":"%s","files":[%s]}', $marker_state, join ",", map change_as_json($_), @listed;
 }
 
 my %requests = (
   create => \&create,
-  check => sub { root(); "" },
-  flush => sub { root(); $synced_at = time; run("sync", "-f", $folder); "" },
+  check => sub {
+    open_root();
+    return "";
+  },
+  flush => sub {
+    open_root();
+    $synced_at = time;
+    run("sync", "-f", $folder);
+    return "";
+  },
   empty => \&empty,
   hang => \&hang,
   thaw => \&thaw,
@@ -172,17 +345,28 @@ my %requests = (
   lose => sub { lose($folder, $image, @_) },
 );
 
-# Perl's buffer would hide a waiting request from `select`.
+# Reads one line, or returns nothing at the end of the input. It reads byte by byte, because Perl's buffer would hide a
+# waiting request from the `select` in `follow_trace`.
 sub next_request {
   my $line = "";
-  sysread(STDIN, $line, 1, length $line) or return until $line =~ /\n/;
-  $line;
+  until ($line =~ /\n/) {
+    sysread(STDIN, $line, 1, length $line) or return;
+  }
+  return $line;
 }
+
 while (1) {
-  # A trace that was not followed to its end proves nothing, so the next request fails.
-  my $error = eval { follow_trace(); 1 } ? "" : $@;
-  unwatch_names() if $error;
-  my ($name, @args) = split " ", next_request() // last;
-  my $result = eval { die $error if $error; $requests{$name}->(@args) };
+  # If the trace of names could not be followed, the next cut could undo a synced name. So the next request fails.
+  my $trace_error = eval { follow_trace(); 1 } ? "" : $@;
+  unwatch_names() if $trace_error;
+
+  my $request = next_request() // last;
+  my ($name, @args) = split " ", $request;
+  my $result = eval {
+    die $trace_error if $trace_error;
+    $requests{$name}->(@args);
+  };
+
+  # An answer is one line, so the line breaks of an error become spaces.
   print $@ ? "error " . join(" ", split " ", $@) : "ok $result", "\n";
 }

@@ -1,77 +1,116 @@
-# A part of disk-holder.pl: undoes the new names in folders that were not synced.
+# A part of disk-holder.pl: makes a power cut undo the names of files whose folder was not synced.
 #
-# ext4's tracepoints report each sync, also through io_uring. After the sync of a folder, this lists the folder, and
-# takes that list as durable. The list comes a moment late, so it can only take too much as durable.
-# Files and folders are known by their inode numbers.
-my ($trace, $trace_folder, $root_inode, $folder_syncs, $has_new_names);
-# Handles keep a replaced file's content, and keep its number from being used again.
+# POSIX makes a new or changed name durable only when its folder is synced. ext4 is more generous: its journal saves all
+# names every few seconds, and at the sync of any file. That hides the classic bug of a program that renames a file and
+# does not sync the folder. So for a while before a cut, this script keeps track of the names that POSIX guarantees:
+#
+#   1. `watch_names` takes all present names as durable, and subscribes to ext4's tracepoints. They report each new
+#      file and each sync, also those made through io_uring.
+#   2. `note_events` lists a folder after each sync of it, and takes that list as its durable names. The list is made a
+#      moment after the sync, so it can only take too much as durable, and never blames a correct program.
+#   3. `undo_names` takes back, just before the cut, the names that differ from the durable ones.
+#
+# Files and folders are identified by their inode numbers throughout.
+
+# The handle of the kernel's trace while names are watched, and the folder of that trace in tracefs.
+my ($trace, $trace_folder);
+my $root_inode;
+# How many syncs of folders the watch has seen, and whether it has seen any new file or folder.
+my ($folder_syncs, $has_new_names);
+# A handle for each inode. It keeps the content of a file that is replaced, and keeps its number from being reused.
 my %handles;
-# For each folder, its durable names as { name => inode }. Undefined: they are unknown, so all its names stay.
+# For each folder, its durable names as { name => inode }. If they are unknown (undef), all its names stay.
 my %durable;
-# Where each inode was first seen: { folder, is_new, folder_syncs }.
+# For each inode: { folder } in which it was first seen, { folder_syncs } at that time, and whether it { is_new }.
 my %origins;
 
-sub path_of { "/proc/$$/fd/" . fileno $handles{ $_[0] } }
+# A path that leads to the inode, whatever names it has now.
+sub path_of {
+  my ($inode) = @_;
+  return "/proc/$$/fd/" . fileno $handles{$inode};
+}
 
-# Returns { name => inode }, or nothing if an entry has just changed. Links, sockets and the like have the inode 0.
+# Lists a folder as { name => inode }, and opens a handle for each new inode. Returns nothing if an entry has just
+# changed. Entries that are neither files nor folders, such as symbolic links, get the inode 0.
 sub list_once {
   my ($parent) = @_;
   my $O_PATH = 010000000;
   opendir my $list, path_of($parent) or return;
+
   my %names;
   for my $name (grep !/\A\.\.?\z/, readdir $list) {
     my $path = path_of($parent) . "/$name";
     my $inode = (lstat $path)[1] // return;
     $names{$name} = -f _ || -d _ ? $inode : 0;
+
     next if !$names{$name} || $handles{$inode};
     sysopen my $handle, $path, $O_PATH or return;
     (stat $handle)[1] == $inode or return;
-    $handles{$inode} = ours($handle);
+    $handles{$inode} = checked_handle($handle);
   }
-  \%names;
+  return \%names;
 }
 
-# A list that the node changed meanwhile may be one that never existed. So two in a row must agree.
+# Like `list_once`, but repeats until two lists in a row agree, because a list that the node changed meanwhile may show
+# a state that never existed. Returns undef if the folder does not hold still.
 sub list_folder {
   my ($parent) = @_;
-  my $as_text = sub { join "/", map { ($_, $_[0]{$_}) } sort keys %{ $_[0] } };
+  my $as_text = sub {
+    my ($names) = @_;
+    return join "/", map { ($_, $names->{$_}) } sort keys %$names;
+  };
+
   for (1 .. 5) {
     my ($first, $second) = map scalar list_once($parent), 1, 2;
     return $second if $first && $second && $as_text->($first) eq $as_text->($second);
   }
-  undef;
+  return undef;
 }
 
-# All entries below a folder, as { folder, name, inode, path, is_folder }. $on_list gets each folder and its list.
+# Returns all entries below a folder, as { folder, name, inode, path, is_folder }. Their paths begin with $prefix.
+# $on_list is called with the inode of each folder and the result of `list_folder`.
 sub walk {
   my ($on_list, $parent, $prefix) = @_;
   my $names = list_folder($parent);
   $on_list->($parent, $names);
-  map {
-    my $inode = $names->{$_};
-    my $is_folder = $inode && -d $handles{$inode};
-    my $entry = { folder => $parent, name => $_, inode => $inode, path => "$prefix/$_", is_folder => $is_folder };
-    ($entry, $is_folder ? walk($on_list, $inode, "$prefix/$_") : ());
-  } sort keys %{ $names // {} };
-}
-sub must_list { $_[1] or die "a folder cannot be listed: $!\n" }
 
+  my @entries;
+  for my $name (sort keys %{ $names // {} }) {
+    my $inode = $names->{$name};
+    my $path = "$prefix/$name";
+    my $is_folder = $inode && -d $handles{$inode};
+    push @entries, { folder => $parent, name => $name, inode => $inode, path => $path, is_folder => $is_folder };
+    push @entries, walk($on_list, $inode, $path) if $is_folder;
+  }
+  return @entries;
+}
+
+# For `walk`: returns the list of a folder, or dies if there is none.
+sub require_list {
+  my (undef, $names) = @_;
+  return $names || die "a folder cannot be listed: $!\n";
+}
+
+# Returns the lines of the trace that have arrived since the last call.
 sub new_events {
   my $text = "";
   1 while sysread $trace, $text, 65536, length $text;
-  split /\n/, $text;
+  return split /\n/, $text;
 }
 
-# Takes all names as durable. The freeze syncs them, and keeps them still.
-sub start_anew {
-  # The last handle of a removed file cannot be closed on a frozen disk.
+# Takes all present names as durable. Freezing the disk syncs them, and keeps them from changing while they are listed.
+sub take_all_as_durable {
+  # Close the handles first, because the last handle of a removed file cannot be closed on a frozen disk.
   %handles = %durable = %origins = ();
-  $root_inode = (stat($handles{root} = root()))[1];
-  $handles{$root_inode} = delete $handles{root};
+  my $root = open_root();
+  $root_inode = (stat $root)[1];
+  $handles{$root_inode} = $root;
+
   hang();
   my $is_done = eval {
+    # The freeze is a sync of the whole disk, which proves that the trace works.
     grep / ext4_sync_fs: /, new_events() or die "the kernel's trace does not show a sync\n";
-    my @entries = walk(sub { $durable{ $_[0] } = must_list(@_) }, $root_inode, "");
+    my @entries = walk(sub { $durable{ $_[0] } = require_list(@_) }, $root_inode, "");
     $origins{ $_->{inode} } = { folder => $_->{folder}, folder_syncs => $folder_syncs } for @entries;
     1;
   };
@@ -79,39 +118,54 @@ sub start_anew {
   $is_done or die $@;
 }
 
+# Updates the durable names from the new events of the trace.
 sub note_events {
+  my $S_IFMT = 0170000;
+  my $S_IFDIR = 0040000;
+
   for my $event (new_events()) {
     if (my ($inode, $parent, $mode) = $event =~ / ext4_allocate_inode: dev \S+ ino (\d+) dir (\d+) mode (\d+)\s*$/) {
       $origins{$inode} = { folder => $parent, folder_syncs => $folder_syncs, is_new => 1 };
       $has_new_names = 1;
-      if ((oct($mode) & 0170000) == 0040000) { $durable{$inode} = {} }
+      # A new folder has no durable names yet. A new file may have the number of a folder that is gone.
+      if ((oct($mode) & $S_IFMT) == $S_IFDIR) { $durable{$inode} = {} }
       else { delete $durable{$inode} }
     }
     elsif (my ($synced) = $event =~ / ext4_sync_file_enter: dev \S+ ino (\d+) parent /) {
+      # Only folders are in %durable, and the sync of a file makes no name durable.
       next if !exists $durable{$synced};
       $folder_syncs++;
+      # A new folder has no handle until a walk finds it.
       walk(sub { }, $root_inode, "") if !$handles{$synced};
       $durable{$synced} = $handles{$synced} && list_folder($synced);
     }
     # The whole disk was synced, or the kernel has lost events.
-    else { return start_anew() }
+    else { return take_all_as_durable() }
   }
 }
 
+# The request `watch-names`: starts the trace.
 sub watch_names {
   my $tracefs = "/sys/kernel/tracing";
   -d "$tracefs/instances" or run("mount", "-n", "-t", "tracefs", "tracefs", $tracefs);
-  # The kernel numbers devices in another way than stat.
-  my $number = (stat root())[0];
-  my $kernel_number = ($number >> 8 & 0xfff) << 20 | $number & 0xff | $number >> 12 & 0xfff00;
-  # An instance has a buffer and settings of its own. A holder that was killed may have left this one.
-  rmdir($trace_folder = "$tracefs/instances/minos-$kernel_number");
+
+  # The kernel's own number of a device is MAJOR << 20 | MINOR, while stat spreads their bits as makedev(3) does.
+  my $number = (stat open_root())[0];
+  my $major = $number >> 8 & 0xfff;
+  my $minor = $number & 0xff | $number >> 12 & 0xfff00;
+  my $kernel_number = $major << 20 | $minor;
+
+  # An instance of the tracer has a buffer and settings of its own. A holder that was killed may have left this one.
+  $trace_folder = "$tracefs/instances/minos-$kernel_number";
+  rmdir $trace_folder;
   mkdir $trace_folder or die "$trace_folder: $!\n";
   my $set = sub {
-    my ($path, $value) = ("$trace_folder/$_[0]", $_[1]);
+    my ($name, $value) = @_;
+    my $path = "$trace_folder/$name";
     open my $setting, ">", $path or die "$path: $!\n";
     syswrite $setting, $value or die "$path: $!\n";
   };
+
   # One clock orders the events of all processors, and each event wakes the reader.
   $set->(trace_clock => "mono");
   $set->(buffer_percent => "0");
@@ -119,11 +173,13 @@ sub watch_names {
     $set->("$event/filter", "dev == $kernel_number");
     $set->("$event/enable", "1");
   }
+
   my $O_NONBLOCK = 04000;
   sysopen $trace, "$trace_folder/trace_pipe", $O_NONBLOCK or die "$trace_folder/trace_pipe: $!\n";
-  ($folder_syncs, $has_new_names) = (0, 0);
-  start_anew();
-  "";
+  $folder_syncs = 0;
+  $has_new_names = 0;
+  take_all_as_durable();
+  return "";
 }
 
 sub unwatch_names {
@@ -144,74 +200,119 @@ sub follow_trace {
   }
 }
 
-# The entries whose names can go back. $old_names has the durable names of each inode, as [folder, name].
+# Whether an entry is in another folder than the one in which its inode was first seen.
+sub has_moved {
+  my ($entry) = @_;
+  return ($origins{ $entry->{inode} }{folder} // 0) != $entry->{folder};
+}
+
+# Whether it is certain that the name of an entry is not durable. $old_names has the durable names of each inode, each
+# as { folder, name }.
+sub is_unsynced {
+  my ($entry, $old_names) = @_;
+  my $inode = $entry->{inode};
+  my $names = $durable{ $entry->{folder} };
+  my $origin = $origins{$inode};
+  my $old = $old_names->{$inode};
+
+  return 0 if !$inode || !$names || !$origin;
+  # The name is durable.
+  return 0 if ($names->{ $entry->{name} } // -1) == $inode;
+  # An older file without any durable name would vanish.
+  return 0 if !$old && !$origin->{is_new};
+  # The file has a durable name outside the folder in which it began.
+  return 0 if grep { $_->{folder} != $origin->{folder} } @{ $old // [] };
+  # A move between folders counts as durable once any folder was synced.
+  return !has_moved($entry) || $origin->{folder_syncs} == $folder_syncs;
+}
+
+# Returns those of the entries whose names are not durable, and can be taken back without destroying anything that is.
 sub entries_to_undo {
   my ($entries, $old_names) = @_;
-  my %at = map { ("$_->{folder}/$_->{name}" => $_) } @$entries;
-  my %is_there = map { ($_ => 1) } $root_inode, map $_->{inode}, @$entries;
-  my $has_moved = sub { ($origins{ $_[0]{inode} }{folder} // 0) != $_[0]{folder} };
-  my @undone = grep {
-    my ($names, $origin, $old) = ($durable{ $_->{folder} }, $origins{ $_->{inode} }, $old_names->{ $_->{inode} });
-    $_->{inode} && $names && $origin
-      && ($names->{ $_->{name} } // -1) != $_->{inode}
-      && ($old || $origin->{is_new})
-      && !grep({ $_->[0] != $origin->{folder} } @{ $old // [] })
-      # A move between folders counts as durable once any folder was synced.
-      && (!$has_moved->($_) || $origin->{folder_syncs} == $folder_syncs);
-  } @$entries;
-  # A name that stays may keep another from going back, so this repeats until nothing changes.
+  my %entry_at = map { ("$_->{folder}/$_->{name}" => $_) } @$entries;
+  my %exists = map { ($_ => 1) } $root_inode, map $_->{inode}, @$entries;
+  my @candidates = grep { is_unsynced($_, $old_names) } @$entries;
+
+  # A name that stays may keep another from going back, so this repeats until no candidate drops out.
   while (1) {
-    my %goes = map { ($_ => 1, $_->{inode} => 1) } @undone;
-    my @able = grep {
-      my ($entry, $old) = ($_, $old_names->{ $_->{inode} });
-      my $replaced = $durable{ $entry->{folder} }{ $entry->{name} };
-      my $has_room = !grep {
-        my $other = $at{"$_->[0]/$_->[1]"};
-        !$is_there{ $_->[0] } || $other && !$goes{$other} && $other->{inode} != $entry->{inode};
+    # The keys are the candidates themselves, and their inodes.
+    my %is_undone = map { ($_ => 1, $_->{inode} => 1) } @candidates;
+
+    my @possible = grep {
+      my $entry = $_;
+      my $old = $old_names->{ $entry->{inode} };
+
+      # An old name cannot return if its folder is gone, or if another file keeps that name.
+      my $is_blocked = grep {
+        my $occupant = $entry_at{"$_->{folder}/$_->{name}"};
+        !$exists{ $_->{folder} } || $occupant && !$is_undone{$occupant} && $occupant->{inode} != $entry->{inode};
       } @{ $old // [] };
-      my $can_restore = !defined $replaced || $replaced && ($goes{$replaced} || -f $handles{$replaced});
+
+      # What the entry has replaced must be able to return: by being renamed back, or as a copy of a regular file.
+      my $replaced = $durable{ $entry->{folder} }{ $entry->{name} };
+      my $can_restore = !defined $replaced || $replaced && ($is_undone{$replaced} || -f $handles{$replaced});
+
       # A new folder must not vanish with what was durable elsewhere.
-      my $holds_others = $entry->{is_folder} && !$old
-        && grep { index($_->{path}, "$entry->{path}/") == 0 && !$goes{$_} && (!$_->{inode} || $has_moved->($_)) } @$entries;
-      $has_room && $can_restore && !$holds_others;
-    } @undone;
-    return @able if @able == @undone;
-    @undone = @able;
+      my $is_new_folder = $entry->{is_folder} && !$old;
+      my $holds_others = $is_new_folder && grep {
+        my $is_inside = index($_->{path}, "$entry->{path}/") == 0;
+        $is_inside && !$is_undone{$_} && (!$_->{inode} || has_moved($_));
+      } @$entries;
+
+      !$is_blocked && $can_restore && !$holds_others;
+    } @candidates;
+
+    return @possible if @possible == @candidates;
+    @candidates = @possible;
   }
 }
 
-# Ends the watch, when the node is dead. New names vanish, renamed files go back, and replaced files return. What the
-# node has removed stays removed. Returns whether any name was new, and [path, what, offset, bytes] for each undone one.
-# Without a watch it returns nothing.
+# Ends the watch, and takes back the names that are not durable: new names vanish, renamed files go back, and replaced
+# files return. What the node has removed stays removed. The node must be dead.
+# Returns whether any name was new, and then [path, kind, offset, bytes] for each undone name; or nothing without a watch.
 sub undo_names {
   my ($folder) = @_;
   return if !$trace;
   note_events();
+
   my %old_names;
   for my $parent (grep $durable{$_}, keys %durable) {
-    push @{ $old_names{ $durable{$parent}{$_} } }, [$parent, $_] for keys %{ $durable{$parent} };
+    for my $name (keys %{ $durable{$parent} }) {
+      push @{ $old_names{ $durable{$parent}{$name} } }, { folder => $parent, name => $name };
+    }
   }
-  my @undone = entries_to_undo([walk(\&must_list, $root_inode, $folder)], \%old_names);
+  my @undone = entries_to_undo([walk(\&require_list, $root_inode, $folder)], \%old_names);
   my @changes = map [$_->{path}, "name-undone", 0, $_->{is_folder} ? 0 : (stat $handles{ $_->{inode} })[7]], @undone;
-  # Names may have been swapped, so all leave before any returns.
+
+  # Names may have been swapped, so all entries move to a temporary folder before any gets an old name back.
+  # There, the address of an entry's hash serves as a unique name.
   my $aside = "$folder/.minos-names";
   mkdir $aside or die "$aside: $!\n";
-  rename path_of($_->{folder}) . "/$_->{name}", "$aside/" . (0 + $_) or die "$_->{path}: $!\n" for @undone;
+  for my $entry (@undone) {
+    my $from = path_of($entry->{folder}) . "/$entry->{name}";
+    rename $from, "$aside/" . (0 + $entry) or die "$entry->{path}: $!\n";
+  }
+
+  # Give each entry those of its durable names that are free.
   for my $entry (@undone) {
     my $from = "$aside/" . (0 + $entry);
-    for my $to (grep !lstat, map path_of($_->[0]) . "/$_->[1]", @{ $old_names{ $entry->{inode} } // [] }) {
+    my @old_paths = map path_of($_->{folder}) . "/$_->{name}", @{ $old_names{ $entry->{inode} } // [] };
+    for my $to (grep !lstat, @old_paths) {
       ($entry->{is_folder} ? rename $from, $to : link $from, $to) or die "$entry->{path}: $!\n";
     }
   }
+
+  # Bring back the files that were replaced.
   for my $entry (@undone) {
     my $replaced = $durable{ $entry->{folder} }{ $entry->{name} };
     my $to = path_of($entry->{folder}) . "/$entry->{name}";
     next if !$replaced || lstat $to;
-    # Linux cannot give a removed file a name again.
+    # Linux cannot give a removed file a name again, so it returns as a copy.
     run("cp", "-p", path_of($replaced), $to);
     run("sync", $to);
   }
+
   run("find", $aside, "-xdev", "-delete");
   unwatch_names();
-  ($has_new_names || @changes > 0, @changes);
+  return ($has_new_names || @changes > 0, @changes);
 }

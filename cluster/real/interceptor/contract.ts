@@ -1,4 +1,13 @@
-// The part of a cluster that sees crash points, and holds a node just before one.
+// The interface through which faults stop a node at a crash point.
+//
+// A crash point is a place where a node changes a file or writes a log line. A kill at a random time rarely falls
+// between, say, a write and its fsync. So each node runs under an interceptor (program/interceptor.c), a small parent
+// process that sees these system calls before they take effect. A fault uses it like this:
+//
+//   1. `listen` shows which points the nodes pass (`seen`).
+//   2. `arm` gives one node an order: hold the next call at this point.
+//   3. The event `reached` says that the node now waits in that call.
+//   4. The fault kills the node, makes the call return an error (`fail`), or lets it go on (`release`).
 import type { NodeName } from "../../names.js";
 
 /** What a node is about to do at a point. `log` writes a line to standard output or error. */
@@ -29,27 +38,31 @@ export type CallError = (typeof callErrors)[number];
 export interface InterceptorOrder {
   /** `*` matches any text. */
   readonly point: Point;
-  /** The order takes these points too, and the first to come is reached. Those beyond 4 kB of names are left out. */
+  /** More points that the order accepts; the first call at any of them is held. Names beyond 4 kB are left out. */
   readonly others?: readonly Point[];
-  /** So many calls at the point pass first. */
+  /** The number of matching calls that pass before one is held. */
   readonly skip: number;
   /**
    * - `hold`: this call and later ones at the same point wait.
    * - `hang`: this call and all later changes of files wait. The node still talks and logs.
-   * - `hang-write`: as `hang`, but it takes only a write that can be short.
+   * - `hang-write`: like `hang`, but only a write that is large enough to be cut short can reach the order.
    */
   readonly act: "hold" | "hang" | "hang-write";
 }
 
-/** The bytes that a failed call has kept from a file. Its path is below the data directory. */
+/** The bytes that are missing from a file because a call failed. */
 export type FailedBytes = {
+  /** The path, relative to the node's data directory. */
   readonly file: string;
   readonly what: "write-failed" | "short" | "sync-failed";
   readonly offset: number;
   readonly bytes: number;
 };
 
-/** `seen` comes at most every 20 ms for one point. `reached` confirms an order: the call has had no effect. */
+/**
+ * - `seen`: the node has made a call at this point. It is reported at most every 20 ms for each point.
+ * - `reached`: the call that an order waited for is being held, and has had no effect yet.
+ */
 export interface InterceptorEvent {
   readonly type: "seen" | "reached";
   readonly node: NodeName;
@@ -57,19 +70,22 @@ export interface InterceptorEvent {
 }
 
 export interface Interceptors {
-  /** Calls the listener with each later event. Returns a function that ends this. */
+  /** Calls the listener with each later event. Returns a function that removes the listener. */
   listen(listener: (event: InterceptorEvent) => void): () => void;
+
   /**
    * Replaces the node's order, and resolves when it is in force. A stopped node gets it before the
    * first call of its next start. An order ends with the process that got it.
    */
   arm(node: NodeName, order: InterceptorOrder): Promise<void>;
+
   /**
-   * Ends the order, and fails the call that has reached it. The node may then end or panic, which is no crash. A short
-   * write needs the order `hang-write`. `losesData` needs `hang` and a disk that can lose power: a failed sync then drops
-   * what its file has not synced.
+   * Ends the order, and makes the held call fail with `error`. If the node then ends or panics, that is not counted as
+   * a crash. A short write needs an order with `hang-write`. With `losesData`, a failed sync also drops the data that
+   * its file has not synced; this needs an order with `hang`, and a disk that can lose power.
    */
   fail(node: NodeName, error: CallError, losesData: boolean): Promise<readonly FailedBytes[]>;
+
   /** Ends the order, and lets all waiting calls go on. No `reached` of that order comes afterwards. */
   release(node: NodeName): Promise<void>;
 }

@@ -1,5 +1,9 @@
-// What is known about the calls that a signal has interrupted in one life of a node. The kernel lets that happen until
-// the interceptor has received a call. If the handler lacks SA_RESTART, the call fails with EINTR, as on no local disk.
+// Tracks a side effect of the interceptor, so that a node is not blamed for it.
+//
+// An intercepted file call waits until the interceptor receives it, and a signal can interrupt that wait. If the
+// signal's handler was installed without SA_RESTART, the call then fails with EINTR, which never happens on a local
+// disk. A correct program may give up over that error. So Minos keeps, for each life of a node (from a start to the
+// next exit), whether such a call may have failed and when. cluster/crashes.ts takes that as evidence about an exit.
 import { readdirSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
 import type { Evidence } from "../../crashes.js";
@@ -8,16 +12,24 @@ import type { Evidence } from "../../crashes.js";
 const endsWithinMs = 5_000;
 
 export class Interruptions {
-  /** A process has a handler without SA_RESTART. Go's runtime, whose signals interrupt calls all the time, has none. */
+  /**
+   * Whether an interrupted call can fail at all, because some handler lacks SA_RESTART. In Go programs, signals
+   * interrupt calls all the time, but no handler lacks the flag.
+   */
   canFail = false;
   #lastAtMs = -Infinity;
   #isAtExit = false;
   #wasPauseHarmless = false;
 
-  /** `when` comes from the interceptor: `run`, `pause` or `end`. True at the first call that a living node may see fail. */
+  /**
+   * Records an interrupted call. The interceptor says when it noticed the interruption: while the node ran (`run`),
+   * after a pause (`pause`), or after the node's exit (`end`). Returns true for the first call that may have failed.
+   */
   note(when: string): boolean {
     this.#isAtExit ||= when === "end";
-    if (!this.canFail || when === "end" || (when === "pause" && this.#wasPauseHarmless)) return false;
+    const isHarmless = !this.canFail || (when === "pause" && this.#wasPauseHarmless);
+    if (isHarmless || when === "end") return false;
+
     const isFirst = this.#lastAtMs === -Infinity;
     this.#lastAtMs = performance.now();
     return isFirst;
@@ -27,25 +39,33 @@ export class Interruptions {
     this.#wasPauseHarmless = false;
   }
 
-  /** A pause interrupts calls in every busy program. They simply begin anew, unless a handler runs at its end. */
+  /** A pause interrupts calls in every busy program. The kernel restarts them, unless a handler runs on resuming. */
   beforeResume(pids: readonly number[]): void {
     this.#wasPauseHarmless = pids.length > 0 && !pids.some(mayRunHandler);
   }
 
   get evidence(): Evidence["interruptedCall"] {
     if (!this.canFail) return undefined;
-    return performance.now() - this.#lastAtMs < endsWithinMs ? "recently" : this.#isAtExit ? "at-exit" : "not-seen";
+    if (performance.now() - this.#lastAtMs < endsWithinMs) return "recently";
+    return this.#isAtExit ? "at-exit" : "not-seen";
   }
 }
 
-/** Whether a stopped process catches SIGCONT, or a signal that waits for it. proc_pid_status(5) has the fields. */
+/** Reads a set of signals from the text of proc_pid_status(5). Signal n is bit n - 1. */
+function signalMaskIn(status: string, field: string): bigint {
+  const hex = new RegExp(`^${field}:\\s*(\\w+)`, "m").exec(status)?.[1];
+  return BigInt(`0x${hex}`);
+}
+
+/** Whether a stopped process has a handler for SIGCONT or for a pending signal. True if that cannot be read. */
 function mayRunHandler(pid: number): boolean {
   try {
     return readdirSync(`/proc/${pid}/task`).some((thread) => {
       const status = readFileSync(`/proc/${pid}/task/${thread}/status`, "latin1");
-      const mask = (field: string): bigint => BigInt(`0x${new RegExp(`^${field}:\\s*(\\w+)`, "m").exec(status)?.[1]}`);
-      const waiting = mask("SigPnd") | mask("ShdPnd") | (1n << BigInt(constants.signals.SIGCONT - 1));
-      return (waiting & mask("SigCgt")) !== 0n;
+      const sigcont = 1n << BigInt(constants.signals.SIGCONT - 1);
+      const pending = signalMaskIn(status, "SigPnd") | signalMaskIn(status, "ShdPnd") | sigcont;
+      const caught = signalMaskIn(status, "SigCgt");
+      return (pending & caught) !== 0n;
     });
   } catch {
     return true;

@@ -1,4 +1,12 @@
-// Minos' side of one node's interceptor, across the node's restarts. program/interceptor.c has the protocol.
+// Talks to the interceptor of one node. contract.ts says what an interceptor is for, and program/interceptor.c lists
+// the requests and answers.
+//
+// Each start of the node (an incarnation) runs under a new interceptor process, which connects to a Unix socket in a
+// folder that this class owns. Such a connection is a session. The class outlives the sessions, and gives each new one
+// the pending order and the node's clock.
+//
+// The interceptor is Minos' own tool, so the system must never be blamed for it. If the interceptor dies, does not
+// answer or cannot keep the clock, the run ends with an error, and the node's exit is not counted as a crash.
 import { once } from "node:events";
 import { chmodSync, chownSync, closeSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
@@ -20,21 +28,27 @@ import { complaintIn, interceptorFailureCode, interceptorProgram, placeProgram }
 const answerWithinMs = 10_000;
 const maxLineLength = 1_000;
 
-const failures = {
+/** For each error: the request that injects it, and how `FailedBytes` names the result. */
+const requestsByError = {
   EIO: { request: `fail ${constants.errno.EIO}`, what: "write-failed" },
   ENOSPC: { request: `fail ${constants.errno.ENOSPC}`, what: "write-failed" },
   short: { request: "shorten 0", what: "short" },
   "short-ENOSPC": { request: `shorten ${constants.errno.ENOSPC}`, what: "short" },
 } as const;
 
+/** A line from the interceptor: its type, a number and printable text, as in `reached 7 write wal/#.log`. */
+const eventLine = /^(\w+) (\d+) ([ -~]{0,200})$/;
+/** The answer to `fail` and `shorten`: the offset and count of the bytes that were not written, and the file. */
+const failedBytesAnswer = /^(\d+) (\d+) (.+)$/;
+
 /** Where a container mounts the `folder` of its interceptor. */
 export const interceptorInside = "/.minos-interceptor";
 
 export interface NodeInterceptorOptions {
   readonly node: NodeName;
-  /** The interceptor creates this folder, and removes it. */
+  /** A folder for the interceptor's files. `NodeInterceptor` creates it, and `close` removes it. */
   readonly directory: string;
-  /** Of `crash-points`, `clock` and `clock-rate`. It intercepts only the calls that these need. */
+  /** Some of `crash-points`, `clock` and `clock-rate`. Only the calls that these abilities need are intercepted. */
   readonly abilities: readonly CapabilityName[];
   readonly report: (event: InterceptorEvent) => void;
   readonly exits: ExpectedExits;
@@ -44,35 +58,37 @@ export interface NodeInterceptorOptions {
 /** The connection to one process of the interceptor. */
 interface Session {
   readonly socket: Socket;
-  /** By the number of a request. Each learns its result, or false if the interceptor has ended before it obeyed. */
+  /** The unanswered requests by number. Each gets its answer, or false if the interceptor ends first. */
   readonly waiting: Map<number, (result: string | false) => void>;
+  /** The order in force: the number of its request, and the point at which a call is held, if one is. */
   order: { readonly number: number; reached?: Point } | null;
-  /** It pauses with its node, and cannot answer then. */
+  /** The interceptor is paused together with its node, and cannot answer meanwhile. */
   isPaused: boolean;
+  /** Whether the interceptor has reported the end of its node. */
   hasEnded: boolean;
 }
 
 export class NodeInterceptor {
-  /** Holds the program and its sockets. It is open to all users, and the folder above it is not. */
+  /** The folder with the program and its sockets. All users may read it, but the folder above it is private. */
   readonly folder: string;
-  /** The container has CAP_SYS_PTRACE only for the interceptor, so the node must not keep it. */
+  /** True if the container has CAP_SYS_PTRACE only for the interceptor, which then takes it from the node. */
   isPtraceLent = false;
   hasBooted = false;
   readonly #clock: NodeClock | undefined;
   #obstacle: ClockObstacle | null = null;
-  /** The interceptor's reports of the programs that were refused io_uring. Most do without it. */
-  readonly #withoutRing = { atBoot: new Set<string>(), later: new Set<string>() };
+  /** Reports of programs that asked for io_uring, which a node's clock rules out. Most programs do without it. */
+  readonly #refusedIoUring = { atBoot: new Set<string>(), later: new Set<string>() };
   readonly #program = readFileSync(interceptorProgram());
-  readonly #descriptor: number;
+  readonly #folderDescriptor: number;
   readonly #servers: Server[] = [];
   #session: Session | null = null;
-  /** Holds a copy of the seccomp listener as long as Minos does not read it. */
-  #safe: Socket | null = null;
-  #forNextStart: InterceptorOrder | null = null;
-  #requests = 0;
+  /** A socket that is never read. The interceptor puts a copy of its seccomp listener in it, to keep that open. */
+  #listenerKeeper: Socket | null = null;
+  #orderForNextStart: InterceptorOrder | null = null;
+  #lastRequestNumber = 0;
   #isEndExpected = false;
-  #hasToldDenial = false;
-  /** This incarnation has met an injected error, or a failure of its interceptor. */
+  #hasReportedDenial = false;
+  /** Whether this incarnation may end without blame, because it met an injected error or its interceptor failed. */
   #mayEnd = false;
   #interruptions = new Interruptions();
 
@@ -81,20 +97,23 @@ export class NodeInterceptor {
     mkdirSync(this.folder, { recursive: true, mode: 0o700 });
     chmodSync(this.folder, 0o755);
     placeProgram(join(this.folder, "minos-interceptor"));
-    this.#descriptor = openSync(this.folder, "r");
+    this.#folderDescriptor = openSync(this.folder, "r");
+
     const ask = async (request: string) => this.#session !== null && this.#ask(this.#session, request);
     if (options.abilities.some((name) => name !== "crash-points"))
       this.#clock = new NodeClock(options.abilities.includes("clock-rate"), ask);
+
     options.exits.addEvidence((node) =>
       node === options.node ? { interruptedCall: this.#interruptions.evidence } : {},
     );
   }
 
+  /** Listens on the two sockets to which each interceptor connects. Call this before the node starts. */
   async open(): Promise<void> {
-    await this.#listen("orders", (socket) => this.#greet(socket));
+    await this.#listen("orders", (socket) => this.#beginSession(socket));
     await this.#listen("safe", (socket) => {
-      this.#safe?.destroy();
-      this.#safe = socket;
+      this.#listenerKeeper?.destroy();
+      this.#listenerKeeper = socket;
     });
   }
 
@@ -104,22 +123,24 @@ export class NodeInterceptor {
     chmodSync(this.options.directory, 0o710);
   }
 
-  /** Put these arguments before the node's command. Both paths are those that the node sees. */
+  /** The words to put before the node's command. Give both paths as the node sees them. */
   args(dataDirectory: string, folder = this.folder): readonly string[] {
     return [join(folder, "minos-interceptor"), folder, dataDirectory];
   }
 
+  /** See `Interceptors.arm`. */
   async arm(order: InterceptorOrder): Promise<void> {
     const { point, others = [], skip } = order;
     const isValidPoint = !/\p{Cc}/u.test(point + others.join()) && point.length <= maxLineLength;
     if (!isValidPoint || !Number.isSafeInteger(skip) || skip < 0)
       throw new ClusterError(`an interceptor cannot wait for ${JSON.stringify(point)} after ${skip} calls`);
-    this.#forNextStart = order;
+
+    this.#orderForNextStart = order;
     const session = this.#session;
     if (session === null) return;
     // The node may be dead while its socket still looks open. The order then stays for the next start.
-    const isTaken = (await this.#inForce(session, this.#give(session, order))) !== false;
-    if (isTaken && this.#forNextStart === order) this.#forNextStart = null;
+    const isTaken = (await this.#awaitAnswer(session, this.#sendOrder(session, order))) !== false;
+    if (isTaken && this.#orderForNextStart === order) this.#orderForNextStart = null;
   }
 
   /** See `Interceptors.fail`. With `disk`, a failed sync loses its data. */
@@ -127,56 +148,75 @@ export class NodeInterceptor {
     const session = this.#session;
     const point = session?.order?.reached;
     if (session === null || point === undefined) return [];
-    const ask = (request: string) => this.#inForce(session, this.#ask(session, request));
-    // The rule for the node's end must come before any panic.
+    const ask = (request: string) => this.#awaitAnswer(session, this.#ask(session, request));
+
+    // The exit must be expected before the error is injected, because the node may panic at once.
     this.#expectExitAfter(`${error} at ${point}`);
+
     const isSync = point.startsWith("sync ");
-    const inode = isSync && disk !== undefined && (await ask("mark"));
+    // `mark` answers with the device and inode of the file, or with nothing if its data cannot be dropped safely.
+    const inode = isSync && disk !== undefined ? await ask("mark") : false;
     const lost = inode === false || inode === "" ? undefined : await disk?.loseUnsynced(inode);
-    const { request, what } = failures[error];
-    const [, offset, bytes, file] = /^(\d+) (\d+) (.+)$/.exec(String(await ask(request))) ?? [];
+
+    const { request, what } = requestsByError[error];
+    const answer = await ask(request);
+    const [, offset, bytes, file] = failedBytesAnswer.exec(String(answer)) ?? [];
+
     if (file === undefined) return [];
     if (isSync) return lost === undefined ? [] : [{ file, what: "sync-failed", ...lost }];
     return [{ file, what, offset: Number(offset), bytes: Number(bytes) }];
   }
 
   async release(): Promise<void> {
-    this.#forNextStart = null;
-    if (this.#session?.order) await this.#inForce(this.#session, this.#give(this.#session, null));
+    this.#orderForNextStart = null;
+    if (this.#session?.order) await this.#awaitAnswer(this.#session, this.#sendOrder(this.#session, null));
   }
 
-  /** Undefined unless clocks were prepared. */
+  /** The node's clock. Undefined unless the run has faults of clocks. */
   get clock() {
     const clock = this.#clock;
     const session = this.#session;
-    const set = async (changed: Promise<string | false>) =>
-      void (await (session ? this.#inForce(session, changed) : changed));
-    return clock && { set: (trouble: ClockTrouble | null) => set(clock.set(trouble)), observe: () => clock.observe() };
+    if (clock === undefined) return undefined;
+
+    const awaitChange = async (answer: Promise<string | false>): Promise<void> => {
+      await (session ? this.#awaitAnswer(session, answer) : answer);
+    };
+    return { set: (trouble: ClockTrouble | null) => awaitChange(clock.set(trouble)), observe: () => clock.observe() };
   }
 
-  /** Ends its order, and sets the clock right. */
+  /** Ends the order in force and any fault of the clock. */
   async restore(): Promise<void> {
     await this.release();
     await this.clock?.set(null);
   }
 
-  /** Why the node's clock cannot work, as far as the boot has shown it. `hasFailed`: a node did not boot. */
+  /**
+   * Why the node's clock cannot work, as far as the boot has shown it. `hasFailed` says that some node did not boot.
+   * Only then, and only if this node has ended, is a refusal of io_uring taken as an obstacle.
+   */
   obstacleAtBoot(hasFailed: boolean): ClockObstacle | null {
-    const [ring] = hasFailed && this.#session === null ? this.#withoutRing.atBoot : [];
-    return this.#obstacle ?? (ring === undefined ? null : obstacleOf(this.options.node, ring));
+    const [refusal] = hasFailed && this.#session === null ? this.#refusedIoUring.atBoot : [];
+    return this.#obstacle ?? (refusal === undefined ? null : obstacleOf(this.options.node, refusal));
   }
 
-  /** Runs what pauses the node. A held call would keep its thread from stopping; it is held again afterwards. */
+  /**
+   * Calls `pause`, which pauses the node. A thread whose call is held could not stop, so the interceptor first makes
+   * such threads restart their calls (`rest`). It holds them again when it continues (`work`).
+   */
   async pausing<T>(pause: () => Promise<T>): Promise<T> {
     const session = this.#session;
     if (session === null) return pause();
+
     this.#interruptions.beforePause();
-    await this.#inForce(session, this.#ask(session, "rest"));
+    await this.#awaitAnswer(session, this.#ask(session, "rest"));
     session.isPaused = true;
+
     try {
       return await pause();
     } finally {
-      void this.#ask(session, "work").then(() => (session.isPaused = false));
+      void this.#ask(session, "work").then(() => {
+        session.isPaused = false;
+      });
     }
   }
 
@@ -188,18 +228,18 @@ export class NodeInterceptor {
   /** Call this before anything that may kill the interceptor with its node. */
   expectEnd(signal: string): void {
     this.#isEndExpected = true;
-    // From now on, no release may let a held call run.
+    // Forget the order, so that a later `release` cannot let the held call run before the kill arrives.
     if (signal === "SIGKILL" && this.#session !== null) {
       this.#session.order = null;
       this.#session.isPaused = false;
     }
   }
 
-  /** Call this between two incarnations, when the old one's last lines have been judged under its rule. */
+  /** Resets the state for a new incarnation. Call this only after the last log lines of the old one were judged. */
   beforeStart(): void {
-    this.#hangUp();
+    this.#endSession();
     this.#mayEnd = false;
-    this.#withoutRing.later.clear();
+    this.#refusedIoUring.later.clear();
     this.#interruptions = new Interruptions();
     this.#isEndExpected = false;
   }
@@ -208,23 +248,25 @@ export class NodeInterceptor {
   inspect(end: NodeEnd): void {
     const isExit = end.type === "exited";
     const complaint = isExit && end.code === interceptorFailureCode ? complaintIn(end.logTail) : null;
-    if (complaint !== null) this.#fail(complaint);
+    if (complaint !== null) this.#reportFailure(complaint);
+
     if (this.#mayEnd || (isExit && end.expected)) return;
-    const [ring] = this.#withoutRing.later;
-    if (ring !== undefined) return this.#meetObstacle(ring);
+    const [refusal] = this.#refusedIoUring.later;
+    if (refusal !== undefined) return this.#recordObstacle(refusal);
+
     // The node starts through this program, so it cannot start without it.
     const path = join(this.folder, "minos-interceptor");
     if (isExit && !orElse(false, () => readFileSync(path).equals(this.#program)))
-      this.#fail(`has lost its program: ${path} was removed or changed`);
+      this.#reportFailure(`has lost its program: ${path} was removed or changed`);
   }
 
   /** Call this once, when the node is gone. */
   close(): void {
-    this.#hangUp();
+    this.#endSession();
     this.#clock?.stop();
-    this.#safe?.destroy();
+    this.#listenerKeeper?.destroy();
     for (const server of this.#servers) server.close();
-    closeSync(this.#descriptor);
+    closeSync(this.#folderDescriptor);
     rmSync(this.options.directory, { recursive: true, force: true });
   }
 
@@ -232,110 +274,148 @@ export class NodeInterceptor {
     // An error closes the socket, and that is noticed.
     const server = createServer({ pauseOnConnect: true }, (socket) => accept(socket.on("error", () => undefined)));
     this.#servers.push(server);
-    // The way through /proc keeps the address within its 108 bytes.
-    await once(server.listen(`/proc/self/fd/${this.#descriptor}/${name}`), "listening");
-    server.on("error", ({ message }) => this.#fail(`cannot reach Minos: ${message}`));
+    // The address of a Unix socket has at most 108 bytes. The path through /proc is short, wherever the folder is.
+    await once(server.listen(`/proc/self/fd/${this.#folderDescriptor}/${name}`), "listening");
+    server.on("error", ({ message }) => this.#reportFailure(`cannot reach Minos: ${message}`));
     chmodSync(join(this.folder, name), 0o666);
   }
 
-  #hangUp(): void {
+  #endSession(): void {
     this.#session?.socket.destroy();
     this.#session = null;
   }
 
-  #greet(socket: Socket): void {
-    this.#hangUp();
+  #beginSession(socket: Socket): void {
+    this.#endSession();
     const session: Session = { socket, waiting: new Map(), order: null, isPaused: false, hasEnded: false };
     this.#session = session;
-    let rest = "";
+
+    let partialLine = "";
     socket.on("data", (chunk) => {
-      const lines = (rest + chunk.toString("latin1")).split("\n");
-      rest = (lines.pop() ?? "").slice(0, maxLineLength);
-      for (const line of lines) this.#take(session, line);
+      const lines = (partialLine + chunk.toString("latin1")).split("\n");
+      partialLine = (lines.pop() ?? "").slice(0, maxLineLength);
+      for (const line of lines) this.#handleLine(session, line);
     });
+
     // A write to an interceptor that has just ended fails and discards its last lines. Only a read proves its death.
-    let isUnread = false;
-    socket.once("error", ({ syscall }: NodeJS.ErrnoException) => (isUnread = syscall === "write"));
+    let mayHaveLostLines = false;
+    socket.once("error", ({ syscall }: NodeJS.ErrnoException) => {
+      mayHaveLostLines = syscall === "write";
+    });
     socket.resume().once("close", () => {
       for (const settle of session.waiting.values()) settle(false);
       if (this.#session !== session) return;
       this.#session = null;
-      if (!session.hasEnded && !this.#isEndExpected && !isUnread) this.#fail("has ended before its node");
+      if (!session.hasEnded && !this.#isEndExpected && !mayHaveLostLines) this.#reportFailure("has ended before its node");
     });
-    void this.#give(session, this.#forNextStart);
-    this.#forNextStart = null;
+
+    void this.#sendOrder(session, this.#orderForNextStart);
+    this.#orderForNextStart = null;
     this.#clock?.handOver();
     const watchesFiles = this.options.abilities.includes("crash-points");
     void this.#ask(session, `start ${Number(watchesFiles)} ${Number(this.isPtraceLent)}`);
   }
 
-  #take(session: Session, line: string): void {
+  #handleLine(session: Session, line: string): void {
     const { node, report, emit } = this.options;
-    const [, event, digits, point = ""] = /^(\w+) (\d+) ([ -~]{0,200})$/.exec(line) ?? [];
+    const [, type, digits, text = ""] = eventLine.exec(line) ?? [];
     const number = Number(digits);
-    if (event === "seen") report({ type: "seen", node, point });
-    else if (event === "reached" && session.order?.number === number) {
-      session.order.reached = point;
-      report({ type: "reached", node, point });
-    } else if (event === "handlers") this.#interruptions.canFail = number > 0;
-    else if (event === "interrupted" && this.#interruptions.note(point) && !this.#isEndExpected) {
-      const detail = `a signal interrupted a call of ${node} that waited for the interceptor`;
-      emit({ type: "notice", detail, cause: "call-interrupted" });
-    } else if (event === "unable" && point.startsWith("io_uring ")) {
-      if (!this.#withoutRing.atBoot.has(point)) this.#withoutRing[this.hasBooted ? "later" : "atBoot"].add(point);
-    } else if (event === "unable") {
-      if (!this.#isEndExpected) this.#meetObstacle(point);
-    } else if (event === "ended") session.hasEnded = true;
-    else if (event === "done") {
-      session.waiting.get(number)?.(point);
-      session.waiting.delete(number);
-    } else if (event === "denied" && !this.#hasToldDenial) {
-      this.#hasToldDenial = true;
-      const detail = `the interceptor of ${node} may not look into a process, and misses its crash points`;
-      emit({ type: "notice", detail });
+
+    switch (type) {
+      case "seen":
+        report({ type: "seen", node, point: text });
+        break;
+      case "reached":
+        if (session.order?.number !== number) break;
+        session.order.reached = text;
+        report({ type: "reached", node, point: text });
+        break;
+      case "handlers":
+        this.#interruptions.canFail = number > 0;
+        break;
+      case "interrupted":
+        if (this.#interruptions.note(text) && !this.#isEndExpected) {
+          const detail = `a signal interrupted a call of ${node} that waited for the interceptor`;
+          emit({ type: "notice", detail, cause: "call-interrupted" });
+        }
+        break;
+      case "unable":
+        if (text.startsWith("io_uring ")) this.#recordRefusedIoUring(text);
+        else if (!this.#isEndExpected) this.#recordObstacle(text);
+        break;
+      case "ended":
+        session.hasEnded = true;
+        break;
+      case "done":
+        session.waiting.get(number)?.(text);
+        session.waiting.delete(number);
+        break;
+      case "denied":
+        if (this.#hasReportedDenial) break;
+        this.#hasReportedDenial = true;
+        emit({
+          type: "notice",
+          detail: `the interceptor of ${node} may not look into a process, and misses its crash points`,
+        });
+        break;
+      default:
+        break;
     }
   }
 
-  /** Without its clock in all processes and waits, a correct node could fail. */
-  #meetObstacle(report: string): void {
-    const { why, advice } = (this.#obstacle ??= obstacleOf(this.options.node, report));
-    if (this.hasBooted) this.#fail(`cannot keep the node's clock: ${why}; ${advice}`);
+  /** A program that has booted without io_uring does not need it, so a later refusal to it explains no exit. */
+  #recordRefusedIoUring(report: string): void {
+    const { atBoot, later } = this.#refusedIoUring;
+    if (atBoot.has(report)) return;
+    if (this.hasBooted) later.add(report);
+    else atBoot.add(report);
   }
 
-  #give(session: Session, order: InterceptorOrder | null): Promise<string | false> {
+  /** Ends a run that has booted, because a correct node could fail if only some of its waits follow its clock. */
+  #recordObstacle(report: string): void {
+    this.#obstacle ??= obstacleOf(this.options.node, report);
+    const { why, advice } = this.#obstacle;
+    if (this.hasBooted) this.#reportFailure(`cannot keep the node's clock: ${why}; ${advice}`);
+  }
+
+  #sendOrder(session: Session, order: InterceptorOrder | null): Promise<string | false> {
     const points = [order?.point, ...(order?.others ?? [])].join("\t");
     const request = order === null ? "release" : `${order.act} ${order.skip} ${points}`;
-    const obeyed = this.#ask(session, request);
-    session.order = order && { number: this.#requests };
-    return obeyed;
+    const answer = this.#ask(session, request);
+    session.order = order && { number: this.#lastRequestNumber };
+    return answer;
   }
 
   #ask({ socket, waiting }: Session, request: string): Promise<string | false> {
-    const number = ++this.#requests;
+    const number = ++this.#lastRequestNumber;
     if (!socket.writable) return Promise.resolve(false);
     socket.write(`${number} ${request}\n`);
     return new Promise((resolve) => waiting.set(number, resolve));
   }
 
-  /** False if the interceptor has ended. A paused interceptor reads its requests before it answers another call. */
-  async #inForce({ isPaused }: Session, obeyed: Promise<string | false>): Promise<string | false> {
-    const answer = isPaused ? "" : await within(answerWithinMs, obeyed);
-    if (answer === null) throw new ClusterError(this.#fail(`gave no answer within ${answerWithinMs} ms`));
+  /**
+   * Waits for an answer, which is false if the interceptor has ended. It does not wait for a paused interceptor: that
+   * one reads its requests before it answers another call, so the request is as good as carried out.
+   */
+  async #awaitAnswer({ isPaused }: Session, pendingAnswer: Promise<string | false>): Promise<string | false> {
+    const answer = isPaused ? "" : await within(answerWithinMs, pendingAnswer);
+    if (answer === null) throw new ClusterError(this.#reportFailure(`gave no answer within ${answerWithinMs} ms`));
     return answer;
   }
 
-  #expectExitAfter(what: string): void {
+  #expectExitAfter(cause: string): void {
     const { exits, node } = this.options;
     this.#mayEnd = true;
     exits.expectExit(node, {
       cause: "interceptor",
       until: () => !this.#mayEnd,
-      report: panicAsNotice(`after ${what}`),
+      report: panicAsNotice(`after ${cause}`),
     });
   }
 
-  #fail(what: string): string {
-    const detail = `the interceptor of ${this.options.node} ${what}`;
+  /** Ends the run with an error about the interceptor, and returns the message. */
+  #reportFailure(problem: string): string {
+    const detail = `the interceptor of ${this.options.node} ${problem}`;
     this.#expectExitAfter("the failure of its interceptor");
     this.options.emit({ type: "error", detail, endsRun: true });
     return detail;

@@ -1,4 +1,5 @@
-// The interceptors of a real cluster. docs/deep.md explains them.
+// The interceptors of all nodes of a real cluster. contract.ts says what an interceptor is for. This class passes each
+// request on to the `NodeInterceptor` of its node, and passes their events on to the listeners.
 import { join } from "node:path";
 import { allOrFirstError, UsageError } from "../../../common/index.js";
 import type { CapabilityName } from "../../capabilities.js";
@@ -10,14 +11,14 @@ import type { CallError, FailedBytes, InterceptorEvent, InterceptorOrder, Interc
 import { NodeInterceptor } from "./node-interceptor.js";
 import { unsupportedByInterceptors } from "./program.js";
 
-/** The limit for the points of files, and again for those of log lines. */
+/** Listeners learn at most this many distinct crash points of files, and as many of log lines. */
 const maxPoints = 512;
 
 export class RealInterceptors implements Interceptors {
   readonly #interceptors = new Map<NodeName, NodeInterceptor>();
   readonly #listeners = new Set<(event: InterceptorEvent) => void>();
-  readonly #known = { files: new Set<Point>(), lines: new Set<Point>() };
-  #hasToldLimit = false;
+  readonly #knownPoints = { files: new Set<Point>(), lines: new Set<Point>() };
+  #hasReportedLimit = false;
 
   constructor(
     private readonly exits: ExpectedExits,
@@ -43,7 +44,7 @@ export class RealInterceptors implements Interceptors {
     await this.of(node)?.release();
   }
 
-  /** Undefined unless crash points or clocks were prepared. */
+  /** The node's interceptor. Undefined unless the run uses crash points or faults of clocks. */
   of(node: NodeName): NodeInterceptor | undefined {
     return this.#interceptors.get(node);
   }
@@ -56,6 +57,7 @@ export class RealInterceptors implements Interceptors {
   async open(nodes: readonly NodeName[], directoryOf: (node: NodeName) => string, prepared: readonly CapabilityName[]) {
     const abilities = prepared.filter((name) => name in unsupportedByInterceptors());
     if (abilities.length === 0) return;
+
     const report = (event: InterceptorEvent) => this.#report(event);
     const shared = { exits: this.exits, emit: this.emit, report, abilities };
     for (const node of nodes) {
@@ -65,24 +67,28 @@ export class RealInterceptors implements Interceptors {
     await allOrFirstError([...this.#interceptors.values()].map((interceptor) => interceptor.open()));
   }
 
-  /** Throws `refusalOfClocks`, if there is one. From now on, an obstacle to a clock ends the run. */
+  /** Throws if the boot has shown that a clock cannot work. Any later obstacle to a clock ends the run instead. */
   endBoot(): void {
     const refusal = this.refusalOfClocks(false);
     if (refusal !== null) throw refusal;
     for (const interceptor of this.#interceptors.values()) interceptor.hasBooted = true;
   }
 
-  /** Refuses the run if the boot has shown that a node's clock cannot work. `hasFailed`: a node did not boot. */
+  /** The error that refuses the run if a node's clock cannot work, or null. `hasFailed` says that the boot failed. */
   refusalOfClocks(hasFailed: boolean): UsageError | null {
-    const [first] = [...this.#interceptors.values()].flatMap((one) => one.obstacleAtBoot(hasFailed) ?? []);
-    return first === undefined ? null : new UsageError(`faults of clocks are refused: ${first.why}`, first.advice);
+    for (const interceptor of this.#interceptors.values()) {
+      const obstacle = interceptor.obstacleAtBoot(hasFailed);
+      if (obstacle !== null) return new UsageError(`faults of clocks are refused: ${obstacle.why}`, obstacle.advice);
+    }
+    return null;
   }
 
+  /** Calls `pause`, which pauses the node, after its interceptor has prepared for that. */
   pausing<T>(node: NodeName, pause: () => Promise<T>): Promise<T> {
     return this.of(node)?.pausing(pause) ?? pause();
   }
 
-  /** Closes the interceptors when `removeNodes` is done. Earlier, a held call would run. */
+  /** Calls `removeNodes`, and then closes the interceptors. Closing them first would let a held call take effect. */
   async closeAfter<T>(removeNodes: () => Promise<T>): Promise<T> {
     for (const interceptor of this.#interceptors.values()) interceptor.expectEnd("SIGKILL");
     try {
@@ -95,11 +101,13 @@ export class RealInterceptors implements Interceptors {
 
   #report(event: InterceptorEvent): void {
     const kind = event.point.startsWith("log ") ? "lines" : "files";
-    const known = this.#known[kind];
+    const known = this.#knownPoints[kind];
     if (known.size < maxPoints) known.add(event.point);
-    if (event.type === "reached" || known.has(event.point)) for (const listener of this.#listeners) listener(event);
-    else if (!this.#hasToldLimit) {
-      this.#hasToldLimit = true;
+
+    if (event.type === "reached" || known.has(event.point)) {
+      for (const listener of this.#listeners) listener(event);
+    } else if (!this.#hasReportedLimit) {
+      this.#hasReportedLimit = true;
       this.emit({ type: "notice", detail: `Minos learns only the first ${maxPoints} crash points of ${kind}` });
     }
   }

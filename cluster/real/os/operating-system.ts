@@ -5,6 +5,7 @@ import type { Address } from "../../names.js";
 
 export interface ProcessFacts {
   readonly pid: number;
+  /** The pid of the parent. */
   readonly parent: number;
   readonly state: "running" | "paused" | "exited";
   /** A number that grows with time; distinguishes processes with the same pid. */
@@ -13,14 +14,14 @@ export interface ProcessFacts {
   readonly residentBytes: number;
 }
 
-/** Nothing in a table is older than the call that returned it. */
+/** A view of the machine's processes. Every fact in it was read after the table was asked for. */
 export interface ProcessTable {
   pids(): readonly number[];
   /** Null when there is no such process. */
   factsOf(pid: number): ProcessFacts | null;
   /** The program and its arguments, joined by spaces. The environment may follow. */
   commandOf(pid: number): string;
-  /** Includes the initial `NAME=value` entries, unless the process is another user's. */
+  /** The `NAME=value` entries with which the process started, perhaps among other words. None for another user's. */
   environmentOf(pid: number): readonly string[];
   /** The hard limit of resident memory in bytes; null if there is none, or it cannot be read. */
   residentLimitOf(pid: number): bigint | null;
@@ -42,25 +43,25 @@ export interface PortRange {
   readonly to: number;
 }
 
-/** A method throws if it cannot ask, because an empty answer would mean that a node is gone. */
+/** A method throws if it cannot get its answer, because an empty answer would suggest that a node is gone. */
 export interface OperatingSystem {
-  /** A table with at least these processes, if they exist. Default: those of all users. */
+  /** A table that has at least the given processes, if they exist. Without `pids`, it has those of all users. */
   processes(pids?: readonly number[]): Promise<ProcessTable>;
   /** Like `processes`, but blocks. Never call it while clients run. */
   processesSync(pids?: readonly number[]): ProcessTable;
   /** The sockets that listen at these TCP ports, on loopback or on all addresses. */
   listeners(ports: readonly number[]): Promise<readonly OpenSocket[]>;
-  /** For each connection, the socket at `from`; null if it is closed. */
+  /** For each connection, the socket of the side that opened it (`from`), or null if that socket is closed. */
   diallers(connections: readonly TcpConnection[]): Promise<readonly (OpenSocket | null)[]>;
-  /** Those of the processes that trace none of the others. A traced process can stop only while its tracer runs. */
+  /** Leaves out each process that traces another of these. A traced process can stop only while its tracer runs. */
   withoutTracers(pids: readonly number[]): readonly number[];
-  /** Contains the ports that the kernel gives to outgoing connections. */
+  /** A range that contains all ports that the kernel gives to outgoing connections. */
   ephemeralPorts(): PortRange;
   /** Opaque; changes when the machine boots. */
   bootId(): string;
 }
 
-/** The same system. Its first failure to answer also goes to `report`, as a sentence. */
+/** Wraps `os`, so that its first failure is also passed to `report` as a message for the user. */
 export function reportingFailure(os: OperatingSystem, report: (message: string) => void): OperatingSystem {
   let isReported = false;
   const fail = (error: unknown): never => {
@@ -68,6 +69,7 @@ export function reportingFailure(os: OperatingSystem, report: (message: string) 
     isReported = true;
     throw error;
   };
+
   return {
     ...os,
     processes: (pids) => os.processes(pids).catch(fail),
@@ -76,7 +78,10 @@ export function reportingFailure(os: OperatingSystem, report: (message: string) 
   };
 }
 
-/** Ignores a process that is gone or another user's. Pids are reused, so check just before. */
+/**
+ * Sends a signal, and ignores a process that is gone or belongs to another user. Pids are reused, so the caller should
+ * have identified the process just before.
+ */
 export function sendSignal({ pid }: Pick<ProcessFacts, "pid">, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);

@@ -1,4 +1,5 @@
-// Asks ps and lsof about processes and sockets, for macOS. It also works on Linux, where we test it.
+// The `OperatingSystem` for macOS, which has no /proc: it runs ps and lsof, and parses their output. It also works on
+// Linux, where the tests use it. Starting these tools is slow, so concurrent callers share one run (turns.ts).
 import { execFile, spawnSync } from "node:child_process";
 import { setTimeout as elapse } from "node:timers/promises";
 import { ClusterError } from "../../cluster.js";
@@ -9,14 +10,15 @@ import { batched } from "./turns.js";
 /** A start time must not depend on the user's language or time zone. Paths may be in UTF-8. */
 const env = { TZ: "UTC", LC_CTYPE: process.platform === "linux" ? "C.UTF-8" : "UTF-8" };
 const runOptions = { encoding: "utf8", env, maxBuffer: 64 << 20 } as const;
-/** Ctrl-C reaches our children too, and Minos must still heal and end its nodes. */
+/** A failed tool is run again, because Ctrl-C kills it too, and Minos must still heal and end its nodes then. */
 const maxTries = 4;
 const retryPauseMs = 100;
 const answerWithinMs = 20_000;
-const avoidedForMs = 120_000;
+const avoidHungToolForMs = 120_000;
 
 function pathOf(name: string): string {
   if (process.platform === "win32") throw new ClusterError("this needs Linux or macOS", "on Windows, use WSL");
+
   const path = findProgram(name);
   if (path === null)
     throw new ClusterError(`there is no ${name} on this machine`, "install it, or use --on simulation");
@@ -27,18 +29,18 @@ type Tool = "ps" | "lsof" | "sysctl";
 
 /** When each program last hung. */
 const hungAtMs = new Map<Tool, number>();
-const hangs = (name: Tool): ClusterError =>
+const hangError = (name: Tool): ClusterError =>
   new ClusterError(`${name} gave no answer within ${answerWithinMs / 1000} s`, `try ${name} in a terminal`);
 
-/** Each of many waiting questions would take the whole time limit again, so they fail at once. */
+/** Throws at once if the tool hung recently. Otherwise each waiting caller would use up the time limit again. */
 function assertNotHung(name: Tool): void {
-  if (performance.now() - (hungAtMs.get(name) ?? -Infinity) < avoidedForMs) throw hangs(name);
+  if (performance.now() - (hungAtMs.get(name) ?? -Infinity) < avoidHungToolForMs) throw hangError(name);
 }
 
-/** The error of Node.js holds the output, and with it the environments of other programs. */
-const fails = (name: Tool, how: unknown, complaint: string): ClusterError =>
+/** Replaces the error of Node.js, which quotes the tool's output and with it the environments of other programs. */
+const failureError = (name: Tool, signalOrCode: unknown, stderr: string): ClusterError =>
   new ClusterError(
-    `${name} keeps failing (${complaint.trim().split("\n")[0]?.slice(0, 200) || `it ended with ${String(how)}`})`,
+    `${name} keeps failing (${stderr.trim().split("\n")[0]?.slice(0, 200) || `it ended with ${String(signalOrCode)}`})`,
     `try ${name} in a terminal`,
   );
 
@@ -54,18 +56,19 @@ async function run(name: Tool, args: readonly string[]): Promise<string> {
 
 function runOnce(name: Tool, args: readonly string[]): Promise<string | ClusterError> {
   return new Promise((resolve, reject) => {
-    const child = execFile(pathOf(name), args, runOptions, (error, output, complaint) => {
+    const child = execFile(pathOf(name), args, runOptions, (error, output, stderr) => {
       clearTimeout(timer);
-      const foundNothing = name === "lsof" && error?.code === 1 && complaint === "";
-      resolve(error === null || foundNothing ? output : fails(name, error.signal ?? error.code, complaint));
+      const foundNothing = name === "lsof" && error?.code === 1 && stderr === "";
+      resolve(error === null || foundNothing ? output : failureError(name, error.signal ?? error.code, stderr));
     });
+
     // The time-out of `execFile` would wait for the end, and the kernel may hold a process for ever.
     const timer = setTimeout(() => {
       hungAtMs.set(name, performance.now());
       child.kill("SIGKILL");
       for (const stream of child.stdio) stream?.destroy();
       child.unref();
-      reject(hangs(name));
+      reject(hangError(name));
     }, answerWithinMs);
   });
 }
@@ -75,20 +78,22 @@ function runSync(name: Tool, args: readonly string[]): string {
   const limit = { timeout: answerWithinMs, killSignal: "SIGKILL" } as const;
   const { error, status, signal, stdout, stderr } = spawnSync(pathOf(name), args, { ...runOptions, ...limit });
   if (error === undefined && status === 0) return stdout;
+
   if (error === undefined || !("code" in error) || error.code !== "ETIMEDOUT")
-    throw fails(name, signal ?? status, error?.message ?? stderr);
+    throw failureError(name, signal ?? status, error?.message ?? stderr);
   hungAtMs.set(name, performance.now());
-  throw hangs(name);
+  throw hangError(name);
 }
 
 function psArguments(pids?: readonly number[]): readonly string[] {
   const columns = ["pid", "ppid", "rss", "stat", "time", "lstart", "command"].flatMap((name) => ["-o", `${name}=`]);
   // With our own pid, ps always finds a process. So exit code 1 always means an error.
-  const which = pids === undefined ? ["-A"] : ["-p", [...new Set([process.pid, ...pids])].join()];
+  const selection = pids === undefined ? ["-A"] : ["-p", [...new Set([process.pid, ...pids])].join()];
   const withEnvironment = process.platform === "linux" ? "e" : "-E";
-  return [withEnvironment, "-ww", ...which, ...columns];
+  return [withEnvironment, "-ww", ...selection, ...columns];
 }
 
+/** The columns of a row before the command. The weekday of the start time is matched but not captured. */
 const psRow = /^ *(\d+) +(\d+) +(\d+) +(\S+) +([\d:.-]+) +\w{3} (\w{3} +\d+ [\d:]{8} \d{4}) */;
 
 /** Reads the columns pid, ppid, rss, stat, time, lstart and command. Throws on any other row. */
@@ -107,6 +112,7 @@ export function parsePs(text: string): ProcessTable {
     };
     rows.set(facts.pid, { facts, command: row.slice(columns.length) });
   }
+
   const commandOf = (pid: number): string => rows.get(pid)?.command ?? "";
   return {
     pids: () => [...rows.keys()],
@@ -120,7 +126,7 @@ export function parsePs(text: string): ProcessTable {
 
 function stateOf(letters: string): ProcessFacts["state"] {
   if (/^[Tt]/.test(letters)) return "paused";
-  // "l": other threads still hold the ports and files.
+  // A zombie (Z) or dead (X) process with the flag "l" has threads left, which still hold its ports and files.
   return /^[ZX][^l]*$/.test(letters) ? "exited" : "running";
 }
 
@@ -130,23 +136,28 @@ function millisecondsOf(time: string): number {
   return Math.round((((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1000);
 }
 
+/** A row of lsof for a TCP socket. The groups are the pid, the addresses and the state. */
+const lsofRow = /^\S+ +(\d+) .* TCP (\S+) \((\w+)\) *$/gm;
+/** An IPv4 address in the notation of IPv6, such as `[::ffff:127.0.0.1]`. */
+const mappedIpv4Address = /\[::(?:ffff:)?(\d+\.[\d.]+)\]/g;
+
 /** The pids that hold each socket, by `host:port` for a listener or `host:port->host:port`. */
 export function parseLsof(text: string): ReadonlyMap<string, readonly number[]> {
   const holders = new Map<string, readonly number[]>();
-  for (const [, pid, ends = "", state] of text.matchAll(/^\S+ +(\d+) .* TCP (\S+) \((\w+)\) *$/gm)) {
+  for (const [, pid, ends = "", state] of text.matchAll(lsofRow)) {
     // A JVM uses 127.0.0.1 through an IPv6 socket.
-    const name = ends.replaceAll(/\[::(?:ffff:)?(\d+\.[\d.]+)\]/g, "$1");
+    const name = ends.replaceAll(mappedIpv4Address, "$1");
     if (state === "LISTEN" || name.includes("->")) holders.set(name, [...(holders.get(name) ?? []), Number(pid)]);
   }
   return holders;
 }
 
 const allProcesses = batched<void, ProcessTable>(async () => parsePs(await run("ps", psArguments())));
-const someProcesses = batched<readonly number[], ProcessTable>(async (pids) =>
+const processesByPid = batched<readonly number[], ProcessTable>(async (pids) =>
   parsePs(await run("ps", psArguments(pids.flat()))),
 );
 // Numbers instead of names (-n -P -l), no calls that may block (-b), and no warnings (-w).
-const allSockets = batched<void, ReturnType<typeof parseLsof>>(async () =>
+const allSockets = batched<void, ReadonlyMap<string, readonly number[]>>(async () =>
   parseLsof(await run("lsof", ["-nPlbw", "-iTCP"])),
 );
 
@@ -158,9 +169,9 @@ async function socketsNamed(names: readonly string[]): Promise<readonly (OpenSoc
   });
 }
 
-/** Unlike /proc, it sees no limits, and the sockets of other users only as root. */
+/** Unlike `procSystem`, this cannot read resource limits, and sees the sockets of other users only as root. */
 export const portableSystem: OperatingSystem = {
-  processes: (pids) => (pids === undefined ? allProcesses() : someProcesses(pids)),
+  processes: (pids) => (pids === undefined ? allProcesses() : processesByPid(pids)),
   processesSync: (pids) => parsePs(runSync("ps", psArguments(pids))),
   async listeners(ports) {
     const names = ports.flatMap((port) => ["127.0.0.1", "[::1]", "*"].map((host) => `${host}:${port}`));
@@ -169,8 +180,11 @@ export const portableSystem: OperatingSystem = {
   async diallers(connections) {
     const names = connections.map(({ from, to }) => `${from.host}:${from.port}->${to.host}:${to.port}`);
     const first = await socketsNamed(names);
-    // lsof may skip a socket while others open and close.
-    return first.includes(null) ? (await socketsNamed(names)).map((socket, index) => first[index] ?? socket) : first;
+    if (!first.includes(null)) return first;
+
+    // lsof may skip a socket while others open and close, so a missing one gets a second look.
+    const second = await socketsNamed(names);
+    return second.map((socket, index) => first[index] ?? socket);
   },
   // ps does not show tracers. Minos starts them only on Linux, where it reads /proc.
   withoutTracers: (pids) => pids,

@@ -1,4 +1,4 @@
-// Reads the state of processes and sockets from Linux's /proc.
+// The `OperatingSystem` for Linux: it reads the state of processes and sockets from /proc. proc(5) describes the files.
 import { once } from "node:events";
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from "node:fs";
 import { Worker } from "node:worker_threads";
@@ -12,11 +12,11 @@ const msPerTick = 10;
 const pageBytes = 4096;
 
 /** 127.0.0.1, ::1, and all addresses, as the kernel writes them. */
-const ownAddresses = /^(?:0100007F|0+|0{16}FFFF00000100007F|0{24}01000000)$/;
+const loopbackOrAnyAddress = /^(?:0100007F|0+|0{16}FFFF00000100007F|0{24}01000000)$/;
 /** A closed socket stays in the table for a while, with this inode. */
 const closedInode = "0";
 
-/** Reads each fact when it is asked for. */
+/** A table that holds no data, and reads each fact from /proc when it is asked for. */
 const liveTable: ProcessTable = {
   pids: listPids,
   factsOf: readProcess,
@@ -30,7 +30,7 @@ export const procSystem: OperatingSystem = {
   processesSync: () => liveTable,
   listeners: async (ports) =>
     listeningSockets()
-      .filter((one) => ports.includes(one.localPort) && ownAddresses.test(one.localHex))
+      .filter((socket) => ports.includes(socket.localPort) && loopbackOrAnyAddress.test(socket.localHex))
       .map(({ inode }) => inode)
       .map(socketsByInode()),
   async diallers(connections) {
@@ -51,24 +51,27 @@ export const procSystem: OperatingSystem = {
   bootId: () => readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim(),
 };
 
-/** Null when there is no such process. */
+/** Reads the facts of a process. Returns null if there is no such process. */
 export function readProcess(pid: number): ProcessFacts | null {
   const text = readText(`/proc/${pid}/stat`);
   if (text === null) return null;
   const { threads, ...facts } = parseStat(text);
+
   // If the main thread has ended, the process looks dead. But other threads still hold its ports
   // and files.
   return facts.state === "exited" && threads > 1 ? { ...facts, state: stateOfThreads(pid) } : facts;
 }
 
-/** `man proc_pid_stat`; the name in parentheses may itself hold parentheses and spaces. */
+/** Parses proc_pid_stat(5), and uses its numbers for the fields. */
 export function parseStat(text: string): ProcessFacts & { readonly threads: number } {
+  // Field 2 is the name in parentheses, which may itself hold parentheses and spaces. So splitting begins at field 3.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-  const field = (number: number): string => {
-    const value = fields[number - 3];
-    if (value === undefined) throw new Error(`/proc/<pid>/stat has no field ${number}`);
+  const field = (position: number): string => {
+    const value = fields[position - 3];
+    if (value === undefined) throw new Error(`/proc/<pid>/stat has no field ${position}`);
     return value;
   };
+
   return {
     pid: Number.parseInt(text, 10),
     parent: Number(field(4)),
@@ -101,7 +104,7 @@ export function listPids(): readonly number[] {
     .map(Number);
 }
 
-/** A process's hard limit of resident memory, or null. Kernels ignore it since 2.4.30. */
+/** A process's hard limit of resident memory, or null. Linux does not enforce this limit, so it can serve as a mark. */
 function residentLimitOf(pid: number): bigint | null {
   const limit = /^Max resident set +\S+ +(\d+) /m.exec(readText(`/proc/${pid}/limits`) ?? "")?.[1];
   return limit === undefined ? null : BigInt(limit);
@@ -111,8 +114,9 @@ const capabilityBits = { SYS_PTRACE: 19n, SYS_ADMIN: 21n };
 
 /** Whether this process has a capability of Linux now. */
 export function hasCapability(name: keyof typeof capabilityBits): boolean {
-  const all = BigInt(`0x${/^CapEff:\s*(\w+)/m.exec(readText("/proc/self/status") ?? "")?.[1] ?? 0}`);
-  return ((all >> capabilityBits[name]) & 1n) === 1n;
+  const hex = /^CapEff:\s*(\w+)/m.exec(readText("/proc/self/status") ?? "")?.[1] ?? "0";
+  const effective = BigInt(`0x${hex}`);
+  return ((effective >> capabilityBits[name]) & 1n) === 1n;
 }
 
 export interface TcpSocket {
@@ -126,6 +130,10 @@ export interface TcpSocket {
 }
 
 const tcpTables: readonly string[] = ["/proc/net/tcp", "/proc/net/tcp6"];
+/** The kernel's codes for the states of a TCP socket. */
+const socketStates: Readonly<Record<string, TcpSocket["state"]>> = { "0A": "listening", "01": "established" };
+/** About two rows of a table. */
+const tableChunkBytes = 300;
 
 /** All TCP sockets in the network namespace of a process. Default: of this one. */
 export function allTcpSockets(pid: number | "self" = "self"): readonly TcpSocket[] {
@@ -133,46 +141,55 @@ export function allTcpSockets(pid: number | "self" = "self"): readonly TcpSocket
   return tables.flatMap((table) => table.trim().split("\n").slice(1).map(parseTcpSocket));
 }
 
-/**
- * A table lists the listening sockets first. For the others the kernel walks a hash table of
- * megabytes, so this reads in small pieces, and no further than it must.
- */
+/** The listening TCP sockets in the network namespace of a process. Default: of this one. */
 export function listeningSockets(pid: number | "self" = "self"): readonly TcpSocket[] {
   // Only Linux itself has this file, since 6.1. An emulation such as gVisor may order its table otherwise.
   if (!existsSync("/proc/sys/net/ipv4/tcp_ehash_entries"))
     return allTcpSockets(pid).filter(({ state }) => state === "listening");
-  const hasSix = !/^TCP6: inuse 0$/m.test(readText(`/proc/${pid}/net/sockstat6`) ?? "");
+
+  const hasIpv6Sockets = !/^TCP6: inuse 0$/m.test(readText(`/proc/${pid}/net/sockstat6`) ?? "");
   return tcpTables
-    .slice(0, hasSix ? 2 : 1)
+    .slice(0, hasIpv6Sockets ? 2 : 1)
     .map((path) => path.replace("/net/", `/${pid}/net/`))
     .filter(existsSync)
-    .flatMap((table) => {
-      const file = openSync(table, "r");
-      const buffer = Buffer.allocUnsafe(300);
-      const sockets: TcpSocket[] = [];
-      try {
-        for (let rest = "", length; (length = readSync(file, buffer)) > 0;) {
-          const rows = (rest + buffer.toString("latin1", 0, length)).split("\n");
-          rest = rows.pop() ?? "";
-          for (const socket of rows.filter((row) => row.includes(":")).map(parseTcpSocket)) {
-            if (socket.state !== "listening") return sockets;
-            sockets.push(socket);
-          }
-        }
-        return sockets;
-      } finally {
-        closeSync(file);
+    .flatMap(readListeners);
+}
+
+/**
+ * Linux lists the listening sockets of a table first. To list the others, it walks a hash table of megabytes. So this
+ * reads in small pieces, and stops at the first socket that does not listen.
+ */
+function readListeners(table: string): readonly TcpSocket[] {
+  const file = openSync(table, "r");
+  const buffer = Buffer.allocUnsafe(tableChunkBytes);
+  const sockets: TcpSocket[] = [];
+  let partialRow = "";
+
+  try {
+    for (;;) {
+      const length = readSync(file, buffer);
+      if (length === 0) return sockets;
+      const rows = (partialRow + buffer.toString("latin1", 0, length)).split("\n");
+      partialRow = rows.pop() ?? "";
+
+      // Only the header has no colon.
+      for (const socket of rows.filter((row) => row.includes(":")).map(parseTcpSocket)) {
+        if (socket.state !== "listening") return sockets;
+        sockets.push(socket);
       }
-    });
+    }
+  } finally {
+    closeSync(file);
+  }
 }
 
 /** Reads a row of one of the `tcpTables`. */
 function parseTcpSocket(row: string): TcpSocket {
-  const [, local = "", remote = "", state, , , , , , inode = ""] = row.trim().split(/\s+/);
+  const [, local = "", remote = "", state = "", , , , , , inode = ""] = row.trim().split(/\s+/);
   const [localHex = "", localPort = ""] = local.split(":");
   const [remoteHex = "", remotePort = ""] = remote.split(":");
   return {
-    state: state === "0A" ? "listening" : state === "01" ? "established" : "other",
+    state: socketStates[state] ?? "other",
     localHex,
     remoteHex,
     localPort: Number.parseInt(localPort, 16),
@@ -187,25 +204,26 @@ export function socketInodes(pid: number): ReadonlySet<string> {
   return new Set(targets.flatMap((target) => /^socket:\[(\d+)\]$/.exec(target)?.[1] ?? []));
 }
 
-/** The sockets of one lookup read the open files of each process only once. */
+/** Returns a function that makes an `OpenSocket` of an inode. Its sockets share a cache of each process's files. */
 function socketsByInode(): (inode: string) => OpenSocket {
-  const read = new Map<number, ReadonlySet<string>>();
+  const inodesByPid = new Map<number, ReadonlySet<string>>();
   return (inode) => ({
     isHeldBy(pid) {
-      const inodes = read.get(pid) ?? socketInodes(pid);
-      read.set(pid, inodes);
+      const inodes = inodesByPid.get(pid) ?? socketInodes(pid);
+      inodesByPid.set(pid, inodes);
       return inodes.has(inode);
     },
   });
 }
 
 /**
- * A thread reads the tables. One of 4,600 sockets took 16 ms to read, which would delay the runner.
- * `fs.promises` needs a turn of the event loop for each 4 KB of it.
+ * The idle worker thread that searches the tables of sockets. A table of 4,600 sockets takes 16 ms to read, which would
+ * delay the clients on the main thread. `fs.promises` is no help: it needs a turn of the event loop for each 4 KB.
  */
 let finderThread: Worker | null = null;
 const inTurn = oneAtATime();
 
+/** For each pattern, finds the first row of the `tcpTables` that matches it, or null. */
 function findRows(patterns: readonly RegExp[]): Promise<readonly (string | null)[]> {
   return inTurn(async () => {
     const finder = scriptText("cluster/scripts/find-sockets.cjs");
@@ -227,9 +245,11 @@ function hexOf({ host, port }: Address): string {
   return `${bytes.toString("hex")}:${port.toString(16).padStart(4, "0")}`.toUpperCase();
 }
 
-/** Null where there is no such file, or it may not be read. */
+/** Reads a file. Returns null if it does not exist or may not be read. */
 export const readText = (path: string): string | null => orElse(null, () => readFileSync(path, "utf8"));
 
+/** Lists a folder. Returns no names if it cannot be read. */
 export const namesIn = (path: string): readonly string[] => orElse([], () => readdirSync(path));
 
+/** Reads the target of a symbolic link. Returns "" if it cannot be read. */
 export const linkOf = (path: string): string => orElse("", () => readlinkSync(path));

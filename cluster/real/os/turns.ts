@@ -1,4 +1,4 @@
-// Keeps slow lookups from overlapping.
+// Keeps slow lookups, such as a run of ps or lsof, from overlapping: they are queued, or merged into one.
 import { setTimeout as elapse } from "node:timers/promises";
 
 /** Returns a function that starts each task when the one before has ended. */
@@ -11,21 +11,25 @@ export function oneAtATime(): <T>(task: () => Promise<T>) => Promise<T> {
   };
 }
 
-/** A lookup costs some milliseconds, and callers may ask without pause. */
-const restMs = 40;
+/** A lookup costs some milliseconds of CPU. Without this pause, callers that poll would keep a core busy. */
+const pauseBetweenLookupsMs = 40;
 
-/** All who wait share the next lookup. Nobody gets one that began before the question. */
+/**
+ * Wraps `lookUp`, so that all questions that arrive while it is busy are answered together by its next call. A caller
+ * never gets the answer of a lookup that began before its question, so no answer is stale.
+ */
 export function batched<Question, Answer>(
   lookUp: (questions: readonly Question[]) => Promise<Answer>,
 ): (question: Question) => Promise<Answer> {
   const inTurn = oneAtATime();
   const waiting: Question[] = [];
   let next: Promise<Answer> | null = null;
+
   return (question) => {
     waiting.push(question);
     next ??= inTurn(() => {
       next = null;
-      void inTurn(() => elapse(restMs));
+      void inTurn(() => elapse(pauseBetweenLookupsMs));
       return lookUp(waiting.splice(0));
     });
     return next;

@@ -2,22 +2,28 @@
 # Builds the interceptor for both architectures. The compilers of Debian 12 give the committed bytes:
 #   apt-get install gcc gcc-aarch64-linux-gnu linux-libc-dev-arm64-cross
 # The build id of each binary is the hash of its sources, and a test compares them.
+# The vDSO is built first, because the interceptor for x86-64 embeds it (clock/exec.h).
 set -eu
 cd "$(dirname "$0")"
-sources=$(find . -type f ! -name 'interceptor-*' | LC_ALL=C sort | xargs cat | sha256sum | cut -d ' ' -f 1)
-parts=$(mktemp -d)
-trap 'rm -r "$parts"' EXIT
+source_hash=$(find . -type f ! -name 'interceptor-*' | LC_ALL=C sort | xargs cat | sha256sum | cut -d ' ' -f 1)
+scratch=$(mktemp -d)
+trap 'rm -r "$scratch"' EXIT
+
+# compile PROCESSOR ARGUMENTS...: runs the compiler for a processor, without any C library.
 compile() {
   compiler=$1-linux-gnu-gcc
   shift
   "$compiler" -std=gnu11 -Wall -Wextra -Werror -funsigned-char -ffreestanding -fno-stack-protector \
     -fno-asynchronous-unwind-tables -fno-unwind-tables -fno-ident -nostdlib -s "$@"
 }
+
+# build PROCESSOR NAME: builds interceptor-NAME, where NAME is what Node.js calls the processor.
 build() {
-  compile "$1" -Os -fno-pie -no-pie -static -Wa,-I,"$parts" \
-    -Wl,--build-id="0x$sources",-z,noexecstack,-z,norelro -o "interceptor-$2" interceptor.c
+  compile "$1" -Os -fno-pie -no-pie -static -Wa,-I,"$scratch" \
+    -Wl,--build-id="0x$source_hash",-z,noexecstack,-z,norelro -o "interceptor-$2" interceptor.c
 }
-compile x86_64 -O2 -fPIC -shared -o "$parts/vdso.so" clock/vdso.c \
+
+compile x86_64 -O2 -fPIC -shared -o "$scratch/vdso.so" clock/vdso.c \
   -Wl,-T,clock/vdso.lds,--hash-style=both,--build-id=none,-soname,linux-vdso.so.1
 build x86_64 x64
 build aarch64 arm64

@@ -1,8 +1,16 @@
-// A clock of its own for the node, whatever the language of its programs. docs/faults.md describes it for users.
+// Gives a node a clock of its own, whatever the language of its programs. docs/faults.md describes it for users.
 //
-// Each program gets a vDSO that adds the node's offset to the machine's time (exec.h, vdso.c). A second process of the
-// interceptor traces the node, and translates its timed waits (waits.h) and timers (timers.h). It is a process of its own,
-// because the first one may wait for a file call. Only x86-64 has all this.
+// Two things must agree for that:
+//
+// - Readings. Programs read the time through the vDSO, a small library that the kernel maps into each process. Each
+//   program of the node gets our vDSO instead (exec.h, vdso.c), which applies the node's offset and rate (shared.h).
+// - Waits. A program that sleeps until 12:00 by its own clock hands that time to the kernel, which uses the machine's.
+//   So a seccomp filter stops each call that carries a time (timed-calls.h), and the tracer translates the time
+//   (waits.h, timers.h).
+//
+// The tracer is a second process of the interceptor, which follows all threads of the node with ptrace(2). It is a
+// separate process, because the first one may be busy with a file call. This file has the tracer's main loop, and the
+// requests of Minos about the clock. All this exists only on x86-64.
 #include <asm/ptrace.h>
 #include <linux/capability.h>
 #include <linux/elf.h>
@@ -18,188 +26,245 @@
 #include "timers.h"
 #include "waits.h"
 
-// The tracer looks for a new setting at least this often.
-enum { TICK_US = 20000, STOP_IN_CALL = SIGTRAP | 0x80 };
+// The tracer looks for a new setting of the clock at least this often.
+enum { TICK_US = 20000 };
 
-static void forget(Thread *thread) {
+// The signal that ptrace reports for a stop at the entry or exit of a system call (PTRACE_O_TRACESYSGOOD).
+enum { STOP_IN_CALL = SIGTRAP | 0x80 };
+
+// The low byte of a wait status if the thread has stopped, and not ended.
+enum { STATUS_STOPPED = 0x7f };
+
+// Call this when a thread has ended.
+static void remove_thread(Thread *thread) {
   release_timer(thread, true);
-  // The first thread of a process is reported last.
+  // The first thread of a process has the id of the process, and is reported last. So the process has ended with it.
   for (Timer *timer = timers; timer < timers + timer_count; timer++)
     if (timer->heir == id_of(thread)) timer->heir = 0;
-    else if (timer->process == id_of(thread)) bequeath(timer);
+    else if (timer->process == id_of(thread)) pass_to_heir(timer);
   thread_ids[thread - threads] = 0;
 }
 
 static bool has_parked_threads;
 
+// Lets a stopped thread go on, unless it is parked. It will stop again at the end of a call that the tracer follows.
 static void resume(Thread *thread, int signal) {
   if (thread->is_parked) has_parked_threads = true;
-  else sys(ptrace, thread->call || thread->then ? PTRACE_SYSCALL : PTRACE_CONT, id_of(thread), 0, signal);
+  else sys(ptrace, thread->call || thread->continuation ? PTRACE_SYSCALL : PTRACE_CONT, id_of(thread), 0, signal);
 }
 
 static void retry_parked_threads(void) {
   has_parked_threads = false;
   for (Thread *thread = threads; thread < threads + thread_count; thread++)
-    if (id_of(thread) && thread->is_parked) enter_call(thread), resume(thread, 0);
+    if (id_of(thread) && thread->is_parked) {
+      enter_call(thread);
+      resume(thread, 0);
+    }
 }
 
-static void take_injected_stop(Thread *thread) {
+// An injected call stops at its entry and at its exit. At the exit, this passes its result to the continuation.
+static void handle_injected_stop(Thread *thread) {
   long result;
-  if (--thread->stops > 0 || trace(PEEKUSR, thread, offsetof(Registers, rax), &result) < 0) return;
-  void (*then)(Thread *, long) = thread->then;
-  thread->then = NULL;
-  then(thread, result);
+  if (--thread->stops_left > 0 || trace(PEEKUSR, thread, offsetof(Registers, rax), &result) < 0) return;
+
+  void (*continuation)(Thread *, long) = thread->continuation;
+  thread->continuation = NULL;
+  continuation(thread, result);
 }
 
-static void take_exec(Thread *thread) {
+static void handle_exec(Thread *thread) {
   // Any thread may execute a program, and then takes the id of the first one.
   long former_id = 0;
   trace(GETEVENTMSG, thread, 0, &former_id);
   Thread *former = former_id && former_id != id_of(thread) ? find_thread(former_id) : NULL;
-  if (former) forget(former);
+  if (former) remove_thread(former);
+
   release_timer(thread, true);
-  *thread = (Thread){.then = after_executing, .stops = 1};
+  *thread = (Thread){.continuation = after_executing, .stops_left = 1};
 }
 
-static void take_stop(Thread *thread, int status) {
-  int event = status >> 16, signal = status >> 8 & 0xff;
-  if ((status & 0xff) != 0x7f) return forget(thread);
+// Handles one wait status of a traced thread, and resumes the thread.
+static void handle_stop(Thread *thread, int status) {
+  int event = status >> 16;
+  int signal = status >> 8 & 0xff;
+  if ((status & 0xff) != STATUS_STOPPED) return remove_thread(thread);
+
   if (signal == STOP_IN_CALL) {
-    if (thread->then) take_injected_stop(thread);
+    if (thread->continuation) handle_injected_stop(thread);
     else if (thread->call) leave_call(thread);
-  } else if (event == PTRACE_EVENT_EXEC) take_exec(thread);
-  else if (event == PTRACE_EVENT_SECCOMP && !thread->then) enter_call(thread);
+  } else if (event == PTRACE_EVENT_EXEC) handle_exec(thread);
+  else if (event == PTRACE_EVENT_SECCOMP && !thread->continuation) enter_call(thread);
   else if (event == PTRACE_EVENT_FORK) {
     long child = 0;
     if (timer_count > 0 && trace(GETEVENTMSG, thread, 0, &child) == 0) note_heir(thread, child);
-  } else if ((!event || event == PTRACE_EVENT_STOP) && !thread->then) {
+  } else if ((!event || event == PTRACE_EVENT_STOP) && !thread->continuation) {
+    // The thread has got a signal, was paused, or was interrupted by the tracer.
     bool is_in_call = hide_stop(thread);
     // A paused process must stay so until SIGCONT.
     if (event && signal != SIGTRAP) return (void)trace(LISTEN, thread, 0, 0);
     // Outside of a call, the thread may be in a restartable sequence (rseq(2)), which an injection would not abort.
     if (event && is_in_call && outdated_timer_of(thread) && begin_injecting(thread)) rearm_next(thread);
   }
+
   resume(thread, event || signal == STOP_IN_CALL ? 0 : signal);
 }
 
 static volatile bool has_ticked;
-static void tick(int signal) { has_ticked = signal; }
+
+static void tick(int signal) {
+  has_ticked = signal;
+}
+
+// A signal handler returns through the system call rt_sigreturn (number 15), which a C library would provide.
 void return_from_handler(void);
 __asm__(".text\nreturn_from_handler: mov $15, %eax\nsyscall");
 
-// Returns when the node has no process left.
+// The main loop of the tracer. Returns when the node has no process left.
 static void follow_threads(void) {
+  // A regular SIGALRM interrupts the wait below, so that a new setting is noticed even if no thread stops.
   struct sigaction ticking = {.sa_handler = tick, .sa_flags = SA_RESTORER, .sa_restorer = return_from_handler};
   sys(rt_sigaction, SIGALRM, &ticking, NULL, sizeof ticking.sa_mask);
   sys(rt_sigaction, SIGCHLD, &(struct sigaction){.sa_flags = SA_NOCLDSTOP}, NULL, sizeof ticking.sa_mask);
+
   struct itimerval ticks = {{0, TICK_US}, {0, TICK_US}};
   sys(setitimer, ITIMER_REAL, &ticks);
   sys(rt_sigprocmask, SIG_UNBLOCK, &(sigset_t){1 << (SIGALRM - 1)}, NULL, sizeof ticking.sa_mask);
+
   for (int status, id; (id = sys(wait4, -1, &status, __WALL)) != -ECHILD;) {
     Thread *thread = id > 0 ? thread_of(id) : NULL;
-    if (thread) take_stop(thread, status);
+    if (thread) handle_stop(thread, status);
     if (has_parked_threads) retry_parked_threads();
+
     if (!has_ticked) continue;
     has_ticked = false;
     interrupt_outdated_waits();
-    call_for_rearming();
+    request_rearming();
   }
 }
 
-// Takes "RATE LEAD": whether the monotonic clock may get another rate, and how many microseconds it is ahead already.
+// The request "make-clock HAS_RATE LEAD" creates the shared memory. HAS_RATE is 1 if the monotonic clock may get
+// another rate, and LEAD says how many microseconds it is ahead already.
 static void make_clock(const char *details) {
-  has_rate = take_number(&details);
+  has_rate = parse_number(&details);
+
   // Only root can become another user, whose processes need the segment too.
-  segment = must(sys(shmget, IPC_PRIVATE, sizeof(SharedClock), sys(geteuid, 0) == 0 ? 0666 : 0600), "get memory for the clock");
+  segment = check_or_exit(sys(shmget, IPC_PRIVATE, sizeof(SharedClock), sys(geteuid, 0) == 0 ? 0666 : 0600),
+                          "get memory for the clock");
   long attached = sys(shmat, segment, shared_clock);
-  // Linux removes it when its last user has gone, and lets further ones attach it until then.
+  // This only marks the segment. Linux removes it when its last user has gone, and lets others attach it until then.
   sys(shmctl, segment, IPC_RMID);
-  must(attached, "map the clock");
-  for (int id = 0; id < CLOCKS; id++) {
-    // These show the same time as the clock that they name.
-    int like = id == CLOCK_BOOTTIME_ALARM ? CLOCK_BOOTTIME : id == CLOCK_MONOTONIC_COARSE ? CLOCK_MONOTONIC : id;
-    if (like != CLOCK_MONOTONIC) shared_clock->base[id] = machine_now(like) - machine_now(CLOCK_MONOTONIC);
+  check_or_exit(attached, "map the clock");
+
+  for (int id = 0; id < CLOCK_COUNT; id++) {
+    // These two clocks are variants of others, and get the same base.
+    int same_as = id;
+    if (id == CLOCK_BOOTTIME_ALARM) same_as = CLOCK_BOOTTIME;
+    else if (id == CLOCK_MONOTONIC_COARSE) same_as = CLOCK_MONOTONIC;
+    if (same_as != CLOCK_MONOTONIC) shared_clock->base[id] = machine_now(same_as) - machine_now(CLOCK_MONOTONIC);
   }
-  shared_clock->setting.lead = take_number(&details) * 1000;
+
+  shared_clock->setting.lead = parse_number(&details) * 1000;
   shared_clock->stage = WANTED;
 }
 
-static void add_reading(Text *result, Reading reading) {
+// Appends the three fields of a reading in microseconds, each followed by a space.
+static void append_reading(Text *result, Reading reading) {
   long fields[] = {reading.machine, reading.lead, reading.wall};
   for (int index = 0; index < COUNT(fields); index++) {
-    add(result, fields[index] < 0 ? "-" : "");
-    add_number(result, __builtin_labs(fields[index]) / 1000);
-    add(result, " ");
+    append_text(result, fields[index] < 0 ? "-" : "");
+    append_number(result, __builtin_labs(fields[index]) / 1000);
+    append_text(result, " ");
   }
 }
 
-// Takes "OFFSET RATE": how many microseconds the time of day is ahead, and the monotonic clock's rate in millionths.
+// The request "set-clock OFFSET RATE": how many microseconds the time of day is ahead, and the rate of the monotonic
+// clock in millionths. The answer is the reading at the moment from which the setting holds.
 static void set_clock(Text *result, const char *details) {
   Setting next = shared_clock->setting;
-  next.wall = take_number(&details) * 1000;
-  double gain = take_number(&details) / 1e6 - 1;
+  next.wall = parse_number(&details) * 1000;
+  double gain = parse_number(&details) / 1e6 - 1;
+
   // The setting describes only one change of the rate, so even the coarse clock must be past the last one.
-  while (gain != next.after && machine_now(CLOCK_MONOTONIC_COARSE) < next.since + MILLISECOND) sleep_ms(5);
-  // No reader may use the old rate for a time after the turn, however long this process takes to get there.
+  while (gain != next.after && machine_now(CLOCK_MONOTONIC_COARSE) < next.changed_at + MILLISECOND) sleep_ms(5);
+
+  // The version becomes odd before the time of the change is chosen, which makes readers wait. So none can apply the
+  // old rate to a time after the change, however long this process is delayed.
   __sync_fetch_and_add(&shared_clock->version, 1);
   if (gain != next.after) {
-    long turn = machine_now(CLOCK_MONOTONIC) + RATE_NOTICE;
+    long change_time = machine_now(CLOCK_MONOTONIC) + RATE_DELAY_NS;
     // The two settings round differently, which would set a coarse clock back by a nanosecond.
-    next = (Setting){next.wall, turn, own_time(&next, CLOCK_MONOTONIC, turn) - turn + 3, next.after, gain};
+    next = (Setting){next.wall, change_time, node_time(&next, CLOCK_MONOTONIC, change_time) - change_time + 3,
+                     next.after, gain};
   }
   shared_clock->setting = next;
   __sync_fetch_and_add(&shared_clock->version, 1);
-  long turn = next.since > machine_now(CLOCK_MONOTONIC) ? next.since : machine_now(CLOCK_MONOTONIC);
-  add_reading(result, (Reading){turn, own_time(&next, CLOCK_MONOTONIC, turn) - turn, next.wall});
+
+  long change_time = next.changed_at > machine_now(CLOCK_MONOTONIC) ? next.changed_at : machine_now(CLOCK_MONOTONIC);
+  append_reading(result,
+                 (Reading){change_time, node_time(&next, CLOCK_MONOTONIC, change_time) - change_time, next.wall});
 }
 
-// Gives "MACHINE LEAD OFFSET WHO" in microseconds: the node's first reading since the last time, or else one of ours.
+// The request "show-clock" is answered with "MACHINE LEAD OFFSET READER". That is the node's first reading since the
+// previous request, or the interceptor's own if the node has not read its clock.
 static void show_clock(Text *result) {
-  bool is_own = shared_clock->stage == TAKEN;
-  add_reading(result, is_own ? shared_clock->reading : take_reading());
-  add(result, is_own ? "node" : "interceptor");
+  bool is_from_node = shared_clock->stage == TAKEN;
+  append_reading(result, is_from_node ? shared_clock->reading : read_both_clocks());
+  append_text(result, is_from_node ? "node" : "interceptor");
   shared_clock->stage = WANTED;
 }
 
-// Shared by the tracer and the child until that executes the program.
-static volatile struct {
-  long child, attached;
-} *meeting;
+// Memory in which the child tells the tracer its pid, and the tracer answers with 1 or the negative errno of attaching.
+static volatile struct { long child, attached; } * handshake;
 
-// Returns the tracer, which keeps `keeper` open until the node has no process left.
-static int start_tracer(char **environment, int keeper) {
-  must(study_kernel_vdso(environment) ? 0 : -ENOSYS, "find the kernel's vDSO for the clock");
-  meeting = (void *)must(sys(mmap, NULL, sizeof *meeting, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1), "get memory");
-  int parent = sys(getpid, 0), tracer = must(sys(clone, SIGCHLD), "start a process");
-  if (tracer) return sys(close, keeper), tracer;
-  while (!meeting->child && sys(getppid, 0) == parent) sleep_ms(1);
-  // Without its tracer, each timed call of the node would fail.
-  long options = PTRACE_O_EXITKILL | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACEEXEC | PTRACE_O_TRACECLONE |
-                 PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK;
-  long result = sys(ptrace, PTRACE_SEIZE, meeting->child, 0, options);
-  if (result < 0 && meeting->child) tell("unable", 0, "untraceable ", 0);
-  meeting->attached = result ?: 1;
+// Forks the tracer, and returns its pid. The tracer keeps `pipe_end` open until the node has no process left.
+static int start_tracer(char **environment, int pipe_end) {
+  check_or_exit(inspect_kernel_vdso(environment) ? 0 : -ENOSYS, "find the kernel's vDSO for the clock");
+  handshake = (void *)check_or_exit(
+      sys(mmap, NULL, sizeof *handshake, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1), "get memory");
+
+  int parent = sys(getpid, 0);
+  int tracer = check_or_exit(sys(clone, SIGCHLD), "start a process");
+  if (tracer) {
+    sys(close, pipe_end);
+    return tracer;
+  }
+
+  // Only the tracer gets here.
+  while (!handshake->child && sys(getppid, 0) == parent) sleep_ms(1);
+
+  // With EXITKILL, the node dies with its tracer. Without a tracer, each of its timed calls would fail.
+  long options = PTRACE_O_EXITKILL | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACEEXEC |
+                 PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK;
+  long result = sys(ptrace, PTRACE_SEIZE, handshake->child, 0, options);
+  if (result < 0 && handshake->child) send_event("unable", 0, "untraceable ", 0);
+  handshake->attached = result ?: 1;
+
   follow_threads();
   return sys(exit_group, 0);
 }
 
-// The child calls this before it executes the program. Returns 0 or the negative errno.
+// Lets the tracer attach, and installs the filter of timed calls. The child calls this before it executes the program.
+// Returns 0 or the negative errno.
 static long enter_clock(int tracer, bool is_ptrace_lent) {
   // With Yama, a process must allow a tracer that is not its ancestor.
   sys(prctl, PR_SET_PTRACER, tracer);
-  meeting->child = sys(getpid, 0);
-  while (!meeting->attached) sleep_ms(1);
-  if (meeting->attached < 0) return meeting->attached;
+  handshake->child = sys(getpid, 0);
+  while (!handshake->attached) sleep_ms(1);
+  if (handshake->attached < 0) return handshake->attached;
   sys(prctl, PR_SET_PTRACER, 0);
-  // The container has this capability only for the tracer. Under the filter, no program can regain it.
+
+  // If the container has CAP_SYS_PTRACE only for the tracer, drop it. With no_new_privs, no program can regain it.
   struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
   struct __user_cap_data_struct sets[2];
   if (is_ptrace_lent && sys(capget, &header, sets) == 0) {
-    unsigned others = ~(1U << CAP_SYS_PTRACE);
-    sets->effective &= others, sets->permitted &= others, sets->inheritable &= others;
+    unsigned without_ptrace = ~(1U << CAP_SYS_PTRACE);
+    sets->effective &= without_ptrace;
+    sets->permitted &= without_ptrace;
+    sets->inheritable &= without_ptrace;
     sys(prctl, PR_CAPBSET_DROP, CAP_SYS_PTRACE);
     long result = sys(capset, &header, sets);
     if (result < 0) return result;
   }
+
   return install_clock_filter();
 }

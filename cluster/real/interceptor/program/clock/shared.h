@@ -1,24 +1,32 @@
-// The clock of a node, in memory that all its processes share with the interceptor. All times are in nanoseconds.
-// "Machine" is what the kernel's clocks show, and "own" is what the node reads instead.
+// The clock of a node, in memory that all its processes share with the interceptor.
+//
+// The interceptor writes a `Setting` here. Our vDSO and the tracer apply it to the machine's time, which is what the
+// kernel's clocks show, and get the node's time. All times are in nanoseconds. With the machine's monotonic time t:
+//
+//   time of day = the machine's time of day + wall
+//   monotonic   = t + lead + (t - changed_at) * (before if t < changed_at, or else after)
 #include <linux/time.h>
 #include <stdbool.h>
 
-enum { SECOND = 1000000000, MILLISECOND = 1000000, CLOCKS = 12, MOST_THREADS = 16384 };
+enum { SECOND = 1000000000, MILLISECOND = 1000000, CLOCK_COUNT = 12, MAX_THREADS = 16384 };
 
 typedef struct {
   // How far the time of day is ahead.
   long wall;
-  // The monotonic clock is `lead` ahead when the machine's shows `since`. It gains `before` nanoseconds in each
-  // nanosecond until then, and `after` from then on. Both exceed -1, so it never goes back.
-  long since, lead;
+  // The monotonic clock is `lead` ahead at the last change of its rate, when the machine's shows `changed_at`.
+  long changed_at, lead;
+  // The rate minus 1, before and after that change. Both exceed -1, so the clock never goes back.
   double before, after;
 } Setting;
 
+// One look at the clocks: the machine's monotonic time, and how far the node's monotonic time and time of day are
+// ahead.
 typedef struct {
   long machine, lead, wall;
 } Reading;
 
-// A copy of `struct itimerspec`, or of a time-out in its second half. The kernel gets it instead of the program's own.
+// Room for the translated times of one thread. The kernel is given this copy, so the program's own memory stays as it
+// is. `interval` and `value` form a `struct itimerspec`; a plain time-out uses only `value`. `old` receives results.
 typedef struct {
   long interval[2], value[2], old[4];
 } Slot;
@@ -28,31 +36,42 @@ typedef struct {
   long version;
   Setting setting;
   // How far each clock of the machine is ahead of its CLOCK_MONOTONIC.
-  long base[CLOCKS];
-  // The kernel's vDSO makes a system call for each reading on this machine.
+  long base[CLOCK_COUNT];
+  // Set if the kernel's vDSO makes a system call for each reading on this machine. Ours then makes the call itself.
   bool has_no_fast_clock;
-  // The next process that reads a clock leaves its reading here. That confirms a fault.
+
+  // While the stage is WANTED, the next process that reads a clock leaves its reading here. That proves to Minos that
+  // the node has seen a fault.
   enum { TAKEN, WANTED, TAKING } stage;
+
   Reading reading;
-  Slot slots[MOST_THREADS];
+  Slot slots[MAX_THREADS];
 } SharedClock;
 
 // Each process has our vDSO at this address, which the memory layouts of the sanitizers allow too.
-#define CODE 0x7e9000000000L
-#define CODE_BYTES 0x2000
-// The address of the kernel's own __vdso_clock_gettime, and an instruction `syscall`.
-#define KERNEL_CLOCK (CODE + CODE_BYTES - 8)
-#define SYSCALL_INSTRUCTION (CODE + CODE_BYTES - 16)
-#define shared_clock ((volatile SharedClock *)(CODE + CODE_BYTES))
+#define VDSO_ADDRESS 0x7e9000000000L
+#define VDSO_BYTES 0x2000
+// The last two words of that mapping hold the address of the kernel's __vdso_clock_gettime, and an instruction
+// `syscall` for injected calls. The shared clock follows the mapping.
+#define KERNEL_CLOCK (VDSO_ADDRESS + VDSO_BYTES - 8)
+#define SYSCALL_INSTRUCTION (VDSO_ADDRESS + VDSO_BYTES - 16)
+#define shared_clock ((volatile SharedClock *)(VDSO_ADDRESS + VDSO_BYTES))
 
 #define BIT(id) (1 << CLOCK_##id)
 #define WALL_CLOCKS (BIT(REALTIME) | BIT(REALTIME_COARSE) | BIT(REALTIME_ALARM) | BIT(TAI))
-#define MONOTONIC_CLOCKS (BIT(MONOTONIC) | BIT(MONOTONIC_RAW) | BIT(MONOTONIC_COARSE) | BIT(BOOTTIME) | BIT(BOOTTIME_ALARM))
-static inline bool is_wall(unsigned id) { return id < CLOCKS && WALL_CLOCKS >> id & 1; }
-// The other clocks count processor time, or belong to a device.
-static inline bool is_moved(unsigned id) { return id < CLOCKS && (WALL_CLOCKS | MONOTONIC_CLOCKS) >> id & 1; }
+#define MONOTONIC_CLOCKS \
+  (BIT(MONOTONIC) | BIT(MONOTONIC_RAW) | BIT(MONOTONIC_COARSE) | BIT(BOOTTIME) | BIT(BOOTTIME_ALARM))
 
-// The vDSO and the interceptor each have their own way to the kernel.
+static inline bool is_wall_clock(unsigned id) {
+  return id < CLOCK_COUNT && WALL_CLOCKS >> id & 1;
+}
+
+// Whether the node has its own version of this clock. The other clocks count processor time, or belong to a device.
+static inline bool is_faked(unsigned id) {
+  return id < CLOCK_COUNT && (WALL_CLOCKS | MONOTONIC_CLOCKS) >> id & 1;
+}
+
+// Reads a clock of the machine. vdso.c and times.h each define this in their own way.
 static int read_machine(int id, struct timespec *time);
 
 static inline long machine_now(int id) {
@@ -62,14 +81,15 @@ static inline long machine_now(int id) {
 }
 
 // What a clock of the node shows when that of the machine shows `machine`.
-static inline long own_time(const Setting *setting, int id, long machine) {
-  if (is_wall(id)) return machine + setting->wall;
-  long elapsed = machine - shared_clock->base[id] - setting->since;
+static inline long node_time(const Setting *setting, int id, long machine) {
+  if (is_wall_clock(id)) return machine + setting->wall;
+  long elapsed = machine - shared_clock->base[id] - setting->changed_at;
   return machine + setting->lead + (long)(elapsed * (elapsed < 0 ? setting->before : setting->after));
 }
 
 // Reads a clock of the machine, and the setting that was in force then. Returns 0 or the negative errno.
 static inline int read_with_setting(int id, long *machine, Setting *setting) {
+  // Try again until the interceptor has not changed the setting meanwhile.
   for (;; __builtin_ia32_pause()) {
     long version = shared_clock->version;
     struct timespec time;
@@ -81,15 +101,20 @@ static inline int read_with_setting(int id, long *machine, Setting *setting) {
   }
 }
 
-static inline Reading take_reading(void) {
+static inline Reading read_both_clocks(void) {
   Setting setting = {0};
-  long machine = 0, wall = machine_now(CLOCK_REALTIME);
+  long machine = 0;
+  long wall = machine_now(CLOCK_REALTIME);
   read_with_setting(CLOCK_MONOTONIC, &machine, &setting);
-  return (Reading){machine, own_time(&setting, CLOCK_MONOTONIC, machine) - machine, own_time(&setting, CLOCK_REALTIME, wall) - wall};
+
+  long lead = node_time(&setting, CLOCK_MONOTONIC, machine) - machine;
+  long wall_offset = node_time(&setting, CLOCK_REALTIME, wall) - wall;
+  return (Reading){machine, lead, wall_offset};
 }
 
-static void leave_reading(void) {
+// Leaves a reading in the shared clock, if one is wanted and no other thread is doing so.
+static void publish_reading(void) {
   if (!__sync_bool_compare_and_swap(&shared_clock->stage, WANTED, TAKING)) return;
-  shared_clock->reading = take_reading();
+  shared_clock->reading = read_both_clocks();
   shared_clock->stage = TAKEN;
 }

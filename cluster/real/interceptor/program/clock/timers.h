@@ -1,70 +1,96 @@
-// Timers outlast the call that sets them. When the clock changes, the tracer sets them again from inside their process,
-// as the kernel does after settimeofday. The time-out of a socket counts as a timer that has only an interval.
+// Translates timers: those of timerfd_settime, timer_settime, setitimer and alarm, and the time-outs of sockets.
+//
+// Unlike a wait, a timer outlasts the call that sets it. When the node's clock changes, the timer would fire at the
+// wrong time. So the tracer remembers each timer, and then sets it again (re-arms it) with calls that it injects into a
+// thread of the timer's process:
+//
+//   request_rearming      interrupts some threads of the process
+//   rearm_next            picks an outdated timer, and asks whether a timerfd has unread expirations
+//   read_timer            asks the kernel how much time is left
+//   after_reading_timer   converts that to the new setting, and sets the timer
+//
+// The time-out of a socket counts as a timer that has only an interval.
 
 typedef struct Timer {
-  // 0 marks a free place.
+  // The process that owns the timer, or 0 for a free entry.
   int process;
   // The call that sets it, its first argument, and the option of a socket.
   const TimedCall *call;
   int id, option;
+  // The timer's clock, and the setting with which its times were translated.
   int clock;
   Setting setting;
-  // On the node's clock.
+  // The period, on the node's clock.
   long interval;
   // The thread that is setting it now.
   Thread *holder;
   // The newest process that has inherited its descriptor. It takes the timer over when `process` no longer has it.
   int heir;
-  // It cannot be set now without a loss, and is tried again after the next tick.
+  // Set if re-arming it now would lose an expiration. It is tried again after the next tick.
   bool is_postponed;
 } Timer;
 
-static Timer timers[MOST_THREADS];
+static Timer timers[MAX_THREADS];
 static int timer_count;
 
+// Returns null if there is no such timer. With process 0, it finds a free entry.
 static Timer *find_timer(int process, const TimedCall *call, int id, int option) {
   for (Timer *timer = timers; timer < timers + timer_count; timer++)
-    if (timer->process == process && (!process || (timer->call == call && timer->id == id && timer->option == option))) return timer;
+    if (timer->process == process && (!process || (timer->call == call && timer->id == id && timer->option == option)))
+      return timer;
   return NULL;
 }
 
-static void bequeath(Timer *timer) { timer->process = timer->heir, timer->heir = 0; }
+// Gives the timer to the process that has inherited it. If there is none, this frees the entry.
+static void pass_to_heir(Timer *timer) {
+  timer->process = timer->heir;
+  timer->heir = 0;
+}
 
 // Of all timers, a new process inherits only those that have a descriptor.
 static void note_heir(Thread *parent, int child) {
   for (Timer *timer = timers; timer < timers + timer_count; timer++)
-    if (timer->process == process_id(parent) && (timer->call->number == __NR_timerfd_settime || timer->call->use == SOCKET))
+    if (timer->process == process_id(parent) &&
+        (timer->call->number == __NR_timerfd_settime || timer->call->use == SOCKET))
       timer->heir = child;
 }
 
+// Ends the thread's hold on its timer. Without `is_kept`, the thread's process no longer has that timer.
 static void release_timer(Thread *thread, bool is_kept) {
   if (!thread->timer) return;
   thread->timer->holder = NULL;
-  if (!is_kept) bequeath(thread->timer);
+  if (!is_kept) pass_to_heir(thread->timer);
   thread->timer = NULL;
 }
 
-// The call does not name the clock of its timer. So it is the one that is nearest to the deadline.
+// Guesses the clock of a timer, which the call that sets it does not name: the one whose time is nearest the deadline.
 static int clock_near(long deadline, const Setting *setting, long now) {
   static const int candidates[] = {CLOCK_MONOTONIC, CLOCK_BOOTTIME, CLOCK_REALTIME};
   int best = 0;
-  unsigned long least = ~0UL;
+  unsigned long min_distance = ~0UL;
   for (const int *id = candidates; id < candidates + COUNT(candidates); id++) {
-    long distance = deadline - own_time(setting, *id, now + shared_clock->base[*id]);
-    if ((unsigned long)__builtin_labs(distance) < least) best = *id, least = __builtin_labs(distance);
+    long distance = deadline - node_time(setting, *id, now + shared_clock->base[*id]);
+    if ((unsigned long)__builtin_labs(distance) < min_distance) {
+      best = *id;
+      min_distance = __builtin_labs(distance);
+    }
   }
   return best;
 }
 
-// Prepares the call in `registers`, which sets a timer. Returns false if it stays as it is, or if the thread is parked.
+// Translates the call in `registers`, which sets a timer, and remembers the timer. `now` is the machine's monotonic
+// time. Returns false if the call stays as it is, or if the thread is parked.
 static bool translate_timer(Thread *thread, const TimedCall *call, Registers *registers, long now) {
   Slot *slot = slot_of(thread);
   const Setting *setting = &thread->setting;
   bool is_absolute = call->flags && *argument_in(registers, call->flags) & ABSOLUTE;
+
+  // Copy the program's times into the slot. An alarm becomes a setitimer, which can take fractions of a second.
   *slot = (Slot){0};
   if (call->use == ALARM) {
     slot->value[0] = (unsigned)registers->rdi;
-    call = timed_call(registers->orig_rax = __NR_setitimer);
+    registers->orig_rax = __NR_setitimer;
+    call = timed_call(__NR_setitimer);
     registers->rdi = ITIMER_REAL;
     registers->rdx = (long)slot->old;
   } else if (has_rate || is_absolute) {
@@ -72,34 +98,45 @@ static bool translate_timer(Thread *thread, const TimedCall *call, Registers *re
     if (call->number == __NR_setitimer && (int)registers->rdi != ITIMER_REAL) return false;
     if (!peek(thread, *argument_in(registers, call->time), (long *)slot, call->use == SOCKET ? 2 : 4)) return false;
   }
-  long interval = from_struct(slot->interval, call), value = from_struct(slot->value, call);
+
+  long interval = to_nanoseconds(slot->interval, call);
+  long value = to_nanoseconds(slot->value, call);
   if (interval < 0 || value < 0) return false;
+
   int clock = is_absolute ? clock_near(value, setting, now) : CLOCK_MONOTONIC;
   int option = call->use == SOCKET ? registers->rdx : 0;
   Timer *timer = find_timer(process_id(thread), call, registers->rdi, option);
-  if ((thread->is_parked = timer && timer->holder)) return false;
-  if (!has_rate && !is_wall(clock)) {
+  thread->is_parked = timer && timer->holder;
+  if (thread->is_parked) return false;
+  if (!has_rate && !is_wall_clock(clock)) {
     if (timer) timer->process = 0;
     return false;
   }
-  timer = timer ?: find_timer(0, NULL, 0, 0) ?: timer_count < COUNT(timers) ? &timers[timer_count++] : NULL;
-  if (!timer) return report(TOO_MANY, id_of(thread)), false;
+
+  if (!timer) timer = find_timer(0, NULL, 0, 0);
+  if (!timer && timer_count < COUNT(timers)) timer = &timers[timer_count++];
+  if (!timer) {
+    report_obstacle(TOO_MANY, id_of(thread));
+    return false;
+  }
   *timer = (Timer){process_id(thread), call, registers->rdi, option, clock, *setting, interval, .holder = thread};
   thread->timer = timer;
   thread->clock = clock;
-  to_struct(slot->interval, interval / rate_of(setting, clock), call);
-  long end = machine_time(setting, clock, is_absolute ? value : own_time(setting, clock, now) + value);
-  if (value) to_struct(slot->value, at_least_one(is_absolute ? end : end - now), call);
+
+  store_nanoseconds(slot->interval, interval / rate_of(setting, clock), call);
+  long end = machine_time(setting, clock, is_absolute ? value : node_time(setting, clock, now) + value);
+  if (value) store_nanoseconds(slot->value, at_least_one(is_absolute ? end : end - now), call);
   *argument_in(registers, call->time) = (long)slot;
   return true;
 }
 
-// Converts what the kernel has told about a timer.
+// Converts the interval and the remaining time that the kernel has written to `address` to the node's rate.
 static void translate_time_left(Thread *thread, const TimedCall *call, long address) {
   long times[4];
   double rate = rate_of(&thread->setting, thread->clock);
   if (!address || rate == 1 || !peek(thread, address, times, 4)) return;
-  for (long *time = times; time < times + 4; time += 2) to_struct(time, from_struct(time, call) * rate, call);
+  for (long *time = times; time < times + 4; time += 2)
+    store_nanoseconds(time, to_nanoseconds(time, call) * rate, call);
   poke(thread, address, times, 4);
 }
 
@@ -119,25 +156,34 @@ static void after_reading_timer(Thread *thread, long result) {
   Timer *timer = thread->timer;
   Slot *slot = slot_of(thread);
   const TimedCall *call = timer->call;
-  long left = from_struct(call->use == SOCKET ? slot->interval : slot->value, call), now = 0;
+  long left = to_nanoseconds(call->use == SOCKET ? slot->interval : slot->value, call);
+  long now = 0;
+
   // The kernel restarts the interval of setitimer only when the signal has been delivered.
-  if (result == 0 && left == 0 && from_struct(slot->interval, call) > 0) return postpone(thread);
-  // It has expired, or is gone.
+  if (result == 0 && left == 0 && to_nanoseconds(slot->interval, call) > 0) return postpone(thread);
+  // The timer has expired, or is gone.
   if (result < 0 || left <= 0) return after_rearming(thread, -1);
+
   Setting before = timer->setting;
   read_with_setting(timer->clock, &now, &timer->setting);
-  long end = machine_time(&timer->setting, timer->clock, own_time(&before, timer->clock, now + left));
-  to_struct(slot->value, at_least_one(end - now), call);
-  to_struct(slot->interval, timer->interval / rate_of(&timer->setting, timer->clock), call);
+  long end = machine_time(&timer->setting, timer->clock, node_time(&before, timer->clock, now + left));
+  store_nanoseconds(slot->value, at_least_one(end - now), call);
+  store_nanoseconds(slot->interval, timer->interval / rate_of(&timer->setting, timer->clock), call);
+
   long arguments[6] = {timer->id};
-  if (call->use == SOCKET) arguments[1] = SOL_SOCKET, arguments[2] = timer->option, arguments[4] = sizeof slot->interval;
+  if (call->use == SOCKET) {
+    arguments[1] = SOL_SOCKET;
+    arguments[2] = timer->option;
+    arguments[4] = sizeof slot->interval;
+  }
   arguments[call->time - 1] = (long)slot;
   inject(thread, SYSCALL_INSTRUCTION, call->number, arguments, after_rearming);
 }
 
+// Whether the timer was translated with an older setting, and can be re-armed now.
 static bool is_outdated(const Timer *timer) {
   Setting setting = shared_clock->setting;
-  return timer->process && !timer->holder && !timer->is_postponed && differs(&timer->setting, &setting, timer->clock);
+  return timer->process && !timer->holder && !timer->is_postponed && is_stale(&timer->setting, &setting, timer->clock);
 }
 
 static Timer *outdated_timer_of(Thread *thread) {
@@ -146,51 +192,70 @@ static Timer *outdated_timer_of(Thread *thread) {
   return NULL;
 }
 
-// `unread` is positive if a timerfd has expired since its last read. To set it again would forget that.
+// `unread` is the result of the poll: positive if a timerfd has expired since its last read. Re-arming would lose that.
 static void read_timer(Thread *thread, long unread) {
   Timer *timer = thread->timer;
   Slot *slot = slot_of(thread);
   if (unread > 0 && ((struct pollfd *)slot)->revents & POLLIN) return postpone(thread);
+
   *slot = (Slot){.old = {sizeof slot->interval}};
-  long of_socket[6] = {timer->id, SOL_SOCKET, timer->option, (long)slot, (long)slot->old}, of_timer[6] = {timer->id, (long)slot};
-  inject(thread, SYSCALL_INSTRUCTION, timer->call->getter, timer->call->use == SOCKET ? of_socket : of_timer, after_reading_timer);
+  long socket_arguments[6] = {timer->id, SOL_SOCKET, timer->option, (long)slot, (long)slot->old};
+  long timer_arguments[6] = {timer->id, (long)slot};
+  inject(thread, SYSCALL_INSTRUCTION, timer->call->getter,
+         timer->call->use == SOCKET ? socket_arguments : timer_arguments, after_reading_timer);
 }
 
-// Call `begin_injecting` first.
+// Re-arms the next outdated timer of the thread's process, or ends the injection. Call `begin_injecting` first.
 static void rearm_next(Thread *thread) {
-  Timer *timer = thread->timer = outdated_timer_of(thread);
+  Timer *timer = outdated_timer_of(thread);
+  thread->timer = timer;
   if (!timer) return end_injecting(thread);
   timer->holder = thread;
+
   if (timer->call->number != __NR_timerfd_settime) return read_timer(thread, 0);
   memcpy(slot_of(thread), &(struct pollfd){timer->id, POLLIN, 0}, sizeof(struct pollfd));
   inject(thread, SYSCALL_INSTRUCTION, __NR_poll, (long[6]){(long)slot_of(thread), 1, 0}, read_timer);
 }
 
-// An interruption would end these calls after a part of their bytes.
+// Whether the thread is in a call that an interruption would end after only a part of its bytes.
 static bool is_transferring(Thread *thread) {
-  static const int transfers[] = {__NR_write, __NR_writev, __NR_sendto, __NR_sendmsg, __NR_sendmmsg, __NR_sendfile, __NR_splice};
+  static const int transfers[] = {__NR_write,    __NR_writev,   __NR_sendto, __NR_sendmsg,
+                                  __NR_sendmmsg, __NR_sendfile, __NR_splice};
   Text state;
-  read_entry(&state, id_of(thread), "/syscall", -1);
-  const char *at = state.bytes;
-  int number = is_digit(*at) ? take_number(&at) : -1;
+  read_proc_file(&state, id_of(thread), "/syscall", -1);
+  const char *cursor = state.bytes;
+  int number = is_digit(*cursor) ? parse_number(&cursor) : -1;
   for (int index = 0; index < COUNT(transfers); index++)
     if (number == transfers[index]) return true;
+
   if (number != __NR_recvfrom && number != __NR_recvmsg) return false;
   // The arguments follow in hexadecimal. The flags are the fourth of recvfrom, and the third of recvmsg.
-  for (int position = number == __NR_recvfrom ? 4 : 3; at && position > 0; position--) at = after_first(at, "0x");
+  for (int position = number == __NR_recvfrom ? 4 : 3; cursor && position > 0; position--)
+    cursor = skip_past(cursor, "0x");
   long flags = 0;
-  for (; at && is_in_word(*at); at++) flags = 16 * flags + (is_digit(*at) ? *at - '0' : *at - 'a' + 10);
+  for (; cursor && is_alphanumeric(*cursor); cursor++)
+    flags = 16 * flags + (is_digit(*cursor) ? *cursor - '0' : *cursor - 'a' + 10);
   return flags & MSG_WAITALL;
 }
 
 // Makes threads stop in each process that has an outdated timer. The first one that is in a call will set it again.
-static void call_for_rearming(void) {
+static void request_rearming(void) {
   bool is_needed = false;
-  for (Timer *timer = timers; timer < timers + timer_count; timer++) timer->is_postponed = false, is_needed |= is_outdated(timer);
-  // A few take turns, because any one may have ended or be busy for long.
-  static int turn;
-  for (int step = 0, called = 0; is_needed && step < thread_count && called < 8; step++) {
-    Thread *thread = &threads[turn = (turn + 1) % thread_count];
-    if (id_of(thread) && outdated_timer_of(thread) && !is_transferring(thread)) called++, trace(INTERRUPT, thread, 0, 0);
+  for (Timer *timer = timers; timer < timers + timer_count; timer++) {
+    timer->is_postponed = false;
+    is_needed |= is_outdated(timer);
+  }
+
+  // Each tick interrupts a few threads in rotation, because any single one may have ended or stay busy for long.
+  enum { THREADS_PER_TICK = 8 };
+
+  static int next_index;
+  for (int step = 0, interrupted = 0; is_needed && step < thread_count && interrupted < THREADS_PER_TICK; step++) {
+    next_index = (next_index + 1) % thread_count;
+    Thread *thread = &threads[next_index];
+    if (id_of(thread) && outdated_timer_of(thread) && !is_transferring(thread)) {
+      interrupted++;
+      trace(INTERRUPT, thread, 0, 0);
+    }
   }
 }

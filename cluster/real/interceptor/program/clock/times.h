@@ -1,38 +1,55 @@
-// Converts times between the node and the machine.
+// Converts times from the node's clock to the machine's, and between nanoseconds and the kernel's structures.
+// shared.h has the formula for the other direction.
 
 // About 126 years. A longer wait never ends, and needs no translation. Sums of two such times cannot overflow.
 static const long forever = 4L * SECOND * SECOND;
 
-static int read_machine(int id, struct timespec *time) { return sys(clock_gettime, id, time); }
-
-// The inverse of `own_time`.
-static long machine_time(const Setting *setting, int id, long own) {
-  if (is_wall(id)) return own - setting->wall;
-  long turn = shared_clock->base[id] + setting->since, elapsed = own - setting->lead - turn;
-  double gain = elapsed < 0 ? setting->before : setting->after, time = gain == 0 ? 0 : elapsed / (1 + gain);
-  // Rounding up keeps a wait from ending early.
-  return turn + (gain == 0 ? elapsed : time < forever ? (long)time + 1 : forever);
+static int read_machine(int id, struct timespec *time) {
+  return sys(clock_gettime, id, time);
 }
 
-static double rate_of(const Setting *setting, int id) { return is_wall(id) ? 1 : 1 + setting->after; }
+// What a clock of the machine shows when that of the node shows `on_node`. This is the inverse of `node_time`.
+static long machine_time(const Setting *setting, int id, long on_node) {
+  if (is_wall_clock(id)) return on_node - setting->wall;
 
-// Whether a time of this clock that one setting has translated is wrong under another.
-static bool differs(const Setting *one, const Setting *other, int id) {
-  return is_wall(id) ? one->wall != other->wall : one->since != other->since;
+  long change_time = shared_clock->base[id] + setting->changed_at;
+  long elapsed = on_node - setting->lead - change_time;
+  double gain = elapsed < 0 ? setting->before : setting->after;
+  // At the normal rate, stay with whole numbers, which are exact.
+  if (gain == 0) return change_time + elapsed;
+
+  // Rounding up keeps a wait from ending early.
+  double time = elapsed / (1 + gain);
+  return change_time + (time < forever ? (long)time + 1 : forever);
+}
+
+static double rate_of(const Setting *setting, int id) {
+  return is_wall_clock(id) ? 1 : 1 + setting->after;
+}
+
+// Whether a time of this clock that was translated with the setting `used` is wrong under `current`.
+static bool is_stale(const Setting *used, const Setting *current, int id) {
+  return is_wall_clock(id) ? used->wall != current->wall : used->changed_at != current->changed_at;
 }
 
 // A `struct timespec` or `struct timeval` in nanoseconds. Negative if the kernel would refuse it.
-static long from_struct(const long time[2], const TimedCall *call) {
-  long unit = call->is_coarse ? 1000 : 1;
+static long to_nanoseconds(const long time[2], const TimedCall *call) {
+  long unit = call->has_microseconds ? 1000 : 1;
   if (time[0] < 0 || time[1] < 0 || time[1] >= SECOND / unit) return -1;
   return time[0] >= forever / SECOND ? forever : time[0] * SECOND + time[1] * unit;
 }
 
-static void to_struct(long time[2], double nanoseconds, const TimedCall *call) {
-  long unit = call->is_coarse ? 1000 : 1, whole = nanoseconds < 0 ? 0 : nanoseconds < forever ? nanoseconds : forever;
-  time[0] = (whole + unit - 1) / SECOND;
-  time[1] = (whole + unit - 1) % SECOND / unit;
+// Writes a `struct timespec` or `struct timeval`, as the call needs it. It rounds up to the structure's unit.
+static void store_nanoseconds(long time[2], double nanoseconds, const TimedCall *call) {
+  long unit = call->has_microseconds ? 1000 : 1;
+  if (nanoseconds < 0) nanoseconds = 0;
+  long clamped = nanoseconds < forever ? nanoseconds : forever;
+
+  time[0] = (clamped + unit - 1) / SECOND;
+  time[1] = (clamped + unit - 1) % SECOND / unit;
 }
 
-// Zero would disarm a timer. A deadline is rounded up, because a double has only 53 bits.
-static double at_least_one(long nanoseconds) { return nanoseconds < 1 ? 1 : nanoseconds + (nanoseconds >> 52); }
+// Returns at least 1, because zero would disarm a timer. A large value grows by as much as a double may round it down.
+static double at_least_one(long nanoseconds) {
+  return nanoseconds < 1 ? 1 : nanoseconds + (nanoseconds >> 52);
+}

@@ -1,33 +1,40 @@
-// The vDSO that a node's programs get instead of the kernel's (vdso(7)). C libraries and Go's runtime read the time
-// through it. It has no data of its own, so nothing has to relocate it.
+// The vDSO that a node's programs get instead of the kernel's (vdso(7)). C libraries and Go's runtime call its three
+// functions to read the time. Each reads the machine's clock, and applies the node's setting from shared.h.
+//
+// exec.h copies this code into each process, and no dynamic linker relocates it. So it must have no data of its own.
 #include <asm/unistd.h>
 #include "shared.h"
 
-// The filter lets each call from this code pass.
+// Reads a clock of the machine through the kernel's vDSO. Where that would only make a system call, this makes the call
+// itself, because the filter lets calls from this code pass without a stop.
 static inline int read_machine(int id, struct timespec *time) {
   long result = __NR_clock_gettime;
   if (!shared_clock->has_no_fast_clock && id != CLOCK_REALTIME_ALARM && id != CLOCK_BOOTTIME_ALARM)
     return (*(int (**)(int, struct timespec *))KERNEL_CLOCK)(id, time);
+
   __asm__ volatile("syscall" : "+a"(result) : "D"(id), "S"(time) : "rcx", "r11", "memory");
   return result;
 }
 
-static inline int read_own(int id, struct timespec *time) {
+static inline int read_node_clock(int id, struct timespec *time) {
   long machine;
   Setting setting;
   int error = read_with_setting(id, &machine, &setting);
   if (error) return error;
-  unsigned long own = own_time(&setting, id, machine);
-  *time = (struct timespec){own / SECOND, own % SECOND};
-  if (shared_clock->stage == WANTED) leave_reading();
+
+  unsigned long on_node = node_time(&setting, id, machine);
+  *time = (struct timespec){on_node / SECOND, on_node % SECOND};
+  if (shared_clock->stage == WANTED) publish_reading();
   return 0;
 }
 
-int __vdso_clock_gettime(int id, struct timespec *time) { return is_moved(id) ? read_own(id, time) : read_machine(id, time); }
+int __vdso_clock_gettime(int id, struct timespec *time) {
+  return is_faked(id) ? read_node_clock(id, time) : read_machine(id, time);
+}
 
 int __vdso_gettimeofday(struct timeval *time, struct timezone *zone) {
   struct timespec now = {0};
-  read_own(CLOCK_REALTIME, &now);
+  read_node_clock(CLOCK_REALTIME, &now);
   if (time) *time = (struct timeval){now.tv_sec, now.tv_nsec / 1000};
   if (zone) *zone = (struct timezone){0};
   return 0;
@@ -35,6 +42,7 @@ int __vdso_gettimeofday(struct timeval *time, struct timezone *zone) {
 
 long __vdso_time(long *seconds) {
   struct timespec now = {0};
-  read_own(CLOCK_REALTIME_COARSE, &now);
-  return seconds ? *seconds = now.tv_sec : now.tv_sec;
+  read_node_clock(CLOCK_REALTIME_COARSE, &now);
+  if (seconds) *seconds = now.tv_sec;
+  return now.tv_sec;
 }

@@ -1,4 +1,5 @@
-/* The layout that C libraries and Go expect of a vDSO: one segment, which begins with the ELF header.
+/* The linker script for vdso.c. It gives the layout that C libraries and Go expect of a vDSO:
+   one segment, which begins with the ELF header. FLAGS(5) is readable and executable, and FLAGS(4) is read-only.
    Since 2.35, glibc writes into a dynamic section unless that is marked read-only. */
 PHDRS {
   all PT_LOAD FLAGS(5) FILEHDR PHDRS;

@@ -1,20 +1,33 @@
-// Translates the time of a call. Without that, a deadline that a program computes from its own clock would be wrong by
-// the offset. The kernel gets a translated copy, and afterwards the program has its own registers again.
+// Translates the calls that wait, and answers those that read a clock without the vDSO.
+//
+// A program computes a deadline from its own clock, but the kernel compares it with the machine's. If the node is an
+// hour ahead, a wait of one second would last an hour. So `enter_call` points the call at a translated copy of its
+// time, and `leave_call` gives the program its own registers back. When the clock changes during a wait, the tracer
+// interrupts the wait. The kernel then restarts the call, which is translated anew.
 
 // The kernel's codes for a call that a signal has interrupted. It restarts ERESTARTNOHAND unless a handler runs.
 enum { ERESTARTSYS = 512, ERESTARTNOHAND = 514, ERESTART_RESTARTBLOCK = 516 };
-// A restart copies the whole register with the call's number, of which the kernel reads only the lower half.
-// So this bit tells a restarted wait, which keeps its end, from a new one.
+
+// This bit in the register with the call's number tells a restarted wait, which keeps its end, from a new one. The
+// kernel reads only the lower half of that register, but a restart copies all of it.
 static const long restart_mark = 1L << 40;
 
-// A new rate begins this long after its order. A shorter wait need not be followed while the rate is 1.
-enum { RATE_NOTICE = 60 * MILLISECOND, NEGLIGIBLE = 25000, VDSO_REACH = 0x4000 };
+enum {
+  // A new rate takes effect this long after Minos asks for it. So while the rate is 1, a shorter wait is not affected.
+  RATE_DELAY_NS = 60 * MILLISECOND,
+  // A stop in the tracer takes about this long, so a smaller correction of a short wait is pointless.
+  NEGLIGIBLE_NS = 25000,
+  // An upper bound for the size of the kernel's vDSO.
+  KERNEL_VDSO_BYTES = 0x4000
+};
 
-// Prepares the call in `registers`, which waits. Returns false if it stays as it is.
+// Translates the wait in `registers`. `now` is the machine's monotonic time. Returns false if the call stays as it is.
 static bool translate_wait(Thread *thread, const TimedCall *call, Registers *registers, long now) {
   const Setting *setting = &thread->setting;
   unsigned long *argument = argument_in(registers, call->time);
   long *time = slot_of(thread)->value;
+
+  // Find out which clock the call uses, and whether its time is a deadline or a length.
   int clock = call->clock ? (int)*argument_in(registers, call->clock) : CLOCK_REALTIME;
   bool is_absolute = call->use == DEADLINE || (call->use == SLEEP && *argument_in(registers, call->flags) & ABSOLUTE);
   if (call->use == FUTEX) {
@@ -22,140 +35,190 @@ static bool translate_wait(Thread *thread, const TimedCall *call, Registers *reg
     is_absolute = operation != FUTEX_WAIT;
     clock = registers->rsi & FUTEX_CLOCK_REALTIME || operation == FUTEX_LOCK_PI ? CLOCK_REALTIME : CLOCK_MONOTONIC;
   }
-  if (!is_moved(clock)) return false;
+  if (!is_faked(clock)) return false;
   // No change of the time of day affects a relative wait.
   if (!is_absolute) clock = CLOCK_MONOTONIC;
-  if (call->use != SPAN_MS && !peek(thread, *argument, time, 2)) return false;
-  long given = call->use == SPAN_MS ? (int)*argument * (long)MILLISECOND : from_struct(time, call);
-  if (given <= 0 || given == forever) return false;
-  if (!(registers->orig_rax & restart_mark)) thread->until = is_absolute ? 0 : own_time(setting, clock, now) + given;
-  long end = machine_time(setting, clock, is_absolute ? given : thread->until);
-  bool is_plain = !is_wall(clock) && setting->after == 0 && now >= setting->since && (!is_absolute || setting->lead == 0);
-  if (is_plain && !(registers->orig_rax & restart_mark) && end - now - shared_clock->base[clock] < RATE_NOTICE) return false;
-  // The stop itself has taken about that long. Go's runtime sleeps for 20 microseconds all the time.
-  if (!is_absolute && given < MILLISECOND && __builtin_labs(end - now - given) <= NEGLIGIBLE) return false;
+
+  if (call->use != TIMEOUT_MS && !peek(thread, *argument, time, 2)) return false;
+  long requested = call->use == TIMEOUT_MS ? (int)*argument * (long)MILLISECOND : to_nanoseconds(time, call);
+  if (requested <= 0 || requested == forever) return false;
+
+  // Work out when the wait must end on the machine's clock. A restarted wait keeps its end on the node's clock.
+  if (!(registers->orig_rax & restart_mark))
+    thread->wait_end = is_absolute ? 0 : node_time(setting, clock, now) + requested;
+  long end = machine_time(setting, clock, is_absolute ? requested : thread->wait_end);
+
+  // Leave the call alone if translating would change next to nothing.
+  bool runs_like_machine = !is_wall_clock(clock) && setting->after == 0 && now >= setting->changed_at &&
+                           (!is_absolute || setting->lead == 0);
+  if (runs_like_machine && !(registers->orig_rax & restart_mark) &&
+      end - now - shared_clock->base[clock] < RATE_DELAY_NS)
+    return false;
+  // Go's runtime, for example, sleeps for 20 microseconds all the time.
+  if (!is_absolute && requested < MILLISECOND && __builtin_labs(end - now - requested) <= NEGLIGIBLE_NS) return false;
+
   thread->clock = clock;
-  long left_ms = end > now ? (end - now + MILLISECOND - 1) / MILLISECOND : 0;
-  if (call->use == SPAN_MS) *argument = left_ms < __INT_MAX__ ? left_ms : __INT_MAX__;
-  else to_struct(time, at_least_one(is_absolute ? end : end - now), call), *argument = (long)time;
+  long remaining_ms = end > now ? (end - now + MILLISECOND - 1) / MILLISECOND : 0;
+  if (call->use == TIMEOUT_MS) *argument = remaining_ms < __INT_MAX__ ? remaining_ms : __INT_MAX__;
+  else {
+    store_nanoseconds(time, at_least_one(is_absolute ? end : end - now), call);
+    *argument = (long)time;
+  }
   return true;
 }
 
-// Without a fast clock, the kernel's vDSO makes a system call when ours asks it. That answer must stay the machine's.
+// Whether the call comes from the kernel's vDSO, which makes a system call if the machine has no fast clock. Our vDSO
+// has asked it and applies the setting itself, so the answer must stay the machine's time.
 static bool is_from_kernel_vdso(Thread *thread) {
   long kernel_clock;
-  if (!peek(thread, KERNEL_CLOCK, &kernel_clock, 1) || thread->own.rip - (kernel_clock - offset_of_clock) >= VDSO_REACH) return false;
-  return shared_clock->has_no_fast_clock = true;
+  if (!peek(thread, KERNEL_CLOCK, &kernel_clock, 1) ||
+      thread->saved.rip - (kernel_clock - offset_of_clock) >= KERNEL_VDSO_BYTES)
+    return false;
+  shared_clock->has_no_fast_clock = true;
+  return true;
 }
 
 // Gives a call that has read the machine's clock the time of the node. Returns the call's result.
 static long answer_reading(Thread *thread, const TimedCall *call, long result) {
   enum { TICK = 10 * MILLISECOND };
-  long address = call->left ? *argument_in(&thread->own, call->left) : 0, now = 0, unit = call->is_coarse ? 1000 : 1, status;
-  int id = call->clock ? (int)*argument_in(&thread->own, call->clock) : call->left ? CLOCK_REALTIME : CLOCK_MONOTONIC;
+
+  long address = call->left ? *argument_in(&thread->saved, call->left) : 0;
+  long unit = call->has_microseconds ? 1000 : 1;
+  long now = 0;
+  long status;
+
+  int id = call->left ? CLOCK_REALTIME : CLOCK_MONOTONIC;
+  if (call->clock) id = (int)*argument_in(&thread->saved, call->clock);
   read_with_setting(id, &now, &thread->setting);
-  long own = own_time(&thread->setting, id, now);
-  // Its ticks begin anywhere, but only those of one clock never go back.
-  if (call->number == __NR_times) return own / TICK;
+  long on_node = node_time(&thread->setting, id, now);
+
+  // times(2) may count its ticks from any point, but they must never go back. So they come from the monotonic clock.
+  if (call->number == __NR_times) return on_node / TICK;
   if (call->number == __NR_adjtimex || call->number == __NR_clock_adjtime) {
     if (peek(thread, address + offsetof(struct timex, status), &status, 1) && !(status & STA_NANO)) unit = 1000;
     address += offsetof(struct timex, time);
   }
-  if (address) poke(thread, address, (long[]){own / SECOND, own % SECOND / unit}, call->number == __NR_time ? 1 : 2);
-  return call->number == __NR_time ? own / SECOND : result;
+
+  if (address)
+    poke(thread, address, (long[]){on_node / SECOND, on_node % SECOND / unit}, call->number == __NR_time ? 1 : 2);
+  return call->number == __NR_time ? on_node / SECOND : result;
 }
 
 // Lets the call return this result without doing anything.
 static void skip_call(Thread *thread, long result) {
-  Registers registers = thread->own;
+  Registers registers = thread->saved;
   registers.orig_rax = -1;
   registers.rax = result;
   trace(SETREGS, thread, 0, &registers);
 }
 
-// The filter has stopped the thread before a call.
+// Handles a thread that the filter has stopped before a call. Sets `thread->call` if `leave_call` must see its end.
 static void enter_call(Thread *thread) {
   thread->is_parked = false;
-  if (trace(GETREGS, thread, 0, &thread->own) < 0) return;
-  Registers registers = thread->own;
+  if (trace(GETREGS, thread, 0, &thread->saved) < 0) return;
+  Registers registers = thread->saved;
   const TimedCall *call = timed_call(registers.orig_rax);
-  // A filter of the program's own may ask for a tracer too. Without one, the call would fail like this.
-  if (!call || call->use == OPENS_RING) {
-    if (call) report(RING, id_of(thread));
+
+  // An unknown call was stopped by a filter of the program's own. Without a tracer it would fail with ENOSYS, so it
+  // does here too. io_uring gets the same error, as on a kernel that lacks it.
+  if (!call || call->use == OPENS_IO_URING) {
+    if (call) report_obstacle(IO_URING, id_of(thread));
     return skip_call(thread, -ENOSYS);
   }
+
   // Old static programs call the vsyscall page, which the kernel emulates without a stop at the end.
-  if (call->use == READS && (long)registers.rip < 0) return skip_call(thread, answer_reading(thread, call, 0));
-  if (call->use == OWN_TRACER) return report(TRACED, id_of(thread));
+  if (call->use == READS_CLOCK && (long)registers.rip < 0) return skip_call(thread, answer_reading(thread, call, 0));
+  if (call->use == OWN_TRACER) return report_obstacle(TRACED, id_of(thread));
+
   long now = 0;
   read_with_setting(CLOCK_MONOTONIC, &now, &thread->setting);
   thread->clock = CLOCK_MONOTONIC;
-  if (call->use == READS || call->use == GETS_TIMER) {
+  if (call->use == READS_CLOCK || call->use == GETS_TIMER) {
     bool counts_processor_time = call->number == __NR_getitimer && (int)registers.rdi != ITIMER_REAL;
-    if (call->use == READS ? is_from_kernel_vdso(thread) : counts_processor_time) return;
+    if (call->use == READS_CLOCK ? is_from_kernel_vdso(thread) : counts_processor_time) return;
   } else {
     bool is_timer = call->use == SETS_TIMER || call->use == ALARM || call->use == SOCKET;
     if (!(is_timer ? translate_timer : translate_wait)(thread, call, &registers, now)) return;
     trace(SETREGS, thread, 0, &registers);
   }
+
   thread->call = call;
-  if (shared_clock->stage == WANTED) leave_reading();
+  if (shared_clock->stage == WANTED) publish_reading();
 }
 
-static bool is_wait(const TimedCall *call) { return call && call->use >= SPAN && call->use <= FUTEX; }
+static bool is_wait(const TimedCall *call) {
+  return call && call->use >= TIMEOUT && call->use <= FUTEX;
+}
 
-// The thread is at the end of a call that `enter_call` has taken.
+// Handles the end of a call that `enter_call` has followed: converts its results, and restores the registers.
 static void leave_call(Thread *thread) {
   const TimedCall *call = thread->call;
-  Registers *own = &thread->own;
-  long result, left = call->left ? *argument_in(own, call->left) : 0;
+  Registers *saved = &thread->saved;
+  long left = call->left ? *argument_in(saved, call->left) : 0;
+  long result;
   thread->call = NULL;
   if (trace(PEEKUSR, thread, offsetof(Registers, rax), &result) < 0) return;
+
   release_timer(thread, result >= 0);
-  own->orig_rax &= ~restart_mark;
+  saved->orig_rax &= ~restart_mark;
   if (is_wait(call)) {
     bool is_interrupted = result == -EINTR || (result <= -ERESTARTSYS && result >= -ERESTART_RESTARTBLOCK);
-    // Sleeps tell the time that is left only if they were interrupted.
-    if (left && thread->until && (call->left == call->time || is_interrupted)) {
-      long time[2], now = 0;
+    // A call like select always updates its time-out. A sleep tells the time that is left only if it was interrupted.
+    if (left && thread->wait_end && (call->left == call->time || is_interrupted)) {
+      long time[2];
+      long now = 0;
       read_with_setting(CLOCK_MONOTONIC, &now, &thread->setting);
-      long span = thread->until - own_time(&thread->setting, CLOCK_MONOTONIC, now);
-      to_struct(time, call->left == call->time && result == 0 ? 0 : span, call);
+      long remaining = thread->wait_end - node_time(&thread->setting, CLOCK_MONOTONIC, now);
+      store_nanoseconds(time, call->left == call->time && result == 0 ? 0 : remaining, call);
       poke(thread, left, time, 2);
     }
-    // The kernel's own restart would keep the old translation.
+
+    // Ask for a full restart, which passes the filter again. The kernel's restart block would keep the old translation.
     if (result == -EINTR || result == -ERESTART_RESTARTBLOCK) result = -ERESTARTNOHAND;
-    if (is_interrupted) own->orig_rax |= restart_mark, trace(INTERRUPT, thread, 0, 0);
-  } else if (result >= 0 && call->use == READS) result = answer_reading(thread, call, result);
+    if (is_interrupted) {
+      saved->orig_rax |= restart_mark;
+      trace(INTERRUPT, thread, 0, 0);
+    }
+  } else if (result >= 0 && call->use == READS_CLOCK) result = answer_reading(thread, call, result);
   else if (result >= 0 && call->use == ALARM) {
-    long span = from_struct(slot_of(thread)->old + 2, call) * rate_of(&thread->setting, CLOCK_MONOTONIC);
-    result = span == 0 ? 0 : span < SECOND ? 1 : (span + SECOND / 2) / SECOND;
+    long remaining = to_nanoseconds(slot_of(thread)->old + 2, call) * rate_of(&thread->setting, CLOCK_MONOTONIC);
+    // alarm returns the seconds that were left of the previous alarm: rounded, but 0 only if there was none.
+    if (remaining == 0) result = 0;
+    else if (remaining < SECOND) result = 1;
+    else result = (remaining + SECOND / 2) / SECOND;
   } else if (result >= 0) translate_time_left(thread, call, left);
-  own->rax = result;
-  trace(SETREGS, thread, 0, own);
+
+  saved->rax = result;
+  trace(SETREGS, thread, 0, saved);
 }
 
-// Makes each wait begin anew whose translation has become wrong.
+// Interrupts each wait that was translated with an older setting, so that it restarts with the current one.
 static void interrupt_outdated_waits(void) {
   Setting setting = shared_clock->setting;
   for (Thread *thread = threads; thread < threads + thread_count; thread++)
-    if (id_of(thread) && is_wait(thread->call) && differs(&thread->setting, &setting, thread->clock)) trace(INTERRUPT, thread, 0, 0);
+    if (id_of(thread) && is_wait(thread->call) && is_stale(&thread->setting, &setting, thread->clock))
+      trace(INTERRUPT, thread, 0, 0);
 }
 
-// Some calls fail with EINTR at any stop (signal(7)), and a traced thread also stops for the signals that it ignores.
-// This lets them begin anew unless a handler runs. Returns whether the thread is in a call.
+// Hides a stop from the program. Some calls fail with EINTR at any stop (signal(7)), and a traced thread also stops for
+// signals that it ignores. This makes such a call restart, unless a handler runs. Returns whether the thread is in a
+// call.
 static bool hide_stop(Thread *thread) {
   Registers registers;
   if (trace(GETREGS, thread, 0, &registers) < 0 || (int)registers.orig_rax < 0) return false;
-  int number = registers.orig_rax, timeout_ms = number == __NR_epoll_wait || number == __NR_epoll_pwait ? (int)registers.r10 : -1;
+  int number = registers.orig_rax;
+  int timeout_ms = number == __NR_epoll_wait || number == __NR_epoll_pwait ? (int)registers.r10 : -1;
   if ((long)registers.rax != -EINTR || number == __NR_close) return true;
   registers.rax = -ERESTARTNOHAND;
-  // The filter has not shown when this wait began. Frequent stops must not starve it, so it counts from the first one.
+
+  // Without a rate, the filter does not stop an epoll wait, so its start is unknown. If each restart waited the full
+  // time, frequent stops would keep it from ever ending. So its time counts from the first stop.
   if (!has_rate && timeout_ms > 0) {
     long now = machine_now(CLOCK_MONOTONIC);
-    if (!(registers.orig_rax & restart_mark)) thread->until = now + timeout_ms * (long)MILLISECOND;
-    if (now >= thread->until) registers.rax = 0;
+    if (!(registers.orig_rax & restart_mark)) thread->wait_end = now + timeout_ms * (long)MILLISECOND;
+    if (now >= thread->wait_end) registers.rax = 0;
   }
+
   if (is_wait(timed_call(number))) registers.orig_rax |= restart_mark;
   trace(SETREGS, thread, 0, &registers);
   return true;
