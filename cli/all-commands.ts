@@ -1,4 +1,5 @@
-// Loads the code of a command when it runs.
+// The table of all commands. The code of a command is imported only when that command runs, which keeps the start of
+// `minos` fast. main.ts uses this file for every command but `check`, which has only-check.ts.
 import { extensions } from "../plan/index.js";
 import type { Commands, Register } from "./cli.js";
 
@@ -25,8 +26,12 @@ const loaders: Readonly<Record<string, () => Promise<Register>>> = {
   serve: async () => (await import("./commands/serve.js")).registerServe,
   doctor: async () => (await import("./commands/doctor.js")).registerDoctor,
   clean: async () => (await import("./commands/clean.js")).registerClean,
+  // An extension is a kind of test with a command of its own, such as `minos maelstrom` (plan/extensions.ts).
   ...Object.fromEntries(
-    extensions.map((one) => [one.command, async () => (await import("./commands/run.js")).commandOfExtension(one)]),
+    extensions.map((extension) => [
+      extension.command,
+      async () => (await import("./commands/run.js")).commandOfExtension(extension),
+    ]),
   ),
 };
 

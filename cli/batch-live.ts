@@ -1,5 +1,7 @@
-// The progress of a campaign or a hunt. A terminal gets one redrawn line. A log gets at least one
-// line a minute. Programs get a JSON object for each event.
+// Shows the progress of a batch, that is, of a campaign or a hunt.
+//
+// On a terminal, one line is redrawn every second. In a log, such as that of CI, the same line is printed at least once
+// a minute. With --events, a program also gets a JSON object whenever a run starts or ends.
 import { appendFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import { figuresLine, isSimulatedHunt, runsAsked, labelOf, type Labelled, type Tally } from "../campaign/index.js";
@@ -9,16 +11,17 @@ import { exitCodes, makeFolder } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 import { visible } from "./visible.js";
 
-/** The label for a run's result. A violation stands out. */
+/** The label of a run's result, with "VIOLATION" in capitals so that it stands out. */
 export const loudLabelOf = (run: Labelled): string => labelOf(run).replace("violation", "VIOLATION");
 
-const maxShown = 3;
+const maxNamedRuns = 3;
 
-/** The progress line. */
+/** Builds the progress line, such as `7/20  6 valid 1 unknown  about 3m left  running: seed 8 (12s)`. */
 export class BatchLive {
   /** When each run began, by its title. */
   readonly #underWay = new Map<string, number>();
-  readonly #ended = { runs: 0, ms: 0 };
+  /** How many runs have ended since this process began, and their total duration. */
+  readonly #endedRuns = { runs: 0, ms: 0 };
 
   /** `workers` gives the current number of runs at a time. No run starts after `untilMs`. */
   constructor(
@@ -32,59 +35,66 @@ export class BatchLive {
   }
 
   ended(title: string): void {
-    this.#ended.runs += 1;
-    this.#ended.ms += performance.now() - (this.#underWay.get(title) ?? performance.now());
+    this.#endedRuns.runs += 1;
+    this.#endedRuns.ms += performance.now() - (this.#underWay.get(title) ?? performance.now());
     this.#underWay.delete(title);
   }
 
   line(): string {
     const { tally } = this;
-    const now = performance.now();
-    const all = runsAsked(tally);
-    const counts = Object.values(exitCodes).filter((code) => tally.counts[code] > 0);
-    const left = this.#leftMs(now, (all ?? Infinity) - tally.runs);
-    const running = [...this.#underWay].map(([title, from]) => `${title} (${seconds(now - from)})`);
-    const more = running.length > maxShown ? ` and ${running.length - maxShown} more` : "";
-    const named = running.length === 0 ? "" : `running: ${running.slice(0, maxShown).join(", ")}${more}`;
-    return [
-      all === null ? `${tally.runs} runs` : `${tally.runs}/${all}`,
-      counts.map((code) => `${tally.counts[code]} ${loudLabelOf({ exit_code: code })}`).join(" "),
-      left === Infinity ? "" : `about ${seconds(left)} left`,
-      // The runs of a simulated hunt end faster than anybody reads.
-      isSimulatedHunt(tally.header) ? figuresLine(tally.figures()) : named,
-    ]
-      .filter(Boolean)
-      .join("  ");
+    const nowMs = performance.now();
+    const total = runsAsked(tally);
+    const progress = total === null ? `${tally.runs} runs` : `${tally.runs}/${total}`;
+
+    const seenCodes = Object.values(exitCodes).filter((code) => tally.counts[code] > 0);
+    const results = seenCodes.map((code) => `${tally.counts[code]} ${loudLabelOf({ exit_code: code })}`).join(" ");
+
+    const leftMs = this.#leftMs(nowMs, (total ?? Infinity) - tally.runs);
+    const estimate = leftMs === Infinity ? "" : `about ${roundedDuration(leftMs)} left`;
+
+    // The runs of a simulated hunt end faster than anybody could read their titles, so it shows figures instead.
+    const activity = isSimulatedHunt(tally.header) ? figuresLine(tally.figures()) : this.#describeRunning(nowMs);
+    return [progress, results, estimate, activity].filter(Boolean).join("  ");
   }
 
-  /** Estimates the remaining time from this session's runs, capped by the budget. Infinity: unknown. */
-  #leftMs(now: number, open: number): number {
-    if (open === Infinity) return Math.max(0, this.untilMs - now);
-    if (this.#ended.runs === 0 || open === 0) return Infinity;
-    const meanMs = Math.max(1, this.#ended.ms / this.#ended.runs);
+  #describeRunning(nowMs: number): string {
+    const running = [...this.#underWay].map(([title, startedMs]) => `${title} (${roundedDuration(nowMs - startedMs)})`);
+    if (running.length === 0) return "";
+
+    const more = running.length > maxNamedRuns ? ` and ${running.length - maxNamedRuns} more` : "";
+    return `running: ${running.slice(0, maxNamedRuns).join(", ")}${more}`;
+  }
+
+  /** Estimates the remaining time from the runs that have ended, capped by the budget. Infinity if it is unknown. */
+  #leftMs(nowMs: number, runsLeft: number): number {
+    if (runsLeft === Infinity) return Math.max(0, this.untilMs - nowMs);
+    if (this.#endedRuns.runs === 0 || runsLeft === 0) return Infinity;
+
+    const meanMs = Math.max(1, this.#endedRuns.ms / this.#endedRuns.runs);
     // Subtract the progress of active runs. An overdue run counts as done.
-    const partMs = [...this.#underWay.values()].reduce((sum, from) => sum + Math.min(meanMs, now - from), 0);
-    const needMs = (meanMs * open - partMs) / Math.max(1, Math.min(this.workers(), open));
-    return Math.min(needMs, Math.max(0, this.untilMs - now) + meanMs);
+    const progressMs = [...this.#underWay.values()].reduce((sum, startedMs) => sum + Math.min(meanMs, nowMs - startedMs), 0);
+    const neededMs = (meanMs * runsLeft - progressMs) / Math.max(1, Math.min(this.workers(), runsLeft));
+    return Math.min(neededMs, Math.max(0, this.untilMs - nowMs) + meanMs);
   }
 }
 
 /** Rounds to whole seconds, because the line is redrawn once a second. */
-const seconds = (ms: number): string => formatDuration(Math.max(1000, Math.round(ms / 1000) * 1000));
+const roundedDuration = (ms: number): string => formatDuration(Math.max(1000, Math.round(ms / 1000) * 1000));
 
-const everyMs = 1_000;
-const plainEveryMs = 60_000;
+const redrawEveryMs = 1_000;
+const logEveryMs = 60_000;
 
-/** Draws the line until stopped. Call `refresh` after other output; it defers the next log line. */
+/** Shows the progress line until `stop` is called. Call `refresh` after other output, to draw the line again below it. */
 export function draw(live: BatchLive, terminal: Terminal): { refresh(): void; stop(): void } {
   let lastMs = performance.now();
   const timer = setInterval(() => {
     if (terminal.live) terminal.status(live.line());
-    else if (performance.now() - lastMs >= plainEveryMs) {
+    else if (performance.now() - lastMs >= logEveryMs) {
       lastMs = performance.now();
       terminal.err(live.line());
     }
-  }, everyMs);
+  }, redrawEveryMs);
+
   return {
     refresh() {
       lastMs = performance.now();
@@ -97,12 +107,14 @@ export function draw(live: BatchLive, terminal: Terminal): { refresh(): void; st
   };
 }
 
+/** Reports one event of a batch to the file of --events. */
 export type Events = (event: Readonly<Record<string, unknown>>) => void;
 
-/** Writes one JSON object per line. The path `-` means standard output. */
+/** Opens the file of --events, which gets one JSON object per line. The path `-` means standard output. */
 export function openEvents(path: string | undefined): Events {
   if (path === undefined) return () => undefined;
   if (path !== "-") makeFolder(dirname(path));
+
   const write = (text: string): void => (path === "-" ? writeOut(visible(text)) : appendFileSync(path, text));
   return (event) => write(`${JSON.stringify({ at: new Date().toISOString(), ...maskedValue(event) })}\n`);
 }
@@ -118,7 +130,7 @@ function writeOut(text: string): void {
   }
 }
 
-/** Redirects text to standard error if events go to standard output. */
+/** If events go to standard output, returns a terminal that prints its text to standard error instead. */
 export function besideEvents(terminal: Terminal, path: string | undefined): Terminal {
   if (path !== "-") return terminal;
   if (terminal.json) throw new UsageError("--events - and --json both want standard output", "name a file for one");

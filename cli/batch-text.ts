@@ -1,4 +1,4 @@
-// The summary of a campaign or a hunt, printed and written: shared by their commands and `minos merge`.
+// Prints the summary of a campaign or a hunt, and writes it to files. `minos merge` uses this too.
 import { join, resolve } from "node:path";
 import {
   canaryLines,
@@ -15,18 +15,32 @@ import { exitCodes, makeFolder, writeJson, writeText } from "../run/index.js";
 import { formatDuration } from "../common/index.js";
 import type { Terminal } from "./terminal.js";
 
-/** A hunt can have thousands of violations. Its page lists more. */
-const shownOfHunt = 10;
+/** A hunt can have thousands of violations, so the terminal names only this many runs. The summary's page has more. */
+const maxRowsOfHunt = 10;
 
-/** Whether a hunt names this run on the terminal. Its rough faults leave many runs unknown. */
+/** Whether a simulated hunt names this run. An unknown run is not worth it, because a hunt's harsh faults cause many. */
 const isNotable = (row: SummaryRow): boolean => labelOf(row) === "violation" || row.error !== undefined;
 
-/** If most runs are unknown, the first one says why. */
-function rowsOfHunt({ results, finds, counts: { valid = 0, unknown = 0 } }: Summary): readonly SummaryRow[] {
-  // On real nodes, the groups of `finds` stand for the violations.
-  if (finds !== null) return results.filter(({ valid: verdict }) => verdict !== false).slice(0, shownOfHunt);
-  const notable = results.filter(isNotable).slice(0, shownOfHunt);
+/** The runs of a hunt that the terminal names. */
+function rowsOfHunt({ results, finds, counts }: Summary): readonly SummaryRow[] {
+  // A hunt on real nodes lists its violations separately, grouped into `finds`.
+  if (finds !== null) return results.filter((row) => row.valid !== false).slice(0, maxRowsOfHunt);
+
+  const notable = results.filter(isNotable).slice(0, maxRowsOfHunt);
+  const { valid = 0, unknown = 0 } = counts;
+  // If most runs are unknown and nothing else is shown, the first run serves as an example of why.
   return notable.length === 0 && unknown > valid ? results.slice(0, 1) : notable;
+}
+
+/** Prints a run unless it was valid at its first try. A run is tried again if the machine was too busy (starved). */
+function printRow(row: SummaryRow, terminal: Terminal): void {
+  const { exit_code: code, starved_before: starved } = row;
+  if (code === null || (code === exitCodes.valid && starved === undefined)) return;
+
+  terminal.out(`  ${labelOf(row).padEnd(9)} run ${row.run} ${row.title}  ${row.summary ?? ""}`);
+  for (const detail of [row.report, row.again, row.error?.hint]) if (detail != null) terminal.out(`    ${detail}`);
+  if (starved !== undefined)
+    terminal.out(`    starved on ${starved.machine?.name ?? "?"}, repeated on ${row.machine?.name ?? "?"}`);
 }
 
 /** Prints the summary. With a `directory`, it also writes `summary.json` and `summary.html` there. */
@@ -35,16 +49,13 @@ export function printSummary(summary: Summary, directory: string | null, termina
   terminal.out(`\n${describeSummary(summary)}, in ${formatDuration(summary.elapsed_ms)}`);
   if (stopped !== null && stopped !== timeIsUp && stopped !== "interrupted") terminal.out(`stopped  ${stopped}`);
   if (missing.length > 0) terminal.out(describeMissingShards(missing));
-  for (const row of summary.hunt === null ? results : rowsOfHunt(summary)) {
-    const { exit_code: code, starved_before: starved } = row;
-    if (code === null || (code === exitCodes.valid && starved === undefined)) continue;
-    terminal.out(`  ${labelOf(row).padEnd(9)} run ${row.run} ${row.title}  ${row.summary ?? ""}`);
-    for (const more of [row.report, row.again, row.error?.hint]) if (more != null) terminal.out(`    ${more}`);
-    if (starved !== undefined)
-      terminal.out(`    starved on ${starved.machine?.name ?? "?"}, repeated on ${row.machine?.name ?? "?"}`);
-  }
-  for (const line of [...confidenceLines(summary), ...(canary === null ? [] : canaryLines(canary))]) terminal.out(line);
+
+  const rows = summary.hunt === null ? results : rowsOfHunt(summary);
+  for (const row of rows) printRow(row, terminal);
+  for (const line of confidenceLines(summary)) terminal.out(line);
+  if (canary !== null) for (const line of canaryLines(canary)) terminal.out(line);
   if (directory === null) return;
+
   makeFolder(directory);
   writeJson(join(directory, "summary.json"), summary);
   writeText(join(directory, "summary.html"), summaryPage(summary, directory));

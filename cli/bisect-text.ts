@@ -1,4 +1,7 @@
-// The output of minos bisect: a line for each commit, the answer, and how it was reached.
+// Formats the output of `minos bisect`: its progress, a line for each tested commit, the answer, and its statistics.
+//
+// A failure may show in only some runs, so each commit is run with many seeds. Its tally counts the runs that
+// `reproduced` the failure, that were `clean`, that showed some `other` failure, and that were `unknown`.
 import {
   short,
   type BisectOutcome,
@@ -8,49 +11,55 @@ import {
   type CommitEntry,
 } from "../campaign/index.js";
 
-const count = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
+const countFormat = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 const percent = (share: number): string => `${(share * 100).toFixed(share < 0.1 ? 1 : 0)} %`;
 /** Rounds down, so that it never overstates the confidence. */
 const formatConfidence = (confidence: number): string => `${(Math.floor(confidence * 1000) / 10).toFixed(1)} %`;
-const nameOf = (commit: Commit): string => `${short(commit)} ${plain(commit.subject)}`;
+const nameOf = (commit: Commit): string => `${short(commit)} ${sanitized(commit.subject)}`;
 
-/** Strips control characters, so that a commit's subject or an answer cannot steer the terminal. */
-const plain = (text: string): string => text.replaceAll(/[\p{Cc}\s]+/gu, " ").slice(0, 200);
+/** Shortens a text from a commit or a run, and removes its control characters, which could control the terminal. */
+const sanitized = (text: string): string => text.replaceAll(/[\p{Cc}\s]+/gu, " ").slice(0, 200);
 
-export function bisectProgressLine({ commit, what, tally, needed, left }: BisectProgress): string {
+export function bisectProgressLine({ commit, what: activity, tally, needed, left }: BisectProgress): string {
   const { reproduced, clean, other, unknown } = tally;
-  const head = `${short(commit)}  ${what}`;
-  const inconclusive = other + unknown === 0 ? "" : `, ${count.format(other + unknown)} inconclusive`;
-  const seen = `${count.format(reproduced)} reproduced, ${count.format(clean)}${needed === null ? "" : ` of ${count.format(needed)}`} clean`;
+  const head = `${short(commit)}  ${activity}`;
+  const inconclusive = other + unknown === 0 ? "" : `, ${countFormat.format(other + unknown)} inconclusive`;
+  const ofNeeded = needed === null ? "" : ` of ${countFormat.format(needed)}`;
+  const seen = `${countFormat.format(reproduced)} reproduced, ${countFormat.format(clean)}${ofNeeded} clean`;
   return `${head}  ${seen}${inconclusive}  ${left} ${left === 1 ? "commit" : "commits"} left`;
 }
 
 const stateLabels = { good: "good", bad: "BAD ", untestable: "skip", open: "open" } as const;
 
+/** Describes a commit whose test has ended. */
 export function entryLine({ commit, state, tally, recorded, reason, tookMs }: CommitEntry): string {
   const { reproduced, clean, other, unknown } = tally;
   const runs = reproduced + clean + other + unknown;
+
   const parts = recorded === true ? ["the recorded schedule reproduces it"] : [];
-  if (runs > 0) parts.push(`${count.format(reproduced)} of ${count.format(runs)} seeds reproduce it`);
-  if (other > 0) parts.push(`${count.format(other)} show another failure`);
-  if (unknown > 0) parts.push(`${count.format(unknown)} without a verdict`);
-  const seen = reason === null ? parts.join(", ") : plain(reason);
+  if (runs > 0) parts.push(`${countFormat.format(reproduced)} of ${countFormat.format(runs)} seeds reproduce it`);
+  if (other > 0) parts.push(`${countFormat.format(other)} show another failure`);
+  if (unknown > 0) parts.push(`${countFormat.format(unknown)} without a verdict`);
+
+  const seen = reason === null ? parts.join(", ") : sanitized(reason);
   return `${stateLabels[state]}  ${nameOf(commit)}\n      ${seen}  (${(tookMs / 1000).toFixed(1)} s)`;
 }
 
+/** The final answer, and the statistics behind it. */
 export function bisectLines(report: BisectReport): readonly string[] {
   const { outcome, rate, needed, runs, tried, commits, elapsedMs, signature } = report;
-  const how = [
-    `looked for  ${(signature.fingerprints ?? signature.classes).join(", ")}`,
-    ...(rate === null
-      ? []
-      : [
-          `fails in    ${rate.reproduced} of ${count.format(rate.runs)} runs of the bad commit: ${percent(rate.reproduced / rate.runs)}, 95 % interval ${percent(rate.low)} to ${percent(rate.high)} (Wilson)`,
-        ]),
-    ...(needed === null || !Number.isFinite(needed) ? [] : [`good after  ${count.format(needed)} clean runs`]),
-    `tried       ${tried.length} of ${count.format(commits)} commits, ${count.format(runs)} runs in ${(elapsedMs / 1000).toFixed(1)} s`,
-  ];
-  return [...answerLines(outcome), "", ...how];
+  const lines = [...answerLines(outcome), "", `looked for  ${(signature.fingerprints ?? signature.classes).join(", ")}`];
+
+  if (rate !== null) {
+    const failing = `${rate.reproduced} of ${countFormat.format(rate.runs)} runs of the bad commit`;
+    const interval = `95 % interval ${percent(rate.low)} to ${percent(rate.high)} (Wilson)`;
+    lines.push(`fails in    ${failing}: ${percent(rate.reproduced / rate.runs)}, ${interval}`);
+  }
+  if (needed !== null && Number.isFinite(needed)) lines.push(`good after  ${countFormat.format(needed)} clean runs`);
+
+  const effort = `${countFormat.format(runs)} runs in ${(elapsedMs / 1000).toFixed(1)} s`;
+  lines.push(`tried       ${tried.length} of ${countFormat.format(commits)} commits, ${effort}`);
+  return lines;
 }
 
 function answerLines(outcome: BisectOutcome): readonly string[] {
@@ -59,21 +68,20 @@ function answerLines(outcome: BisectOutcome): readonly string[] {
       const { commit, before, confidence } = outcome;
       return [
         `FOUND  ${commit.hash}`,
-        `       ${plain(commit.subject)}`,
-        `       ${plain(commit.author)}, ${commit.date}`,
+        `       ${sanitized(commit.subject)}`,
+        `       ${sanitized(commit.author)}, ${commit.date}`,
         `       it reproduces the failure, and ${short(before)} before it does not: confidence ${formatConfidence(confidence)}`,
       ];
     }
     case "cannot narrow":
       return [
         `UNDECIDED  one of these ${outcome.commits.length} commits introduced it (confidence ${formatConfidence(outcome.confidence)}); those between cannot be tested:`,
-        ...listed(outcome.commits),
+        ...commitLines(outcome.commits),
       ];
-    case "stopped":
-      return [
-        `UNDECIDED  ${outcome.by === "budget" ? "the budget ended (more time: --budget)" : "interrupted"}; ${outcome.commits.length} commits are left:`,
-        ...listed(outcome.commits),
-      ];
+    case "stopped": {
+      const reason = outcome.by === "budget" ? "the budget ended (more time: --budget)" : "interrupted";
+      return [`UNDECIDED  ${reason}; ${outcome.commits.length} commits are left:`, ...commitLines(outcome.commits)];
+    }
     case "not as said":
       return [`UNDECIDED  ${outcome.why}`];
   }
@@ -81,11 +89,12 @@ function answerLines(outcome: BisectOutcome): readonly string[] {
 
 const maxListed = 20;
 
-function listed(commits: readonly Commit[]): readonly string[] {
+function commitLines(commits: readonly Commit[]): readonly string[] {
   const lines = commits.slice(0, maxListed).map((commit) => `  ${nameOf(commit)}`);
   return commits.length > maxListed ? [...lines, `  … and ${commits.length - maxListed} more`] : lines;
 }
 
+/** The document of `--json`. */
 export function bisectDocument({ outcome, rate, ...report }: BisectReport): object {
   return {
     found: outcome.kind === "found" ? outcome.commit : null,

@@ -1,4 +1,5 @@
-// Finds the recorded histories for `minos check`, and takes each from its file to its verdict.
+// Finds the history files that `minos check` is given, and takes each from its file to its verdict.
+// `minos report` judges a recorded history in the same way.
 import { statSync, readdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { judgeDocument, judgeTransactionDocument, type JudgedDocument } from "../plan/index.js";
@@ -23,69 +24,87 @@ export type Checked = { readonly file: string; readonly exitCode: ExitCode } & (
   | { readonly judged: null; readonly error: string }
 );
 
-/** Judges one file. Never throws, so that one bad file does not hide the others' results. */
-export function checkFile(file: string, settings: JudgeSettings, onStatus: (doing: string) => void): Checked {
-  const failed = (error: string, exitCode: ExitCode): Checked => ({ file, judged: null, error, exitCode });
+/**
+ * Reads and judges one file. `onStatus` gets texts about the progress. Errors become part of the result, so that one
+ * bad file does not hide the results of the others.
+ */
+export function checkFile(file: string, settings: JudgeSettings, onStatus: (status: string) => void): Checked {
   onStatus(`reading ${file}`);
   try {
+    // Reading and judging share one time limit.
     const { timeMs } = settings.budget;
     const deadlineMs = performance.now() + timeMs;
-    const document = readWithin(timeMs, () => read(file, settings, onStatus), settings.historyMb);
-    // Nothing could be judged, so nothing is known of the system.
-    if (document instanceof Error) return failed(document.message, exitCodes.unknown);
+    const document = readWithin(timeMs, () => readDocument(file, settings, onStatus), settings.historyMb);
+    if (document instanceof Error) return { file, judged: null, error: document.message, exitCode: exitCodes.unknown };
+
     const size =
       "history" in document ? `${document.history.count} transactions` : `${document.packed.length} operations`;
-    const doing = `judging ${file}: ${size}`;
-    onStatus(doing);
+    const status = `judging ${file}: ${size}`;
+    onStatus(status);
+
     let visited = 0;
-    const budget = { ...settings.budget, timeMs: Math.max(1, deadlineMs - performance.now()) };
     const onVisited = (configurations: number): void => {
       visited += configurations;
-      onStatus(`${doing}, ${visited} configurations visited`);
+      onStatus(`${status}, ${visited} configurations visited`);
     };
+    const budget = { ...settings.budget, timeMs: Math.max(1, deadlineMs - performance.now()), onVisited };
     const { reading: asked, corruptions = {} } = settings;
-    const how = { asked, corruptions, budget: { ...budget, onVisited } };
-    const judged = "history" in document ? judgeTransactionDocument(document, how) : judgeDocument(document, how);
+    const options = { asked, corruptions, budget };
+
+    const judged =
+      "history" in document ? judgeTransactionDocument(document, options) : judgeDocument(document, options);
     return { file, judged, error: null, exitCode: exitCodeOf(judged.verdict) };
   } catch (error) {
-    if (error instanceof InputTooSlow)
-      return failed(`${error.message}; allow more with --checker-time`, exitCodes.unknown);
-    if (error instanceof MalformedHistory || error instanceof OutOfMemory)
-      return failed(error.message, exitCodes.unknown);
-    const isOfFile = error instanceof InputTooLarge || (error instanceof Error && "syscall" in error);
-    const isOfCopy = isOfFile && "syscall" in error && error.syscall === "mkdtemp";
-    if (isOfCopy) return failed(`${error.message}; set TMPDIR to a folder that can be written`, exitCodes.usage);
-    if (isOfFile) return failed(`cannot be read: ${error.message}`, exitCodes.usage);
-    return failed(`Minos failed: ${messageOf(error)}`, exitCodes.crash);
+    return { file, judged: null, ...describeError(error) };
   }
 }
 
-function read(file: string, { reading }: JudgeSettings, onStatus: (doing: string) => void) {
-  const onRead = (bytes: number, size: number | null): void =>
-    onStatus(
-      `reading ${file}: ${size === null ? `${Math.floor(bytes / 2 ** 20)} MiB` : `${Math.floor((100 * bytes) / size)} %`}`,
-    );
-  const folder = isDirectory(file) ? readTransactions(file, reading) : null;
-  if (folder !== null) return folder;
+/** A history that is malformed or exceeds a limit is unknown. A file that cannot be read is a mistake of usage. */
+function describeError(error: unknown): { readonly error: string; readonly exitCode: ExitCode } {
+  if (error instanceof InputTooSlow)
+    return { error: `${error.message}; allow more with --checker-time`, exitCode: exitCodes.unknown };
+  if (error instanceof MalformedHistory || error instanceof OutOfMemory)
+    return { error: error.message, exitCode: exitCodes.unknown };
+
+  const isFileError = error instanceof InputTooLarge || (error instanceof Error && "syscall" in error);
+  if (!isFileError) return { error: `Minos failed: ${messageOf(error)}`, exitCode: exitCodes.crash };
+
+  // Some inputs are copied to a temporary folder before they are read.
+  if ("syscall" in error && error.syscall === "mkdtemp")
+    return { error: `${error.message}; set TMPDIR to a folder that can be written`, exitCode: exitCodes.usage };
+  return { error: `cannot be read: ${error.message}`, exitCode: exitCodes.usage };
+}
+
+/** Reads a history of transactions if the file or folder holds one, and otherwise a history of single operations. */
+function readDocument(file: string, { reading }: JudgeSettings, onStatus: (status: string) => void) {
+  const onRead = (bytes: number, size: number | null): void => {
+    const progress = size === null ? `${Math.floor(bytes / 2 ** 20)} MiB` : `${Math.floor((100 * bytes) / size)} %`;
+    onStatus(`reading ${file}: ${progress}`);
+  };
+
+  const ofFolder = isDirectory(file) ? readTransactions(file, reading) : null;
+  if (ofFolder !== null) return ofFolder;
+
   const source = openSource(file, onRead);
   return readTransactions(source, reading) ?? readHistory(source, reading);
 }
 
-/** These files of a run hold the same history. The first one that exists is used, packed or not. */
-const records = ["history.jsonl", "history.edn", "history.txt", "jepsen.log"] as const;
-const endings = [".jsonl", ".edn", ".log", ".txt", ".bincode"] as const;
+/** In the folder of a run, these files all hold the same history. The first that exists is used, gzipped or not. */
+const historyNamesOfRun = ["history.jsonl", "history.edn", "history.txt", "jepsen.log"] as const;
+const historyExtensions = [".jsonl", ".edn", ".log", ".txt", ".bincode"] as const;
 const maxDepth = 8;
 const maxFiles = 10_000;
 
-/** Lists each history once, sorted by name within a folder. Throws UsageError if one has none. */
+/** Expands folders into their histories, sorted by name, and lists each once. Throws UsageError for an empty folder. */
 export function historyFiles(paths: readonly string[]): readonly string[] {
   const found = new Map<string, string>();
   for (const path of paths) {
-    const own = isDirectory(path) ? filesIn(path, 0) : [path];
-    if (own.length === 0)
-      throw new UsageError(`${path} holds no history`, `looked for ${records.join(", ")} and *${endings.join(", *")}`);
-    for (const file of own) {
-      const key = identity(file);
+    const files = isDirectory(path) ? filesIn(path, 0) : [path];
+    if (files.length === 0)
+      throw new UsageError(`${path} holds no history`, `looked for ${historyNamesOfRun.join(", ")} and *${historyExtensions.join(", *")}`);
+
+    for (const file of files) {
+      const key = realPathOf(file);
       if (!found.has(key)) found.set(key, file);
     }
     if (found.size > maxFiles) throw new UsageError(`more than ${maxFiles} histories`, "name fewer folders");
@@ -98,7 +117,7 @@ function isDirectory(path: string): boolean {
 }
 
 /** Resolves links such as store/latest. A missing file is reported later. */
-function identity(path: string): string {
+function realPathOf(path: string): string {
   try {
     return realpathSync(path);
   } catch {
@@ -106,14 +125,16 @@ function identity(path: string): string {
   }
 }
 
+/** The histories below a folder. Cobra stores one history as a folder of logs, which then counts as one file. */
 function filesIn(folder: string, depth: number): readonly string[] {
   const names = readdirSync(folder).sort();
-  const record = records.flatMap((name) => [name, `${name}.gz`]).find((name) => names.includes(name));
-  if (record !== undefined) return [join(folder, record)];
+  const historyOfRun = historyNamesOfRun.flatMap((name) => [name, `${name}.gz`]).find((name) => names.includes(name));
+  if (historyOfRun !== undefined) return [join(folder, historyOfRun)];
   if (holdsCobraLogs(folder)) return [folder];
+
   return names.flatMap((name) => {
     const path = join(folder, name);
     if (isDirectory(path)) return depth < maxDepth ? filesIn(path, depth + 1) : [];
-    return endings.some((ending) => name.replace(/\.gz$/, "").endsWith(ending)) ? [path] : [];
+    return historyExtensions.some((ending) => name.replace(/\.gz$/, "").endsWith(ending)) ? [path] : [];
   });
 }

@@ -1,4 +1,8 @@
-// Joins the commands and turns every way of ending into the documented exit code.
+// Builds the `minos` program from its commands, with the library commander, and runs one command.
+//
+// Each file in commands/ exports a `Register` function, which declares the command's options and its action. An action
+// prints through the `Terminal` of its `Session`, and sets the exit code there. Any error that it throws is printed
+// here and becomes one of the documented exit codes. process.ts handles what belongs to the process, such as signals.
 import { Command, CommanderError } from "commander";
 import { packageInfo, UsageError } from "../common/index.js";
 import { exitCodes, moduleErrorOf, type ExitCode } from "../run/index.js";
@@ -35,14 +39,19 @@ export async function runCli(
   terminal: CommandTerminal = createTerminal(wantsJson(args)),
 ): Promise<ExitCode> {
   const session: Session = { terminal, exitCode: exitCodes.valid };
+
   try {
     if (args.some((arg) => /^--isolation(?:=|$)/.test(arg))) throw new UsageError("--isolation is now --consistency");
     const program = programOf(commands, session);
-    // For `help` with an unknown command, commander neither names the mistake nor suggests a correction.
-    const isUnknown = /^\w/.test(args[1] ?? "") && program.commands.every((command) => command.name() !== args[1]);
-    await program.parseAsync(["node", "minos", ...args.slice(args[0] === "help" && isUnknown ? 1 : 0)]);
+
+    // `minos help typo` is parsed as `minos typo`, because only then does commander suggest a correction.
+    const [first, second = ""] = args;
+    const isHelpForUnknownCommand =
+      first === "help" && /^\w/.test(second) && program.commands.every((command) => command.name() !== second);
+    await program.parseAsync(["node", "minos", ...args.slice(isHelpForUnknownCommand ? 1 : 0)]);
     return session.exitCode;
   } catch (error) {
+    // commander also throws after it has printed the help or the version.
     if (error instanceof CommanderError && error.exitCode === 0) return exitCodes.valid;
     return printError(moduleErrorOf(error) ?? error, terminal);
   } finally {
@@ -58,6 +67,7 @@ export function programOf(commands: Commands, session: Session): Command {
     .version(packageInfo().version)
     .showSuggestionAfterError()
     .addHelpText("after", footer);
+
   for (const [task, summaries] of Object.entries(summariesByTask)) {
     program.commandsGroup(task);
     for (const [name, summary] of Object.entries(summaries)) {
@@ -65,27 +75,29 @@ export function programOf(commands: Commands, session: Session): Command {
       commands.get(name)?.(command, session);
     }
   }
+
   program.configureHelp({ subcommandTerm: (command) => command.name() });
   program.commandsGroup("Learn more:").helpCommand("help [command]", "show the options of a command: minos help run");
+
+  // Make commander print through the terminal, and throw instead of exiting. With --json, help becomes a document.
   const { terminal } = session;
-  let shown = "";
+  let helpText = "";
   const writeOut = (text: string): void => {
-    shown += text;
-    if (terminal.json) terminal.document({ text: shown });
+    helpText += text;
+    if (terminal.json) terminal.document({ text: helpText });
     else terminal.output.write(text);
   };
   const writeErr = (text: string): void => terminal.err(text.trimEnd());
-  for (const command of allOf(program)) {
+  for (const command of withSubcommands(program)) {
     command.exitOverride().configureOutput({ outputError: () => undefined, writeOut, writeErr });
     if (!command.options.some(({ long }) => long === "--json")) command.option("--json", jsonHelp);
   }
   return program;
 }
 
-const allOf = (command: Command): readonly Command[] => [command, ...command.commands.flatMap(allOf)];
+const withSubcommands = (command: Command): readonly Command[] => [command, ...command.commands.flatMap(withSubcommands)];
 
-// What `minos --help` says about each command, in its order. It needs none of their code.
-
+/** The headings and summaries of `minos --help`, in order. They stand here, so that the help loads no command's code. */
 const summariesByTask: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "Find a bug:": {
     run: "test a system under faults, and judge what clients saw",

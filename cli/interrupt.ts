@@ -1,4 +1,8 @@
-// Ctrl-C: the first asks for a clean end (heal, stop, save, judge), a second one leaves at once.
+// Handles Ctrl-C, SIGTERM and SIGHUP.
+//
+// A run must not just die, because it has nodes to stop and a history worth judging. So the first signal only asks for a
+// clean end, through an AbortSignal (`interruptible`), and a second one ends the process at once. Long synchronous work,
+// such as a check, cannot see an AbortSignal, and has `endedBySignals` instead.
 import { setMaxListeners } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import { stoppable } from "../checker/index.js";
@@ -24,11 +28,12 @@ export class LeftAtOnce extends Error {
   }
 }
 
+/** One controller for each call of `interruptible` that has not ended. */
 const underWay = new Set<AbortController>();
 
 /**
- * Runs `work` with a signal that Ctrl-C aborts, printing `notice`. A second Ctrl-C throws LeftAtOnce.
- * In the end it clears the status line.
+ * Runs `work` with a signal that Ctrl-C aborts, and prints `notice` when that happens. A second Ctrl-C throws
+ * LeftAtOnce as an uncaught error, which process.ts handles. The status line is cleared when the work ends.
  */
 export async function interruptible<T>(
   { err, status }: Pick<Terminal, "err" | "status">,
@@ -36,13 +41,15 @@ export async function interruptible<T>(
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const controller = new AbortController();
-  // A large cluster makes many engine calls at once, and each one listens.
+  // A large cluster makes many calls to Docker at once, and each one listens to the signal.
   setMaxListeners(0, controller.signal);
+
   const listener = (): void => {
     if (controller.signal.aborted) throw new LeftAtOnce();
     if (notice !== null) err(`\ninterrupted: ${notice}`);
     controller.abort();
   };
+
   for (const name of signals) process.on(name, listener);
   underWay.add(controller);
   try {
@@ -55,32 +62,38 @@ export async function interruptible<T>(
 }
 
 /**
- * Calls synchronous work that may take long and has no nodes to stop, such as a check. No handler of a signal could
- * run before its end. So Ctrl-C stops it, and it rejects with Interrupted; SIGTERM and SIGHUP end the process.
+ * Calls synchronous work that may take long and has no nodes to stop, such as a check. No signal handler could run
+ * before such work ends. So while it runs, Ctrl-C breaks it off and makes this reject with Interrupted, and the handlers
+ * of SIGTERM and SIGHUP are removed, so that these signals end the process.
  */
 export async function endedBySignals<T>(work: () => T): Promise<T> {
-  // An outer command has more to clean up, and a process without handlers ends anyway.
+  // Inside a second `interruptible`, the outer one has more to clean up, so the process must not die. And if no handlers
+  // are installed, signals end the process anyway.
   if (underWay.size > 1 || process.listenerCount("SIGTERM") === 0) return work();
+
   const [current] = underWay;
   const wasAborted = current?.signal.aborted;
-  const keepFolders = removeFoldersIfKilled();
-  // A signal that has already come would be lost with its handler. The second turn follows a poll for signals.
+  const cancelRemoval = removeFoldersIfKilled();
+  // A signal that has arrived but was not handled yet would be lost with its handler. Two turns of the event loop are
+  // sure to include a poll for signals.
   await setImmediate().then(() => setImmediate());
+
   const handlers = (["SIGTERM", "SIGHUP"] as const).map((name) => ({ name, listeners: process.listeners(name) }));
   for (const { name } of handlers) process.removeAllListeners(name);
+
   try {
-    const isLate = current?.signal.aborted !== wasAborted;
-    const done = isLate ? null : stoppable(() => ({ result: work() }), { breakOnSigint: true });
-    if (done !== null) return done.result;
+    const wasJustAborted = current?.signal.aborted !== wasAborted;
+    const outcome = wasJustAborted ? null : stoppable(() => ({ result: work() }), { breakOnSigint: true });
+    if (outcome !== null) return outcome.result;
     interruptAll();
     throw new Interrupted();
   } finally {
     for (const { name, listeners } of handlers) for (const listener of listeners) process.on(name, listener);
-    keepFolders();
+    cancelRemoval();
   }
 }
 
-/** Makes an unhandled signal throw Interrupted. Synchronous work needs `endedBySignals` to see it in time. */
+/** From now on, a signal outside of `interruptible` throws Interrupted, so that the process ends with a proper error. */
 export function endOnSignals(): void {
   const listener = (): void => {
     if (underWay.size === 0) throw new Interrupted();

@@ -1,4 +1,5 @@
-// Formats the anomalies of transactions and the isolation levels for the terminal.
+// Formats the result of a check of transactions for the terminal: a counterexample, such as a cycle of dependencies
+// as in Elle, and the isolation levels that the history satisfies.
 import {
   isolationLevels,
   show,
@@ -12,44 +13,49 @@ import { folded } from "./labelled.js";
 const maxLines = 12;
 const { stepText } = stepFormatter(show);
 
-/** A line for each transaction, then a line for each edge. */
+/** A line for each transaction of a counterexample, then a line for each dependency (edge) between them. */
 export function counterexampleLines({ transactions, edges, verified }: Counterexample): readonly string[] {
   const nameOf = (position: number): string => `T${transactions[position]?.index ?? ""}`;
   const edgeLines = edges.map(
     ({ from, to, kind, reason }) =>
       `${nameOf(from)} before ${nameOf(to)} (${kind}): client ${transactions[from]?.process ?? ""} ${reason}`,
   );
+
   const writes = transactions.slice(0, maxLines + 1).flatMap(({ steps }) => steps.filter(([action]) => action !== "r"));
   return [
-    ...firstOf(
-      transactions.map((one) => transactionLine(one, writes)),
+    ...truncated(
+      transactions.map((transaction) => transactionLine(transaction, writes)),
       "transactions",
     ),
-    ...firstOf(edgeLines, "edges"),
+    ...truncated(edgeLines, "edges"),
     ...(verified ? [] : ["The verifier did not finish its second check of this counterexample."]),
   ];
 }
 
-function firstOf(lines: readonly string[], noun: string): readonly string[] {
+/** Cuts a long list short. A single extra line is kept, because "and 1 more" would take as much room. */
+function truncated(lines: readonly string[], noun: string): readonly string[] {
   return lines.length <= maxLines + 1
     ? lines
     : [...lines.slice(0, maxLines), `and ${lines.length - maxLines} more ${noun}`];
 }
 
-/** A long list keeps the elements of `writes`. */
+/** Formats one transaction. Where a read list is shortened, the values of `writes` stay, since they show the anomaly. */
 function transactionLine(
   { index, process, place, outcome, steps, omittedSteps }: ShownTransaction,
   writes: readonly MicroOperation[],
 ): string {
-  const shown = steps.map((step) => {
-    const kept = writes.filter(([, key]) => canonical(key) === canonical(step[1])).map(([, , value]) => value);
-    return stepText(step, true, kept);
+  const stepTexts = steps.map((step) => {
+    const writtenValues = writes.filter(([, key]) => canonical(key) === canonical(step[1])).map(([, , value]) => value);
+    return stepText(step, true, writtenValues);
   });
-  if (omittedSteps > 0) shown.push(`${omittedSteps} other ${omittedSteps === 1 ? "step" : "steps"}`);
-  return `T${index} of client ${process}${place === undefined ? "" : ` (${place})`}${{ ok: "", fail: ", aborted", info: ", indeterminate" }[outcome]}: ${shown.join("; ")}`;
+  if (omittedSteps > 0) stepTexts.push(`${omittedSteps} other ${omittedSteps === 1 ? "step" : "steps"}`);
+
+  const source = place === undefined ? "" : ` (${place})`;
+  const outcomeText = { ok: "", fail: ", aborted", info: ", indeterminate" }[outcome];
+  return `T${index} of client ${process}${source}${outcomeText}: ${stepTexts.join("; ")}`;
 }
 
-/** The levels form no chain, so they are listed as sets. */
+/** Lists the levels that fail, hold, or are undecided. No single strongest level exists, since some are incomparable. */
 export function levelLines({ levels }: CheckerResult): readonly string[] {
   return Object.entries({ fails: false, holds: true, undecided: "unknown" }).flatMap(([label, answer]) => {
     const names = isolationLevels.filter((level) => levels?.[level] === answer);

@@ -1,4 +1,7 @@
-// Options for reading and judging a recorded history, shared by all commands that take one.
+// The options for reading and judging a recorded history, which `minos check` and `minos report` share.
+//
+// Files from other tools often leave open what they mean, such as what a failed cas says about the value. Most options
+// here settle such a question. Together they are what the user has `Asked`.
 import { InvalidArgumentError, Option, type Command } from "commander";
 import { consistencyModels, consistencyNamed, whyNoLevel, type BudgetLimits } from "../checker/index.js";
 import {
@@ -15,18 +18,21 @@ import {
 import { modelChoices, modelFunctions, modelOfChoice, type Asked } from "../plan/index.js";
 import { durationOption, jsonOption, numberOption } from "./options.js";
 
+/** The options as commander parses them. */
 export interface JudgeOptions extends Omit<Asked, "initial" | "fields" | "functions"> {
   readonly field?: NonNullable<Asked["fields"]>;
   readonly function?: NonNullable<Asked["functions"]>;
   readonly initial?: { readonly value: JsonValue };
+  /** In milliseconds. */
   readonly checkerTime?: number;
+  /** In MiB. */
   readonly checkerMemory?: number;
   readonly configurations: number;
 }
 
 /** What a failed cas may mean in a Jepsen history. */
 const failedCasMeanings = ["mismatch", "unknown-reason"] as const;
-const beyond = "beyond it the verdict is unknown";
+const beyondLimit = "beyond it the verdict is unknown";
 
 function parseConsistency(name: string): string {
   const model = consistencyNamed(name);
@@ -70,7 +76,7 @@ export function withJudgeOptions(command: Command): Command {
     .option(
       "--field <name=meaning>",
       `what a field of the file means: ${fieldMeanings.join(", ")}; repeatable`,
-      pairs(
+      collectPairs(
         (meaning) => fieldMeanings.some((known) => known === meaning),
         `Data=value, with one of ${fieldMeanings.join(", ")}`,
       ),
@@ -78,26 +84,26 @@ export function withJudgeOptions(command: Command): Command {
     .option(
       "--function <name=meaning>",
       "what a function of the file, or its number, means: a function of a model, such as read or add, or ignored; repeatable",
-      pairs(
+      collectPairs(
         (meaning) => knownFunction(meaning) !== null || [...modelFunctions, ignoredFunction].includes(meaning),
         `2=delete, with ${ignoredFunction} or one of ${modelFunctions.join(", ")}`,
       ),
     )
-    .addOption(durationOption("--checker-time <duration>", `time limit for each file; ${beyond} (default: 60s)`))
+    .addOption(durationOption("--checker-time <duration>", `time limit for each file; ${beyondLimit} (default: 60s)`))
     .addOption(
       numberOption(
         "--checker-memory <MiB>",
-        `memory for each history, and for its search; ${beyond} (default: half of the machine's, and 1024)`,
+        `memory for each history, and for its search; ${beyondLimit} (default: half of the machine's, and 1024)`,
         [1],
       ),
     )
     .addOption(
-      numberOption("--configurations <n>", `limit of configurations searched for each key; ${beyond}`, [1], 20_000_000),
+      numberOption("--configurations <n>", `limit of configurations searched for each key; ${beyondLimit}`, [1], 20_000_000),
     );
 }
 
-/** Collects the values `name=meaning` of a repeated option. */
-function pairs(isKnown: (meaning: string) => boolean, example: string) {
+/** A parser for an option that may be repeated, each time with `name=meaning`. A name may begin with EDN's colon. */
+function collectPairs(isKnown: (meaning: string) => boolean, example: string) {
   return (text: string, earlier: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> => {
     const [, name, meaning = ""] = /^:?(.+)=(.+)$/.exec(text) ?? [];
     if (name === undefined || !isKnown(meaning)) throw new InvalidArgumentError(`Write it like ${example}.`);
@@ -106,21 +112,34 @@ function pairs(isKnown: (meaning: string) => boolean, example: string) {
 }
 
 export interface JudgeSettings {
+  /** How to interpret the file. */
   readonly reading: Asked;
+  /** The limits of the checker. `isChosen` says whether the user has set the time limit. */
   readonly budget: Required<BudgetLimits> & { readonly isChosen: boolean };
+  /** How many deliberately corrupted copies of the history are judged, to measure test strength. */
   readonly corruptions?: { readonly count: number };
   /** The memory for the history itself, if the user has limited it. */
   readonly historyMb?: number | undefined;
 }
 
+const defaultTimeMs = 60_000;
+const defaultMemoryMb = 1024;
+
+/** Sorts the options into those for reading a file and the limits for judging it. */
 export function judgeSettings(options: JudgeOptions): JudgeSettings {
-  const { initial, checkerTime: timeMs, checkerMemory: memoryMb, configurations, ...rest } = options;
-  const { field: fields, function: functions, ...plain } = rest;
-  const model = plain.model === undefined ? {} : { model: modelOfChoice(plain.model) };
-  const asked = { ...plain, ...model, ...(fields && { fields }), ...(functions && { functions }) };
+  const { initial, checkerTime: timeMs, checkerMemory: memoryMb, configurations, ...forReading } = options;
+  const { field: fields, function: functions, ...unchanged } = forReading;
+  const model = unchanged.model === undefined ? {} : { model: modelOfChoice(unchanged.model) };
+  const asked = { ...unchanged, ...model, ...(fields && { fields }), ...(functions && { functions }) };
+
   return {
     reading: initial === undefined ? asked : { ...asked, initial: initial.value },
-    budget: { timeMs: timeMs ?? 60_000, memoryMb: memoryMb ?? 1024, configurations, isChosen: timeMs !== undefined },
+    budget: {
+      timeMs: timeMs ?? defaultTimeMs,
+      memoryMb: memoryMb ?? defaultMemoryMb,
+      configurations,
+      isChosen: timeMs !== undefined,
+    },
     historyMb: memoryMb,
   };
 }

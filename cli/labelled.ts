@@ -1,24 +1,36 @@
-// Lines with a label in the first column.
+// Formats output in two columns, a short label and its text:
+//
+//   report       store/latest/report.html
+//   stats        1200 operations (1180 ok, 12 failed, 8 info); faults: kill ×3,
+//                partition
 import { stripVTControlCharacters } from "node:util";
 
 const columns = 80;
 const labelColumns = 12;
 
+/** One line. Colours in the label do not count towards its width. */
 export function labelled(label: string, text: string): string {
   const width = stripVTControlCharacters(label).length;
   return `${label}${" ".repeat(Math.max(0, labelColumns - width))} ${text}`;
 }
 
-/** Wraps the text beside its label. */
+/** Like `labelled`, but wraps a long text into several lines. */
 export function folded(label: string, text: string): readonly string[] {
+  const textColumns = columns - labelColumns - 1;
+  // No line breaks after "minos", because the terminal must find a command in one piece to rewrite it (terminal.ts).
+  const words = text.split(/(?<!\bminos) /);
+
   const lines: string[] = [];
   let line = "";
-  // Keep `minos logs` on one line, so that the terminal can rewrite it.
-  for (const word of text.split(/(?<!\bminos) /)) {
-    if (line !== "" && line.length + 1 + word.length > columns - labelColumns - 1) {
+  for (const word of words) {
+    if (line === "") line = word;
+    else if (line.length + 1 + word.length <= textColumns) line = `${line} ${word}`;
+    else {
       lines.push(line);
       line = word;
-    } else line = line === "" ? word : `${line} ${word}`;
+    }
   }
-  return [...lines, line].map((one, index) => labelled(index === 0 ? label : "", one));
+  lines.push(line);
+
+  return lines.map((content, index) => labelled(index === 0 ? label : "", content));
 }

@@ -1,12 +1,15 @@
 #!/usr/bin/env node
-// The `minos` command. It imports everything inside `try`, so that a load error exits with 255
-// (crash). Node's own exit code 1 would mean a violation.
-const crash = 255;
+// The entry point of the `minos` command. It loads only the code of the command that is asked for.
+//
+// Everything is imported inside `try`, so that an error while loading exits with 255 (crash). Node.js itself would exit
+// with 1, which for Minos means a violation.
+const crashExitCode = 255;
 /** With too few file descriptors, Node.js may report an existing file as missing. */
 const hint = "raise the limit of open files (ulimit -n 4096); if that does not help, install Minos again";
 
 try {
   const args = process.argv.slice(2);
+  // `minos --help` and `minos --version` name no command, and take the small bundle of `check`.
   const name = args.find((arg) => !arg.startsWith("-") && arg !== "help") ?? "check";
   const { loadCommands, performInProcess } = await (name === "check"
     ? import("./only-check.js")
@@ -17,5 +20,5 @@ try {
   process.stderr.write(`minos: ${message}\n${hint}\n`);
   if (process.argv.includes("--json"))
     process.stdout.write(`${JSON.stringify({ error: { code: "crash", message, hint } }, null, 2)}\n`);
-  process.exitCode = crash;
+  process.exitCode = crashExitCode;
 }

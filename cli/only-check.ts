@@ -1,5 +1,7 @@
-// `minos check`, and whatever names no command. This has a bundle of its own, because loading Minos
-// takes longer than judging most histories. It must not load a user's module, which would get a second copy of Minos.
+// A variant of all-commands.ts that has only `minos check`. main.ts also uses it when no command is named.
+//
+// This file is built into a bundle of its own, because loading all of Minos takes longer than judging most histories.
+// No command here may load a user's module: that module would import a second copy of Minos, beside the bundled one.
 import type { Commands } from "./cli.js";
 import { registerCheck } from "./commands/check.js";
 

@@ -1,4 +1,5 @@
-// Options for numbers, durations, JSON and paths. A wrong value throws a UsageError that names it.
+// Builds command-line options that parse and validate their values: numbers, durations, JSON and paths. A wrong value
+// throws a UsageError that names the option. The options that several commands share are here too.
 import { existsSync, lstatSync, statSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { Option } from "commander";
@@ -6,33 +7,32 @@ import { parseJobId } from "../campaign/index.js";
 import { UsageError, parseDuration } from "../common/index.js";
 import type { JsonValue } from "../history/index.js";
 
-/** An option for a whole number. `standard` is its default. */
+/** An option for a whole number in a range. Underscores may group its digits. */
 export function numberOption(
   flags: string,
-  meaning: string,
+  description: string,
   [min, max = Infinity]: readonly [min: number, max?: number],
-  standard?: number,
+  defaultValue?: number,
 ): Option {
-  const option: Option = new Option(flags, meaning).argParser((text) => {
+  const option: Option = new Option(flags, description).argParser((text) => {
     const value = Number(text.replaceAll("_", ""));
-    if (!/^[\d_]+$/.test(text) || value < min || value > max)
-      throw new UsageError(
-        `${nameOf(option)}: "${text}" is not a whole number ${max === Infinity ? `of at least ${min}` : `from ${min} to ${max}`}`,
-      );
-    return value;
+    if (/^[\d_]+$/.test(text) && value >= min && value <= max) return value;
+
+    const range = max === Infinity ? `of at least ${min}` : `from ${min} to ${max}`;
+    throw new UsageError(`${nameOf(option)}: "${text}" is not a whole number ${range}`);
   });
-  return standard === undefined ? option : option.default(standard);
+  return defaultValue === undefined ? option : option.default(defaultValue);
 }
 
 /** An option for a duration, parsed into milliseconds. */
-export function durationOption(flags: string, meaning: string, standard?: string): Option {
-  const option: Option = new Option(flags, meaning).argParser((text) => parseDuration(text, nameOf(option)));
-  return standard === undefined ? option : option.default(parseDuration(standard, flags), standard);
+export function durationOption(flags: string, description: string, defaultValue?: string): Option {
+  const option: Option = new Option(flags, description).argParser((text) => parseDuration(text, nameOf(option)));
+  return defaultValue === undefined ? option : option.default(parseDuration(defaultValue, flags), defaultValue);
 }
 
 /** An option for JSON. It gives `{ value }`, because commander turns a parsed null into "". */
-export function jsonOption(flags: string, meaning: string): Option {
-  const option: Option = new Option(flags, meaning);
+export function jsonOption(flags: string, description: string): Option {
+  const option: Option = new Option(flags, description);
   return option.argParser((text) => {
     try {
       return { value: JSON.parse(text) as JsonValue };
@@ -47,15 +47,15 @@ export function jsonOption(flags: string, meaning: string): Option {
  * An option for a file that Minos replaces as a whole, by a rename. That would also replace a
  * device, a pipe or a link such as /dev/stdout, so the option refuses them.
  */
-export function outputOption(flags: string, meaning: string): Option {
-  const option: Option = new Option(flags, meaning);
+export function outputOption(flags: string, description: string): Option {
+  const option: Option = new Option(flags, description);
   return option.argParser((path) => {
     if (!existsSync(path) || lstatSync(path).isFile()) return path;
     throw new UsageError(`${nameOf(option)}: ${path} is not a regular file`, "name a file that Minos may replace");
   });
 }
 
-/** Throws UsageError if something else than a folder has the name of the results folder. */
+/** Throws UsageError if the path of the results folder exists, and is not a folder. */
 export function assertResultsFolder(path: string): void {
   if (existsSync(path) && !statSync(path).isDirectory())
     throw new UsageError(`the results folder ${path} is not a folder`, "name another folder with --results");
@@ -64,8 +64,8 @@ export function assertResultsFolder(path: string): void {
 export const resultsOption = (): Option =>
   new Option("--results <folder>", "the results folder").default("store", "store");
 
-export const parallelOption = (meaning: string): Option =>
-  numberOption("--parallel <n>", meaning, [1, 256]).default(availableParallelism(), "one per processor");
+export const parallelOption = (description: string): Option =>
+  numberOption("--parallel <n>", description, [1, 256]).default(availableParallelism(), "one per processor");
 
 export const jobOption = (): Option =>
   new Option(

@@ -1,4 +1,5 @@
-// Standard output of a command. It ignores a closed pipe (`| head`), and remembers any other error.
+// The standard output of a command. A reader may close the pipe early, as in `minos logs | head`, which is no error.
+// Any other failure to write is remembered, so that the command does not exit with success after losing its result.
 import type { Writable } from "node:stream";
 
 export class Output {
@@ -6,26 +7,26 @@ export class Output {
   readonly #stream: Writable;
   /** The first write error other than a closed pipe. */
   failure: Error | null = null;
-  #isGone = false;
+  #isPipeClosed = false;
 
   constructor(stream: Writable = process.stdout) {
     this.#stream = stream;
-    // Bind now, because `process.stdout.write` is redirected later.
+    // Keep the original method, because process.ts later redirects `process.stdout.write` to standard error.
     this.#write = stream.write.bind(stream);
     stream.on("error", (error: NodeJS.ErrnoException) => {
-      if (error.code === "EPIPE") this.#isGone = true;
+      if (error.code === "EPIPE") this.#isPipeClosed = true;
       else this.failure ??= error;
     });
   }
 
   write(text: string): void {
-    if (!this.#isGone && this.failure === null) this.#write(text);
+    if (!this.#isPipeClosed && this.failure === null) this.#write(text);
   }
 
   /** Waits for a slow reader. Returns false if nothing more can be written. */
   async drained(): Promise<boolean> {
     if (this.#stream.writableNeedDrain) await this.flushed();
-    return !this.#isGone && this.failure === null;
+    return !this.#isPipeClosed && this.failure === null;
   }
 
   /** Resolves when everything that was written has left this process, or never will. */

@@ -1,4 +1,7 @@
-// Performs a session of a campaign or a hunt, and prints its progress and its summary.
+// Carries out a batch (a campaign or a hunt), and prints its progress, a line for each run, and its summary.
+//
+// A session is the work of one process on a batch, which may be resumed later by another. A worker is a session that
+// runs one shard of a job (see commands/jobs.ts). campaign/ schedules the runs; this file is their face on the terminal.
 import {
   cellOf,
   cellTitle,
@@ -30,105 +33,120 @@ import { interruptible } from "./interrupt.js";
 import type { Terminal } from "./terminal.js";
 
 export interface BatchSession extends Session {
-  /** Where events go; `-`: standard output. */
+  /** The file of --events, or `-` for standard output. */
   readonly eventsTo?: string | undefined;
-  /** The file that describes the system, for annotations. */
+  /** The file that describes the system. GitHub's annotations point to it. */
   readonly file?: string | null;
-  /** Works on after the summary is written. Returns more fields for the document of `--json`. */
+  /** Further work after the summary is written, such as shrinking. Returns more fields for the document of `--json`. */
   after?(summary: Summary): Promise<object>;
 }
 
-/** A run without a leader is vacuous in dozens of ways. */
+/** A run can be unknown for dozens of reasons at once, for example if it never had a leader. Its line names this many. */
 const maxReasons = 2;
 
 const titleOf = ({ tally }: BatchRecord, run: number): string => cellTitle(tally.cellOf(run));
 
 /** Formats the result of one run. The report and the summary page list all its reasons. */
-function line(title: string, run: RunSummary): string {
+function runLine(title: string, run: RunSummary): string {
   // Reasons for "unknown" are noise next to a violation.
   const reasons = (run.valid === false ? [] : (run.unknown ?? [])).map(({ code, message }) => `${code}: ${message}`);
-  const more = reasons.splice(maxReasons).length;
-  const why = [...reasons, ...(more > 0 ? [`and ${more} more`] : [])].join("; ");
-  const what = [classesOf(run).join(", "), run.error?.message ?? why].filter(Boolean).join(" | ");
+  const omitted = reasons.splice(maxReasons).length;
+  if (omitted > 0) reasons.push(`and ${omitted} more`);
+  const problem = run.error?.message ?? reasons.join("; ");
+  const details = [classesOf(run).join(", "), problem].filter(Boolean).join(" | ");
+
   const { ok = 0, info = 0 } = run.counts ?? {};
   const faults = run.sizes?.faults ?? strengthOf(run).find(({ id }) => id === "confirmed_faults")?.value;
-  const sizes = [`${ok} ok`, `${info} info`, ...(faults === undefined ? [] : [`${faults} faults`])].join(", ");
-  return `${loudLabelOf(run).padEnd(9)} ${title}  ${sizes}, ${formatDuration(run.duration_ms)}  ${what}`.trim();
+  const sizes = [`${ok} ok`, `${info} info`];
+  if (faults !== undefined) sizes.push(`${faults} faults`);
+
+  const label = loudLabelOf(run).padEnd(9);
+  return `${label} ${title}  ${sizes.join(", ")}, ${formatDuration(run.duration_ms)}  ${details}`.trim();
 }
 
-/** Returns the summary's exit code. A worker returns whether its shard is done. */
+/**
+ * Returns the exit code of the summary. A worker is different: it exits with 0 when its shard is done, whatever it has
+ * found, because `minos merge` gives the verdict.
+ */
 export async function performBatch(session: BatchSession, terminal: Terminal): Promise<ExitCode> {
   const { record } = session;
   const { folder, header, isWorker, shard } = record;
   const events = openEvents(session.eventsTo);
+
   const notice = "runs under way end cleanly, nothing more is started";
   const stopped = await interruptible(terminal, notice, async (signal) => {
     const observer = { signal, ...runEvents(record, events) };
-    const why =
-      (await performShown(session, observer, terminal, events)) ?? (await repeatAlone(session, observer, terminal));
-    return signal.aborted ? "interrupted" : why;
+    const reason =
+      (await performWithProgress(session, observer, terminal, events)) ?? (await repeatAlone(session, observer, terminal));
+    return signal.aborted ? "interrupted" : reason;
   }).finally(() => record.close());
-  // Workers may have recorded more since a person resumed their job.
+
+  // If a person has resumed a job, its workers may have recorded more meanwhile, so the folder is read again.
   const summary = isJob(header) && !isWorker ? summaryOfFolders([folder], stopped) : summarise(record.tally, stopped);
   printSummary(summary, isWorker ? null : folder.directory, terminal);
   terminal.document({ ...summary, directory: folder.directory, ...(await session.after?.(summary)) });
   terminal.results(resultsOfSummary(summary, session.file ?? null));
   const { valid, exit_code, counts, not_run } = summary;
   events({ type: "campaign-ended", valid, exit_code, counts, not_run, stopped });
+
   if (!isWorker || shard === null) {
-    // A hunt without a number of seeds always has more.
+    // A hunt without --runs is endless. Resuming is suggested if it was interrupted, or has found nothing yet.
     const isCutShort =
       header.work.runs === null ? stopped === "interrupted" || valid === true : openRuns(record).next().done !== true;
     const more = summary.hunt !== null && stopped !== "interrupted" ? " --search-time 10m" : "";
     if (isCutShort) terminal.err(`resume   minos ${summary.kind} --resume ${quoted(folder.directory)}${more}`);
     return exit_code;
   }
+
   if (stopped === "interrupted" || !isShardDone(record, stopped)) {
     // This exit code makes the engine start the worker again.
     terminal.err("this shard is not done; the same command resumes it");
     return exitCodes.unknown;
   }
+
   folder.close(shard);
   terminal.err(`verdict  minos merge ${quoted(folder.directory)}`);
   return exitCodes.valid;
 }
 
-/** A frozen run waits for its user, so it must say how to reach its nodes. */
-const frozenTo = (terminal: Terminal) => (run: number, text: string) => terminal.err(`run ${run + 1} ${text}`);
+/** With --on-violation freeze, a run stops and waits for its user. This prints what it says about reaching its nodes. */
+const printFrozen = (terminal: Terminal) => (run: number, text: string) => terminal.err(`run ${run + 1} ${text}`);
 
 /** Writes an event for the start and the end of each run. */
 function runEvents(record: BatchRecord, events: Events): Pick<SessionObserver, "onStart" | "onEnd"> {
-  const about = (run: number) => {
+  const identityOf = (run: number) => {
     const { canary } = cellOf(record.header, run);
     return { ...(canary === undefined ? { run: run + 1 } : { canary }), title: titleOf(record, run) };
   };
   return {
-    onStart: (run) => events({ type: "run-started", ...about(run) }),
+    onStart: (run) => events({ type: "run-started", ...identityOf(run) }),
     onEnd: (run, { valid, exit_code, duration_ms, report }) =>
-      events({ type: "run-ended", ...about(run), valid, exit_code, duration_ms, report }),
+      events({ type: "run-ended", ...identityOf(run), valid, exit_code, duration_ms, report }),
   };
 }
 
-/** Makes the open runs, and reports each. Returns why it stopped early, or null. */
-async function performShown(session: Session, observer: SessionObserver, terminal: Terminal, events: Events) {
+/** Makes the runs that have no result yet, and prints a line for each. Returns why it stopped early, or null. */
+async function performWithProgress(session: Session, observer: SessionObserver, terminal: Terminal, events: Events) {
   const { record, workers, untilMs } = session;
   const { folder, header, shard, tally } = record;
-  const limit = (): number => (typeof workers === "number" ? workers : workers.limit);
-  const all = runsAsked(tally);
+  const parallelRuns = (): number => (typeof workers === "number" ? workers : workers.limit);
+
+  const total = runsAsked(tally);
   const part = shard === null ? "" : ` of shard ${shard.index}/${shard.of}`;
-  const before = tally.runs === 0 ? "" : `, ${tally.runs} ended before`;
-  const open =
+  const endedBefore = tally.runs === 0 ? "" : `, ${tally.runs} ended before`;
+  const openEnded =
     untilMs < Infinity ? `runs for ${formatDuration(Math.max(0, untilMs - performance.now()))}` : "endless runs";
   terminal.err(
-    `${all === null ? open : plural(all, "run")}${part}${before}, ${limit()} at a time, in ${folder.directory}`,
+    `${total === null ? openEnded : plural(total, "run")}${part}${endedBefore}, ${parallelRuns()} at a time, in ${folder.directory}`,
   );
-  const left = all === null ? null : all - tally.runs;
-  events({ type: "campaign-started", directory: folder.directory, name: header.work.name, runs: all, left });
-  const live = new BatchLive(tally, limit, untilMs);
+  const left = total === null ? null : total - tally.runs;
+  events({ type: "campaign-started", directory: folder.directory, name: header.work.name, runs: total, left });
+
+  const live = new BatchLive(tally, parallelRuns, untilMs);
   const drawing = draw(live, terminal);
   return performSession(session, {
     ...observer,
-    onFrozen: frozenTo(terminal),
+    onFrozen: printFrozen(terminal),
     onStart(run) {
       live.started(titleOf(record, run));
       observer.onStart?.(run);
@@ -136,18 +154,21 @@ async function performShown(session: Session, observer: SessionObserver, termina
     onEnd(run, result) {
       live.ended(titleOf(record, run));
       observer.onEnd?.(run, result);
-      // An error ends a simulated hunt, and its summary names it.
+      // A simulated hunt has too many runs to print, so it shows only violations. An error ends it and is in its summary.
       if (isSimulatedHunt(header) && result.exit_code !== exitCodes.violation) return;
-      const head = isCanaryRun(header, run)
-        ? "canary   "
-        : `${String(tally.runs).padStart(4)}${all === null ? "" : `/${all}`}`;
-      terminal.err(`${head} ${line(titleOf(record, run), result)}`);
+
+      const position = String(tally.runs).padStart(4) + (total === null ? "" : `/${total}`);
+      const head = isCanaryRun(header, run) ? "canary   " : position;
+      terminal.err(`${head} ${runLine(titleOf(record, run), result)}`);
       drawing.refresh();
     },
   }).finally(() => drawing.stop());
 }
 
-/** If Minos chose how many runs share the machine, it may have starved some itself. Each gets one more try, alone. */
+/**
+ * A run is starved if the machine was too busy for a verdict. If Minos has chosen how many runs share the machine, it may
+ * have caused that itself. So each starved run gets one more try, alone.
+ */
 async function repeatAlone(session: Session, observer: SessionObserver, terminal: Terminal): Promise<string | null> {
   if (session.record.isWorker || typeof session.workers === "number") return null;
   const runs = starvedRuns(session.record);
@@ -158,7 +179,7 @@ async function repeatAlone(session: Session, observer: SessionObserver, terminal
 export function repeatRuns(session: Session, runs: readonly number[], observer: SessionObserver, terminal: Terminal) {
   const onEnd = (run: number, result: RunSummary): void => {
     observer.onEnd?.(run, result);
-    terminal.err(`repeated  ${line(titleOf(session.record, run), result)}`);
+    terminal.err(`repeated  ${runLine(titleOf(session.record, run), result)}`);
   };
-  return performRuns(session, runs, { ...observer, onEnd, onFrozen: frozenTo(terminal) });
+  return performRuns(session, runs, { ...observer, onEnd, onFrozen: printFrozen(terminal) });
 }

@@ -1,4 +1,5 @@
-// One run with its progress on the terminal: shared by `minos run` and `minos campaign`.
+// Carries out one run for a command: shows its progress, lets Ctrl-C end it cleanly, and prints its result.
+// `minos run` uses this, and so does every other command that makes a single run in its own process.
 import { timingOf } from "../nemesis/index.js";
 import { relative } from "node:path";
 import { createColors } from "picocolors";
@@ -60,25 +61,28 @@ function observerFor(terminal: Terminal): RunObserver {
 
 /** Says what is about to run. */
 export function announce(plan: Plan, terminal: Terminal): void {
-  const what = sourceOf(plan).describe(plan);
+  const subject = sourceOf(plan).describe(plan);
   const { faults } = plan.nemesis;
-  terminal.err(
-    `${what} ${plan.time_limit_ms / 1000} s, ${timingOf(plan.nemesis) === "paced" ? "up to " : ""}${plural(faults.length, "fault")}, seed ${plan.seed}`,
-  );
+  // A paced schedule waits for the system to recover after each fault, so the time may not suffice for all of them.
+  const atMost = timingOf(plan.nemesis) === "paced" ? "up to " : "";
+  terminal.err(`${subject} ${plan.time_limit_ms / 1000} s, ${atMost}${plural(faults.length, "fault")}, seed ${plan.seed}`);
 }
 
+/** `rerun` is the command that repeats the run, if that is not `minos run`. */
 type RunToPerform = PreparedRun & Pick<RunOptions, "freezeForMs" | "memory"> & { readonly rerun?: string };
 
-/** One run with its progress; Ctrl-C ends it cleanly. */
+/** Makes the run and shows its progress. Ctrl-C ends it cleanly, which sets `interrupted`. */
 export async function performRun(
   prepared: RunToPerform,
   resultsFolder: string,
   terminal: Terminal,
 ): Promise<Run & { readonly interrupted: boolean }> {
   await assertTerminates(prepared.plan);
+
   const notice = "healing, stopping and judging what there is (once more to leave at once)";
   return interruptible(terminal, notice, async (signal) => {
     for (const note of await leftoverNotes(prepared.on)) terminal.err(note);
+
     const { plan, provenance, freezeForMs = null, memory = null } = prepared;
     const rerun = (planFile: string): string => prepared.rerun ?? rerunLine(plan, provenance, planFile);
     const observer = observerFor(terminal);
@@ -91,9 +95,9 @@ export async function performRun(
 /** Simulates the plan of a replay file, and stores the run with its report. */
 export function runReplay(
   file: string,
-  how: { plan: Plan; system: System; resultsFolder: string; observer: RunObserver },
+  options: { plan: Plan; system: System; resultsFolder: string; observer: RunObserver },
 ) {
-  const { plan, system, resultsFolder, observer } = how;
+  const { plan, system, resultsFolder, observer } = options;
   return run(storedTest(plan, system), { results: resultsFolder, observer, rerun: () => rerunOfReplay(file, plan) });
 }
 
@@ -107,6 +111,7 @@ export async function runAndPrint(
   const result = await performRun(prepared, options.results, terminal);
   const { verdict, directory } = result;
   if (options.explain === true) explain(result, terminal);
+
   const end = {
     verdict,
     faults: faultSpans(readJsonLines(directory.faultsFile) as readonly HistoryEvent[]),
@@ -118,26 +123,35 @@ export async function runAndPrint(
     isSimulated: prepared.on.isVirtual === true,
     source: sourceOf(prepared.plan),
   };
+
   for (const line of endOfRun(end, terminal.colors)) terminal.out(line);
   terminal.document({
     ...resultDocument(result, prepared.plan.seed),
     machine: result.machine,
     figures: figuresOf(verdict),
   });
+
+  // Give the result to the tools of CI, such as --junit.
   const exitCode = exitCodeOf(verdict);
   const tookMs = performance.now() - beganMs;
   const { summary, violations } = verdict;
-  const ended = { exit_code: exitCode, duration_ms: tookMs, summary, violations, report: end.report, again: end.again };
-  const text = endOfRun(end, createColors(false));
-  terminal.results(resultsOfRun(prepared.plan, { ...ended, not_tested: verdict.notTested ?? [] }, text));
+  const outcome = { exit_code: exitCode, duration_ms: tookMs, summary, violations, report: end.report, again: end.again };
+  const plainLines = endOfRun(end, createColors(false));
+  terminal.results(resultsOfRun(prepared.plan, { ...outcome, not_tested: verdict.notTested ?? [] }, plainLines));
   return exitCode;
 }
 
 function explain({ verdict, directory }: Run, terminal: Terminal): void {
   if (terminal.json) return;
   printVerdict(verdict, terminal);
+
   let operations: Sequence<Operation> | null = null;
-  printExplanation(verdict, () => (operations ??= storedOperations(directory, terminal)), terminal);
+  const readOperationsOnce = (): Sequence<Operation> => {
+    operations ??= storedOperations(directory, terminal);
+    return operations;
+  };
+  printExplanation(verdict, readOperationsOnce, terminal);
+
   printStrength(verdict, terminal);
   for (const { message } of verdict.tested ?? []) terminal.out(`  tested: ${message}`);
   for (const message of verdict.limitations) terminal.out(`  not tested: ${message}`);
@@ -145,7 +159,7 @@ function explain({ verdict, directory }: Run, terminal: Terminal): void {
   terminal.out("");
 }
 
-/** The history may be unreadable by now. That must not cost the run its verdict. */
+/** Reads the run's operations back from its folder. If the file is damaged, that only shortens the explanation. */
 function storedOperations(directory: RunDirectory, terminal: Terminal): Sequence<Operation> {
   const stored = orDamage(() => readStoredHistory(directory));
   if (!(stored instanceof DamagedFile)) return stored.packed;
@@ -155,6 +169,6 @@ function storedOperations(directory: RunDirectory, terminal: Terminal): Sequence
 
 /** Makes a path relative if it is below the current folder. */
 export function fromHere(path: string): string {
-  const short = relative(process.cwd(), path);
-  return short.startsWith("..") ? path : short;
+  const relativePath = relative(process.cwd(), path);
+  return relativePath.startsWith("..") ? path : relativePath;
 }

@@ -1,4 +1,5 @@
-// Reports a failed command: the error and a hint, on standard error and in the --json document.
+// Reports the error that ended a command: as a message with a hint on standard error, in the document of --json, and in
+// the result files for CI.
 import { inspect } from "node:util";
 import { CommanderError } from "commander";
 import { resultsOfError, withLogTail } from "../campaign/index.js";
@@ -10,10 +11,12 @@ import { Interrupted, LeftAtOnce } from "./interrupt.js";
 import type { CommandTerminal } from "./terminal.js";
 import { visible } from "./visible.js";
 
+const maxLogLines = 20;
+
 function failureOfCommand(error: unknown): Failure {
   const message = messageOf(error);
   if (error instanceof CommanderError) {
-    // `minos` alone shows its help.
+    // Without a command, commander prints the help and throws this error.
     const reason = error.code === "commander.help" ? "name a command" : message.replace(/^error: /, "");
     return failure("usage", reason, "try minos --help, or minos COMMAND --help");
   }
@@ -25,24 +28,30 @@ function failureOfCommand(error: unknown): Failure {
 export function printError(error: unknown, terminal: CommandTerminal): ExitCode {
   const { colors } = terminal;
   const { code, exitCode, message, hint } = failureOfCommand(error);
+
   terminal.status("");
   terminal.err(`${colors.red("minos:")} ${message}`);
   if (hint !== null) terminal.err(colors.dim(hint));
-  const logTail = error instanceof ClusterError ? error.logTail.slice(-20) : [];
+
+  const logTail = error instanceof ClusterError ? error.logTail.slice(-maxLogLines) : [];
   if (logTail.length > 0) {
     terminal.err("the end of the node's log:");
     for (const line of logTail) terminal.err(`  ${visible(line)}`);
   }
   if (code !== "usage" && process.env["MINOS_DEBUG"] !== undefined) terminal.err(inspect(error));
+
+  // If the user's module, the system or the machine has failed, a test was attempted, and its verdict is unknown.
   const isUnknown = code === "module" || code === "system" || code === "machine";
   const verdict = isUnknown
     ? { valid: "unknown", unknown: [{ ...unknownReason("cut-short", message), advice: hint ?? undefined }] }
     : {};
   terminal.fail({ ...verdict, error: { code, message, hint, ...(logTail.length === 0 ? {} : { log_tail: logTail }) } });
+
   try {
     terminal.results(resultsOfError(exitCode, withLogTail(message, logTail), hint));
-  } catch (unwritten) {
-    if (messageOf(unwritten) !== message) terminal.err(messageOf(unwritten));
+  } catch (writeError) {
+    // The result files may be the very thing that failed, and that was printed above.
+    if (messageOf(writeError) !== message) terminal.err(messageOf(writeError));
   }
   return exitCode;
 }

@@ -1,4 +1,8 @@
-// Wraps a command, so that it always ends with a documented exit code and a whole --json document.
+// Runs a command as the whole life of this process.
+//
+// Scripts rely on the exit code and on the document of --json, so both must be right however the command ends: by an
+// uncaught error, a signal, a stray timer of the user's module, or the death of a parent process. cli.ts handles the
+// errors that a command throws itself, and this file handles the rest.
 import {
   catchAll,
   combineExitCodes,
@@ -13,7 +17,7 @@ import { endOnSignals, interruptAll, Interrupted, LeftAtOnce } from "./interrupt
 import { printError } from "./print-error.js";
 import { createTerminal } from "./terminal.js";
 
-/** How long to heal and stop after a crash, as after Ctrl-C. */
+/** After an uncaught error, running work gets this long to heal its faults and stop its nodes. */
 const cleanEndMs = 60_000;
 
 /** Performs a command, then ends the process. */
@@ -24,45 +28,50 @@ export async function performInProcess(commands: Commands, args: readonly string
   // A lost message must not change the result.
   process.stderr.on("error", () => undefined);
 
-  let isOver = false;
-  const leave = async (code: ExitCode): Promise<void> => {
-    if (isOver) return;
-    isOver = true;
+  let isExiting = false;
+  const flushAndExit = async (code: ExitCode): Promise<void> => {
+    if (isExiting) return;
+    isExiting = true;
     terminal.end();
+
     const { output } = terminal;
     await output.flushed();
     if (output.failure !== null) terminal.err(`minos: standard output cannot be written: ${output.failure.message}`);
     await new Promise((done) => process.stderr.write("", done));
-    // Sockets and timers of a finished command must not keep the process.
+    // Exit explicitly, because sockets or timers that are left over would keep the process alive.
     exit(output.failure === null ? code : combineExitCodes([code, exitCodes.unknown]));
   };
 
-  let failed: ExitCode | null = null;
-  const onThrown = (thrown: unknown): void => {
+  let errorExitCode: ExitCode | null = null;
+  const onUncaught = (thrown: unknown): void => {
     const error = moduleErrorOf(thrown) ?? thrown;
-    // A module's timers may still throw while the result is flushed. They cannot change it.
-    if (error instanceof ModuleError && (isOver || reportModuleError(error))) return;
-    if (failed !== null) return;
-    failed = printError(error, terminal);
-    if (error instanceof LeftAtOnce || !interruptAll()) void leave(failed);
-    else setTimeout(() => void leave(failed ?? exitCodes.crash), cleanEndMs).unref();
+    // An error from the user's module goes to the run that has loaded it. Once the result stands, it is ignored.
+    if (error instanceof ModuleError && (isExiting || reportModuleError(error))) return;
+
+    if (errorExitCode !== null) return;
+    errorExitCode = printError(error, terminal);
+    if (error instanceof LeftAtOnce || !interruptAll()) void flushAndExit(errorExitCode);
+    else setTimeout(() => void flushAndExit(errorExitCode ?? exitCodes.crash), cleanEndMs).unref();
   };
-  const exit = catchAll(onThrown);
-  // A signal may end the process at once, unless it must still print a document or may have temporary files.
+  const exit = catchAll(onUncaught);
+
+  // By default a signal kills the process. That will not do if it owes a document, or may have temporary files.
   if (terminal.json || ["run", "campaign", "hunt"].includes(args[0] ?? "")) endOnSignals();
-  // A campaign holds a channel to each of its runs, so that none outlives it.
-  if (process.send !== undefined && !process.connected) return onThrown(new Interrupted());
+
+  // A campaign starts each run as a child with an IPC channel. When that closes, the campaign is gone and the run ends.
+  if (process.send !== undefined && !process.connected) return onUncaught(new Interrupted());
   process.once("disconnect", () => {
-    if (!interruptAll()) onThrown(new Interrupted());
+    if (!interruptAll()) onUncaught(new Interrupted());
   });
   process.channel?.unref();
+
   process.on("exit", () => {
-    if (isOver) return;
+    if (isExiting) return;
     // The event loop ran empty before the command ended.
     process.exitCode = printError(new Error("the command ended before it was done"), terminal);
     terminal.end();
   });
 
   const code = await runCli(commands, args, terminal);
-  await leave(failed ?? code);
+  await flushAndExit(errorExitCode ?? code);
 }

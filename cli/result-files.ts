@@ -1,4 +1,5 @@
-// --junit, --sarif, and GitHub's annotations and job summary: the same for each command that tests.
+// Publishes the results of a command to the tools of CI: the files of --junit and --sarif, and on GitHub Actions also
+// annotations and the job summary. Every command that tests something uses this.
 import { appendFileSync } from "node:fs";
 import { dirname, relative, sep } from "node:path";
 import type { Command } from "commander";
@@ -10,9 +11,10 @@ import type { CommandTerminal } from "./terminal.js";
 
 const toUri = (path: string): string => relative(process.cwd(), path).split(sep).join("/");
 
-/** Makes the command publish what it gives to `terminal.results`, or else its error. */
+/** Adds --junit and --sarif to a command, and publishes whatever it passes to `terminal.results`, or else its error. */
 export function addResultOptions(command: Command, terminal: CommandTerminal): Command {
   const name = command.name();
+
   const writeFiles = (results: Results): void => {
     const { junit, sarif } = command.opts<{ readonly junit?: string; readonly sarif?: string }>();
     const write = (): void => {
@@ -22,24 +24,26 @@ export function addResultOptions(command: Command, terminal: CommandTerminal): C
     };
     orUsageError("the results cannot be written", write, "check --junit and --sarif");
   };
+
   const publish = (results: Results): void => {
-    const { GITHUB_ACTIONS: actions, GITHUB_STEP_SUMMARY: summary = "" } = process.env;
-    // Standard output may hold JSON.
-    if (actions === "true") for (const line of annotationsOf(results, toUri)) terminal.err(line);
+    const { GITHUB_ACTIONS: isGitHubActions, GITHUB_STEP_SUMMARY: summaryFile = "" } = process.env;
+    // Annotations go to standard error, because standard output may hold JSON.
+    if (isGitHubActions === "true") for (const line of annotationsOf(results, toUri)) terminal.err(line);
     writeFiles(results);
-    if (summary !== "") appendFileSync(summary, jobSummaryOf(name, results));
+    if (summaryFile !== "") appendFileSync(summaryFile, jobSummaryOf(name, results));
   };
-  // The options listen too, because a wrong argument ends the command before its action.
+
+  // Publishing is set up as soon as one of the options is parsed, so that even a wrong argument after it is reported.
   const listen = (): void => terminal.onResults(publish);
   return command
     .addOption(outputOption("--junit <file>", "write JUnit XML"))
     .addOption(outputOption("--sarif <file>", "write SARIF 2.1.0"))
     .on("option:junit", listen)
     .on("option:sarif", listen)
-    .hook("preAction", (_, acting) => {
-      if (acting !== command) return;
+    .hook("preAction", (_, actionCommand) => {
+      if (actionCommand !== command) return;
       listen();
-      // A kill must not leave the files of an earlier command standing.
+      // Write a provisional result, so that the files of an earlier command do not survive if this one is killed.
       writeFiles(resultsOfError(exitCodes.unknown, `minos ${name} has not ended`, "it still runs, or it was killed"));
     });
 }

@@ -1,5 +1,6 @@
-// The closing lines of a run: verdict, load, what it has not tested, report, and how to repeat it. A valid run
-// takes about eight lines. Any other run first says what happened and what to do next.
+// Formats the closing lines of a run. They begin with the verdict, and end with the report and the command that repeats
+// the run. In between, a valid run says what it has not tested, a violation says how to look into it, and an unknown run
+// says why and what to change.
 import { describeKnown, quoted } from "../run/index.js";
 import {
   adviceOf,
@@ -31,7 +32,7 @@ export interface EndOfRun {
   /** The same run with the system's own client. If that is valid, the user's client is the likely cause. */
   readonly control?: string | undefined;
   readonly isSimulated: boolean;
-  /** What a run can show about this system. */
+  /** Whether the system has logs or a trace, which decides the command that inspects a violation. */
   readonly source?: Pick<SystemSource, "hasLogs" | "tracesMessages">;
 }
 
@@ -39,11 +40,16 @@ export interface EndOfRun {
 export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly string[] {
   const { verdict, report, again } = end;
   const label = verdictLabel(verdict, colors);
-  const linesOf = verdict.valid === "unknown" ? unknownLines : verdict.valid ? validLines : violationLines;
-  return [...linesOf(end, label), ...checkerLines(verdict), labelled("report", report), labelled("rerun", again)];
+
+  let lines: readonly string[];
+  if (verdict.valid === "unknown") lines = unknownLines(end, label);
+  else if (verdict.valid) lines = validLines(end, label);
+  else lines = violationLines(end, label);
+
+  return [...lines, ...checkerLines(verdict), labelled("report", report), labelled("rerun", again)];
 }
 
-/** What the checkers measured, and what they find odd but allowed. */
+/** The warnings of the checkers about what is odd but allowed, and the figures that they have measured. */
 function checkerLines(verdict: Verdict): readonly string[] {
   const figures = figuresOf(verdict).map(({ name, value, unit, detail }) =>
     [`${name}:`, value, unit ?? [], detail === undefined ? [] : `(${detail})`].flat().join(" "),
@@ -63,55 +69,75 @@ function validLines({ verdict, faults }: EndOfRun, label: string): readonly stri
   ];
 }
 
-function violationLines(
-  { verdict, faults, directory, shrink, control, isSimulated, source }: EndOfRun,
-  label: string,
-): readonly string[] {
-  const [first, ...others] = verdict.violations;
+function violationLines(end: EndOfRun, label: string): readonly string[] {
+  const { verdict, faults, shrink, control, isSimulated } = end;
+  const lines = [...folded(label, withModel(verdict, violationHeadline(verdict)))];
+
+  const counterexample = verdict.violations[0]?.counterexample;
+  if (counterexample !== undefined)
+    lines.push(...counterexampleLines(counterexample).map((line) => labelled("", line)));
   const isolation = isolationOf(verdict);
-  const proof = first?.counterexample === undefined ? [] : counterexampleLines(first.counterexample);
-  const more =
-    others.length === 0 ? "" : `${first?.message.endsWith(".") === true ? "" : "."} And ${others.length} more.`;
-  const folder = quoted(directory);
-  // The messages of a node explain its mistakes, and its log explains a crash.
-  const isTraced = isSimulated || (source?.tracesMessages && first?.class !== "crash");
-  const inLogs = source?.hasLogs === false ? `minos check ${folder}` : `minos logs ${folder} --around violation`;
-  const inspectCommand = isTraced ? `minos trace ${folder}` : inLogs;
-  const hadFaults = faults.some(({ requested }) => requested !== null);
-  return [
-    ...folded(label, withModel(verdict, first ? `${violationTitle(first)}: ${first.message}${more}` : verdict.summary)),
-    ...proof.map((line) => labelled("", line)),
-    ...(isolation?.valid === false ? [labelled("required", isolation.level ?? ""), ...levelLines(isolation)] : []),
+  if (isolation?.valid === false) lines.push(labelled("required", isolation.level ?? ""), ...levelLines(isolation));
+
+  lines.push(
     ...stillHolding(verdict).flatMap((message) => folded("", message)),
     ...documentedLines(verdict),
     ...describeKnown(verdict.violations).flatMap((message) => folded("known", message)),
     ...folded("stats", statsText(verdict, faults)),
-    labelled("inspect", inspectCommand),
-    ...(shrink === undefined || isSimulated || !hadFaults ? [] : [labelled("shrink", shrink)]),
-    ...(control === undefined ? [] : [labelled("control", control)]),
-  ];
+    labelled("inspect", inspectCommand(end)),
+  );
+
+  const hadFaults = faults.some(({ requested }) => requested !== null);
+  if (shrink !== undefined && !isSimulated && hadFaults) lines.push(labelled("shrink", shrink));
+  if (control !== undefined) lines.push(labelled("control", control));
+  return lines;
 }
 
-/** The source for the first violation must not seem to cover the others. */
+/** Describes the first violation, and counts the others. */
+function violationHeadline({ violations, summary }: Verdict): string {
+  const [first] = violations;
+  if (first === undefined) return summary;
+
+  const headline = `${violationTitle(first)}: ${first.message}`;
+  if (violations.length === 1) return headline;
+  const period = first.message.endsWith(".") ? "" : ".";
+  return `${headline}${period} And ${violations.length - 1} more.`;
+}
+
+/** The command that best shows what led to the violation. */
+function inspectCommand({ verdict, directory, isSimulated, source }: EndOfRun): string {
+  const folder = quoted(directory);
+  // The messages between nodes explain a wrong answer, but a crash is explained by the log.
+  const isCrash = verdict.violations[0]?.class === "crash";
+  if (isSimulated || (source?.tracesMessages && !isCrash)) return `minos trace ${folder}`;
+  return source?.hasLogs === false ? `minos check ${folder}` : `minos logs ${folder} --around violation`;
+}
+
+/**
+ * If the system's own documentation admits the first violation, quotes that with its source. It also names the classes
+ * of violations that have no such source, so that the quote does not seem to excuse them.
+ */
 function documentedLines({ violations }: Verdict): readonly string[] {
   const documented = violations[0]?.documented;
   if (documented === undefined) return [];
-  const others = new Set(violations.filter((one) => one.documented === undefined).map((one) => one.class));
+  const undocumented = new Set(violations.filter((violation) => violation.documented === undefined).map((violation) => violation.class));
   return [
     ...folded("documented", documented.message),
     labelled("", documented.source),
-    ...(others.size === 0 ? [] : folded("", `Minos knows no such source for: ${[...others].join(", ")}.`)),
+    ...(undocumented.size === 0 ? [] : folded("", `Minos knows no such source for: ${[...undocumented].join(", ")}.`)),
   ];
 }
 
 /** Each cause gets one line, so that none hides behind another. The report has all reasons. */
 function unknownLines({ verdict, faults }: EndOfRun, label: string): readonly string[] {
-  const [first, ...others] = [...grouped(withoutSymptoms(verdict.unknown), causeOf).values()].flatMap(
-    ([reason, ...alike]) => {
-      const more = alike.length === 0 ? "" : ` (and ${alike.length} more of this kind)`;
-      return reason === undefined ? [] : { why: `${reason.brief ?? reason.message}${more}`, next: adviceOf(reason) };
-    },
-  );
+  const causes: { readonly why: string; readonly next: string }[] = [];
+  for (const [reason, ...alike] of grouped(withoutSymptoms(verdict.unknown), causeOf).values()) {
+    if (reason === undefined) continue;
+    const more = alike.length === 0 ? "" : ` (and ${alike.length} more of this kind)`;
+    causes.push({ why: `${reason.brief ?? reason.message}${more}`, next: adviceOf(reason) });
+  }
+
+  const [first, ...others] = causes;
   return [
     ...folded(label, withModel(verdict, meaningOf(verdict))),
     ...(first === undefined ? [] : [...folded("why", first.why), ...folded("advice", first.next)]),
@@ -121,11 +147,13 @@ function unknownLines({ verdict, faults }: EndOfRun, label: string): readonly st
   ];
 }
 
+/** Counts the operations by outcome, and the faults that took effect by kind. */
 function statsText({ counts }: Verdict, faults: readonly FaultSpan[]): string {
   const byKind = new Map<string, number>();
   for (const { kind, confirmedOn } of faults) if (confirmedOn !== null) byKind.set(kind, (byKind.get(kind) ?? 0) + 1);
   const kinds = [...byKind].map(([kind, count]) => (count === 1 ? kind : `${kind} ×${count}`));
+
   const { operations, ok, fail, info } = counts;
-  const asked = `${operations} operations (${ok} ok, ${fail} failed, ${info} info)`;
-  return `${asked}; ${kinds.length === 0 ? "no faults" : `faults: ${kinds.join(", ")}`}`;
+  const load = `${operations} operations (${ok} ok, ${fail} failed, ${info} info)`;
+  return `${load}; ${kinds.length === 0 ? "no faults" : `faults: ${kinds.join(", ")}`}`;
 }

@@ -1,4 +1,8 @@
-// Makes flags from the table of options, and reads their values back.
+// The command-line options of a run, for `minos run` and the other commands that make runs.
+//
+// Each option of a plan is declared once, in run/prepare/options/table.ts. This file turns those rows into flags of
+// commander, and the parsed flags back into a request for a plan. It also adds the few flags that are not part of a
+// plan, such as where the results go.
 import { basename } from "node:path";
 import { Option, type Command } from "commander";
 import {
@@ -23,23 +27,32 @@ import {
 import { resultsOption } from "./options.js";
 import { jsonHelp } from "./terminal.js";
 
-/** The flag of an option of a run. */
+/** The options whose flag may be repeated. */
+const repeatableOptions: readonly OptionName[] = ["settings", "compose", "profile"];
+
+/** Builds the flag for an option of the table. */
 export function flagOf(name: OptionName): Option {
   const { flag, help, type, default: byDefault } = optionNamed(name);
+
+  // The table cannot know the backends. Their names are inserted before the first semicolon of the help, or at its end.
   const choices = name === "on" ? `: ${backendNames.join(", ")}` : "";
   const description = [
     help.replace(/(?=;)|$/, choices),
     type.placeholder === "choice" ? ` [${type.allowed}]` : "",
     byDefault === undefined ? "" : ` (default: ${type.format(byDefault)})`,
   ].join("");
+
+  // `bare` is the value of an option that is given without one.
   if (type.bare !== undefined) return new Option(`--${flag} [${type.placeholder}]`, description).preset(type.bare);
   const option = new Option(`--${flag} <${type.placeholder}>`, description);
-  return ["settings", "compose", "profile"].includes(name) ? option.argParser(withEarlier) : option;
+  return repeatableOptions.includes(name) ? option.argParser(withEarlier) : option;
 }
 
+/** A parser for a flag that may be repeated. It joins the values with commas. */
 export const withEarlier = (value: string, earlier?: string): string =>
   earlier === undefined ? value : `${earlier},${value}`;
 
+/** The flags as commander parses them. Those of the table are still text, under their names in camelCase. */
 export interface RunFlags {
   readonly plan?: string;
   readonly allowCode?: boolean;
@@ -51,11 +64,12 @@ export interface RunFlags {
   readonly [flag: string]: unknown;
 }
 
-/** Adds an option for each option not in `except`, and the options that are not part of a plan. */
+/** Adds the flags for all options of the table but those in `except`, and the flags that are not part of a plan. */
 export function addRunOptions(command: Command, except: readonly OptionName[] = []): Command {
   for (const heading of optionGroups)
     for (const { name, group } of runOptions)
       if (group === heading && !except.includes(name)) command.addOption(flagOf(name).helpGroup(`${heading}:`));
+
   command
     .option("--require-system", "fail if no option or plan names a system, instead of testing the included store")
     .addOption(resultsOption())
@@ -76,31 +90,35 @@ export function addClusterOptions(command: Command): Command {
     );
 }
 
-const camel = (flag: string): string => flag.replaceAll(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
+const camelCase = (flag: string): string => flag.replaceAll(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
 
-/** Throws UsageError naming the flag. */
+/** Parses the flags that are options of the table. Throws a UsageError that names the flag. */
 export function optionsFrom(options: Readonly<Record<string, unknown>>): OptionValues {
-  const given = runOptions.filter(({ flag }) => options[camel(flag)] !== undefined);
+  const present = runOptions.filter(({ flag }) => options[camelCase(flag)] !== undefined);
   return Object.fromEntries(
-    given.map(({ name, flag }) => [name, parseOption(name, options[camel(flag)], `--${flag}`)]),
+    present.map(({ name, flag }) => [name, parseOption(name, options[camelCase(flag)], `--${flag}`)]),
   );
 }
 
-/** Throws UsageError, also if a stored plan names code that the user did not allow. */
+/** Combines the flags with the file of --plan. Throws UsageError, also if a stored plan names code that is not allowed. */
 export function requestFrom(options: RunFlags): PlanRequest {
   const flags = optionsFrom(options);
   if (options.plan === undefined) return withSystemIfRequired({ flags, file: null }, options);
+
+  // A stored plan.json may come from a stranger, so code that it names needs --allow-code, unless a flag replaces that.
+  // The file's name decides this, because the user sees the name, while the content could pose as handwritten.
   const file = readPlanFile(options.plan);
-  // The name decides, because the user sees it. The content could pose as handwritten.
-  if (basename(options.plan) === "plan.json" && options.allowCode !== true)
-    assertNoCode(Object.fromEntries(Object.entries(file.options).filter(([name]) => !(name in flags))), options.plan);
+  if (basename(options.plan) === "plan.json" && options.allowCode !== true) {
+    const notOverridden = Object.entries(file.options).filter(([name]) => !(name in flags));
+    assertNoCode(Object.fromEntries(notOverridden), options.plan);
+  }
   return withSystemIfRequired({ flags, file }, options);
 }
 
 /** Throws UsageError if `--require-system` is given, and the request would test the store by default. */
 export function withSystemIfRequired(request: PlanRequest, { requireSystem }: RunFlags): PlanRequest {
-  const given = givenOptions(request);
-  const isNamed = given.system !== undefined || Object.keys(sourceOf(given).options).length > 0;
+  const options = givenOptions(request);
+  const isNamed = options.system !== undefined || Object.keys(sourceOf(options).options).length > 0;
   if (requireSystem !== true || isNamed) return request;
   throw new UsageError(
     "nothing names a system to test",
@@ -108,6 +126,7 @@ export function withSystemIfRequired(request: PlanRequest, { requireSystem }: Ru
   );
 }
 
+/** Reads the flags of `addClusterOptions`. */
 export function settingsFrom(options: Pick<RunFlags, "toxiproxy" | "baseImage">): ClusterSettings {
   return { toxiproxy: options.toxiproxy ?? null, baseImage: options.baseImage ?? null };
 }
@@ -116,7 +135,7 @@ export interface FreezeFlags {
   readonly freezeFor?: string;
 }
 
-/** Long enough to look, short enough that a machine is not held for a night. */
+/** The default of --freeze-for: long enough to look at the nodes, but not so long that a machine is blocked overnight. */
 const defaultFreezeMs = 300_000;
 
 export function addFreezeOptions(command: Command): Command {
@@ -126,21 +145,26 @@ export function addFreezeOptions(command: Command): Command {
   );
 }
 
-/** How long to freeze after a violation, or null. Throws UsageError if the plan cannot freeze. */
+/**
+ * With --on-violation freeze, the nodes are stopped at the first violation, so that the user can inspect them. Returns
+ * for how long, or null without that option. Throws UsageError if the plan cannot freeze.
+ */
 export function freezeForMs(
   { freezeFor }: FreezeFlags,
-  { on, on_violation: wanted }: Pick<Plan, "on" | "on_violation">,
+  { on, on_violation: onViolation }: Pick<Plan, "on" | "on_violation">,
 ): number | null {
-  if (wanted !== "freeze") {
+  if (onViolation !== "freeze") {
     if (freezeFor !== undefined) throw new UsageError("--freeze-for goes with --on-violation freeze");
     return null;
   }
+
   if (on === "simulation")
     throw new UsageError(
       "--on-violation freeze: a simulated run has no processes to freeze, and its violation can be replayed",
       "run the same seed again, look inside with minos trace, or minos hunt and minos replay",
     );
+
   if (freezeFor !== undefined) return parseDuration(freezeFor, "--freeze-for");
-  const watched = process.stderr.isTTY && process.env["CI"] === undefined;
-  return watched ? defaultFreezeMs : 0;
+  const isUserWatching = process.stderr.isTTY && process.env["CI"] === undefined;
+  return isUserWatching ? defaultFreezeMs : 0;
 }

@@ -3,6 +3,16 @@ import { Help, type Command } from "commander";
 
 const columns = 80;
 
+/** The end of a description, from its first semicolon or from its default. */
+const details = /(?:;| \(default: ).*/;
+const trailingDefault = / \(default: [^()]*\)$/;
+
+function shortLine(term: string, description: string): string {
+  const line = `  ${term}  ${description.replace(details, "")}`;
+  const withDefault = line + (trailingDefault.exec(description)?.[0] ?? "");
+  return withDefault.length <= columns ? withDefault : line;
+}
+
 /**
  * Limits `--help` to the options in `flags`, separated by spaces. Each gets one line: its description up to
  * the first semicolon, and its default if there is room.
@@ -13,23 +23,21 @@ export function addShortHelp(command: Command, flags: string, examples: readonly
     showsAll = true;
     command.help();
   });
+
   const shortHelp = (help: Help): string => {
-    const options = [...flags.split(" "), "json", "help-all"].flatMap((flag) =>
-      command.options.filter((option) => option.name() === flag),
-    );
+    const names = [...flags.split(" "), "json", "help-all"];
+    const options = names.flatMap((name) => command.options.filter((option) => option.name() === name));
     const rows = [
-      ...command.registeredArguments.map((one) => [one.name(), help.argumentDescription(one)] as const),
-      ...options.map((one) => [one.flags, help.optionDescription(one)] as const),
+      ...command.registeredArguments.map((argument) => [argument.name(), help.argumentDescription(argument)] as const),
+      ...options.map((option) => [option.flags, help.optionDescription(option)] as const),
     ];
+
     const width = Math.max(...rows.map(([term]) => term.length));
-    const lines = rows.map(([term, description]) => {
-      const line = `  ${term.padEnd(width)}  ${description.replace(/(?:;| \(default: ).*/, "")}`;
-      const withDefault = line + (/ \(default: [^()]*\)$/.exec(description)?.[0] ?? "");
-      return withDefault.length <= columns ? withDefault : line;
-    });
+    const lines = rows.map(([term, description]) => shortLine(term.padEnd(width), description));
     const head = [`Usage: ${help.commandUsage(command)}`, command.summary()];
-    return [...head, "", ...lines, "", "Examples:", ...examples.map((one) => `  ${one}`), ""].join("\n");
+    return [...head, "", ...lines, "", "Examples:", ...examples.map((example) => `  ${example}`), ""].join("\n");
   };
+
   command.configureHelp({
     formatHelp: (_, help) => (showsAll ? new Help().formatHelp(command, help) : shortHelp(help)),
   });

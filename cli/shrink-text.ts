@@ -1,4 +1,8 @@
-// What `minos shrink` prints.
+// Formats the output of `minos shrink`.
+//
+// Shrinking tries candidates: plans with some of the run's faults. Real runs differ each time, so its result consists of
+// counts. The best candidate is run again several times with all its faults (`withAll`), and without each single one.
+// These runs are called fresh, because the runs that chose the candidate would overstate how often it fails.
 import {
   classesOf,
   classesOfSignature,
@@ -17,34 +21,37 @@ import { fromHere } from "./perform-run.js";
 
 export type ShrinkDocument = ReturnType<typeof shrinkDocument>;
 
-/** More faults are only counted. The plan has them all. */
+/** At most this many faults are named. More are only counted, and the plan's file has them all. */
 const maxNamed = 8;
 
-export const openingLines = ({ summary, signature, injected, plan }: PreparedShrink): readonly string[] => [
-  ...folded("recorded", summary),
-  ...folded("looks for", classesOfSignature(signature).join(", ")),
-  labelled(
-    "faults",
-    `${injected.length}${timingOf(plan.nemesis) === "overlapping" ? "" : ` of ${plan.nemesis.faults.length}`} began before the violation`,
-  ),
-];
+/** What is printed before shrinking begins. */
+export function openingLines({ summary, signature, injected, plan }: PreparedShrink): readonly string[] {
+  const ofPlanned = timingOf(plan.nemesis) === "overlapping" ? "" : ` of ${plan.nemesis.faults.length}`;
+  return [
+    ...folded("recorded", summary),
+    ...folded("looks for", classesOfSignature(signature).join(", ")),
+    labelled("faults", `${injected.length}${ofPlanned} began before the violation`),
+  ];
+}
 
-/** Names faults by their places in the stored plan. */
+/** Names the faults of a candidate by their indexes in the stored plan. */
 export function faultsText({ injected }: Candidate): string {
   if (injected.length === 0) return "no fault";
   if (injected.length > maxNamed) return `${injected.length} faults`;
   return `${injected.length === 1 ? "fault" : "faults"} ${injected.map(({ index }) => index).join(", ")}`;
 }
 
+/** The line for one run of a candidate. `reproducedAs` is the class of its violation, if that is the one looked for. */
 export function endedLine({ number, phase, candidate, run, reproducedAs }: EndedRun): string {
-  const why = run.valid === false ? `another failure (${classesOf(run).join(", ")})` : run.summary.split("\n")[0];
-  const outcome = reproducedAs ?? (run.valid === true ? "valid" : `does not count: ${why}`);
+  const reason = run.valid === false ? `another failure (${classesOf(run).join(", ")})` : run.summary.split("\n")[0];
+  const outcome = reproducedAs ?? (run.valid === true ? "valid" : `does not count: ${reason}`);
   return labelled(
     `run ${number}`,
     `${phase}, ${faultsText(candidate)}, ${formatDuration(run.duration_ms)}: ${outcome}`,
   );
 }
 
+/** Only runs that reproduced the failure or were clean count as `runs`. Those with another failure or none do not. */
 const countsOf = ({ reproduced, clean, other, unknown }: ShrunkRun["withAll"]) => ({
   reproduced,
   runs: reproduced + clean,
@@ -57,8 +64,10 @@ export function shrinkDocument({ directory, plan, signature, kinds }: PreparedSh
   const reproduced = shrunk.runs.filter(
     ({ candidate, reproducedAs }) => candidate === shrunk.best && reproducedAs !== null,
   );
+  // The fresh runs are the last ones.
   const fresh = reproduced.slice(reproduced.length - shrunk.withAll.reproduced);
   const byClass = grouped(fresh, ({ reproducedAs }) => reproducedAs ?? "");
+
   return {
     run: directory.path,
     end: shrunk.end,
@@ -87,10 +96,13 @@ function targetText(fault: Fault): string {
   return ` (${fault.target.by === "name" ? fault.target.nodes.join(", ") : fault.target.by})`;
 }
 
-function countsText({ reproduced, runs, other, unknown }: ShrinkDocument["with_all"], which: string): string {
-  const apart = [unknown === 0 ? [] : `${unknown} unknown`, other === 0 ? [] : `${other} with another failure`].flat();
+function countsText({ reproduced, runs, other, unknown }: ShrinkDocument["with_all"], condition: string): string {
+  const notCounted: string[] = [];
+  if (unknown > 0) notCounted.push(`${unknown} unknown`);
+  if (other > 0) notCounted.push(`${other} with another failure`);
+
   const main = runs === 0 ? "no fresh run counts" : `${reproduced} of ${plural(runs, "run")}`;
-  return `${main} ${which}${apart.length === 0 ? "" : ` (not counted: ${apart.join(", ")})`}`;
+  return `${main} ${condition}${notCounted.length === 0 ? "" : ` (not counted: ${notCounted.join(", ")})`}`;
 }
 
 const endings = {
@@ -101,26 +113,32 @@ const endings = {
 
 export function shrinkLines(document: ShrinkDocument): readonly string[] {
   const { reproduced, faults, runs, duration_ms: tookMs, end, report, again } = document;
-  const nothing = `No plan reproduced the failure twice. The new plan keeps the ${plural(faults.length, "fault")} before the violation.`;
+  const notReproduced = `No plan reproduced the failure twice. The new plan keeps the ${plural(faults.length, "fault")} before the violation.`;
   return [
-    ...(reproduced ? resultLines(document) : folded("not shrunk", nothing)),
+    ...(reproduced ? resultLines(document) : folded("not shrunk", notReproduced)),
     ...folded("stats", `${plural(runs, "run")} in ${formatDuration(tookMs)}${endings[end]}`),
     ...(report === null ? [] : [labelled("report", fromHere(report))]),
     labelled("rerun", again),
   ];
 }
 
+function neededLabel(needed: boolean | "unknown"): string {
+  if (needed === "unknown") return "undecided";
+  return needed ? "needed" : "not needed";
+}
+
 function resultLines(document: ShrinkDocument) {
   const { faults, planned_faults: planned, with_all: withAll, reproduced_as: reproducedAs } = document;
-  const which = ["without faults", "with this fault", "with both"][faults.length] ?? `with all ${faults.length}`;
+  const condition = ["without faults", "with this fault", "with both"][faults.length] ?? `with all ${faults.length}`;
   const classes = Object.entries(reproducedAs).map(([name, count]) => `${name} ×${count}`);
   const size =
     faults.length === 0 ? "needs no fault" : `is reproduced with ${faults.length} of ${plural(planned, "fault")}`;
+
   return [
     labelled("shrunk", `The failure ${size}.`),
-    ...folded("fails in", countsText(withAll, which) + (classes.length === 0 ? "" : `: ${classes.join(", ")}`)),
+    ...folded("fails in", countsText(withAll, condition) + (classes.length === 0 ? "" : `: ${classes.join(", ")}`)),
     ...faults.slice(0, maxNamed).flatMap(({ index, title, needed, without }) => {
-      const label = needed === "unknown" ? "undecided" : needed ? "needed" : "not needed";
+      const label = neededLabel(needed);
       return [...folded(`fault ${index}`, title), ...folded("", `${label}: ${countsText(without, "without it")}`)];
     }),
     ...(faults.length > maxNamed ? [labelled("", `and ${faults.length - maxNamed} more`)] : []),

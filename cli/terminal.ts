@@ -1,6 +1,11 @@
-// Results go to standard output, everything else to standard error. Colours need a terminal and
-// respect NO_COLOR. With --json, standard output holds exactly one JSON document.
-// Control characters are spelled out and secrets are masked here, so that no command can forget it.
+// The one way in which commands print.
+//
+// Results go to standard output, and everything else to standard error. With --json, standard output holds exactly one
+// JSON document instead. Colours need a terminal, and respect NO_COLOR.
+//
+// Three things happen to all text here, so that no command can forget them: secrets are masked, control characters are
+// spelled out (visible.ts), and a suggested command such as `minos logs` is rewritten to the way in which the user has
+// called Minos, such as through npx.
 import { createColors } from "picocolors";
 import type { Results } from "../campaign/index.js";
 import { masked, maskedValue } from "../history/index.js";
@@ -11,19 +16,20 @@ import { visible, visibleWithColors } from "./visible.js";
 type Colors = ReturnType<typeof createColors>;
 
 export interface Terminal {
+  /** Whether --json was given. */
   readonly json: boolean;
   readonly colors: Colors;
   /** True when standard error is a terminal that can redraw a line. */
   readonly live: boolean;
-  /** A result for people; silent with --json. */
+  /** Prints a line of the result for people. Does nothing with --json. */
   out(text: string): void;
-  /** The one JSON document of --json, printed when the command ends; silent without. */
+  /** Sets the document of --json, which is printed when the command ends. Without --json it is never printed. */
   document(value: object): void;
   /** Gives the results to the tools of CI, if the command has `addResultOptions`. Throws if a file cannot be written. */
   results(value: Results): void;
-  /** Prints a value as one JSON line; silent without --json. */
+  /** Prints a value as one line of JSON. Does nothing without --json. */
   line(value: unknown): void;
-  /** Progress, warnings, errors. */
+  /** Prints progress, a warning or an error to standard error. */
   err(text: string): void;
   /** Redraws the last line on a live terminal, and nothing elsewhere. An empty text clears it. */
   status(text: string): void;
@@ -36,10 +42,10 @@ export interface CommandTerminal extends Terminal {
    * Starts a --json document with a streamed list. The returned function adds an entry and waits
    * for a slow reader. The fields given to `document` follow the list.
    */
-  list(name: string, before: object): (entry: unknown) => Promise<boolean>;
+  list(name: string, leadingFields: object): (entry: unknown) => Promise<boolean>;
   /** Adds an error to the document, and creates the document if needed. */
   fail(error: object): void;
-  /** Sets who gets the results. */
+  /** Sets the function to which `results` passes its value. */
   onResults(publish: (results: Results) => void): void;
   /** Prints the document, at most once. A command that keeps running may call this early. */
   end(): void;
@@ -48,7 +54,7 @@ export interface CommandTerminal extends Terminal {
 export interface TerminalOptions {
   readonly environment?: NodeJS.ProcessEnv;
   readonly output?: Output;
-  /** How Minos was called; default: as `minosCommand` finds out. */
+  /** Returns the command with which the user has called Minos. Default: `minosCommand`. */
   readonly called?: () => string;
 }
 
@@ -58,25 +64,34 @@ function wantsColor(stream: NodeJS.WriteStream, environment: NodeJS.ProcessEnv):
   return stream.isTTY && environment.TERM !== "dumb";
 }
 
+/** Returns to the start of the line, and erases it. */
+const eraseLine = "\r\u001B[2K";
+
 export function createTerminal(json: boolean, options: TerminalOptions = {}): CommandTerminal {
   const { environment = process.env, output = new Output(), called = minosCommand } = options;
   const live = process.stderr.isTTY && environment.TERM !== "dumb" && environment.CI === undefined;
-  let drawn = false;
-  const clear = (): void => {
-    if (drawn) process.stderr.write("\r\u001B[2K");
-    drawn = false;
+
+  let isStatusDrawn = false;
+  const clearStatus = (): void => {
+    if (isStatusDrawn) process.stderr.write(eraseLine);
+    isStatusDrawn = false;
   };
+
   const hasColors = wantsColor(json ? process.stderr : process.stdout, environment);
-  const shown = (text: string): string => (hasColors ? visibleWithColors : visible)(masked(text));
+  const sanitized = (text: string): string => (hasColors ? visibleWithColors : visible)(masked(text));
+
   let publish: ((results: Results) => void) | null = null;
-  let before: Results | null = null;
+  let allResults: Results | null = null;
+
   return {
-    onResults: (next) => void (publish = next),
+    onResults(next) {
+      publish = next;
+    },
     results(value) {
       // An uncaught error can come before or after the verdict, and neither may hide the other.
-      const exitCode = combineExitCodes([value.exitCode, before?.exitCode ?? value.exitCode]);
-      before = { ...value, exitCode, cases: [...(before?.cases ?? []), ...value.cases] };
-      publish?.(maskedValue(before));
+      const exitCode = combineExitCodes([value.exitCode, allResults?.exitCode ?? value.exitCode]);
+      allResults = { ...value, exitCode, cases: [...(allResults?.cases ?? []), ...value.cases] };
+      publish?.(maskedValue(allResults));
     },
     json,
     live,
@@ -84,43 +99,49 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
     colors: createColors(hasColors),
     out(text) {
       if (json) return;
-      clear();
-      output.write(`${shown(asTyped(text, called))}\n`);
+      clearStatus();
+      output.write(`${sanitized(asTyped(text, called))}\n`);
     },
     ...jsonOutput(json, output, called),
     err(text) {
-      clear();
+      clearStatus();
       // GitHub annotations are read on other machines, so their commands are not rewritten.
-      process.stderr.write(`${shown(text.startsWith("::") ? text : asTyped(text, called))}\n`);
+      process.stderr.write(`${sanitized(text.startsWith("::") ? text : asTyped(text, called))}\n`);
     },
     status(text) {
       if (!live) return;
-      clear();
+      clearStatus();
       if (text === "") return;
-      process.stderr.write(shown(text).slice(0, Math.max(20, (process.stderr.columns ?? 120) - 1)));
-      drawn = true;
+      // A line that wraps could not be erased again.
+      const maxLength = Math.max(20, (process.stderr.columns ?? 120) - 1);
+      process.stderr.write(sanitized(text).slice(0, maxLength));
+      isStatusDrawn = true;
     },
   };
 }
 
-/** Document fields that may contain commands. */
+/** The fields of a document that may contain commands for the user, which are rewritten like those in text. */
 const commandFields: ReadonlySet<string> = new Set(["advice", "again", "bisect", "command", "hint", "next", "rerun"]);
 
 /** The output of --json: one complete document. */
 function jsonOutput(
-  isWanted: boolean,
+  isJson: boolean,
   output: Output,
   called: () => string,
 ): Pick<CommandTerminal, "document" | "fail" | "line" | "list" | "end"> {
   let document: object | null = null;
   /** What was printed: nothing, whole lines, the beginning up to its open list, or all of it. */
   let printed: "nothing" | "lines" | "open list" | "all" = "nothing";
-  const typed = (one: unknown): unknown => (typeof one === "string" ? asTyped(one, called) : one);
-  const replace = (name: string, one: unknown): unknown =>
-    commandFields.has(name) ? (Array.isArray(one) ? one.map(typed) : typed(one)) : one;
-  // The field `text` holds a file that has to work, such as the manifest of a job.
-  const text = (value: unknown, indent?: number): string =>
+
+  const rewrite = (value: unknown): unknown => (typeof value === "string" ? asTyped(value, called) : value);
+  const replace = (name: string, value: unknown): unknown => {
+    if (!commandFields.has(name)) return value;
+    return Array.isArray(value) ? value.map(rewrite) : rewrite(value);
+  };
+  // The field `text` is not masked, because it holds a file that has to work, such as the manifest of a job.
+  const toJson = (value: unknown, indent?: number): string =>
     visible(JSON.stringify(maskedValue(value, ["text"]), replace, indent));
+
   return {
     document(value) {
       document = value;
@@ -129,15 +150,17 @@ function jsonOutput(
       document = { ...document, ...error };
     },
     line(value) {
-      if (!isWanted) return;
+      if (!isJson) return;
       printed = "lines";
-      output.write(`${text(value)}\n`);
+      output.write(`${toJson(value)}\n`);
     },
-    list(name, before) {
-      if (!isWanted) throw new Error("a streamed list needs --json");
-      const head = text(before).slice(0, -1);
+    list(name, leadingFields) {
+      if (!isJson) throw new Error("a streamed list needs --json");
+      // Print the leading fields without their closing brace, and open the list.
+      const head = toJson(leadingFields).slice(0, -1);
       output.write(`${head}${head === "{" ? "" : ", "}${JSON.stringify(name)}: [`);
       printed = "open list";
+
       let separator = "\n";
       return (entry) => {
         output.write(`${separator}${visible(JSON.stringify(maskedValue(entry)))}`);
@@ -146,11 +169,19 @@ function jsonOutput(
       };
     },
     end() {
-      const before = printed;
-      if (!isWanted || before === "all" || (document === null && before !== "open list")) return;
-      printed = "all";
-      if (before === "open list") output.write(`\n]${document === null ? "}" : `, ${text(document).slice(1)}`}\n`);
-      else output.write(`${text(document, before === "nothing" ? 2 : 0)}\n`);
+      if (!isJson || printed === "all") return;
+
+      if (printed === "open list") {
+        printed = "all";
+        // The fields of the document follow the list, without their opening brace.
+        const rest = document === null ? "}" : `, ${toJson(document).slice(1)}`;
+        output.write(`\n]${rest}\n`);
+      } else if (document !== null) {
+        // After lines of JSON, the document is one more line.
+        const indent = printed === "nothing" ? 2 : 0;
+        printed = "all";
+        output.write(`${toJson(document, indent)}\n`);
+      }
     },
   };
 }

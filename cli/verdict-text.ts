@@ -1,4 +1,5 @@
-// Formats a verdict for the terminal.
+// Formats a verdict in detail, for `minos check`, `minos replay` and --explain, and as the document of --json.
+// run-end.ts has the shorter form with which a run ends.
 import { asWritten } from "../history/index.js";
 import { canaryOf } from "../run/canary/index.js";
 import type { Run } from "../run/index.js";
@@ -8,74 +9,82 @@ import { syncedCopiesOf } from "../run/synced-copies/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
 import type { Terminal } from "./terminal.js";
 
+const maxViolations = 5;
+
 export function verdictLabel(verdict: Verdict, colors: Terminal["colors"]): string {
+  // A checker sets `proved` if it could show only a weaker property than the one that was asked for.
   const isWeaker = verdict.checkers.some(({ proved }) => proved !== undefined);
   if (verdict.valid === true) return colors.bold(colors.green(isWeaker ? "✓ valid by a weaker check" : "✓ valid"));
   if (verdict.valid === false) return colors.bold(colors.red("✗ VIOLATION"));
   return colors.bold(colors.yellow("? unknown"));
 }
 
-/** The first line of a verdict begins with its model. */
+/** Puts the consistency model before the first line of a verdict, as in "[linearizable] …". */
 export const withModel = ({ consistency }: Verdict, text: string): string =>
   consistency === undefined ? text : `[${consistency}] ${text}`;
 
 export function printVerdict(verdict: Verdict, terminal: Terminal, advice = verdict.unknown[0]?.advice): void {
   const { colors } = terminal;
   const isolation = isolationOf(verdict);
+
   const lines = verdict.valid === true ? [meaningOf(verdict)] : [];
   if (isolation?.valid === false) lines.push(`The transactions do not satisfy ${isolation.level ?? ""}.`);
-  for (const violation of verdict.violations.slice(0, 5)) {
+  for (const violation of verdict.violations.slice(0, maxViolations)) {
     const { counterexample } = violation;
     lines.push(`${violationTitle(violation, colors.red)}: ${violation.message}`);
     if (counterexample !== undefined) lines.push(...counterexampleLines(counterexample).map((line) => `  ${line}`));
   }
-  const more = verdict.violations.length - 5;
+  const more = verdict.violations.length - maxViolations;
   if (more > 0) lines.push(`and ${more} more`);
   lines.push(...stillHolding(verdict));
+
   // Reasons for "unknown" are noise next to a violation. The verdict file keeps them.
   if (verdict.valid !== false) {
     for (const reason of verdict.unknown) lines.push(`${colors.yellow(reason.code)}: ${reason.message}`);
     if (advice !== undefined) lines.push(`advice: ${advice}`);
   }
+
   const [headline = verdict.summary, ...others] = lines;
   terminal.out(`\n${verdictLabel(verdict, colors)}  ${withModel(verdict, headline)}`);
   for (const line of others) terminal.out(`  ${line}`);
-  for (const other of isolation?.allowed ?? [])
-    terminal.out(`  breaks other levels: ${violationTitle(other)}: ${other.message}`);
+  for (const anomaly of isolation?.allowed ?? [])
+    terminal.out(`  breaks other levels: ${violationTitle(anomaly)}: ${anomaly.message}`);
   for (const warning of verdict.warnings) terminal.out(`  ${colors.yellow("warning")}: ${warning}`);
   if (isolation !== undefined) for (const line of ["", ...levelLines(isolation)]) terminal.out(line);
 }
 
-/** `stale read (key "k4")` or `write skew (G2-item)`. */
-export function violationTitle(
-  { class: formal, name: own = formal, key, counterexample }: Violation,
-  paint: (name: string) => string = String,
-): string {
-  const name = counterexample?.name ?? own;
-  if (name !== own) return `${paint(name)} (${formal})`;
+/** Names a violation, as in `stale read (key "k4")`. An anomaly of transactions adds its class: `write skew (G2-item)`. */
+export function violationTitle(violation: Violation, paint: (name: string) => string = String): string {
+  const { key, counterexample } = violation;
+  const name = violation.name ?? violation.class;
+  const anomalyName = counterexample?.name ?? name;
+
+  if (anomalyName !== name) return `${paint(anomalyName)} (${violation.class})`;
   return key === null ? paint(name) : `${paint(name)} (key ${asWritten(key)})`;
 }
 
-/** Shown even without a bound, because they are the best indicators of test strength. */
+/** These measures are shown even if nothing is required of them, because they say the most about test strength. */
 const alwaysShown: readonly MeasureId[] = ["exposing_read_share", "corruptions_caught_share"];
 
-/** Test strength in a few lines: how much the run could have shown. */
+/** Prints the test strength: measures of how much the run could have shown, each with what is required of it. */
 export function printStrength(verdict: Verdict, terminal: Terminal): void {
   const { operations, ok, fail, info } = verdict.counts;
   terminal.out(`  ${operations} operations: ${ok} ok, ${fail} fail, ${info} info`);
+
+  // The measures whose requirement does not apply to this run, by the reason for that.
   const waived = new Map<string, string[]>();
   for (const measure of verdict.strength) {
     const { id, unit, bound } = measure;
     const { name, meaning } = describeMeasure(measure);
     const value = Number(measure.value.toFixed(3));
+
     if (bound?.kind === "not-asked")
       waived.set(bound.reason, [...(waived.get(bound.reason) ?? []), `${name} ${value}`]);
-    const isShown = alwaysShown.includes(id) && measure.subject === null;
-    if (!isShown && (bound === null || bound.kind === "not-asked")) continue;
-    const how = isShown ? terminal.colors.dim(` (${meaning})`) : "";
-    terminal.out(
-      `  ${name}: ${value}${unit === "share" ? "" : ` ${unit}`}${terminal.colors.dim(requirementText(bound))}${how}`,
-    );
+    const isAlwaysShown = alwaysShown.includes(id) && measure.subject === null;
+    if (!isAlwaysShown && (bound === null || bound.kind === "not-asked")) continue;
+    const explanation = isAlwaysShown ? terminal.colors.dim(` (${meaning})`) : "";
+    const amount = unit === "share" ? String(value) : `${value} ${unit}`;
+    terminal.out(`  ${name}: ${amount}${terminal.colors.dim(requirementText(bound))}${explanation}`);
   }
   for (const [reason, names] of waived) terminal.out(`  not required, ${reason}: ${names.join(", ")}`);
 }

@@ -1,16 +1,17 @@
-// Text from nodes and files must not control the terminal that shows it.
+// Makes control characters visible. Minos prints text from nodes and from other people's files, and an escape sequence
+// in such text could hide or forge lines on the user's terminal.
 
 /** Control characters, except tabs and line ends, and the marks that reorder text. */
 const controls = /(?![\t\n]|\r\n)[\p{Cc}\u202A-\u202E\u2066-\u2069]/gu;
 
-/** Bold, dim, red, green, yellow, cyan, and their ends. None of them hides or moves text. */
+/** The escape sequences for bold, dim, red, green, yellow and cyan, and their resets. None of them hides or moves text. */
 const ownColors = String.raw`\u001B\[(?:1|2|22|3[12369])m`;
 const controlsBesideColors = new RegExp(`(?!${ownColors})${controls.source}`, "gu");
 
-const spelled = (control: string): string => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`;
+const escaped = (control: string): string => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`;
 
 /** Spells out control characters as JSON does, so a JSON text keeps its meaning. */
-export const visible = (text: string): string => text.replaceAll(controls, spelled);
+export const visible = (text: string): string => text.replaceAll(controls, escaped);
 
 /** Like `visible`, but keeps the colours that Minos uses. */
-export const visibleWithColors = (text: string): string => text.replaceAll(controlsBesideColors, spelled);
+export const visibleWithColors = (text: string): string => text.replaceAll(controlsBesideColors, escaped);

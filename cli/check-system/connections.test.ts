@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { systemViolation } from "../../checker/index.js";
 import { smallPut, smallRun } from "../../checker/testing/small-run.js";
 import type { HistoryEvent } from "../../history/index.js";
-import { ofConnections } from "./findings.js";
+import { connectionFindings } from "./findings.js";
 
 const evidence = { operation: 0, how: "answer-lost", request: 1, new_connections: 1, later_requests: 1 };
 const kill = { type: "fault", fault: 0, kind: "kill", stage: "requested", targets: ["n1"], spec: null } as const;
@@ -18,7 +18,7 @@ function kindsOf(isSentAgain: boolean, violatedAtS: readonly number[]) {
     ...systemViolation("duplicate", "test", "put", seconds * 1e9, "It came twice."),
     brokenConnection: 0,
   }));
-  return [...ofConnections({ events, verdict: { violations } })].map(({ kind, advice }) => `${kind}: ${advice}`);
+  return [...connectionFindings({ events, verdict: { violations } })].map(({ kind, advice }) => `${kind}: ${advice}`);
 }
 
 test("a violation after a broken connection is the client's only while no node has had a fault", () => {

@@ -1,4 +1,9 @@
-// Finds what is wrong, missing or unused in a system's description, from a trial run. Pure.
+// Finds the flaws in a system's description, for `minos check-system`.
+//
+// The description is what the user has written so that Minos can test a system: its client, its `status`, and its
+// declared timing. A mistake there makes verdicts unreliable. For example, a client that reports a timed-out write as
+// `fail` will get a correct system accused. So trial-run.ts runs the system once with each basic fault, and each function
+// here compares one part of the description with what that run recorded.
 import {
   downTimes,
   faultSpans,
@@ -26,13 +31,19 @@ import { onlyReads } from "../../workloads/index.js";
 import { brokenConnections, describeSuspect, isContinued, isRepeated } from "../../run/index.js";
 
 export interface Finding {
-  /** `wrong`: runs would misjudge the system. `risky`: they may. `missing`, `unused`: they would detect less. */
+  /**
+   * - `wrong`: runs would misjudge the system.
+   * - `risky`: runs may misjudge it.
+   * - `missing`, `unused`: runs would detect fewer bugs than they could.
+   */
   readonly kind: "wrong" | "risky" | "missing" | "unused";
   readonly message: string;
   readonly advice: string;
 }
 
+/** A description, and the record of its trial run. */
 export interface TriedDescription {
+  /** The wording of advice, which depends on whether the user has written a module, a compose file or a client. */
   readonly advice: SetupAdvice;
   readonly system: Pick<System, "timing" | "functions" | "electsLeaders" | "onlyLeaderServes">;
   /** The functions that change nothing, if the workload declares them. */
@@ -41,7 +52,7 @@ export interface TriedDescription {
   readonly operationTimeoutMs: number;
   readonly bootMs: number;
   readonly events: readonly HistoryEvent[];
-  /** Taken since the load began. */
+  /** The answers to status requests since the load began. */
   readonly samples: readonly StatusSample[];
   readonly verdict: Pick<Verdict, "violations" | "unknown" | "errors">;
 }
@@ -51,17 +62,19 @@ interface Observed extends TriedDescription {
   readonly faults: readonly FaultSpan[];
 }
 
+/** All findings, the most serious first. */
 export function findingsOf(tried: TriedDescription): readonly Finding[] {
   const { events } = tried;
-  const seen = { ...tried, operations: operationsOf(events), faults: faultSpans(events) };
+  const observed = { ...tried, operations: operationsOf(events), faults: faultSpans(events) };
   const order = ["wrong", "risky", "missing", "unused"];
+
   return [
-    ...ofConnections(tried),
-    ...ofStatus(seen),
-    ...ofGroups(seen),
-    ...ofClients(seen),
-    ...ofFaults(seen),
-    ...ofTiming(seen),
+    ...connectionFindings(tried),
+    ...statusFindings(observed),
+    ...groupFindings(observed),
+    ...clientFindings(observed),
+    ...faultFindings(observed),
+    ...timingFindings(observed),
   ].toSorted((one, other) => order.indexOf(one.kind) - order.indexOf(other.kind));
 }
 
@@ -75,114 +88,137 @@ const unused = finding("unused");
 const times = (count: number): string => (count === 1 ? "once" : `${count} times`);
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
 
-/** Maximum time between an answer and the timestamp of its sample. */
-const answerNs = 1.1e9;
+/** A status sample is stamped at most this long after the node gave its answer. */
+const maxAnswerDelayNs = 1.1e9;
 
-/** Whether no fault affects the node, and it has had time to answer. */
-const isWell = ({ faults, advice }: Observed, node: string, timeNs: number): boolean =>
-  faults.every(
-    ({ targets, requested, confirmedOff }) =>
-      (!advice.nodesDependOnEachOther && !targets.some((target) => target.split(">").includes(node))) ||
-      timeNs < (requested ?? Infinity) ||
-      timeNs > (confirmedOff ?? Infinity) + answerNs,
-  );
+/** Whether no fault affects the node at this time, or has affected it so recently that a request could still fail. */
+function isUndisturbed({ faults, advice }: Observed, node: string, timeNs: number): boolean {
+  return faults.every(({ targets, requested, confirmedOff }) => {
+    // A target is a node, or a link such as "n1>n2".
+    const affectsNode = advice.nodesDependOnEachOther || targets.some((target) => target.split(">").includes(node));
+    const isBefore = timeNs < (requested ?? Infinity);
+    const isAfter = timeNs > (confirmedOff ?? Infinity) + maxAnswerDelayNs;
+    return !affectsNode || isBefore || isAfter;
+  });
+}
 
-function* ofStatus(seen: Observed): Generator<Finding> {
-  const { nodes, samples, events, advice } = seen;
+/** Checks that each node's status answers while the node is up, does not while it is down, and shows its restarts. */
+function* statusFindings(observed: Observed): Generator<Finding> {
+  const { nodes, samples, events, advice } = observed;
   const down = downTimes(events);
+
   for (const node of nodes) {
-    const own = samples.filter((sample) => sample.node === node);
-    const well = own.filter(({ time_ns }) => isWell(seen, node, time_ns));
-    const failures = well.filter(({ status }) => status === null);
-    const reasons = new ReasonTally();
-    for (const { error } of failures) reasons.add(error ?? "no answer");
-    const ghost = own.find(
-      ({ status, time_ns }) =>
-        status !== null &&
-        (down.get(node) ?? []).some(([fromNs, untilNs]) => fromNs < time_ns - answerNs && time_ns < untilNs),
-    );
-    const starts = own.flatMap(({ status, process }) =>
-      status?.incarnation === undefined || process == null ? [] : [{ process, incarnation: status.incarnation }],
-    );
-    const renewed = starts.find(
-      ({ process, incarnation }) => process !== starts[0]?.process && incarnation === starts[0]?.incarnation,
-    );
-    if (failures.length > well.length / 10)
+    const ofNode = samples.filter((sample) => sample.node === node);
+
+    const undisturbed = ofNode.filter(({ time_ns }) => isUndisturbed(observed, node, time_ns));
+    const failures = undisturbed.filter(({ status }) => status === null);
+    if (failures.length > undisturbed.length / 10) {
+      const reasons = new ReasonTally();
+      for (const { error } of failures) reasons.add(error ?? "no answer");
       yield wrong(
-        `${node} gave no status ${failures.length} of ${well.length} times while nothing was done to it: ${reasons.text()}`,
+        `${node} gave no status ${failures.length} of ${undisturbed.length} times while nothing was done to it: ${reasons.text()}`,
         advice.noStatus,
       );
-    if (ghost !== undefined) yield wrong(`${node} gave a status while it was stopped`, advice.ghost);
-    if (renewed !== undefined)
+    }
+
+    const wasDownAt = (timeNs: number): boolean =>
+      (down.get(node) ?? []).some(([fromNs, untilNs]) => fromNs < timeNs - maxAnswerDelayNs && timeNs < untilNs);
+    const hasAnsweredWhileDown = ofNode.some(({ status, time_ns }) => status !== null && wasDownAt(time_ns));
+    if (hasAnsweredWhileDown) yield wrong(`${node} gave a status while it was stopped`, advice.ghost);
+
+    // `process` is what Minos has seen, and `incarnation` is what the node says. Both must change at a restart.
+    const identified = ofNode.filter(({ status, process }) => status?.incarnation !== undefined && process != null);
+    const [first] = identified;
+    const incarnation = first?.status?.incarnation;
+    if (identified.some(({ status, process }) => process !== first?.process && status?.incarnation === incarnation)) {
       yield wrong(
-        `\`incarnation\` of ${node} is ${renewed.incarnation} before and after its restart`,
+        `\`incarnation\` of ${node} is ${incarnation} before and after its restart`,
         "leave it out: Minos sees by itself whether a process is a new one",
       );
+    }
   }
 }
 
-/** Checks the reported leaders and logs over the whole run. */
-function* ofGroups(seen: Observed): Generator<Finding> {
-  const { system, events, samples, operations, verdict, reads, advice } = seen;
+/** A `decidedIndex` that stays the same through this many writes cannot be the length of the log. */
+const writesThatMustGrowLog = 20;
+
+/** For each checker that relies on what the nodes report: the field of the description that it relies on. */
+const fieldByChecker: Readonly<Record<string, string>> = {
+  ballots: "ballot",
+  agreement: "logHash",
+  "catch-up": "decidedIndex",
+  digests: "digest",
+};
+
+/** Checks what the statuses say about leaders and replicated logs, over the whole run. */
+function* groupFindings(observed: Observed): Generator<Finding> {
+  const { system, events, samples, operations, verdict, reads, advice } = observed;
   const views = samples.flatMap(({ node, status }) => (status?.groups ?? []).map((group) => ({ node, ...group })));
-  const distinct = (values: readonly unknown[]): number => new Set(values.filter((value) => value != null)).size;
+  const countDistinct = (values: readonly unknown[]): number => new Set(values.filter((value) => value != null)).size;
   const leaders = views.map(({ leader }) => leader);
   const ballots = views.map(({ ballot }) => (ballot === "" ? undefined : ballot));
-  const lengths = views.map(({ decidedIndex }) => decidedIndex);
+  const decidedIndexes = views.map(({ decidedIndex }) => decidedIndex);
   const hashes = views.map(({ logHash }) => (logHash === "" ? undefined : logHash));
-  const changes = events.filter((event) => event.type === "node" && event.what === "leader-change").length;
+  const leaderChanges = events.filter((event) => event.type === "node" && event.what === "leader-change").length;
+
   const writes = operations.filter(
-    (one) => one.outcome === "ok" && keysWritten(one, reads).length > 0 && !isRefusedCas(one),
+    (operation) => operation.outcome === "ok" && keysWritten(operation, reads).length > 0 && !isRefusedCas(operation),
   ).length;
-  if (distinct(leaders) === 0 && system.electsLeaders !== false)
+
+  if (countDistinct(leaders) === 0 && system.electsLeaders !== false)
     yield system.electsLeaders === true
       ? wrong(advice.noLeader, advice.nameLeader)
       : unused("no status named a `leader`", "name it if there is one; otherwise set `electsLeaders: false`");
-  if (advice.withoutStatus !== null && system.electsLeaders === false && seen.nodes.length >= 3)
+  if (advice.withoutStatus !== null && system.electsLeaders === false && observed.nodes.length >= 3)
     yield unused(...advice.withoutStatus);
-  if (changes > 0 && system.electsLeaders !== true)
+  if (leaderChanges > 0 && system.electsLeaders !== true)
     yield missing(
-      `the leader changed ${times(changes)}, and \`electsLeaders\` is not true`,
+      `the leader changed ${times(leaderChanges)}, and \`electsLeaders\` is not true`,
       "set it: runs then have to see a leader deposed before they are valid",
     );
-  if (distinct(ballots) === 1 && distinct(leaders) > 1)
+
+  if (countDistinct(ballots) === 1 && countDistinct(leaders) > 1)
     yield wrong(
       `\`ballot\` stayed ${JSON.stringify(ballots.find((ballot) => ballot !== undefined))} while the leader changed`,
       "report the term or epoch there, or leave it out: two leaders under one ballot are a violation",
     );
-  if (distinct(lengths) === 1 && writes >= 20)
+  if (countDistinct(decidedIndexes) === 1 && writes >= writesThatMustGrowLog)
     yield wrong(
-      `\`decidedIndex\` stayed ${lengths.find((length) => length !== undefined)} while ${plural(writes, "write")} were answered`,
+      `\`decidedIndex\` stayed ${decidedIndexes.find((length) => length !== undefined)} while ${plural(writes, "write")} were answered`,
       "report how many entries the node's log has decided, or leave it out",
     );
-  if (distinct(hashes) === 1 && distinct(lengths) > 1)
+  if (countDistinct(hashes) === 1 && countDistinct(decidedIndexes) > 1)
     yield wrong(
       "`logHash` stayed the same while `decidedIndex` grew",
       "report a hash of these entries, or leave it out",
     );
+
   for (const why of events.map((event) => event.type === "runner" && fieldOf(event.detail, "uncompared_replicas")))
     if (typeof why === "string")
       yield missing(`not all replicas were compared: ${why}`, "let `digest` read the node's own data and position");
   for (const { checker, message } of verdict.violations) {
-    const field = { ballots: "ballot", agreement: "logHash", "catch-up": "decidedIndex", digests: "digest" }[checker];
+    const field = fieldByChecker[checker];
     if (field === undefined) continue;
     yield wrong(message, `if the system is right, \`${field}\` is not what the description takes it for: leave it out`);
   }
 }
 
-function* ofClients(seen: Observed): Generator<Finding> {
-  const { operations, verdict, system, advice } = seen;
-  // Null: a client that routes.
+/** Checks that the client reaches each node, and keeps the contract of a client. */
+function* clientFindings(observed: Observed): Generator<Finding> {
+  const { operations, verdict, system, advice } = observed;
+
+  // The node of an operation is null if the client chooses the node by itself.
   for (const node of new Set(operations.map((operation) => operation.node))) {
-    const own = operations.filter((operation) => operation.node === node);
+    const ofNode = operations.filter((operation) => operation.node === node);
     const reasons = new ReasonTally();
-    for (const { error, outcome } of own) if (outcome !== "ok") reasons.add(error ?? "no reason given");
-    if (system.onlyLeaderServes !== true && own.every(({ outcome }) => outcome !== "ok"))
+    for (const { error, outcome } of ofNode) if (outcome !== "ok") reasons.add(error ?? "no reason given");
+    if (system.onlyLeaderServes !== true && ofNode.every(({ outcome }) => outcome !== "ok"))
       yield wrong(
         `no operation${node === null ? "" : ` through ${node}`} was ever answered: ${reasons.text()}`,
         node === null ? "correct the client" : advice.neverAnswered,
       );
   }
+
   for (const { cause, message } of verdict.unknown)
     if (cause === "answered-while-down") yield wrong(message, advice.passedBy);
   for (const { outcome, reason, count } of verdict.errors ?? []) {
@@ -193,15 +229,18 @@ function* ofClients(seen: Observed): Generator<Finding> {
         broken === "late" ? advice.late : advice.broken,
       );
   }
-  yield* ofOutcomes(seen);
-  yield* ofFunctions(operations, system);
+
+  yield* outcomeFindings(observed);
+  yield* functionFindings(operations, system);
 }
 
-const aboutTime = /time[ds]?[ -]?out|deadline|socket hang up|ECONNRESET|EPIPE|closed|aborted/i;
+/** Errors after which a request may well have been carried out. */
+const timeoutOrDisconnect = /time[ds]?[ -]?out|deadline|socket hang up|ECONNRESET|EPIPE|closed|aborted/i;
 /** A client may know that the time ran out before it sent the write, as while it connected. */
-const aboutUnsent = new RegExp(`\\b${notSent}\\b`, "i");
+const saysNotSent = new RegExp(`\\b${notSent}\\b`, "i");
 
-function* ofOutcomes({
+/** Checks that the client tells `fail` (certainly did not happen) from `info` (may have happened). */
+function* outcomeFindings({
   operations,
   verdict,
   operationTimeoutMs: timeoutMs,
@@ -209,33 +248,35 @@ function* ofOutcomes({
   advice,
 }: Observed): Generator<Finding> {
   const { violations, unknown } = verdict;
-  const happened = violations.filter(({ class: name }) => name === "read of a failed write" || name === "G1a");
-  // A broken connection explains it better.
-  for (const violation of happened.filter((one) => one.brokenConnection === undefined).slice(0, 1)) {
-    const named = [...violation.operations, ...(violation.related ?? [])].map((index) => operations[index]);
-    const failed = named.find((operation) => operation?.outcome === "fail");
+  const failedButApplied = violations.filter(({ class: name }) => name === "read of a failed write" || name === "G1a");
+  // If a broken connection explains the violation, `connectionFindings` reports it with better advice.
+  for (const violation of failedButApplied.filter((candidate) => candidate.brokenConnection === undefined).slice(0, 1)) {
+    const involved = [...violation.operations, ...(violation.related ?? [])].map((index) => operations[index]);
+    const failed = involved.find((operation) => operation?.outcome === "fail");
     yield wrong(
       `an operation that the client called failed took effect: ${violation.message}`,
       `answer \`${advice.unknown}\` for ${failed?.error == null ? "it" : `\`${failed.error}\``}, unless the system has a bug: \`fail\` says that it certainly did not happen`,
     );
   }
+
   const writes = operations.filter(({ function: name }) => !(reads ?? ["get", "is-empty"]).includes(name));
   // A transaction that ends before its commit is sent has definitely failed, whatever the error.
   // So has a dequeue that ends before its acknowledgement.
   const uncertain = writes
-    .filter((one) => !isTransaction(one) && one.function !== "dequeue" && !aboutUnsent.test(one.error ?? ""))
+    .filter((operation) => !isTransaction(operation) && operation.function !== "dequeue" && !saysNotSent.test(operation.error ?? ""))
     .filter(
       ({ outcome, error, callNs, returnNs }) =>
-        outcome === "fail" && aboutTime.test(error ?? "") && (returnNs ?? callNs) - callNs > (timeoutMs * 1e6) / 10,
+        outcome === "fail" && timeoutOrDisconnect.test(error ?? "") && (returnNs ?? callNs) - callNs > (timeoutMs * 1e6) / 10,
     );
   const [first] = uncertain;
-  if (first !== undefined && happened.length === 0)
+  if (first !== undefined && failedButApplied.length === 0)
     yield wrong(
       `${plural(uncertain.length, "write")} ended in \`fail\` with an error such as \`${first.error}\``,
       `answer \`${advice.unknown}\` where a request was sent and not answered: it may still be carried out; if it was not, put "${notSent}" into the error`,
     );
-  const misfit = unknown.find(({ code }) => code === "malformed");
-  if (misfit !== undefined) yield wrong(`the answers do not fit the model: ${misfit.message}`, advice.answers);
+
+  const malformed = unknown.find(({ code }) => code === "malformed");
+  if (malformed !== undefined) yield wrong(`the answers do not fit the model: ${malformed.message}`, advice.answers);
   if (!writes.some(({ outcome }) => outcome === "info"))
     yield unused(
       `no write was indeterminate (\`${advice.unknown}\`), though nodes were stopped`,
@@ -248,67 +289,75 @@ function* ofOutcomes({
     );
 }
 
-function* ofFunctions(operations: readonly Operation[], { functions }: Observed["system"]): Generator<Finding> {
+/** Checks that each function of the system was asked for and answered, and that `cas` shows both of its results. */
+function* functionFindings(operations: readonly Operation[], { functions }: Observed["system"]): Generator<Finding> {
   const answered = operations.filter(({ outcome }) => outcome === "ok");
-  const idle = functions.filter((name) => !answered.some((operation) => operation.function === name));
-  for (const name of idle)
+  const unanswered = functions.filter((name) => !answered.some((operation) => operation.function === name));
+  for (const name of unanswered)
     yield operations.some((operation) => operation.function === name)
       ? wrong(`no \`${name}\` was ever answered`, "correct the client, or take it out of `functions`")
       : unused(
           `\`${name}\` was never asked for`,
           "another workload can ask for it, or one of your own: docs/library.md#write-a-workload",
         );
-  const swaps = new Set(answered.filter((one) => one.function === "cas").map((one) => fieldOf(one.output, "status")));
-  if (swaps.size > 0 && !swaps.has("ok"))
+
+  const casStatuses = new Set(answered.filter((operation) => operation.function === "cas").map((operation) => fieldOf(operation.output, "status")));
+  if (casStatuses.size > 0 && !casStatuses.has("ok"))
     yield wrong("no `cas` ever succeeded", 'answer `{ status: "ok", observed }` when the value was swapped');
-  if (swaps.size > 0 && !swaps.has("mismatch"))
+  if (casStatuses.size > 0 && !casStatuses.has("mismatch"))
     yield unused("no `cas` ever reported a mismatch", 'answer `{ status: "mismatch", observed }` then, as an `ok`');
 }
 
-function* ofFaults({ faults, events, advice }: Observed): Generator<Finding> {
+/** Checks that each fault began and ended as planned, and that no node exited without one. */
+function* faultFindings({ faults, events, advice }: Observed): Generator<Finding> {
   const bypassed = faults.find(({ isBypassed }) => isBypassed)?.trouble;
   if (bypassed)
     yield unused(
       `no connection of the client could be broken: ${bypassed.why}`,
       "see docs/client-libraries.md#the-faults",
     );
+
   for (const { kind, targets, trouble, confirmedOn, isBypassed } of faults)
     if (trouble !== null && isBypassed !== true)
       yield wrong(
         `${kind} of ${targets.join(", ") || "its target"} was not seen to ${confirmedOn === null ? "take hold" : "end"}: ${trouble.why}`,
         advice.faults[kind] ?? "see docs/faults.md",
       );
-  const ended = events.flatMap((event) =>
+
+  const exitedNodes = events.flatMap((event) =>
     event.type === "node" && event.what === "exited" && !event.expected ? [event.node] : [],
   );
-  for (const node of new Set(ended))
+  for (const node of new Set(exitedNodes))
     yield wrong(
       `${node} ended though nothing asked it to`,
       `see its log, nodes/${node}/log.txt of the run${advice.ended}`,
     );
 }
 
-/** Reports times above half of the declared limit: they are unsafe on a busy machine. */
-function* ofTiming({ system: { timing }, bootMs, faults, events, advice }: Observed): Generator<Finding> {
-  const spans = (kinds: readonly string[], from: "requested" | "healRequested", to: "confirmedOn" | "confirmedOff") =>
+/** Reports measured times that are too close to the declared limits, since a busy machine would exceed those. */
+function* timingFindings({ system: { timing }, bootMs, faults, events, advice }: Observed): Generator<Finding> {
+  const durationsMs = (kinds: readonly string[], from: "requested" | "healRequested", to: "confirmedOn" | "confirmedOff") =>
     faults.flatMap((fault) => {
-      const began = fault[from];
-      const ended = fault[to];
-      return kinds.includes(fault.kind) && began !== null && ended !== null ? [(ended - began) / 1e6] : [];
+      const beganNs = fault[from];
+      const endedNs = fault[to];
+      return kinds.includes(fault.kind) && beganNs !== null && endedNs !== null ? [(endedNs - beganNs) / 1e6] : [];
     });
-  const longestBootMs = Math.max(bootMs, ...spans(["kill", "terminate"], "healRequested", "confirmedOff"));
+
+  const longestBootMs = Math.max(bootMs, ...durationsMs(["kill", "terminate"], "healRequested", "confirmedOff"));
   if (longestBootMs > timing.bootTimeoutMs / 2)
     yield missing(
       `a node took up to ${seconds(longestBootMs)} to get ready, and ${advice.bootTimeout} is ${seconds(timing.bootTimeoutMs)}`,
       "declare at least twice as much",
     );
+
   const { stopTimeoutMs = 10_000 } = timing;
-  const longestStopMs = Math.max(0, ...spans(["terminate"], "requested", "confirmedOn"));
+  const longestStopMs = Math.max(0, ...durationsMs(["terminate"], "requested", "confirmedOn"));
   if (advice.stopTimeout !== null && longestStopMs > stopTimeoutMs / 2)
     yield missing(
       `a node took ${seconds(longestStopMs)} to stop, and ${advice.stopTimeout} is ${seconds(stopTimeoutMs)}`,
       "declare at least twice as much",
     );
+
   for (const event of events) {
     if (event.type !== "node" || event.what !== "leader-change") continue;
     const { from } = event.detail as { readonly from?: string };
@@ -326,15 +375,19 @@ function* ofTiming({ system: { timing }, bootMs, faults, events, advice }: Obser
   }
 }
 
-/** What the broken connections of a trial run show about the client. The cluster was healthy then. */
-export function* ofConnections(trial: {
+/**
+ * Checks how the client copes with a broken connection, such as whether it sends a write again by itself. The trial run
+ * breaks connections before any fault of a node, so a violation in that time points to the client.
+ */
+export function* connectionFindings(trial: {
   readonly events: readonly HistoryEvent[];
   readonly verdict: Pick<Verdict, "violations">;
 }): Generator<Finding> {
   if (!trial.events.some((event) => event.type === "runner" && event.what === "broken-connection")) return;
   const broken = brokenConnections(History.of(trial.events));
-  const ofNodes = trial.events.find((one) => one.type === "fault" && !isConnectionFault(one.kind));
-  const healthyUntilNs = ofNodes?.type === "fault" ? ofNodes.time : Infinity;
+  const firstNodeFault = trial.events.find((event) => event.type === "fault" && !isConnectionFault(event.kind));
+  const healthyUntilNs = firstNodeFault?.type === "fault" ? firstNodeFault.time : Infinity;
+
   for (const violation of trial.verdict.violations) {
     const suspect = broken.find(({ operation }) => operation === violation.brokenConnection);
     if (suspect === undefined || (violation.timeNs ?? Infinity) > healthyUntilNs) continue;
@@ -346,14 +399,16 @@ export function* ofConnections(trial: {
     };
     return;
   }
-  // A violation needs another client on the same key at that moment, and a trial is too short to count on that.
+
+  // Repeating a write shows as a violation only if another client uses the key at that moment, and a trial run is too
+  // short to count on that. So a write that succeeded despite its broken connection is reported as a risk.
   const hidden = broken.filter(({ hit }) => hit.outcome === "ok" && !onlyReads(hit));
-  for (const all of [hidden.filter(isRepeated), hidden.filter(isContinued)]) {
-    if (all[0] === undefined) continue;
-    const { message, advice } = describeSuspect(all[0]);
+  for (const suspects of [hidden.filter(isRepeated), hidden.filter(isContinued)]) {
+    if (suspects[0] === undefined) continue;
+    const { message, advice } = describeSuspect(suspects[0]);
     yield {
       kind: "risky",
-      message: `the client hid a broken connection in ${plural(all.length, "write")}. ${message}`,
+      message: `the client hid a broken connection in ${plural(suspects.length, "write")}. ${message}`,
       advice,
     };
   }

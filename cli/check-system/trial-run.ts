@@ -1,7 +1,9 @@
-// The trial run of a description: a few seconds without faults, then the faults of the clients' connections, and one
-// fault of each relevant kind for the nodes.
+// Plans and judges the trial run of `minos check-system`. Its purpose is to test the user's description of a system
+// (see findings.ts), and not the system. So the schedule is fixed, and has one simple fault at a time:
+//
+//   no faults | each way to break a client's connection | kill | terminate | pause | partition | pause of all servers
 import { isTransactionModel } from "../../history/index.js";
-import { nodesOn, servingOf, unsupportedBySystem, type System } from "../../cluster/index.js";
+import { nodesOn, servingOf, unsupportedBySystem, type NodeName, type System } from "../../cluster/index.js";
 import { connectionFaults } from "../../nemesis/index.js";
 import { backendNamed, defaultWorkloadOf, moduleAdvice, sourceOf, workloadsOf } from "../../plan/index.js";
 import type { PlanRequest } from "../../plan/index.js";
@@ -14,52 +16,37 @@ import type { Validity } from "../../checker/index.js";
 import { readStatuses } from "../../campaign/index.js";
 import { findingsOf } from "./findings.js";
 
+/** The time without faults at the beginning. */
 const quietMs = 3_000;
-const ofConnection = { forMs: 2_000, gapMs: 500 };
+/** How long each fault of connections lasts, and the time from its start to that of the next. */
+const connectionFaultMs = 2_000;
+const connectionFaultEveryMs = 2_500;
 
 /** Plans the trial run. `flags` are the user's options, which name `system`. */
 export function trialRunOf(system: System, flags: OptionValues): PlanRequest {
   const { electionTimeoutMs } = system.timing;
-  // Long enough for the rules of schedules, and for the election of a new leader.
-  const for_ms = Math.max(2_000, 2 * electionTimeoutMs, 3 * (system.defaults?.operation_timeout_ms ?? 0));
+  // A fault must last long enough for an election, and for some operations to time out.
+  const faultMs = Math.max(2_000, 2 * electionTimeoutMs, 3 * (system.defaults?.operation_timeout_ms ?? 0));
   const gapMs = 4 * electionTimeoutMs;
-  const isFixed = sourceOf(flags).fixesNodes || system.refuses(3, 3) !== null;
-  const nodes = isFixed ? (system.defaults?.nodes ?? 3) : 3;
+
+  const hasFixedSize = sourceOf(flags).fixesNodes || system.refuses(3, 3) !== null;
+  const nodes = hasFixedSize ? (system.defaults?.nodes ?? 3) : 3;
   const on = backendNamed(flags.on ?? "auto", system);
   const group = nodesOn(on, flags.replication ?? flags.nodes ?? nodes);
-  const [first, ...others] = group;
-  if (first === undefined) throw new UsageError(`${system.name} has no node to test`);
-  const named = (node = first) => ({ by: "name", nodes: [node] });
-  // A node without clients, such as a database, has another role, and must be tried too.
-  const behind = group.find((node) => system.servers?.includes(node) === false);
-  const all = nodesOn(on, flags.nodes ?? nodes);
-  const servers = all.filter((node) => (system.routesTo ?? system.servers ?? all).includes(node));
-  // Two followers may never talk to each other, but the first node talks to someone in its group.
-  const links = others.flatMap((other) => [`${first}>${other}`, `${other}>${first}`]);
-  // The cluster is still healthy then, so a violation points to the client.
-  const why = unsupportedBySystem(system)["break-connections"] ?? system.unsupportedFaults?.["break-connections"];
-  const ofClients = (on.isVirtual === true || why != null ? [] : connectionFaults).map((kind, index) => ({
-    kind,
-    target: { by: "name", nodes: all },
-    at_ms: quietMs + index * (ofConnection.forMs + ofConnection.gapMs),
-    for_ms: ofConnection.forMs,
-    glitch: true,
-    series: "connections",
+  const allNodes = nodesOn(on, flags.nodes ?? nodes);
+
+  const ofConnections = on.isVirtual === true ? [] : faultsOfConnections(system, allNodes);
+  const nodeFaultsFromMs = quietMs + ofConnections.length * connectionFaultEveryMs + gapMs;
+  const ofNodes = faultsOfNodes(system, group, allNodes).map((fault, index) => ({
+    ...fault,
+    at_ms: nodeFaultsFromMs + index * (faultMs + gapMs),
+    for_ms: faultMs,
   }));
-  const nodesFromMs = quietMs + ofClients.length * (ofConnection.forMs + ofConnection.gapMs) + gapMs;
-  const faults = [
-    { kind: "kill", target: system.electsLeaders === true ? { by: "leader", group: 0 } : named(behind) },
-    { kind: "terminate", target: named(others[0]) },
-    { kind: "pause", target: named() },
-    ...(links.length === 0 ? [] : [{ kind: "partition", shape: "custom", mode: "drop", links }]),
-    // Only this shows whether a client that routes, or one of a proxy, talks to these nodes. A kill of all might lose data.
-    ...(others.length > 0 && servers.length > 0 && (system.clientsRoute === true || behind !== undefined)
-      ? [{ kind: "pause", target: { by: "name", nodes: servers } }]
-      : []),
-  ].map((fault, index) => ({ ...fault, at_ms: nodesFromMs + index * (for_ms + gapMs), for_ms }));
+
   const fitting = system.defaults?.workload ?? workloadFor(system);
   const workload = fitting === "register" ? defaultWorkloadOf(system, flags.consistency) : fitting;
   const hasTransactions = isTransactionModel(flags.workload ?? workload);
+
   return {
     flags,
     file: {
@@ -72,9 +59,9 @@ export function trialRunOf(system: System, flags: OptionValues): PlanRequest {
         workload,
         // A bug of the system must not leave faults untried, which would count against its description.
         on_violation: "continue",
-        time_limit_ms: nodesFromMs + faults.length * (for_ms + gapMs),
+        time_limit_ms: nodeFaultsFromMs + ofNodes.length * (faultMs + gapMs),
       },
-      faults: [...ofClients, ...faults],
+      faults: [...ofConnections, ...ofNodes],
       // The trial run tests the description, so test strength does not matter.
       requirements: {
         ...noRequirements,
@@ -84,6 +71,54 @@ export function trialRunOf(system: System, flags: OptionValues): PlanRequest {
       workloadOptions: {},
     },
   };
+}
+
+/** One fault for each way to break a client's connection. The cluster is healthy then, so only the client is tested. */
+function faultsOfConnections(system: System, nodes: readonly NodeName[]) {
+  const whyUnsupported =
+    unsupportedBySystem(system)["break-connections"] ?? system.unsupportedFaults?.["break-connections"];
+  if (whyUnsupported != null) return [];
+
+  return connectionFaults.map((kind, index) => ({
+    kind,
+    target: { by: "name", nodes },
+    at_ms: quietMs + index * connectionFaultEveryMs,
+    for_ms: connectionFaultMs,
+    glitch: true,
+    series: "connections",
+  }));
+}
+
+/** The faults of nodes, without their times. `group` is the first replication group. */
+function faultsOfNodes(system: System, group: readonly NodeName[], allNodes: readonly NodeName[]) {
+  const [first, ...peers] = group;
+  if (first === undefined) throw new UsageError(`${system.name} has no node to test`);
+  const targeting = (node = first) => ({ by: "name", nodes: [node] });
+
+  // A node that serves no clients, such as the database behind an application, must be tried too.
+  const backingNode = group.find((node) => system.servers?.includes(node) === false);
+  const kill = {
+    kind: "kill",
+    target: system.electsLeaders === true ? { by: "leader", group: 0 } : targeting(backingNode),
+  };
+
+  // Two followers may never talk to each other, but the first node talks to someone in its group.
+  const links = peers.flatMap((peer) => [`${first}>${peer}`, `${peer}>${first}`]);
+  const partition = { kind: "partition", shape: "custom", mode: "drop", links };
+
+  // If the client chooses its node by itself, or talks to a proxy, only stopping all servers shows that it really talks
+  // to them. They are paused, because killing them all might lose data.
+  const servers = allNodes.filter((node) => (system.routesTo ?? system.servers ?? allNodes).includes(node));
+  const isIndirect = system.clientsRoute === true || backingNode !== undefined;
+  const pausesServers = isIndirect && peers.length > 0 && servers.length > 0;
+
+  return [
+    kill,
+    { kind: "terminate", target: targeting(peers[0]) },
+    { kind: "pause", target: targeting(first) },
+    ...(links.length > 0 ? [partition] : []),
+    ...(pausesServers ? [{ kind: "pause", target: { by: "name", nodes: servers } }] : []),
+  ];
 }
 
 function workloadFor(system: System): string {
@@ -96,11 +131,12 @@ function workloadFor(system: System): string {
   );
 }
 
-/** Judges a trial run. A wrong description makes it unknown, even with a violation. */
+/** Judges the description by its trial run. If the description is wrong, the result is unknown, even with a violation. */
 export function tryDescription({ system, on, workload, plan }: PreparedTest, result: Run) {
   const { directory, verdict, bootMs } = result;
   const nodes = nodesOn(on, plan.nodes);
   const advice = { ...moduleAdvice, ...sourceOf(plan).advice };
+
   const findings = findingsOf({
     advice,
     reads: workload.reads,
@@ -112,6 +148,7 @@ export function tryDescription({ system, on, workload, plan }: PreparedTest, res
     samples: sinceLoad(readStatuses(directory)),
     verdict,
   });
+
   const valid: Validity = findings.some(({ kind }) => kind === "wrong") ? "unknown" : verdict.valid;
   return { valid, findings, subject: advice.subject };
 }

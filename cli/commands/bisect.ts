@@ -1,4 +1,5 @@
-// minos bisect: finds the commit that introduced a failure, even an intermittent one.
+// minos bisect: finds the commit that introduced a failure, even one that only some runs show.
+// campaign/ has the search itself. This file declares the options, and prints the progress and the answer.
 import { resolve } from "node:path";
 import type { Command } from "commander";
 import { assertBugOfBuild, bisect, commitRunners, readRepro, Repository } from "../../campaign/index.js";
@@ -17,6 +18,7 @@ interface BisectOptions {
   readonly system?: string;
   readonly prepare?: string;
   readonly allowCode?: boolean;
+  /** In milliseconds. */
   readonly budget: number;
   readonly parallel: number;
   readonly seed?: number;
@@ -53,16 +55,23 @@ async function performBisect(path: string, options: BisectOptions, terminal: Ter
   const recorded = readRepro(path);
   assertBugOfBuild(recorded);
   const { plan, signature, fingerprints } = recorded;
-  if (options.allowCode !== true)
-    assertNoCode({ ...withKnownBad(plan, null), ...(options.system === undefined ? {} : { system: undefined }) }, path);
+
+  if (options.allowCode !== true) {
+    // The recorded mutant is not used, and neither is the recorded module if --system replaces it.
+    const replaced = options.system === undefined ? {} : { system: undefined };
+    assertNoCode({ ...withKnownBad(plan, null), ...replaced }, path);
+  }
+
   const report = await interruptible(terminal, "removing what was checked out", async (signal) => {
     try {
       const repository = await Repository.at(options.repository, signal);
       const good = await repository.commit(options.good, "--good");
       const bad = await repository.commit(options.bad, "--bad");
-      const bug = knownBadOf(plan);
-      if (bug !== null) terminal.err(`the mutant ${bug} is left out: commits are tested as they are`);
+
+      const mutant = knownBadOf(plan);
+      if (mutant !== null) terminal.err(`the mutant ${mutant} is left out: commits are tested as they are`);
       terminal.err(`recorded: ${recorded.summary}`);
+
       const system = options.system === undefined ? plan.system : resolve(options.system);
       return await bisect({
         line: await repository.line(good, bad),
@@ -89,10 +98,12 @@ async function performBisect(path: string, options: BisectOptions, terminal: Ter
       return null;
     }
   });
+
   if (report === null) {
     terminal.document({ found: null, outcome: "stopped" });
     return exitCodes.unknown;
   }
+
   for (const line of bisectLines(report)) terminal.out(line);
   terminal.document(bisectDocument(report));
   return report.outcome.kind === "found" ? exitCodes.valid : exitCodes.unknown;

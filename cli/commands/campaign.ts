@@ -1,4 +1,9 @@
-// minos campaign: runs the default plan once, or a matrix of workloads × nemeses × mutants × seeds.
+// minos campaign: makes many runs, and gives one summary.
+//
+// The runs come from a campaign file, or from the options as a matrix of workloads × nemeses × mutants × seeds. Each
+// combination is a cell. A campaign stores its cells in a folder before it starts, so that it can be resumed, or split
+// into shards for several machines. The work of one process on it is a session, which ../perform-batch.ts carries out.
+// Without a file and without options for many runs, this command makes a single run, like `minos run`.
 import { cpus } from "node:os";
 import { Option, type Command } from "commander";
 import {
@@ -102,14 +107,14 @@ export function registerCampaign(command: Command, session: Session): void {
   command.option("--canary", "add seven runs in which Minos falsifies some answers; the checker must detect each kind");
   addFreezeOptions(addRunOptions(command, ["canary"])).action(
     async (file: string | undefined, options: CampaignOptions) => {
-      let read: Campaign | null = null;
+      let fromFile: Campaign | null = null;
       try {
-        if (file !== undefined && options.resume === undefined) read = await readCampaign(file);
-        session.exitCode = await performCampaign(read, options, besideEvents(session.terminal, options.events));
+        if (file !== undefined && options.resume === undefined) fromFile = await readCampaign(file);
+        session.exitCode = await performCampaign(fromFile, options, besideEvents(session.terminal, options.events));
       } catch (error) {
-        throw options.dryRun === true
-          ? error
-          : recordWorkerError(options, { kind: "campaign", name: read?.name ?? null }, error);
+        if (options.dryRun === true) throw error;
+        // A worker of a job leaves its error in the job's folder, where `minos merge` finds it.
+        throw recordWorkerError(options, { kind: "campaign", name: fromFile?.name ?? null }, error);
       }
     },
   );
@@ -120,7 +125,8 @@ export function registerCampaign(command: Command, session: Session): void {
   );
 }
 
-async function performCampaign(read: Campaign | null, options: CampaignOptions, terminal: Terminal): Promise<ExitCode> {
+async function performCampaign(fromFile: Campaign | null, options: CampaignOptions, terminal: Terminal): Promise<ExitCode> {
+  // Reject a malformed budget before anything else happens.
   if (options.budget !== undefined) parseDuration(options.budget, "--budget");
   const { resume: folder } = options;
   if (options.job !== undefined && (options.shard === undefined || folder !== undefined))
@@ -129,38 +135,43 @@ async function performCampaign(read: Campaign | null, options: CampaignOptions, 
       "see docs/campaigns.md#use-many-machines",
     );
   if (folder !== undefined) return performMany(() => resume(options, folder, terminal), terminal);
-  // For a single run, this option would name one canary.
-  const { canary, ...rest } = options;
-  if (read !== null) {
-    const asked = overridden(canary === true ? { ...read, canary } : read, options);
-    if (options.dryRun === true) return printRuns(asked, options, terminal);
-    return performMany(() => begin(rest, asked, terminal), terminal);
+
+  // Here --canary is a switch. It must not reach the runs, where the option of that name chooses one canary.
+  const { canary, ...withoutCanary } = options;
+  if (fromFile !== null) {
+    const campaign = overridden(canary === true ? { ...fromFile, canary } : fromFile, options);
+    if (options.dryRun === true) return printRuns(campaign, options, terminal);
+    return performMany(() => beginCampaign(withoutCanary, campaign, terminal), terminal);
   }
+
   const cells = matrixOf({
-    workloads: list(options.workloads),
-    nemeses: list(options.nemeses),
-    settings: list(options.mutants).map((bug) =>
-      settingOfMutant(testedBy(options), parseOption("mutant", bug, "--mutants")),
+    workloads: splitList(options.workloads),
+    nemeses: splitList(options.nemeses),
+    settings: splitList(options.mutants).map((bug) =>
+      settingOfMutant(systemNameOf(options), parseOption("mutant", bug, "--mutants")),
     ),
     seeds: options.seeds === undefined ? [] : parseSeeds(options.seeds),
   });
   if (options.parallel !== undefined) parallelFrom(options.parallel);
-  if (options.dryRun === true) return printRuns({ plans: [planOf(options)], cells }, options, terminal);
-  if (cells.length === 1 && options.canary !== true && campaignOnlyOptions.every((name) => options[name] === undefined))
-    return oneRun(options, cells[0], terminal);
-  // This only finds the campaign's name. Each cell may choose its own faults.
-  const prepared = await prepareRun(requestFrom({ ...rest, nemesis: "none" }), settingsFrom(rest));
-  return performMany(() => begin(rest, campaignOfOptions(options, cells, prepared), terminal), terminal);
+
+  if (options.dryRun === true) return printRuns({ plans: [planFieldsOf(options)], cells }, options, terminal);
+  const isSingleRun =
+    cells.length === 1 && options.canary !== true && campaignOnlyOptions.every((name) => options[name] === undefined);
+  if (isSingleRun) return performSingleRun(options, cells[0], terminal);
+
+  // This run is prepared only to find the campaign's name. It has no faults, because each cell may choose its own.
+  const prepared = await prepareRun(requestFrom({ ...withoutCanary, nemesis: "none" }), settingsFrom(withoutCanary));
+  return performMany(() => beginCampaign(withoutCanary, campaignOfOptions(options, cells, prepared), terminal), terminal);
 }
 
 /** Opens a session and performs it. Until it ends, uncaught errors of modules are ignored. */
 export async function performMany(open: () => Promise<BatchSession>, terminal: Terminal): Promise<ExitCode> {
   // Each run loads its module and reports its errors itself. The other runs still take place.
-  const release = onModuleError(() => undefined);
+  const stopIgnoring = onModuleError(() => undefined);
   try {
     return await performBatch(await open(), terminal);
   } finally {
-    release();
+    stopIgnoring();
   }
 }
 
@@ -168,41 +179,50 @@ export async function performMany(open: () => Promise<BatchSession>, terminal: T
 const campaignOnlyOptions = ["seeds", "parallel", "budget", "shard", "events", "name"] as const;
 
 /** Applies `--on` to a campaign file, and refuses options that conflict with the file. */
-export function overridden(asked: Campaign, options: CampaignOptions): Campaign {
+export function overridden(campaign: Campaign, options: CampaignOptions): Campaign {
   for (const name of ["seeds", "workloads", "nemeses", "mutants", "plan"] as const)
     if (options[name] !== undefined)
       throw new UsageError(
         `--${name} does not go with a campaign file`,
         "write it into the file, or leave the file out",
       );
+
   const { on } = options;
-  if (typeof on !== "string") return asked;
-  // Runs that differed only in their cluster become one.
-  const cells = new Map(asked.cells.map((cell) => [JSON.stringify({ ...cell, on }), { ...cell, on }]));
-  return { ...asked, cells: [...cells.values()] };
+  if (typeof on !== "string") return campaign;
+  // Cells that differed only in `on` are now equal, and are merged.
+  const cells = new Map(campaign.cells.map((cell) => [JSON.stringify({ ...cell, on }), { ...cell, on }]));
+  return { ...campaign, cells: [...cells.values()] };
 }
 
+/** Carries out --dry-run: validates the runs, and lists those of this shard. */
 async function printRuns(
   { plans, cells }: Pick<Campaign, "plans" | "cells">,
   options: CampaignOptions,
   terminal: Terminal,
 ) {
-  const { canary: _, ...rest } = options;
-  await prepareAll(rest, { plans, cells });
-  const places = placesOf({ plans, cells, words: runOptionsOf(options) }, parseShard(options.shard, cells.length));
-  const runs = places.flatMap((at) => (cells[at] === undefined ? [] : [[at, cells[at]] as const]));
-  for (const [at, cell] of runs) terminal.out(`${String(at + 1).padStart(4)} ${cellTitle(cell)}`);
+  const { canary: _, ...withoutCanary } = options;
+  await prepareAll(withoutCanary, { plans, cells });
+
+  const indexes = placesOf({ plans, cells, words: runOptionsOf(options) }, parseShard(options.shard, cells.length));
+  const runs: Cell[] = [];
+  for (const index of indexes) {
+    const cell = cells[index];
+    if (cell === undefined) continue;
+    runs.push(cell);
+    terminal.out(`${String(index + 1).padStart(4)} ${cellTitle(cell)}`);
+  }
+
   terminal.out(`${runs.length} runs`);
-  terminal.document({ runs: runs.map(([, cell]) => cell) });
+  terminal.document({ runs });
   return exitCodes.valid;
 }
 
-const list = (text: string | undefined): readonly string[] =>
+const splitList = (text: string | undefined): readonly string[] =>
   text === undefined ? [] : text.split(",").filter(Boolean);
 
-const testedBy = (options: CampaignOptions): string => sourceOf(givenOptions(requestFrom(options))).name;
+const systemNameOf = (options: CampaignOptions): string => sourceOf(givenOptions(requestFrom(options))).name;
 
-async function oneRun(options: CampaignOptions, cell: Cell | undefined, terminal: Terminal): Promise<ExitCode> {
+async function performSingleRun(options: CampaignOptions, cell: Cell | undefined, terminal: Terminal): Promise<ExitCode> {
   const { flags, file } = requestFrom(options);
   const prepared = await prepareRun(
     { flags: cell === undefined ? flags : cellOptions(cell, flags), file },
@@ -216,13 +236,13 @@ async function oneRun(options: CampaignOptions, cell: Cell | undefined, terminal
   return runAndPrint({ ...prepared, freezeForMs: freezeForMs(options, plan) }, options, terminal);
 }
 
-const planOf = ({ plan }: CampaignOptions) => (plan === undefined ? {} : readPlanFields(plan));
+const planFieldsOf = ({ plan }: CampaignOptions) => (plan === undefined ? {} : readPlanFields(plan));
 
 /** Builds a campaign from the options, with `--plan` as its only plan. */
 function campaignOfOptions(options: CampaignOptions, cells: readonly Cell[], prepared: PreparedRun): Campaign {
   return {
     name: prepared.plan.name,
-    plans: [planOf(options)],
+    plans: [planFieldsOf(options)],
     cells: cells.map((cell) => ({ ...cell, entry: 0 })),
     canary: options.canary === true,
     parallel: null,
@@ -230,11 +250,11 @@ function campaignOfOptions(options: CampaignOptions, cells: readonly Cell[], pre
   };
 }
 
-/** One request for all runs that differ only in their seeds. */
+/** The distinct requests for runs in a campaign. Runs that differ only in their seeds share one. */
 export const requestsFrom = (options: CampaignOptions, campaign: Pick<Campaign, "plans" | "cells">) =>
   requestsOf(campaign, optionsFrom(options)).map((request) => withSystemIfRequired(request, options));
 
-/** The first kind of run, and the builds of all kinds. */
+/** The first run that could be prepared. `build` lists the builds of all runs, so that a resume can detect a change. */
 type PreparedRuns = PreparedRun & { readonly build: string | null };
 
 /** Validates every combination, ignoring seeds, before the first run starts. */
@@ -244,27 +264,33 @@ async function prepareAll(
 ): Promise<PreparedRuns> {
   const builds = new Set<string | undefined>();
   let first: PreparedRun | null = null;
-  let failed: ModuleError | null = null;
+  let moduleError: ModuleError | null = null;
+
   for (const request of requestsFrom(options, campaign)) {
     try {
       const prepared = await prepareRun(request, settingsFrom(options));
+      // This only validates the options for freezing.
       freezeForMs(options, prepared.plan);
       first ??= prepared;
       builds.add(prepared.plan.build ?? prepared.plan.system_version);
     } catch (error) {
+      // A module that fails to load fails its own runs later. The campaign is refused only if no run is left.
       if (!(error instanceof ModuleError)) throw error;
-      failed ??= error;
+      moduleError ??= error;
     }
   }
-  if (first === null) throw failed ?? new UsageError("the campaign has no runs");
+
+  if (first === null) throw moduleError ?? new UsageError("the campaign has no runs");
   return { ...first, build: [...builds].filter(Boolean).join(",") || null };
 }
 
-async function begin(options: CampaignOptions, asked: Campaign, terminal: Terminal): Promise<BatchSession> {
-  const prepared = await prepareAll(options, asked);
-  const { name, plans, cells } = asked;
+/** Creates the folder of a new campaign, and opens a session on it. */
+async function beginCampaign(options: CampaignOptions, campaign: Campaign, terminal: Terminal): Promise<BatchSession> {
+  const prepared = await prepareAll(options, campaign);
+  const { name, plans, cells } = campaign;
   const shard = parseShard(options.shard, cells.length);
-  const canaries = asked.canary ? canaryOfCells(cells, prepared) : null;
+  const canaries = campaign.canary ? canaryOfCells(cells, prepared) : null;
+
   const work: CampaignWork = {
     kind: "campaign",
     name,
@@ -275,19 +301,21 @@ async function begin(options: CampaignOptions, asked: Campaign, terminal: Termin
     words: runOptionsOf(options),
     build: prepared.build,
   };
-  const timeMs = budgetOf(options) ?? asked.timeMs;
+
+  const timeMs = budgetOf(options) ?? campaign.timeMs;
   const folder = BatchFolder.begin(
     options.results,
     {
       work,
       shard,
       deal: shard === null ? null : slowFirst({ ...work, cells }),
-      // Only a job keeps the option. So a resume without it finishes the campaign.
-      time_ms: options.job === undefined ? asked.timeMs : timeMs,
-      parallel: options.parallel === undefined ? asked.parallel : parallelFrom(options.parallel),
+      // --budget is stored only for a job. Any other campaign can then be finished by a resume without that option.
+      time_ms: options.job === undefined ? campaign.timeMs : timeMs,
+      parallel: options.parallel === undefined ? campaign.parallel : parallelFrom(options.parallel),
     },
     options.job ?? null,
   );
+
   const leftMs = (timeMs ?? Infinity) - (options.job === undefined ? 0 : folder.ageMs);
   return sessionOf(options, new BatchRecord(folder, shard), { work, prepared, leftMs }, terminal);
 }
@@ -304,8 +332,9 @@ export async function resume(options: CampaignOptions, path: string, terminal: T
     { ...work.words, results: options.results },
     { ...work, cells: work.cells.slice(0, work.runs) },
   );
+
   assertSameBuild(header, prepared.build);
-  // The time limit of a job is for its workers. A person who resumes it later starts a new clock.
+  // The stored time limit of a job applies only to its workers, and not to a person who resumes it later.
   const leftMs = isJob(header)
     ? (budgetOf(options) ?? Infinity)
     : (budgetOf(options) ?? header.time_ms ?? Infinity) - record.tally.spent.elapsedMs;
@@ -316,9 +345,11 @@ export async function resume(options: CampaignOptions, path: string, terminal: T
 interface Runs {
   readonly work: Pick<CampaignWork, "plans" | "words" | "cells">;
   readonly prepared: Pick<PreparedRun, "on" | "plan">;
+  /** The time for which new runs may start. */
   readonly leftMs: number;
 }
 
+/** Sets up a session: how a run is started, and how many run at a time. */
 export async function sessionOf(
   options: CampaignOptions,
   record: BatchRecord,
@@ -326,15 +357,17 @@ export async function sessionOf(
   { err: note }: Terminal,
 ): Promise<BatchSession> {
   for (const text of [...(prepared.on.notes ?? []), ...(await leftoverNotes(prepared.on))]) note(text);
-  const fixed = options.parallel === undefined ? record.header.parallel : parallelFrom(options.parallel);
-  const simulated = work.cells.every(({ on }) => (on ?? prepared.plan.on) === "simulation");
+
+  const fixedParallel = options.parallel === undefined ? record.header.parallel : parallelFrom(options.parallel);
+  const isSimulated = work.cells.every(({ on }) => (on ?? prepared.plan.on) === "simulation");
   const realRoom = prepared.plan.rate_per_s === "max" ? roomAtMaxRate : roomOfCluster;
   const executable = process.argv[1] ?? "";
+
   return {
     record,
     executable,
     runner: campaignRunner(work, { record, executable, note }),
-    workers: fixed ?? new AdaptiveParallel(simulated ? roomOfSimulation : realRoom),
+    workers: fixedParallel ?? new AdaptiveParallel(isSimulated ? roomOfSimulation : realRoom),
     eventsTo: options.events,
     file: sourceOf(prepared.plan).file ?? null,
     untilMs: performance.now() + leftMs,
@@ -350,16 +383,17 @@ function parallelFrom(text: string): number | null {
   return Number(text);
 }
 
-const ownOptions =
-  "seeds workloads nemeses mutants parallel budget shard job resume events name json junit sarif plan results".split(
-    " ",
-  );
+/** The options of the campaign itself, which its runs do not get. */
+// prettier-ignore
+const optionsOfCampaign = [
+  "seeds", "workloads", "nemeses", "mutants", "parallel", "budget", "shard", "job", "resume", "events", "name", "json",
+  "junit", "sarif", "plan", "results",
+];
 
-/** The options that are passed on to each run. */
+/** The options that are passed on to each run, as the user typed them. A campaign stores them as its `words`. */
 export function runOptionsOf(options: object): Readonly<Record<string, string>> {
-  return Object.fromEntries(
-    Object.entries(options).flatMap(([name, value]) =>
-      ownOptions.includes(name) || typeof value !== "string" ? [] : [[name, value] as const],
-    ),
-  );
+  const passedOn: Record<string, string> = {};
+  for (const [name, value] of Object.entries(options))
+    if (typeof value === "string" && !optionsOfCampaign.includes(name)) passedOn[name] = value;
+  return passedOn;
 }

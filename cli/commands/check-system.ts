@@ -1,9 +1,10 @@
-// minos check-system: tests a description on the running system, and reports its flaws.
+// minos check-system: tests what the user has written about a system (its client, compose file or module), before any
+// verdict relies on that. It makes one trial run, and prints the flaws that ../check-system/findings.ts finds in it.
 import type { Command } from "commander";
 import { trialRunOf, tryDescription } from "../check-system/trial-run.js";
 import type { Finding } from "../check-system/findings.js";
 import { UsageError } from "../../common/index.js";
-import { exitCodeOf } from "../../run/index.js";
+import { exitCodeOf, type ExitCode } from "../../run/index.js";
 import { prepareRun, sourceOf } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { flagOf, requestFrom, settingsFrom, type RunFlags } from "../run-options.js";
@@ -24,30 +25,7 @@ export function registerCheckSystem(command: Command, session: Session): void {
     .option("--workload <name>", "what the clients do (default: the first workload that the system's functions allow)")
     .addOption(resultsOption())
     .action(async (file: string | undefined, options: RunFlags) => {
-      const { terminal } = session;
-      const asked = requestFrom({ replication: options["nodes"], ...options });
-      const tested = file ?? sourceOf(asked.flags).file;
-      if (tested === undefined)
-        throw new UsageError(
-          "nothing names a system",
-          "give --compose FILE and --client COMMAND, or a system's module",
-        );
-      const name = file?.includes(".") === true && !file.includes("/") ? `./${file}` : file;
-      const flags = { ...asked.flags, ...(name === undefined ? {} : { system: name }) };
-      const system = await sourceOf(flags).load();
-      const prepared = await prepareRun(trialRunOf(system, flags), settingsFrom(options));
-      const { plan } = prepared;
-      const seconds = Math.round(plan.time_limit_ms / 1000);
-      terminal.err(
-        `testing ${tested} on ${plan.nodes} ${plan.nodes === 1 ? "node" : "nodes"}: the boot and ${seconds} seconds of load, with ${plan.nemesis.faults.length} faults`,
-      );
-      const result = await performRun(prepared, options.results, terminal);
-      const { valid, findings, subject } = tryDescription(prepared, result);
-      for (const finding of findings) printFinding(finding, terminal);
-      terminal.out(`\n${conclusionOf(subject, findings, valid, result.verdict.summary)}`);
-      terminal.out(`report   ${result.directory.reportFile}`);
-      terminal.document({ valid, findings, summary: result.verdict.summary, directory: result.directory.path });
-      session.exitCode = exitCodeOf({ ...result.verdict, valid });
+      session.exitCode = await performCheckSystem(file, options, session.terminal);
     });
   for (const name of [
     "compose",
@@ -69,16 +47,45 @@ export function registerCheckSystem(command: Command, session: Session): void {
   ]);
 }
 
+async function performCheckSystem(file: string | undefined, options: RunFlags, terminal: Terminal): Promise<ExitCode> {
+  const request = requestFrom({ replication: options["nodes"], ...options });
+  const tested = file ?? sourceOf(request.flags).file;
+  if (tested === undefined)
+    throw new UsageError("nothing names a system", "give --compose FILE and --client COMMAND, or a system's module");
+
+  // A name such as `system.mjs` is a file in this folder, and not a system of the catalogue.
+  const isBareFileName = file?.includes(".") === true && !file.includes("/");
+  const name = isBareFileName ? `./${file}` : file;
+  const flags = { ...request.flags, ...(name === undefined ? {} : { system: name }) };
+  const system = await sourceOf(flags).load();
+  const prepared = await prepareRun(trialRunOf(system, flags), settingsFrom(options));
+
+  const { plan } = prepared;
+  const size = `${plan.nodes} ${plan.nodes === 1 ? "node" : "nodes"}`;
+  const seconds = Math.round(plan.time_limit_ms / 1000);
+  terminal.err(
+    `testing ${tested} on ${size}: the boot and ${seconds} seconds of load, with ${plan.nemesis.faults.length} faults`,
+  );
+  const result = await performRun(prepared, options.results, terminal);
+
+  const { valid, findings, subject } = tryDescription(prepared, result);
+  for (const finding of findings) printFinding(finding, terminal);
+  terminal.out(`\n${conclusionOf(subject, findings, valid, result.verdict.summary)}`);
+  terminal.out(`report   ${result.directory.reportFile}`);
+  terminal.document({ valid, findings, summary: result.verdict.summary, directory: result.directory.path });
+  return exitCodeOf({ ...result.verdict, valid });
+}
+
 function printFinding({ kind, message, advice }: Finding, { out, colors }: Terminal): void {
   const colour = { wrong: colors.red, risky: colors.yellow, missing: colors.yellow, unused: colors.dim }[kind];
   out(`${colour(kind.padEnd(8))} ${message}`);
   out(`         → ${advice}`);
 }
 
-function conclusionOf(what: string, findings: readonly Finding[], valid: boolean | "unknown", summary: string): string {
+function conclusionOf(subject: string, findings: readonly Finding[], valid: boolean | "unknown", summary: string): string {
   const count = findings.filter(({ kind }) => kind === "wrong").length;
   if (count > 0)
-    return `${count} ${count === 1 ? "thing is" : "things are"} wrong: fix ${what} first, or verdicts will be unreliable`;
-  if (valid !== true) return `nothing is wrong with ${what}, but the run was not valid: ${summary}`;
-  return `nothing is wrong with ${what}`;
+    return `${count} ${count === 1 ? "thing is" : "things are"} wrong: fix ${subject} first, or verdicts will be unreliable`;
+  if (valid !== true) return `nothing is wrong with ${subject}, but the run was not valid: ${summary}`;
+  return `nothing is wrong with ${subject}`;
 }

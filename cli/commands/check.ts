@@ -1,4 +1,5 @@
-// minos check: judges recorded histories of any format.
+// minos check: judges histories that Minos, Jepsen or another tool has recorded, and prints a verdict for each.
+// ../check-file.ts reads and judges one file. The exit code is the worst of all files.
 import { setImmediate } from "node:timers/promises";
 import type { Command } from "commander";
 import { causeOf, type Cause } from "../../checker/index.js";
@@ -19,7 +20,7 @@ interface CheckFlags extends JudgeOptions {
   readonly explain?: boolean;
 }
 
-const help = `
+const footer = `
 docs/checker.md#write-a-history shows the file that your own test can write.
 For a run's directory, Minos judges its history.jsonl; for a folder, every history below it.
 --model and --initial override what a file says. Jepsen's files are cas registers with the first value null (nil).
@@ -37,33 +38,41 @@ export function registerCheck(command: Command, session: Session): void {
       "--explain",
       "also show the operations that contradict each other, how each key was judged, and the test strength",
     )
-    .addHelpText("after", help)
+    .addHelpText("after", footer)
     .action(async (paths: readonly string[], flags: CheckFlags) => {
       const { terminal } = session;
       const checkAll = (signal: AbortSignal | null) => checkFiles(paths, flags, signal, terminal);
-      // Only --json needs a clean end, for its document. Otherwise a signal ends the process.
+      // With --json, a document must be printed even after Ctrl-C. Without it, the signal may simply end the process.
       session.exitCode = await (terminal.json ? interruptible(terminal, null, checkAll) : checkAll(null));
     });
 }
 
 async function checkFiles(paths: readonly string[], flags: CheckFlags, signal: AbortSignal | null, terminal: Terminal) {
-  // Damaged copies only measure the test strength, and take longer than a history of 100,000 operations.
+  // One measure of test strength judges deliberately corrupted copies of the history. That is slow, so it is left out
+  // unless it will be shown.
   const showsStrength = terminal.json || flags.explain === true;
   const settings = { ...judgeSettings(flags), ...(showsStrength ? {} : { corruptions: { count: 0 } }) };
   const files = historyFiles(paths);
+
+  async function checkUnlessInterrupted(file: string, prefix: string): Promise<Checked> {
+    const skipped: Checked = { file, judged: null, error: "not judged: interrupted", exitCode: exitCodes.unknown };
+    if (signal?.aborted === true) return skipped;
+    try {
+      return await endedBySignals(() => checkFile(file, settings, progressTo(terminal, prefix)));
+    } catch (error) {
+      if (error instanceof Interrupted) return skipped;
+      throw error;
+    }
+  }
+
   const documents: Readonly<Record<string, unknown>>[] = [];
   const codes: ExitCode[] = [];
-  for (const [place, file] of files.entries()) {
+  for (const [index, file] of files.entries()) {
+    // Judging is synchronous, so this gives the handlers of signals a turn.
     await setImmediate();
-    const of = files.length > 1 ? `[${place + 1}/${files.length}] ` : "";
-    const skipped: Checked = { file, judged: null, error: "not judged: interrupted", exitCode: exitCodes.unknown };
-    const checked =
-      signal?.aborted === true
-        ? skipped
-        : await endedBySignals(() => checkFile(file, settings, progressTo(terminal, of))).catch((error: unknown) => {
-            if (error instanceof Interrupted) return skipped;
-            throw error;
-          });
+    const prefix = files.length > 1 ? `[${index + 1}/${files.length}] ` : "";
+    const checked = await checkUnlessInterrupted(file, prefix);
+
     terminal.status("");
     if (checked.judged !== null) {
       if (files.length > 1) terminal.out(`\n${file}`);
@@ -72,35 +81,39 @@ async function checkFiles(paths: readonly string[], flags: CheckFlags, signal: A
     if (terminal.json) documents.push(documentOf(checked, settings.reading));
     codes.push(checked.exitCode);
   }
-  // The answer for a single history of transactions is also at the top.
+
+  // For a single history of transactions, the document repeats the isolation levels at its top.
   const { level, levels, class: anomaly } = (files.length === 1 ? documents[0] : undefined) ?? {};
   terminal.document({ level, levels, class: anomaly, results: documents });
   return combineExitCodes(codes);
 }
 
 /** Shows progress: a redrawn line on a terminal, otherwise a line every two seconds. */
-function progressTo(terminal: Terminal, of: string): (doing: string) => void {
+function progressTo(terminal: Terminal, prefix: string): (status: string) => void {
   const everyMs = terminal.live ? 100 : 2_000;
   let printedMs = terminal.live ? -Infinity : performance.now();
-  return (doing) => {
+
+  return (status) => {
     const nowMs = performance.now();
     if (nowMs - printedMs < everyMs) return;
     printedMs = nowMs;
-    if (terminal.live) terminal.status(`${of}${doing}`);
-    else terminal.err(`${of}${doing}`);
+    if (terminal.live) terminal.status(`${prefix}${status}`);
+    else terminal.err(`${prefix}${status}`);
   };
 }
 
+/** The entry for one file in the document of `--json`. */
 function documentOf(checked: Checked, asked: Asked): Readonly<Record<string, unknown>> {
   const { file, error, judged } = checked;
   if (judged === null) return { file, error };
+
   const { assumed, verdict, advice } = judged;
-  const ways = advice.map(({ when, options }) => ({ when, command: checkCommand(file, { ...asked, ...options }) }));
+  const alternatives = advice.map(({ when, options }) => ({ when, command: checkCommand(file, { ...asked, ...options }) }));
   const { level, levels, details } = isolationOf(verdict) ?? {};
-  return { file, error, level, levels, class: fieldOf(details, "class"), assumed, ...verdict, advice: ways };
+  return { file, error, level, levels, class: fieldOf(details, "class"), assumed, ...verdict, advice: alternatives };
 }
 
-/** The default advice of these causes is about a run. */
+/** Advice for an unknown verdict about a file. The usual advice for these causes assumes that Minos made the run. */
 const adviceForFiles: Partial<Record<Cause, string>> = {
   "checker-limit": "raise the limit that ran out: --checker-time, --checker-memory, --configurations or NODE_OPTIONS",
   "final-reads-missing": "end the test with final reads or a drain, and repeat each until it succeeds",
@@ -117,13 +130,16 @@ function printResult(
   terminal.out(`\n${terminal.colors.dim(`Assumed: ${describeAssumed(assumed).join(", ")}`)}`);
   const isolation = isolationOf(verdict);
   for (const message of isolation?.assumed ?? []) terminal.out(terminal.colors.dim(`  ${message}`));
+
   const [reason] = verdict.unknown;
   printVerdict(verdict, terminal, reason && (reason.advice ?? adviceForFiles[causeOf(reason)]));
   if (isolation?.level !== undefined)
     terminal.out(`\nThe verdict and the exit code are about ${isolation.level}; --consistency asks for another level.`);
+
   for (const { when, options } of advice)
     terminal.out(`  If ${when}:\n    ${checkCommand(file, { ...asked, ...options })}`);
   if (verdict.valid === false) terminal.out(labelled("inspect", checkCommand(file, asked, "report")));
+
   if (!explain) return;
   printExplanation(verdict, () => document.operations, terminal);
   printStrength(verdict, terminal);

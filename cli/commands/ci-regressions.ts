@@ -1,5 +1,8 @@
-// minos ci add turns a failed run into a regression. minos ci renew finds new schedules for
-// regressions that no longer trigger their bug.
+// minos ci add, and minos ci renew: the commands that maintain the regressions that `minos ci` runs.
+//
+// A regression is a failed run that is kept, so that its bug stays fixed. It may name a known-bad build, one that still
+// has the bug, to prove that it can detect the bug. `add` turns a failed run into a regression. When the system has
+// changed so much that a regression's schedule no longer triggers the bug on that build, `renew` searches for a new one.
 import { resolve } from "node:path";
 import { Option, type Command } from "commander";
 import {
@@ -31,6 +34,7 @@ interface SharedFlags {
 type AddFlags = Pick<AddInput, "measure" | "name" | "title" | "allowCode" | "knownBad" | "repeats">;
 
 interface RenewFlags {
+  /** In milliseconds. */
   readonly searchTime: number;
 }
 
@@ -60,6 +64,7 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
     .action(async (path: string, flags: AddFlags) => {
       session.exitCode = await performAdd(path, { ...flags, ...ci.opts<SharedFlags>() }, session.terminal);
     });
+
   ci.command("renew")
     .description("search again for the bugs of regressions that no longer detect them, and keep what is found")
     .argument("[name...]", "names of regressions (default: all that no longer detect their bug)")
@@ -81,6 +86,7 @@ async function performAdd(path: string, flags: AddFlags & SharedFlags, terminal:
       onProgress: terminal.live ? terminal.status : terminal.err,
     }),
   );
+
   terminal.out(`${folder}: ${regression.title}`);
   for (const line of requirementsOf(regression)) terminal.out(line);
   for (const note of notes) terminal.out(`note     ${note}`);
@@ -93,32 +99,36 @@ async function performRenew(names: readonly string[], flags: RenewFlags & Shared
   const all = readRegressions(flags.regressions);
   const wanted = names.length === 0 ? all : names.flatMap((name) => chosenRegressions(all, name));
   const renewed: { readonly name: string; readonly regression: RegressionFile }[] = [];
-  let failed = false;
+  let hasFailed = false;
+
   await interruptible(terminal, null, async (signal) => {
     for (const regression of wanted) {
       const { name } = regression;
       if (regression.kind !== "schedule" || signal.aborted) continue;
+
       terminal.status(`${name} …`);
-      const why = names.length > 0 ? "asked for" : await whyRenew(regression);
-      if (why === null) continue;
-      terminal.err(`${name}: ${why}`);
+      const reason = names.length > 0 ? "asked for" : await whyRenew(regression);
+      if (reason === null) continue;
+      terminal.err(`${name}: ${reason}`);
+
       try {
         const options = { huntMs: flags.searchTime, signal, onProgress: terminal.status };
         renewed.push({ name, regression: await renewRegression(regression, options) });
         terminal.out(`${name}: renewed`);
       } catch (error) {
         if (!(error instanceof UsageError)) throw error;
-        failed = true;
+        hasFailed = true;
         terminal.out(`${name}: not renewed: ${error.message}`);
       }
     }
   });
-  if (renewed.length === 0 && !failed) terminal.out("nothing to renew");
+
+  if (renewed.length === 0 && !hasFailed) terminal.out("nothing to renew");
   terminal.document({ renewed });
-  return failed ? exitCodes.unknown : exitCodes.valid;
+  return hasFailed ? exitCodes.unknown : exitCodes.valid;
 }
 
-/** Describes what the regression will require. */
+/** Describes what `minos ci` will require of a new regression. */
 function requirementsOf(regression: RegressionFile): readonly string[] {
   switch (regression.kind) {
     case "schedule":

@@ -1,5 +1,9 @@
-// minos ci: runs each regression on the current and the known-bad build, then the canary, then
-// simulated seeds until the budget ends.
+// minos ci: the test that a project runs on each change. It has up to four parts:
+//
+//   regressions            each failed run that was kept must pass now, and must still fail on its known-bad build
+//   canary                 Minos falsifies some answers, to prove that the test can fail
+//   fixed seeds            the same simulated runs every time
+//   seeds of this commit   new simulated runs, until the budget ends
 import { join, relative, resolve } from "node:path";
 import type { Command } from "commander";
 import { messageOf, UsageError } from "../../common/index.js";
@@ -35,6 +39,7 @@ import type { Terminal } from "../terminal.js";
 interface CiOptions {
   readonly regressions: string;
   readonly only?: string;
+  /** In milliseconds. */
   readonly budget?: number;
   readonly allowUnknown?: string;
   readonly results: string;
@@ -62,16 +67,17 @@ export function registerCi(ci: Command, session: Session): void {
   registerRegressionCommands(ci, session);
 }
 
-/** The parts that end without a budget. The seeds of the commit would run forever. */
-const withoutBudget: readonly Part[] = ["regressions", "canary", "fixed seeds"];
+/** The parts that end by themselves. The seeds of the commit are endless, so that part needs a budget. */
+const finiteParts: readonly Part[] = ["regressions", "canary", "fixed seeds"];
 
 async function performCi(options: CiOptions, terminal: Terminal): Promise<ExitCode> {
   const { budget: budgetMs = null } = options;
-  const tolerated = allowedBy(options.allowUnknown);
+  const allowedShare = parseAllowedUnknown(options.allowUnknown);
   const regressions = chosenRegressions(readRegressions(options.regressions), options.only);
-  const all: readonly Part[] = budgetMs === null ? withoutBudget : [...withoutBudget, "seeds of this commit"];
-  const parts: readonly Part[] = options.only === undefined ? all : ["regressions"];
+  const allParts: readonly Part[] = budgetMs === null ? finiteParts : [...finiteParts, "seeds of this commit"];
+  const parts: readonly Part[] = options.only === undefined ? allParts : ["regressions"];
   makeResultsFolder(options.results);
+
   const notice = "ending what runs (once more to leave at once)";
   const { kept: results, allowed } = await interruptible(terminal, notice, async (signal) => {
     const onProgress = terminal.live ? terminal.status : terminal.err;
@@ -84,11 +90,13 @@ async function performCi(options: CiOptions, terminal: Terminal): Promise<ExitCo
       onResult: ({ check, outcome, tookMs }) =>
         terminal.err(`${check.name}: ${outcome.kind} (${(tookMs / 1000).toFixed(1)} s)`),
     });
+
     const kept: CiResult[] = [];
     for (const result of performed) kept.push(await keepViolation(result, options.results, terminal));
     // An interrupted run has not seen everything, so it tolerates no unknown results.
-    return { kept, allowed: signal.aborted ? 0 : tolerated };
+    return { kept, allowed: signal.aborted ? 0 : allowedShare };
   });
+
   const summary = resultsOfCi(results, allowed);
   for (const line of summary.lines) terminal.out(line);
   terminal.document(documentOf(results, summary, allowed));
@@ -96,7 +104,8 @@ async function performCi(options: CiOptions, terminal: Terminal): Promise<ExitCo
   return summary.exitCode;
 }
 
-function allowedBy(text: string | undefined): number {
+/** Parses --allow-unknown into a share from 0 to 1. */
+function parseAllowedUnknown(text: string | undefined): number {
   if (text === undefined) return allowedUnknown();
   const percent = Number(text.replace(/%$/, ""));
   if (text === "" || !(percent >= 0 && percent <= 100))
@@ -108,13 +117,16 @@ function allowedBy(text: string | undefined): number {
 async function keepViolation(result: CheckResult, resultsFolder: string, terminal: Terminal): Promise<CiResult> {
   const { check, outcome } = result;
   if (outcome.kind !== "violated") return { ...result, replayFile: null, reportFile: null };
+  // `good` is the simulated run of the current build. A real run has none, and has written its report already.
   const { good, report = null } = outcome;
   if (good === null) return { ...result, replayFile: null, reportFile: report };
+
   const folder = join(resultsFolder, "ci");
   makeResultsFolder(folder);
   const replayFile = join(folder, `${check.name.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-")}.replay.json`);
   const { plan } = good;
   writeJson(replayFile, replayOf(good));
+
   try {
     const system = await loadBuild(buildOf(plan), plan.on);
     const { directory } = await runReplay(replayFile, { plan, system, resultsFolder, observer: silentObserver });
@@ -126,9 +138,15 @@ async function keepViolation(result: CheckResult, resultsFolder: string, termina
   }
 }
 
+function passedOf(exitCode: ExitCode): boolean | "unknown" {
+  if (exitCode === exitCodes.valid) return true;
+  return exitCode === exitCodes.violation ? false : "unknown";
+}
+
+/** The document of `--json`. */
 function documentOf(results: readonly CiResult[], { exitCode, lines }: Results, allowed: number): object {
   return {
-    passed: exitCode === exitCodes.valid ? true : exitCode === exitCodes.violation ? false : "unknown",
+    passed: passedOf(exitCode),
     exit_code: exitCode,
     unknown: unknownShareOfCi(results, allowed),
     lines,

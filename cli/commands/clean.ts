@@ -1,4 +1,5 @@
-// minos clean: removes what runs with dead owners left behind, or with --older, old stored runs.
+// minos clean: removes the processes, temporary folders and containers of runs whose Minos process was killed.
+// cluster/real/ownership.ts decides which runs those are. With --older, it removes old results instead.
 import type { Command } from "commander";
 import { oldRuns, removeDeadLinks, removeRun } from "../../campaign/index.js";
 import { UsageError, parseDuration } from "../../common/index.js";
@@ -22,16 +23,21 @@ export function registerClean(command: Command, session: Session): void {
       const { terminal } = session;
       if (options.older !== undefined) return removeOld(options.older, options, terminal);
       if (options.dryRun === true) throw new UsageError("--dry-run goes with --older");
+
       const reports = [
         await cleanLocal(options.ended),
         ...[...privateFolders(), options.results].map(removeDeadDrafts),
         await cleanContainers(terminal.err, options.ended),
       ];
-      const all = (what: keyof CleanReport): readonly string[] => reports.flatMap((one) => one[what]);
-      const report = { removed: all("removed"), kept: all("kept"), failed: all("failed") };
-      for (const thing of report.removed) terminal.out(`removed  ${thing}`);
-      for (const thing of report.kept) terminal.out(`kept     ${thing}`);
-      for (const thing of report.failed) terminal.err(`failed   ${thing}`);
+      const report = {
+        removed: reports.flatMap(({ removed }) => removed),
+        kept: reports.flatMap(({ kept }) => kept),
+        failed: reports.flatMap(({ failed }) => failed),
+      };
+
+      for (const description of report.removed) terminal.out(`removed  ${description}`);
+      for (const description of report.kept) terminal.out(`kept     ${description}`);
+      for (const description of report.failed) terminal.err(`failed   ${description}`);
       if (report.removed.length + report.failed.length === 0) terminal.out("nothing to remove");
       terminal.document(report);
       session.exitCode = report.failed.length > 0 ? exitCodes.unknown : exitCodes.valid;
@@ -45,15 +51,18 @@ interface CleanOptions {
   readonly dryRun?: boolean;
 }
 
+/** Removes the stored runs and campaigns that are older than `age`, unless they may still be running. */
 function removeOld(age: string, { results, dryRun = false }: CleanOptions, terminal: Terminal): void {
   assertResultsFolder(results);
-  const { old, unfinished } = oldRuns(results, Date.now() - ageOf(age));
+  const { old, unfinished } = oldRuns(results, Date.now() - parseAgeMs(age));
+
   for (const run of old) {
     if (!dryRun) removeRun(run);
     terminal.out(`${dryRun ? "would go" : "removed "} ${run.path}  ${megabytes(run.bytes)}`);
   }
   if (!dryRun) removeDeadLinks(results);
   for (const path of unfinished) terminal.err(`kept     ${path}: it is not known to be over`);
+
   const bytes = old.reduce((sum, run) => sum + run.bytes, 0);
   terminal.out(`${old.length} runs and campaigns, ${megabytes(bytes)}${dryRun ? ", nothing was removed" : ""}`);
   terminal.document({ removed: dryRun ? [] : old, would_remove: dryRun ? old : [], kept: unfinished, bytes });
@@ -61,17 +70,19 @@ function removeOld(age: string, { results, dryRun = false }: CleanOptions, termi
 
 const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`;
 
+const msPerDay = 86_400_000;
+
 /** Parses an age into milliseconds. Unlike other durations it may be given in days. */
-function ageOf(text: string): number {
+function parseAgeMs(text: string): number {
   const days = /^(\d+(?:\.\d+)?)d$/.exec(text)?.[1];
-  return days === undefined ? parseDuration(text, "--older") : Number(days) * 86_400_000;
+  return days === undefined ? parseDuration(text, "--older") : Number(days) * msPerDay;
 }
 
 /** Cleans up Docker. A missing engine is reported, but is not a failure. */
-async function cleanContainers(say: (text: string) => void, ended?: readonly string[]): Promise<CleanReport> {
+async function cleanContainers(note: (text: string) => void, ended?: readonly string[]): Promise<CleanReport> {
   const { cleanDocker, probeEngine } = await import("../../docker/index.js");
-  if (!(await probeEngine(say)).works) {
-    say("no Docker engine answers; containers were not looked for");
+  if (!(await probeEngine(note)).works) {
+    note("no Docker engine answers; containers were not looked for");
     return { removed: [], kept: [], failed: [] };
   }
   return cleanDocker(undefined, ended);

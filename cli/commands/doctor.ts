@@ -1,9 +1,12 @@
-// minos doctor: reports what works on this machine, first for the system that the user wants to test. It also tests the
-// checker on a correct history and on one with a falsified answer.
+// minos doctor: says what works on this machine, and what is missing.
+//
+// It first checks what the user's compose file or system needs, and then what only some faults need. Last, it tests
+// Minos itself: that the simulation is deterministic, and that the checker accepts a correct history and rejects one
+// with a falsified answer.
 import type { Command } from "commander";
 import { huntPlan } from "../../campaign/index.js";
 import { backendNamed, simulateAndJudge, systemNamed } from "../../plan/index.js";
-import { exitCodes, jsonLines } from "../../run/index.js";
+import { exitCodes, jsonLines, type ExitCode } from "../../run/index.js";
 import { judge, linearizable } from "../../checker/index.js";
 import { formatDuration } from "../../common/index.js";
 import { capabilitiesOf, whyNoClocks, nodeNames } from "../../cluster/index.js";
@@ -13,12 +16,23 @@ import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import type { Finding as ProbeFinding } from "../../docker/index.js";
 import type { Session } from "../cli.js";
 import { flagOf, withEarlier } from "../run-options.js";
+import type { Terminal } from "../terminal.js";
 
+interface DoctorFlags {
+  readonly system?: string;
+  /** `compose`, `profile` and `allow` are lists with commas. */
+  readonly compose?: string;
+  readonly profile?: string;
+  readonly allow?: string;
+}
+
+/** One line of the output, and one entry of the document of `--json`. */
 interface Finding {
+  /** The name of what was checked, such as "docker: engine". */
   readonly what: string;
   readonly works: boolean;
   readonly detail: string;
-  /** The user's test can do without it. */
+  /** Whether the user's test can do without it. */
   readonly optional: boolean;
 }
 
@@ -31,52 +45,70 @@ export function registerDoctor(command: Command, session: Session): void {
     .addOption(flagOf("profile"))
     .addOption(flagOf("allow"))
     .option("--system <name>", "check what this system needs, and list the faults that it cannot take")
-    .action(async ({ system, compose, profile, allow }: Readonly<Record<string, string | undefined>>) => {
-      const { terminal } = session;
-      const { colors } = terminal;
-      const startedMs = performance.now();
-      const findings = [] as Finding[];
-      const file = compose ?? (system === undefined ? composeFileIn(".") : undefined);
-      const project = { file: file?.split(",") ?? [], profiles: profile?.split(","), allow: allow?.split(",") };
-      const show = (found: readonly Finding[]): boolean => {
-        for (const { what, works, detail, optional } of found) {
-          const mark = works ? colors.green("✓") : optional ? colors.yellow("–") : colors.red("✗");
-          terminal.out(`${mark} ${what.padEnd(26)} ${detail}`);
-        }
-        findings.push(...found);
-        return found.every(({ works }) => works);
-      };
-      const { probeDocker, probeEngine, probePackets } = await import("../../docker/index.js");
-      const isOptional = file === undefined;
-      if (isOptional && system !== undefined) show(await systemFindings(system));
-      if (show(named("docker", { engine: await probeEngine((line) => terminal.err(line)) }, isOptional))) {
-        show(named("compose", await probeCompose(isOptional ? undefined : project), isOptional));
-        // A compose file needs none of these, and they are slow.
-        if (isOptional) show(named("docker", { ...(await probeDocker()), "packet rules": await probePackets() }, true));
-      }
-      show([...machineFindings(isOptional), await storeFinding()]);
-      const isSound = show(selfTest());
-      const tookMs = Math.round(performance.now() - startedMs);
-      terminal.out(colors.dim(`the checks took ${formatDuration(tookMs)}`));
-      terminal.document({ findings, took_ms: tookMs });
-      const lacks = findings.some(({ works, optional }) => !works && !optional);
-      session.exitCode = isSound ? (lacks ? exitCodes.unknown : exitCodes.valid) : exitCodes.crash;
+    .action(async (flags: DoctorFlags) => {
+      session.exitCode = await performDoctor(flags, session.terminal);
     });
 }
 
-const named = (where: string, probed: Readonly<Record<string, ProbeFinding>>, optional: boolean): readonly Finding[] =>
-  Object.entries(probed).map(([what, one]) => ({
-    what: `${where}: ${what}`,
-    works: one.works,
-    detail: one.works ? one.detail : one.reason,
+async function performDoctor({ system, compose, profile, allow }: DoctorFlags, terminal: Terminal): Promise<ExitCode> {
+  const startedMs = performance.now();
+  const file = compose ?? (system === undefined ? composeFileIn(".") : undefined);
+  const project = { file: file?.split(",") ?? [], profiles: profile?.split(","), allow: allow?.split(",") };
+  const isDockerOptional = file === undefined;
+
+  const findings: Finding[] = [];
+  /** Prints and collects some findings, and returns whether all of them work. */
+  const show = (found: readonly Finding[]): boolean => {
+    for (const finding of found) terminal.out(`${markOf(finding, terminal)} ${finding.what.padEnd(26)} ${finding.detail}`);
+    findings.push(...found);
+    return found.every(({ works }) => works);
+  };
+
+  const { probeDocker, probeEngine, probePackets } = await import("../../docker/index.js");
+  if (file === undefined && system !== undefined) show(await systemFindings(system));
+
+  const engine = await probeEngine((line) => terminal.err(line));
+  const hasEngine = show(findingsOfProbes("docker", { engine }, isDockerOptional));
+  if (hasEngine) {
+    const ofCompose = await probeCompose(file === undefined ? undefined : project);
+    show(findingsOfProbes("compose", ofCompose, isDockerOptional));
+  }
+  // The probes for --on docker are slow, and a compose file needs none of them.
+  if (hasEngine && file === undefined) {
+    const ofDocker = { ...(await probeDocker()), "packet rules": await probePackets() };
+    show(findingsOfProbes("docker", ofDocker, true));
+  }
+
+  show([...machineFindings(file === undefined), await storeFinding()]);
+  const isCheckerSound = show(selfTest());
+
+  const tookMs = Math.round(performance.now() - startedMs);
+  terminal.out(terminal.colors.dim(`the checks took ${formatDuration(tookMs)}`));
+  terminal.document({ findings, took_ms: tookMs });
+
+  if (!isCheckerSound) return exitCodes.crash;
+  const lacksRequirement = findings.some(({ works, optional }) => !works && !optional);
+  return lacksRequirement ? exitCodes.unknown : exitCodes.valid;
+}
+
+function markOf({ works, optional }: Finding, { colors }: Terminal): string {
+  if (works) return colors.green("✓");
+  return optional ? colors.yellow("–") : colors.red("✗");
+}
+
+const findingsOfProbes = (area: string, probed: Readonly<Record<string, ProbeFinding>>, optional: boolean): readonly Finding[] =>
+  Object.entries(probed).map(([what, probe]) => ({
+    what: `${area}: ${what}`,
+    works: probe.works,
+    detail: probe.works ? probe.detail : probe.reason,
     optional,
   }));
 
-/** A part that only some faults need. `lacking` says why this machine does not have it. */
-const ability = (what: string, lacking: string | null): Finding => ({
+/** The finding about something that only some faults need. `whyMissing` is null if this machine has it. */
+const optionalAbility = (what: string, whyMissing: string | null): Finding => ({
   what,
-  works: lacking === null,
-  detail: lacking ?? "this machine has the programs for them",
+  works: whyMissing === null,
+  detail: whyMissing ?? "this machine has the programs for them",
   optional: true,
 });
 
@@ -84,21 +116,22 @@ const ability = (what: string, lacking: string | null): Finding => ({
 async function systemFindings(name: string): Promise<readonly Finding[]> {
   const unsupported: Finding[] = [];
   const { findingOf } = await import("../../docker/index.js");
+
   const loaded = await findingOf(async () => {
     const system = await systemNamed(name);
     const size = { nodes: nodeNames(3), replication: 3 };
     const cluster = await backendNamed("local").create({ system, ...size, runId: "doctor", directory: "." });
     for (const [what, capability] of Object.entries(capabilitiesOf(cluster, system)))
-      if (!capability.able) unsupported.push(ability(`local: ${what}`, `unsupported: ${capability.reason}`));
+      if (!capability.able) unsupported.push(optionalAbility(`local: ${what}`, `unsupported: ${capability.reason}`));
     return `${system.name} ${system.version}`;
   });
-  return [...named("system", { [name]: loaded }, false), ...unsupported];
+  return [...findingsOfProbes("system", { [name]: loaded }, false), ...unsupported];
 }
 
 const machineFindings = (withClocks: boolean): readonly Finding[] => [
-  ability("crash points", whyNoInterceptors()),
-  ability("power cuts", whyNoDiskHolder()),
-  ...(withClocks ? [ability("clock faults", whyNoClocks())] : []),
+  optionalAbility("crash points", whyNoInterceptors()),
+  optionalAbility("power cuts", whyNoDiskHolder()),
+  ...(withClocks ? [optionalAbility("clock faults", whyNoClocks())] : []),
   { what: "Node.js", works: true, detail: process.version, optional: false },
 ];
 
@@ -108,18 +141,20 @@ async function storeFinding(): Promise<Finding> {
   const deterministic = await system.deterministic?.();
   if (deterministic === undefined)
     return { what: "store", works: false, detail: "it cannot be simulated", optional: false };
+
   const plan = huntPlan(1, { system, deterministic, timeLimitMs: 2_000, ratePerS: 50 });
   const first = await simulateAndJudge(plan, system, deterministic);
   const second = await simulateAndJudge(plan, system, deterministic);
-  const same = jsonLines(first.run.events) === jsonLines(second.run.events);
-  const works = same && first.verdict.valid !== false;
-  const problem = same ? first.verdict.summary : "one seed gave two histories";
+
+  const isSameHistory = jsonLines(first.run.events) === jsonLines(second.run.events);
+  const works = isSameHistory && first.verdict.valid !== false;
+  const problem = isSameHistory ? first.verdict.summary : "one seed gave two histories";
   const detail = works ? "simulated seed 1 twice, with the same history" : problem;
   return { what: "store", works, detail, optional: false };
 }
 
 /** A history of two puts and a read that returns `last`. */
-function control(last: JsonValue): readonly HistoryEvent[] {
+function sampleHistory(last: JsonValue): readonly HistoryEvent[] {
   const steps: readonly (readonly [string, JsonValue, JsonValue])[] = [
     ["put", 1, { previous: null }],
     ["put", 2, { previous: 1 }],
@@ -131,13 +166,14 @@ function control(last: JsonValue): readonly HistoryEvent[] {
   ]);
 }
 
+/** The checker must accept a read of the last value, and reject a stale read. */
 function selfTest(): readonly Finding[] {
   const verdictOf = (last: JsonValue) =>
-    judge({ mode: "history", events: control(last), checker: linearizable("cas-register"), initial: null });
-  const green = verdictOf(2);
-  const canary = verdictOf(1);
+    judge({ mode: "history", events: sampleHistory(last), checker: linearizable("cas-register"), initial: null });
+  const correct = verdictOf(2);
+  const falsified = verdictOf(1);
   return [
-    { what: "correct history", works: green.valid === true, detail: green.summary, optional: false },
-    { what: "falsified answer", works: canary.valid === false, detail: `caught: ${canary.summary}`, optional: false },
+    { what: "correct history", works: correct.valid === true, detail: correct.summary, optional: false },
+    { what: "falsified answer", works: falsified.valid === false, detail: `caught: ${falsified.summary}`, optional: false },
   ];
 }

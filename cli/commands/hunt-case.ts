@@ -1,4 +1,9 @@
-// What `minos hunt` does with a violation: it shrinks the run, and keeps it as a replay file.
+// What a simulated hunt does with a violation: it shrinks the run to fewer faults and operations, and keeps the result
+// (the case) as a replay file, which `minos replay` repeats exactly.
+//
+// A user who tests a Maelstrom program edits it between replays (`isEditedInPlace`), and each edit shifts its timing.
+// For such a system, the file also records how often the case fails with other timings (its variations), and the
+// terminal shows the case in full.
 import { basename, join, resolve } from "node:path";
 import {
   measureVariations,
@@ -19,50 +24,60 @@ import { faultSpans } from "../../checker/index.js";
 import { callText } from "../explanation-text.js";
 import { visible } from "../visible.js";
 
-/** A `limitMs` of 0 shrinks nothing. */
+/** A run with a violation, and the limits for shrinking it. With a `limitMs` of 0, it is not shrunk. */
 interface Found extends Omit<ShrinkOptions, "onProgress"> {
+  /** What the user has fixed about each run of the hunt. */
   readonly load: HuntWork["load"];
+  /** Simulates a plan in a separate thread, which can be stopped if the system hangs. */
   readonly tryRun: TryRun;
   readonly resultsFolder: string;
 }
 
 const sizeOf = ({ run, verdict }: JudgedSimulation) => ({ faults: run.faults, operations: verdict.counts.operations });
 
-/** Returns the field `replay` of the document of `--json`. */
+/**
+ * Shrinks the run, and writes its replay file. Returns the field `replay` of the document of `--json`, which is null if
+ * the violation does not repeat.
+ */
 export async function keepCase(found: Found, terminal: Terminal) {
   const { plan, system, load, limitMs, resultsFolder } = found;
   const { isEditedInPlace } = sourceOf(plan);
-  const whole = await simulateAndJudge(plan, system);
-  if (needsGuard(plan) && whole.verdict.valid !== false) {
+  const original = await simulateAndJudge(plan, system);
+  if (needsGuard(plan) && original.verdict.valid !== false) {
     const { message, hint } = notRepeatable(plan);
     terminal.err(`no replay file, because ${message}; ${hint}`);
     return null;
   }
-  const hunted = limitMs > 0 ? await smaller(whole, found, terminal) : whole;
+
+  const smallest = limitMs > 0 ? await shrinkCase(original, found, terminal) : original;
   const folder = join(resolve(resultsFolder), "hunt");
   makeResultsFolder(folder);
-  // A user's own patch is named by its path.
+  // The file is named after the program or the mutant. A mutant of the user's own is a path to a patch.
   const subject = isEditedInPlace ? `${plan.system}-${plan.workload.name}` : knownBadOf(plan);
-  const file = join(folder, `seed-${plan.seed}${subject === null ? "" : `-${basename(subject, ".json")}`}.replay.json`);
-  const kept = { file, summary: hunted.verdict.summary, found: sizeOf(whole), shrunk: sizeOf(hunted) };
+  const suffix = subject === null ? "" : `-${basename(subject, ".json")}`;
+  const file = join(folder, `seed-${plan.seed}${suffix}.replay.json`);
+  const result = { file, summary: smallest.verdict.summary, found: sizeOf(original), shrunk: sizeOf(smallest) };
+
   if (!isEditedInPlace) {
-    writeJson(file, replayOf(hunted));
-    terminal.out(hunted.verdict.summary);
-    terminal.out(`rerun    ${rerunOfReplay(file, hunted.plan)}`);
-    return kept;
+    writeJson(file, replayOf(smallest));
+    terminal.out(smallest.verdict.summary);
+    terminal.out(`rerun    ${rerunOfReplay(file, smallest.plan)}`);
+    return result;
   }
-  const variations = await measureVariations(hunted.plan, found.tryRun, limitMs / 3);
-  writeJson(file, { ...replayOf(hunted), hunt: load, variations });
+
+  const variations = await measureVariations(smallest.plan, found.tryRun, limitMs / 3);
+  writeJson(file, { ...replayOf(smallest), hunt: load, variations });
   const path = fromHere(file);
-  const { report } = await runReplay(path, { plan: hunted.plan, system, resultsFolder, observer: silentObserver });
-  for (const line of ["", ...caseLines(hunted.run), hunted.verdict.summary, ""]) terminal.out(line);
+  const { report } = await runReplay(path, { plan: smallest.plan, system, resultsFolder, observer: silentObserver });
+
+  for (const line of ["", ...caseLines(smallest.run), smallest.verdict.summary, ""]) terminal.out(line);
   terminal.out(`report   ${fromHere(report)}`);
   terminal.out(`rerun    ${rerunOfReplay(path, plan)}`);
   terminal.out(`keep it  ${allowingCode(`minos ci add ${quoted(path)}`, plan)}`);
-  return { ...kept, report, variations };
+  return { ...result, report, variations };
 }
 
-async function smaller(whole: JudgedSimulation, found: Found, terminal: Terminal): Promise<JudgedSimulation> {
+async function shrinkCase(original: JudgedSimulation, found: Found, terminal: Terminal): Promise<JudgedSimulation> {
   const shrunk = await shrinkSimulation({
     ...found,
     keepsNodes: found.load.nodes !== undefined,
@@ -70,8 +85,9 @@ async function smaller(whole: JudgedSimulation, found: Found, terminal: Terminal
       terminal.status(`shrinking: ${tried} tried, ${faults} faults, ${operations} operations`),
   });
   terminal.status("");
-  if (shrunk === null) return whole;
-  const before = sizeOf(whole);
+  if (shrunk === null) return original;
+
+  const before = sizeOf(original);
   const after = sizeOf(shrunk.hunted);
   terminal.out(
     `shrunk from ${before.faults} faults and ${before.operations} operations to ` +
@@ -85,25 +101,27 @@ async function smaller(whole: JudgedSimulation, found: Found, terminal: Terminal
   return shrunk.hunted;
 }
 
-/** A longer run needs the report. */
+/** A case with more operations and faults than this is not printed. Its report shows it. */
 const maxLines = 24;
 
-const seconds = (ns: number | null): string => (ns === null ? "…" : (ns / 1e9).toFixed(3)).padStart(6);
+const formatSeconds = (ns: number | null): string => (ns === null ? "…" : (ns / 1e9).toFixed(3)).padStart(6);
 
 /** The operations and faults of a shrunk run, in the order of their starts. */
 function caseLines({ events, history }: Pick<SimulatedRun, "events" | "history">): readonly string[] {
-  const ends = new Map(faultSpans(events).map(({ fault, healRequested }) => [fault, healRequested]));
+  const healTimes = new Map(faultSpans(events).map(({ fault, healRequested }) => [fault, healRequested]));
   const faults = events.flatMap((event) =>
     event.type === "fault" && event.words !== undefined
-      ? { fromNs: event.time, toNs: ends.get(event.fault) ?? null, text: `fault: ${event.words.begins}` }
+      ? { fromNs: event.time, toNs: healTimes.get(event.fault) ?? null, text: `fault: ${event.words.begins}` }
       : [],
   );
+
   const operations = history.operationList().map((operation) => {
     const { callNs, returnNs, node, key } = operation;
     const where = key === null ? node : `${node}, key ${JSON.stringify(key)}`;
     return { fromNs: callNs, toNs: returnNs, text: `${where}: ${callText(operation)}` };
   });
-  const all = [...faults, ...operations].toSorted((one, other) => one.fromNs - other.fromNs);
-  if (all.length > maxLines) return [];
-  return all.map(({ fromNs, toNs, text }) => `  ${seconds(fromNs)} to ${seconds(toNs)} s  ${visible(text)}`);
+
+  const entries = [...faults, ...operations].toSorted((one, other) => one.fromNs - other.fromNs);
+  if (entries.length > maxLines) return [];
+  return entries.map(({ fromNs, toNs, text }) => `  ${formatSeconds(fromNs)} to ${formatSeconds(toNs)} s  ${visible(text)}`);
 }

@@ -1,4 +1,7 @@
-// minos hunt on real nodes: its runs are those of a campaign, but each is drawn when its turn has come.
+// The part of `minos hunt` for a system that cannot be simulated.
+//
+// Such a hunt starts each run as a campaign does, as a process of `minos run`. But it has no list of runs: each one's
+// size, workload and faults are drawn when it is about to start (campaign/real-hunt/).
 import { join, relative } from "node:path";
 import { argsOfOptions, cellOf, realHuntOf, realHuntRunner } from "../../campaign/index.js";
 import type { BatchRecord, HuntWork, RealHunt, Summary } from "../../campaign/index.js";
@@ -19,48 +22,60 @@ export const realOptions = [
   "checker_time_ms", "checker_memory_mb",
 ] as const;
 
-export const resumeReal = (words: Readonly<Record<string, string>>) =>
-  realHuntOf(optionsFrom(words), settingsFrom(words));
+/** Prepares a hunt from the options for its runs, as they were typed. A hunt stores those as its `words`. */
+export const resumeReal = (runOptions: Readonly<Record<string, string>>) =>
+  realHuntOf(optionsFrom(runOptions), settingsFrom(runOptions));
 
-/** The hunt, and what its header says about its runs. Throws UsageError. */
+/** Prepares a new hunt. Returns it with the fields that its folder stores about its runs. Throws UsageError. */
 export async function beginReal(flags: HuntFlags) {
   if ((flags.nodeCount ?? flags.keyCount) !== undefined)
     throw new UsageError("--node-count and --key-count go with --program", "use --nodes and --keys");
-  const words = runOptionsOf({ ...flags, rate: flags.rate?.toString() });
-  const hunt = await resumeReal(words);
+
+  const runOptions = runOptionsOf({ ...flags, rate: flags.rate?.toString() });
+  const hunt = await resumeReal(runOptions);
   const load = { system: hunt.prepared.plan.system, settings: flags.set };
-  return { hunt, words, load, load_words: argsOfOptions(words), build: hunt.build };
+  return { hunt, words: runOptions, load, load_words: argsOfOptions(runOptions), build: hunt.build };
 }
 
-type Opened = { record: BatchRecord; work: HuntWork; hunt: RealHunt; leftMs: number };
+/** A hunt whose folder is open. */
+interface OpenHunt {
+  readonly record: BatchRecord;
+  readonly work: HuntWork;
+  readonly hunt: RealHunt;
+  /** The time for which new runs may start. */
+  readonly leftMs: number;
+}
 
-export function performRealHunt(flags: HuntFlags, opened: Opened, terminal: Terminal): Promise<ExitCode> {
-  const { record, work, hunt, leftMs } = opened;
+export function performRealHunt(flags: HuntFlags, openHunt: OpenHunt, terminal: Terminal): Promise<ExitCode> {
+  const { record, work, hunt, leftMs } = openHunt;
   const { results, parallel, shrinkTime } = flags;
-  const { plan, system } = hunt.prepared;
-  const folder = join(record.folder.directory, "..", "..", "memory");
-  // All hunts in one version of a system share their memory of crash points.
-  const name = `${relative("", sourceOf(plan).file ?? plan.system)}-${system.version}`
-    .replaceAll(/\W+/g, "-")
-    .slice(-200);
-  const words = { ...work.words, memory: join(folder, `${name}.json`) };
-  const after = async ({ finds, stopped }: Summary): Promise<object> => {
+  const words = { ...work.words, memory: memoryFileOf(openHunt) };
+
+  /** With --shrink-time, shrinks one run of each kind of violation that has a command for that. */
+  const shrinkFinds = async ({ finds, stopped }: Summary): Promise<object> => {
     if (shrinkTime === undefined || finds === null || stopped === "interrupted") return {};
-    const unaccepted = finds.filter(({ shrink }) => shrink !== undefined);
-    const limits = { ...words, budget: shrinkTime / unaccepted.length, maxRuns: 200, repeats: 3, allowCode: true };
-    const quiet = { ...terminal, document: () => undefined };
-    for (const { directory } of unaccepted)
-      await performShrink(directory ?? "", limits, quiet).catch((error) => terminal.err(messageOf(error)));
+    const shrinkable = finds.filter(({ shrink }) => shrink !== undefined);
+    const limits = { ...words, budget: shrinkTime / shrinkable.length, maxRuns: 200, repeats: 3, allowCode: true };
+
+    // The document of --json belongs to the hunt, so shrinking must not replace it.
+    const withoutDocument = { ...terminal, document: () => undefined };
+    for (const { directory } of shrinkable)
+      await performShrink(directory ?? "", limits, withoutDocument).catch((error) => terminal.err(messageOf(error)));
     return {};
   };
+
   return performMany(async () => {
+    const options = { results, ...(parallel && { parallel: String(parallel) }) };
     const runs = { work: { plans: [{}], words, cells: [cellOf(record.header, 0)] }, prepared: hunt.prepared, leftMs };
-    const session = await sessionOf(
-      { results, ...(parallel && { parallel: String(parallel) }) },
-      record,
-      runs,
-      terminal,
-    );
-    return { ...session, runner: realHuntRunner(hunt, record, session.runner), after };
+    const session = await sessionOf(options, record, runs, terminal);
+    return { ...session, runner: realHuntRunner(hunt, record, session.runner), after: shrinkFinds };
   }, terminal);
+}
+
+/** The file that remembers which crash points were tried. All hunts in the same version of a system share it. */
+function memoryFileOf({ record, hunt }: OpenHunt): string {
+  const { plan, system } = hunt.prepared;
+  const subject = `${relative("", sourceOf(plan).file ?? plan.system)}-${system.version}`;
+  const name = subject.replaceAll(/\W+/g, "-").slice(-200);
+  return join(record.folder.directory, "..", "..", "memory", `${name}.json`);
 }

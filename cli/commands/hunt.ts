@@ -1,5 +1,9 @@
-// minos hunt: searches many short runs for a bug. It simulates them if it can, and then shrinks the first
-// violation into a replay file. Any other system gets real runs (hunt-real.ts).
+// minos hunt: searches many short runs for a bug, without any hint from the user. Each run has its own seed, from which
+// its size, workload and faults are drawn. What the user fixes for all runs is called the hunt's load.
+//
+// If the system can be simulated, the runs are simulated in threads, and the first violation is shrunk into a replay
+// file (hunt-case.ts). Any other system gets real runs (hunt-real.ts). Like a campaign, a hunt records its results in a
+// folder, so it can be resumed or split into shards.
 import { availableParallelism } from "node:os";
 import { Option, type Command } from "commander";
 import {
@@ -33,6 +37,7 @@ import type { Terminal } from "../terminal.js";
 import { keepCase } from "./hunt-case.js";
 import { beginReal, performRealHunt, realOptions, resumeReal } from "./hunt-real.js";
 
+/** The parsed options. `searchTime` and `shrinkTime` are in milliseconds. */
 export interface HuntFlags {
   readonly seed?: number;
   readonly runs?: number;
@@ -59,6 +64,17 @@ export interface HuntFlags {
   readonly results: string;
 }
 
+const defaultSimulatedSearchMs = 60_000;
+const defaultRealSearchMs = 600_000;
+const defaultShrinkMs = 30_000;
+
+/** A resumed hunt keeps what it has stored about these options. */
+// prettier-ignore
+const fixedAtStart = [
+  "seed", "runs", "timeLimit", "rate", "system", "program", "nodeCount", "concurrency", "keyCount", "nemesis", "set",
+  "workload", "consistency", "mutant", "keepGoing", "shard", "job",
+];
+
 /** These options of `minos run` have other defaults in a hunt. */
 const helpInHunt: Readonly<Record<string, string>> = {
   on: "where the nodes run (default: in simulation if the system allows it, else as for minos run)",
@@ -66,7 +82,7 @@ const helpInHunt: Readonly<Record<string, string>> = {
 };
 
 export function registerHunt(command: Command, session: Session): void {
-  const ofRealRuns = realOptions.map((name) => flagOf(name).helpGroup("For real nodes:").conflicts("resume"));
+  const optionsOfRealRuns = realOptions.map((name) => flagOf(name).helpGroup("For real nodes:").conflicts("resume"));
   command
     .description("make short runs, each with its own workload, size and faults; simulate them if the system allows it")
     .addOption(numberOption("--seed <n>", "the first seed (default: random, and printed)", [0, largestSeed]))
@@ -119,11 +135,7 @@ export function registerHunt(command: Command, session: Session): void {
       new Option(
         "--resume <folder>",
         "resume a hunt; give its folder, or latest, and more time with --search-time",
-      ).conflicts(
-        "seed runs timeLimit rate system program nodeCount concurrency keyCount nemesis set workload consistency mutant keepGoing shard job".split(
-          " ",
-        ),
-      ),
+      ).conflicts(fixedAtStart),
     )
     .addOption(resultsOption())
     .action(async (flags: HuntFlags) => {
@@ -133,7 +145,8 @@ export function registerHunt(command: Command, session: Session): void {
         },
       );
     });
-  for (const option of ofRealRuns)
+
+  for (const option of optionsOfRealRuns)
     command.addOption(Object.assign(option, { description: helpInHunt[option.name()] ?? option.description }));
   addResultOptions(addClusterOptions(command), session.terminal);
   addShortHelp(
@@ -145,32 +158,36 @@ export function registerHunt(command: Command, session: Session): void {
 
 async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal): Promise<ExitCode> {
   const { record, work, hunt, leftMs } = await (flags.resume === undefined
-    ? begin(flags, tryRun)
-    : resume(flags, flags.resume));
+    ? beginHunt(flags, tryRun)
+    : resumeHunt(flags, flags.resume));
   const { settings } = work.load;
   terminal.err(`hunting from seed ${work.first_seed}${settings === undefined ? "" : `, with ${settings}`}`);
+  // Only a hunt on real nodes has `choices`.
   if ("choices" in hunt) return performRealHunt(flags, { record, work, hunt, leftMs }, terminal);
-  const after = async ({ results }: Summary): Promise<object> => {
+
+  const keepFirstViolation = async ({ results }: Summary): Promise<object> => {
     const found = results.find((row) => labelOf(row) === "violation");
     if (found === undefined) return { replay: null };
     const plan = hunt.planOf(work.first_seed + found.run - 1);
-    const how = {
+    const options = {
       tryRun,
       load: { ...work.load, knownBugs: undefined },
       resultsFolder: flags.results,
-      limitMs: work.keep_going ? 0 : (flags.shrinkTime ?? 30_000),
+      limitMs: work.keep_going ? 0 : (flags.shrinkTime ?? defaultShrinkMs),
     };
-    return { replay: await keepCase({ plan, system: hunt.system, ...how }, terminal) };
+    return { replay: await keepCase({ plan, system: hunt.system, ...options }, terminal) };
   };
+
   const untilMs = performance.now() + leftMs;
   const workers = flags.parallel ?? availableParallelism();
-  return performBatch({ record, runner: huntRunner(work, hunt), workers, untilMs, after }, terminal);
+  return performBatch({ record, runner: huntRunner(work, hunt), workers, untilMs, after: keepFirstViolation }, terminal);
 }
 
 /** What the options say about each run of a simulated hunt. */
 export function loadOf(flags: HuntFlags): HuntWork["load"] {
-  const real = realOptions.map(flagOf).find((option) => option.name() !== "on" && option.attributeName() in flags);
-  if (real !== undefined) throw new UsageError(`${real.long} is for a hunt on real nodes`, "add --on local");
+  const realOnly = realOptions.map(flagOf).find((option) => option.name() !== "on" && option.attributeName() in flags);
+  if (realOnly !== undefined) throw new UsageError(`${realOnly.long} is for a hunt on real nodes`, "add --on local");
+
   const { drawsLoad, options } = sourceOf(flags);
   const { system = "store", mutant, set, nodeCount, concurrency, keyCount, nemesis, timeLimit } = flags;
   if (!drawsLoad && (nodeCount ?? concurrency ?? keyCount ?? nemesis) !== undefined)
@@ -178,44 +195,50 @@ export function loadOf(flags: HuntFlags): HuntWork["load"] {
       "--node-count, --concurrency, --key-count and --nemesis go with --program",
       "in simulation, each seed draws them; --on local makes real runs",
     );
-  const given = givenOptions({ flags: { ...optionsFrom({ mutant, set, concurrency, nemesis }), system }, file: null });
-  // The commands of Maelstrom's tutorials have bare seconds.
+
+  const parsed = givenOptions({ flags: { ...optionsFrom({ mutant, set, concurrency, nemesis }), system }, file: null });
+  // Maelstrom's tutorials give --time-limit in seconds without a unit, so that is accepted for programs.
   const duration = drawsLoad ? timeLimit?.replace(/^[\d.]+$/, "$&s") : timeLimit;
+
   return {
     system,
     timeLimitMs: duration === undefined ? undefined : parseDuration(duration, "--time-limit"),
     ratePerS: flags.rate,
     workload: flags.workload,
     consistency: flags.consistency,
-    settings: given.settings,
+    settings: parsed.settings,
     knownBugs: flags.knownBugs,
     ...options,
     nodes: nodeCount === undefined ? undefined : parseOption("nodes", nodeCount, "--node-count"),
-    concurrency: given.concurrency,
+    concurrency: parsed.concurrency,
     keys: keyCount === undefined ? undefined : parseOption("keys", keyCount, "--key-count"),
-    nemesis: given.nemesis,
+    nemesis: parsed.nemesis,
   };
 }
 
+/** Prepares a new simulated hunt. A system may first adjust its settings to its own speed (`fittedLoad`). */
 async function beginSimulated(flags: HuntFlags, firstSeed: number, tryRun: TryRun) {
-  const asked = loadOf(flags);
-  const unfitted = await huntOf({ load: asked, first_seed: firstSeed });
+  const requested = loadOf(flags);
+  const unfitted = await huntOf({ load: requested, first_seed: firstSeed });
   await assertRepeatable(unfitted.planOf(firstSeed), tryRun);
-  const load = await fittedLoad(asked, unfitted.system, tryRun);
-  const hunt = load === asked ? unfitted : await huntOf({ load, first_seed: firstSeed });
+  const load = await fittedLoad(requested, unfitted.system, tryRun);
+  const hunt = load === requested ? unfitted : await huntOf({ load, first_seed: firstSeed });
   return { hunt, load, load_words: argsOfLoad(load, "store"), build: hunt.system.buildHash };
 }
 
-async function begin(flags: HuntFlags, tryRun: TryRun) {
+/** Prepares a new hunt, and creates its folder. */
+async function beginHunt(flags: HuntFlags, tryRun: TryRun) {
   const { seed, runs = null, job = null } = flags;
   if (flags.shard !== undefined && (seed === undefined || runs === null))
     throw new UsageError("--shard needs --seed and --runs, so that all shards share the same seeds");
   if (job !== null && flags.shard === undefined)
     throw new UsageError("--job goes with --shard", "see docs/campaigns.md#use-many-machines");
+
   const shard = parseShard(flags.shard, runs ?? 0);
   const firstSeed = seed ?? Math.floor(Math.random() * 2 ** 31);
   const isSimulated = await huntsInSimulation({ ...flags, settings: flags.set });
-  const { hunt, ...ofRuns } = await (isSimulated ? beginSimulated(flags, firstSeed, tryRun) : beginReal(flags));
+  const { hunt, ...aboutRuns } = await (isSimulated ? beginSimulated(flags, firstSeed, tryRun) : beginReal(flags));
+
   const work: HuntWork = {
     kind: "hunt",
     name: "hunt",
@@ -223,20 +246,23 @@ async function begin(flags: HuntFlags, tryRun: TryRun) {
     first_seed: firstSeed,
     keep_going: !isSimulated || flags.keepGoing === true,
     least: { completed: 0, faults: flags.nemesis === "none" ? 0 : 1 },
-    ...ofRuns,
+    ...aboutRuns,
   };
-  // A shard that ends early leaves a gap, so it has no limit by default.
-  const searchMs = flags.searchTime ?? (shard === null ? (isSimulated ? 60_000 : 600_000) : null);
+
+  // A shard that ended early would leave a gap in the seeds, so it has no time limit by default.
+  const defaultSearchMs = isSimulated ? defaultSimulatedSearchMs : defaultRealSearchMs;
+  const searchMs = flags.searchTime ?? (shard === null ? defaultSearchMs : null);
   const folder = BatchFolder.begin(flags.results, { work, shard, deal: null, time_ms: searchMs, parallel: null }, job);
   return { record: new BatchRecord(folder, shard), work, hunt, leftMs: (searchMs ?? Infinity) - folder.ageMs };
 }
 
-async function resume(flags: HuntFlags, path: string) {
+async function resumeHunt(flags: HuntFlags, path: string) {
   const { folder, work } = folderToResume(flags.results, path, "hunt");
   const record = new BatchRecord(folder);
   const hunt = await (work.words === undefined ? huntOf(work) : resumeReal(work.words));
   assertSameBuild(folder.header, "choices" in hunt ? hunt.build : hunt.system.buildHash);
-  // The limit of a shard is for its worker. A person who resumes it wants the gap closed.
+
+  // The stored time limit of a shard applies only to its worker. A person who resumes it wants all its seeds to be run.
   const limitMs = folder.header.shards === null ? folder.header.time_ms : null;
   return { record, work, hunt, leftMs: flags.searchTime ?? (limitMs ?? Infinity) - record.tally.spent.elapsedMs };
 }

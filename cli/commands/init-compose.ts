@@ -1,4 +1,5 @@
-// The files and the next steps of `minos init --compose`: with --language, a client to fill in and a workflow for CI.
+// What `minos init` sets up for a compose file, and which commands it tells the user to run next. With --language, it
+// writes a client for the user to fill in, and a workflow for GitHub Actions.
 import { existsSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { composeFileIn } from "../../docker/compose/index.js";
@@ -6,10 +7,11 @@ import { packageInfo, UsageError } from "../../common/index.js";
 import { isInstalledFor, quoted, throughNpx } from "../../run/index.js";
 
 interface Language {
-  /** The file with the places to fill in. */
+  /** The source file of the client, which has the TODOs. */
   readonly source: string;
-  /** What must run after each change of the client. */
+  /** The commands to run after each change of the client. */
   readonly build: readonly string[];
+  /** The command that starts the client. */
   readonly client: string;
   /** The lines of the workflow's steps that make the client ready. */
   readonly setUp: readonly string[];
@@ -49,33 +51,56 @@ export interface ComposeFlags {
   readonly allow?: string;
 }
 
-/** What `init` does for the compose file of the options, or else of `path`; null without one. Throws UsageError. */
+/**
+ * Plans the setup for the compose file of the options, or else for the one in the folder `path`. Returns null if there
+ * is none. Throws UsageError.
+ */
 export function composeSetup(flags: ComposeFlags, path: string) {
-  const { language: name, compose = composeFileIn(path) } = flags;
-  const [idle] = (["language", "client", "profile", "allow"] as const).filter((flag) => flags[flag] !== undefined);
-  if (compose === undefined && idle === undefined) return null;
-  if (compose === undefined) throw new UsageError(`--${idle} needs --compose`, "add --compose docker-compose.yml");
+  const { language: languageName, compose = composeFileIn(path) } = flags;
+  if (compose === undefined) {
+    const stray = (["language", "client", "profile", "allow"] as const).find((flag) => flags[flag] !== undefined);
+    if (stray === undefined) return null;
+    throw new UsageError(`--${stray} needs --compose`, "add --compose docker-compose.yml");
+  }
+
   const files = compose.split(",");
+  const missing = files.find((file) => !existsSync(file) || !statSync(file).isFile());
+  if (missing !== undefined)
+    throw new UsageError(`--compose: there is no file ${missing}`, "name the compose file that starts your system");
+
+  // The next steps run in the new directory, so their paths start there.
   const directory = resolve(path);
-  const lacking = files.find((one) => !existsSync(one) || !statSync(one).isFile());
-  if (lacking !== undefined)
-    throw new UsageError(`--compose: there is no file ${lacking}`, "name the compose file that starts your system");
-  const language: Language | undefined = name && languages[name];
-  const file = files.map((one) => relative(directory, resolve(one))).join();
-  const given = { compose: file, profile: flags.profile, allow: flags.allow, client: language?.client ?? flags.client };
-  const args = Object.entries(given).flatMap(([flag, value]) => (value ? `--${flag} ${quoted(value)}` : []));
-  const commands = given.client ? ["check-system", "run"] : ["run --dry-run", "init --language python"];
-  const checks = commands.map((command) => [language ? throughNpx : "minos", command, ...args].join(" "));
+  const relativeFiles = files.map((file) => relative(directory, resolve(file))).join();
+  const language: Language | undefined = languageName && languages[languageName];
+  const client = language?.client ?? flags.client;
+
+  const nextOptions = { compose: relativeFiles, profile: flags.profile, allow: flags.allow, client };
+  const args: string[] = [];
+  for (const [flag, value] of Object.entries(nextOptions)) if (value) args.push(`--${flag} ${quoted(value)}`);
+  const subcommands = client ? ["check-system", "run"] : ["run --dry-run", "init --language python"];
+  const minos = language ? throughNpx : "minos";
+  const commands = subcommands.map((subcommand) => [minos, subcommand, ...args].join(" "));
+
+  const written = new Map<string, string>();
+  if (language) written.set(join(".github", "workflows", "minos.yml"), workflowOf(relativeFiles, language));
+
   return {
-    templates: name && join("client-scaffold", name),
-    written: new Map(language && [[join(".github", "workflows", "minos.yml"), workflowOf(file, language)]]),
+    /** The folder in `examples/` whose files are copied. */
+    templates: languageName && join("client-scaffold", languageName),
+    /** The generated files, by their paths. */
+    written,
     source: language?.source,
-    steps: language ? [...installSteps(directory), ...language.build, ...checks] : checks,
+    /** The commands for the user to run next. */
+    steps: language ? [...installSteps(directory), ...language.build, ...commands] : commands,
+    /** The options for finding the roles of the services. */
     options: { file: files, client: flags.client, profiles: flags.profile?.split(","), allow: flags.allow?.split(",") },
   };
 }
 
-/** An archive in the project also installs in CI, where a link to this copy of Minos would lead nowhere. */
+/**
+ * The commands that install Minos in the user's project. They pack it into an archive there, because in CI a link to
+ * this copy of Minos would lead nowhere.
+ */
 function installSteps(directory: string): readonly string[] {
   if (isInstalledFor(directory)) return [];
   const archive = `"./$(npm pack --silent --ignore-scripts ${quoted(packageInfo().root)})"`;

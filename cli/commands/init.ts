@@ -1,4 +1,7 @@
-// minos init: writes roles and a client for a compose file, or a description with a toy server for users to replace.
+// minos init: writes the files for a first test of the user's own system, and never overwrites one.
+//
+// With a compose file, it finds the role of each service and can write a client (init-compose.ts). Without one, it
+// writes a module that describes a toy server, which the user then replaces with the real system.
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { Option, type Command } from "commander";
@@ -22,59 +25,72 @@ export function registerInit(command: Command, session: Session): void {
     .addOption(new Option("--client <command>", "your client: find the services that answer it").conflicts("language"))
     .addOption(flagOf("profile"))
     .addOption(flagOf("allow"))
-    .action(async (path: string, flags: ComposeFlags) => {
-      const { terminal } = session;
-      const directory = resolve(path);
-      if (existsSync(directory) && !statSync(directory).isDirectory())
-        throw new UsageError(`${path} is not a folder`, "name a folder; it need not exist");
-      const compose = composeSetup(flags, path);
-      const setup = compose ?? moduleSetup(directory);
-      const files = new Map([...(setup.templates ? filesOf(setup.templates) : []), ...setup.written]);
-      const existing = [...files.keys()].filter((file) => existsSync(join(directory, file)));
-      if (existing.length > 0)
-        throw new UsageError(
-          `${path} has ${existing.join(", ")} already; nothing was written`,
-          "give a directory without them",
-        );
-      const roles = compose && (await findRoles(compose.options, files.size > 0, terminal));
-      for (const line of roles ?? []) terminal.out(line);
-      for (const [file, content] of files) {
-        const target = join(directory, file);
-        makeFolder(dirname(target));
-        // Never overwrite a file, even one created since the check.
-        writeFileSync(target, content, { flag: "wx" });
-        terminal.out(`wrote    ${join(path, file)}`);
-      }
-      const below = relative(process.cwd(), directory);
-      const steps = [...(below === "" ? [] : [`cd ${quoted(below)}`]), ...setup.steps];
-      const docs = join(packageInfo().root, "docs");
-      if (compose === null) {
-        terminal.out(`\ntry it   ${steps.join(" && ")}`);
-        terminal.out(`then     replace server/ by your system, step by step: ${join(docs, "system-module.md")}`);
-      } else {
-        terminal.out(compose.source ? `\nfill in  the three TODOs of ${join(path, compose.source)}` : "");
-        for (const [at, step] of steps.entries()) terminal.out(`${(at === 0 ? "then" : "").padEnd(8)} ${step}`);
-        terminal.out(`guide    ${join(docs, "own-system.md")}`);
-      }
-      terminal.document({ directory, files: [...files.keys()], roles, next: steps });
-    });
+    .action((path: string, flags: ComposeFlags) => performInit(path, flags, session.terminal));
 }
 
-/** With `mayFail`, an error does not keep the other files from being written. */
+async function performInit(path: string, flags: ComposeFlags, terminal: Terminal): Promise<void> {
+  const directory = resolve(path);
+  if (existsSync(directory) && !statSync(directory).isDirectory())
+    throw new UsageError(`${path} is not a folder`, "name a folder; it need not exist");
+
+  const compose = composeSetup(flags, path);
+  const setup = compose ?? moduleSetup(directory);
+  const templates = setup.templates ? readTemplates(setup.templates) : [];
+  const files = new Map([...templates, ...setup.written]);
+  const existing = [...files.keys()].filter((file) => existsSync(join(directory, file)));
+  if (existing.length > 0) {
+    const message = `${path} has ${existing.join(", ")} already; nothing was written`;
+    throw new UsageError(message, "give a directory without them");
+  }
+
+  const roles = compose && (await findRoles(compose.options, files.size > 0, terminal));
+  for (const line of roles ?? []) terminal.out(line);
+
+  for (const [file, content] of files) {
+    const target = join(directory, file);
+    makeFolder(dirname(target));
+    // The flag refuses to overwrite a file, even one that was created since the check above.
+    writeFileSync(target, content, { flag: "wx" });
+    terminal.out(`wrote    ${join(path, file)}`);
+  }
+
+  const relativeDirectory = relative(process.cwd(), directory);
+  const steps = relativeDirectory === "" ? setup.steps : [`cd ${quoted(relativeDirectory)}`, ...setup.steps];
+  const docs = join(packageInfo().root, "docs");
+  if (compose === null) {
+    terminal.out(`\ntry it   ${steps.join(" && ")}`);
+    terminal.out(`then     replace server/ by your system, step by step: ${join(docs, "system-module.md")}`);
+  } else {
+    terminal.out(compose.source ? `\nfill in  the three TODOs of ${join(path, compose.source)}` : "");
+    for (const [index, step] of steps.entries()) {
+      const label = index === 0 ? "then" : "";
+      terminal.out(`${label.padEnd(8)} ${step}`);
+    }
+    terminal.out(`guide    ${join(docs, "own-system.md")}`);
+  }
+  terminal.document({ directory, files: [...files.keys()], roles, next: steps });
+}
+
+/**
+ * Finds the role of each service of the compose file, writes the roles, and returns the lines to print. With `mayFail`,
+ * a problem of usage or of the machine only becomes such a line, so that the other files are still written.
+ */
 function findRoles(options: ComposeOptions, mayFail: boolean, terminal: Terminal): Promise<readonly string[]> {
   const find = (signal: AbortSignal) => writeRoles(options, { signal, tell: terminal.err });
   return interruptible(terminal, "removing the services", find).catch((error: unknown) => {
     const { code, message, hint } = failureOf(error);
     if (!mayFail || (code !== "usage" && code !== "machine")) throw error;
-    return [[`no roles are written: ${message}`, hint ?? []].flat().join("; ")];
+    const reason = `no roles are written: ${message}`;
+    return [hint === null ? reason : `${reason}; ${hint}`];
   });
 }
 
-/** What `init` does without a compose file. It leaves an existing project unchanged. */
+/** Plans the setup without a compose file. An existing npm project keeps its package.json and tsconfig.json. */
 function moduleSetup(directory: string) {
   const isProject = existsSync(join(directory, "package.json"));
   const isInstalled = isInstalledFor(directory);
   const install = isProject ? `npm install --save-dev ${quoted(packageInfo().root)}` : "npm install";
+
   return {
     templates: "scaffold",
     written: new Map(isInstalled || isProject ? [] : projectFiles(directory)),
@@ -83,7 +99,7 @@ function moduleSetup(directory: string) {
 }
 
 /** The files of a folder in `examples/`, by their paths in it. */
-function filesOf(folder: string): ReadonlyMap<string, string> {
+function readTemplates(folder: string): ReadonlyMap<string, string> {
   const root = join(packageInfo().root, "examples", folder);
   const files = readdirSync(root, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -97,18 +113,19 @@ function projectFiles(directory: string): readonly (readonly [string, string])[]
   const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
     readonly devDependencies: Readonly<Record<string, string>>;
   };
+
+  const packageName = basename(directory)
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9-]+/g, "-")
+    .replace(/^-+/, "");
   const types = "@types/node";
   const project = {
-    name:
-      basename(directory)
-        .toLowerCase()
-        .replaceAll(/[^a-z0-9-]+/g, "-")
-        .replace(/^-+/, "") || "system-under-test",
+    name: packageName || "system-under-test",
     private: true,
     type: "module",
     devDependencies: { [types]: manifest.devDependencies[types], "minos-suite": `file:${relative(directory, root)}` },
   };
-  const settings = {
+  const tsconfig = {
     compilerOptions: {
       module: "NodeNext",
       target: "ES2023",
@@ -119,9 +136,10 @@ function projectFiles(directory: string): readonly (readonly [string, string])[]
     },
     include: ["*.mts"],
   };
-  const text = (value: object): string => `${JSON.stringify(value, null, 2)}\n`;
+
+  const toJson = (value: object): string => `${JSON.stringify(value, null, 2)}\n`;
   return [
-    ["package.json", text(project)],
-    ["tsconfig.json", text(settings)],
+    ["package.json", toJson(project)],
+    ["tsconfig.json", toJson(tsconfig)],
   ];
 }

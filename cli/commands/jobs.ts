@@ -1,4 +1,9 @@
-// minos jobs: prints what Kubernetes, Docker Swarm or GitHub Actions needs to run a campaign or a hunt.
+// minos jobs: prints what Kubernetes, Docker Swarm or GitHub Actions (the engine) needs to spread a campaign or a hunt
+// over many machines.
+//
+// Such a job is split into shards. The engine starts workers, each of which runs `minos campaign` or `minos hunt` on one
+// shard, and `minos merge` joins their results. This command starts nothing. But it checks the workers' arguments, so
+// that a mistake shows here and not on a hundred machines.
 import { Argument, type Command } from "commander";
 import { UnsupportedFault } from "../../cluster/index.js";
 import {
@@ -20,7 +25,9 @@ import { overridden, registerCampaign, requestsFrom, runOptionsOf } from "./camp
 import { loadOf, registerHunt } from "./hunt.js";
 
 interface JobsOptions extends Pick<JobRequest, "workers" | "shards" | "image" | "cpus" | "volume"> {
+  /** In milliseconds. */
   readonly deadline?: number;
+  /** In gigabytes. */
   readonly memory?: number;
 }
 
@@ -46,10 +53,11 @@ export function registerJobs(command: Command, session: Session): void {
       "--volume <name>",
       "the shared results folder; kubernetes: an existing claim (default: a new one); swarm: a path or a volume (default: /mnt/minos)",
     )
-    .action(async (engine: EngineName, file: string, args: string[], { deadline, memory, ...own }: JobsOptions) => {
+    .action(async (engine: EngineName, file: string, args: string[], { deadline, memory, ...resources }: JobsOptions) => {
       const { assertRunnable, ...work } = await workOf(session, file, args);
-      const job = jobOf({ ...own, ...work, deadlineMs: deadline, memoryGb: memory, engine, args });
+      const job = jobOf({ ...resources, ...work, deadlineMs: deadline, memoryGb: memory, engine, args });
       await assertRunnable();
+
       const text = textFor(engine, job);
       // `terminal.out` would rewrite the commands in the text for this machine.
       if (!terminal.json) terminal.output.write(text);
@@ -71,47 +79,69 @@ const reserved: Readonly<Record<string, string>> = {
   "--seeds": "a campaign has them in its file, and a hunt takes --seed and --runs",
 };
 
-/** Reads the arguments for the workers with the options of their own command. */
-async function workOf(session: Session, file: string, args: string[]) {
-  const name = file === "hunt" ? "hunt" : "campaign";
+/** Parses the arguments for the workers with the options of the command that they will run. */
+function parseWorkerArguments(session: Session, name: "hunt" | "campaign", args: string[]): Command {
   for (const [flag, hint] of Object.entries(reserved))
     if (args.some((arg) => arg.split("=")[0] === flag)) throw new UsageError(`${flag} is not for workers`, hint);
-  const program = programOf(new Map([[name, name === "hunt" ? registerHunt : registerCampaign]]), session);
-  const command = program.commands.find((one) => one.name() === name);
+
+  const register = name === "hunt" ? registerHunt : registerCampaign;
+  const program = programOf(new Map([[name, register]]), session);
+  const command = program.commands.find((candidate) => candidate.name() === name);
   if (command === undefined) throw new Error(`there is no command ${name}`);
+
   const { operands, unknown } = command.parseOptions(args);
-  const [wrong] = [...unknown, ...operands];
-  if (wrong !== undefined)
-    throw new UsageError(`"${wrong}" is no option of a ${name}`, `minos ${name} --help-all lists them`);
-  if (name === "campaign") {
-    const campaign = overridden(await readCampaign(file), command.opts());
-    const assertRunnable = async (): Promise<void> => {
-      for (const request of requestsFrom(command.opts(), campaign))
-        await assertWorkersCanRun(request, () => prepareRun(request));
-    };
-    return { work: { path: file, campaign }, flags: optionsFrom(command.opts()), assertRunnable };
-  }
-  const { seed, runs, system, mutant, workload, consistency, set, timeLimit } = command.opts<Record<string, unknown>>();
+  const unexpected = unknown[0] ?? operands[0];
+  if (unexpected !== undefined)
+    throw new UsageError(`"${unexpected}" is no option of a ${name}`, `minos ${name} --help-all lists them`);
+  return command;
+}
+
+/** What the workers are to do (`work`), the options of their runs (`flags`), and a check that those runs can start. */
+function workOf(session: Session, file: string, args: string[]) {
+  if (file === "hunt") return workOfHunt(parseWorkerArguments(session, "hunt", args));
+  return workOfCampaign(file, parseWorkerArguments(session, "campaign", args));
+}
+
+async function workOfCampaign(file: string, command: Command) {
+  const campaign = overridden(await readCampaign(file), command.opts());
+  const assertRunnable = async (): Promise<void> => {
+    for (const request of requestsFrom(command.opts(), campaign))
+      await assertWorkersCanRun(request, () => prepareRun(request));
+  };
+  return { work: { path: file, campaign }, flags: optionsFrom(command.opts()), assertRunnable };
+}
+
+async function workOfHunt(command: Command) {
+  const options = command.opts<Record<string, unknown>>();
+  const { seed, runs, system, mutant, workload, consistency, set, timeLimit, knownBugs } = options;
   if (typeof seed !== "number" || typeof runs !== "number")
     throw new UsageError("the workers of a hunt must agree on their seeds", "add: -- --seed 1 --runs 100000");
   if (seed + runs - 1 > largestSeed) throw new UsageError(`--runs: the last seed would be above ${largestSeed}`);
-  // A module that only the workers have counts as one that can be simulated.
+
+  // A module that cannot be loaded here may exist on the workers. It is taken as one that can be simulated.
   const isSimulated = await huntsInSimulation(command.opts()).catch(() => true);
   const ofSimulation = { ...sourceOf(command.opts()).options, system, mutant, workload, consistency, set, timeLimit };
-  const fixed = { on: "simulation", knownBugs: command.opts<Record<string, unknown>>()["knownBugs"] };
-  const flags = optionsFrom(isSimulated ? { ...ofSimulation, ...fixed } : runOptionsOf(command.opts()));
+  const flags = optionsFrom(isSimulated ? { ...ofSimulation, on: "simulation", knownBugs } : runOptionsOf(options));
+
   const prepare = () => (isSimulated ? huntOf({ load: loadOf(command.opts()), first_seed: seed }) : realHuntOf(flags));
   return { work: { seeds: runs }, flags, assertRunnable: () => assertWorkersCanRun({ flags, file: null }, prepare) };
 }
 
-/** Throws the UsageError that every worker would meet. They may have files and abilities that this machine lacks. */
+/**
+ * Prepares a run, and throws its UsageError if every worker would meet that too. An error is ignored if it may be due to
+ * this machine, because the workers can have files and abilities that it lacks.
+ */
 async function assertWorkersCanRun(request: PlanRequest, prepare: () => Promise<unknown>): Promise<void> {
   const [prepared] = await Promise.allSettled([prepare()]);
   const error: unknown = prepared.status === "rejected" ? prepared.reason : null;
   if (!(error instanceof UsageError)) return;
-  const given = givenOptions(request);
-  if (error instanceof UnsupportedFault && given.on !== "simulation") return;
-  const source = sourceOf(given);
-  const mayLack = source.commands.length > 0 || needsOf(given).files.length > 0;
-  if (!mayLack || (await source.load().catch(() => null)) !== null) throw error;
+
+  const options = givenOptions(request);
+  if (error instanceof UnsupportedFault && options.on !== "simulation") return;
+
+  const source = sourceOf(options);
+  const needsUserFiles = source.commands.length > 0 || needsOf(options).files.length > 0;
+  if (!needsUserFiles) throw error;
+  const loadedSystem = await source.load().catch(() => null);
+  if (loadedSystem !== null) throw error;
 }

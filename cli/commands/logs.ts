@@ -1,4 +1,6 @@
-// minos logs: streams the merged logs and faults of a stored run, on the runner's clock.
+// minos logs: prints the logs of all nodes of a stored run as one stream in order of time, with the faults between the
+// lines. The times are on the clock of the runner, the Minos process that made the run, because the nodes' own clocks
+// may have been wrong.
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import { UsageError, orUsageError, parseDuration } from "../../common/index.js";
@@ -21,6 +23,7 @@ import { visible } from "../visible.js";
 
 interface LogOptions {
   readonly around?: string;
+  /** In milliseconds. */
   readonly window: number;
   readonly node?: string;
   readonly grep?: string;
@@ -51,6 +54,7 @@ export function registerLogs(command: Command, session: Session): void {
     });
 }
 
+/** Turns the options into a selection of lines. Throws UsageError, also for a run that has no logs. */
 async function queryOf(directory: RunDirectory, path: string, options: LogOptions): Promise<LogQuery> {
   const plan = readStoredPlan(directory);
   if (plan.on === "simulation")
@@ -60,11 +64,13 @@ async function queryOf(directory: RunDirectory, path: string, options: LogOption
         : "nodes of a simulated run write no logs",
       `minos trace ${path} shows what happened inside`,
     );
+
   const known = storedNodes(directory).map(String);
   const nodes = options.node?.split(",").map((name) => name.trim()) ?? known;
   for (const node of nodes)
     if (!known.includes(node))
       throw new UsageError(`--node: the run has no node ${node}`, `it has ${known.join(", ")}`);
+
   const windowNs = options.window * 1e6;
   const { fromNs, toNs } =
     options.around === undefined ? { fromNs: -Infinity, toNs: Infinity } : await momentOf(directory, options.around);
@@ -73,17 +79,20 @@ async function queryOf(directory: RunDirectory, path: string, options: LogOption
   return { nodes, fromNs: fromNs - windowNs, toNs: toNs + windowNs, grep, errors };
 }
 
+/** Parses --around into a span of time: from call to return for an operation, and otherwise a single instant. */
 async function momentOf(directory: RunDirectory, text: string): Promise<Pick<LogQuery, "fromNs" | "toNs">> {
   if (text === "violation") {
     const atNs = violationTime(directory);
     return { fromNs: atNs, toNs: atNs };
   }
+
   const index = /^op:(\d+)$/.exec(text)?.[1];
   if (index !== undefined) {
     const time = await operationTime(directory, Number(index));
     if (time === null) throw new UsageError(`--around ${text}: the run has fewer operations; the first is op:0`);
     return { fromNs: time.callNs, toNs: time.returnNs };
   }
+
   const seconds = /^-?\d+(?:\.\d+)?(?=s?$)/.exec(text)?.[0];
   if (seconds === undefined && !/^\d+(?:\.\d+)?ms$/.test(text))
     throw new UsageError(
@@ -98,7 +107,7 @@ async function momentOf(directory: RunDirectory, text: string): Promise<Pick<Log
 function violationTime(directory: RunDirectory): number {
   if (!existsSync(directory.verdictFile)) throw new UsageError(`${directory.path} has not been judged`);
   const { violations } = readStoredVerdict(directory);
-  const times = violations.flatMap(({ timeNs }) => (timeNs === null ? [] : [timeNs]));
+  const times = violations.map(({ timeNs }) => timeNs).filter((timeNs) => timeNs !== null);
   if (times.length === 0)
     throw new UsageError("--around violation: the run's verdict has no violation with a time", "give seconds instead");
   return Math.min(...times);
@@ -107,11 +116,13 @@ function violationTime(directory: RunDirectory): number {
 async function printLogs(directory: RunDirectory, query: LogQuery, terminal: CommandTerminal): Promise<void> {
   const counts = { lines: 0, byRunnersClock: 0, events: 0 };
   const list = terminal.json ? terminal.list("entries", { run: directory.path }) : null;
+  /** Resolves to false if nobody reads the output any more. */
   const print = (entry: LogEntry): Promise<boolean> => {
     if (list !== null) return list(documentOf(entry));
     terminal.out(logText(entry, terminal.colors, query.nodes));
     return terminal.output.drained();
   };
+
   for await (const entry of mergedLogs(directory, query)) {
     if (entry.kind === "event") counts.events += 1;
     else {
@@ -120,11 +131,12 @@ async function printLogs(directory: RunDirectory, query: LogQuery, terminal: Com
     }
     if (!(await print(entry))) return;
   }
+
   const { lines, byRunnersClock, events } = counts;
   terminal.document({ lines, lines_by_runners_clock: byRunnersClock, events });
   const marked = byRunnersClock === 0 ? "" : `, ${byRunnersClock} of them (~) when the runner saw them`;
-  const shown = `${lines} lines of ${query.nodes.join(", ")}${marked}; ${events} events`;
-  terminal.err(terminal.colors.dim(`${shown}; seconds on the runner's clock`));
+  const totals = `${lines} lines of ${query.nodes.join(", ")}${marked}; ${events} events`;
+  terminal.err(terminal.colors.dim(`${totals}; seconds on the runner's clock`));
 }
 
 function documentOf(entry: LogEntry): Readonly<Record<string, unknown>> {
@@ -134,7 +146,7 @@ function documentOf(entry: LogEntry): Readonly<Record<string, unknown>> {
   return { ...time, node: entry.node, text: entry.text, clock: entry.clock };
 }
 
-/** Seconds, node and text; `**` marks an event. `nodes` are all that are shown, so that their texts align. */
+/** Formats seconds, node and text. An event has `**` in place of a node. The longest of `nodes` sets the column's width. */
 export function logText(entry: LogEntry, colors: Terminal["colors"], nodes: readonly string[] = []): string {
   const nodeColumns = Math.max(4, ...nodes.map((node) => node.length));
   const seconds = (entry.timeNs / 1e9).toFixed(3).padStart(9);
@@ -147,8 +159,10 @@ export function logText(entry: LogEntry, colors: Terminal["colors"], nodes: read
 
 function eventText(event: Extract<LogEntry, { kind: "event" }>["event"]): string {
   switch (event.type) {
-    case "fault":
-      return `fault ${event.fault}: ${event.kind} ${event.targets.join(", ")}: ${event.stage === "void" ? "skipped" : event.stage}`;
+    case "fault": {
+      const stage = event.stage === "void" ? "skipped" : event.stage;
+      return `fault ${event.fault}: ${event.kind} ${event.targets.join(", ")}: ${stage}`;
+    }
     case "node":
       return `${event.node} ${event.what}${event.expected ? "" : ", unasked"} ${JSON.stringify(event.detail)}`;
     case "runner":

@@ -1,4 +1,7 @@
-// minos merge: joins the shards of a campaign or a hunt into one summary. It is a job's last step.
+// minos merge: joins the shards of a campaign or a hunt into one summary and one verdict.
+//
+// The shards of a job (see jobs.ts) share one folder, and this command is the job's last step. It can wait for the
+// workers, and repeat the runs that were starved, that is, whose machine was too busy for a verdict.
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Command } from "commander";
@@ -27,6 +30,7 @@ import { resume } from "./campaign.js";
 
 interface MergeOptions {
   readonly out?: string;
+  /** In milliseconds. */
   readonly wait?: number;
   readonly repeatStarved?: boolean;
   readonly keepOpen?: boolean;
@@ -52,25 +56,28 @@ async function performMerge(parts: readonly string[], options: MergeOptions, ter
   if (isLastStep && parts.length > 1)
     throw new UsageError("--wait and --repeat-starved go with the one folder of a job");
   parts.forEach(assertNoWorkerRejected);
-  const stopped = !isLastStep
-    ? null
-    : await interruptible(terminal, "merging what there is", (signal) => finishJob(first, options, signal, terminal));
+
+  const finish = (signal: AbortSignal) => finishJob(first, options, signal, terminal);
+  const stopped = isLastStep ? await interruptible(terminal, "merging what there is", finish) : null;
   if (stopped !== null) terminal.err(stopped);
+
   const folders = parts.map(shardedFolderAt);
   const [folder] = folders;
   if (folder !== undefined)
     terminal.err(`the job began ${formatDuration(folder.ageMs)} ago, at ${folder.header.began}`);
+
   const isOneJob = parts.length === 1 && folders.every(({ header }) => isJob(header));
   const isComplete = isOneJob && folder?.openShards().length === 0;
   const summary = summaryOfFolders(folders, stopped);
   printSummary(summary, options.out ?? (isOneJob ? first : "."), terminal);
   terminal.document(summary);
   terminal.results(resultsOfSummary(summary, null));
+
   if (isComplete && options.keepOpen !== true) endJob(folder, terminal);
   return summary.exit_code;
 }
 
-/** The verdict also holds for a folder that this user can only read. */
+/** Marks the job as ended, so that no worker joins it later. If the folder is read-only, the verdict still stands. */
 function endJob(folder: BatchFolder, terminal: Terminal): void {
   try {
     folder.end();
@@ -85,9 +92,10 @@ function shardedFolderAt(path: string): BatchFolder {
       `${path} is not the folder of a job or a shard: no worker has written batch.json there`,
       "see the workers' output, and check that they share this folder",
     );
+
   const folder = BatchFolder.at(path);
   const { shards, work } = folder.header;
-  // A whole hunt does not promise its seeds, so even a killed one would be called valid.
+  // A hunt that is no shard has no fixed set of seeds, so nothing would show that it was killed halfway.
   if (shards === null)
     throw new UsageError(`${path} is a whole ${work.kind}, not a shard`, `minos ${work.kind} --resume finishes it`);
   return folder;
@@ -102,18 +110,21 @@ async function finishJob(directory: string, options: MergeOptions, signal: Abort
     options.wait === undefined
       ? null
       : await waitForJob({ directory, limitMs: options.wait, patienceMs, signal, onProgress });
+
   if (options.repeatStarved !== true || signal.aborted || !existsSync(headerFile(directory))) return stopped;
-  // The summary is worth more than these runs, and shows them as unknown.
-  const whyNot = await repeatStarved(directory, signal, terminal).catch(messageOf);
-  if (whyNot !== null) terminal.err(`not all starved runs were repeated: ${whyNot}`);
+
+  // An error here must not cost the job its summary, which then shows the starved runs as unknown.
+  const whyStopped = await repeatStarved(directory, signal, terminal).catch(messageOf);
+  if (whyStopped !== null) terminal.err(`not all starved runs were repeated: ${whyStopped}`);
   return stopped;
 }
 
-/** Returns why it stopped early, or null. */
+/** Makes the starved runs of a job once more. Returns why that stopped early, or null. */
 async function repeatStarved(directory: string, signal: AbortSignal, terminal: Terminal): Promise<string | null> {
   const folder = BatchFolder.at(directory);
   const runs = starvedRuns(new BatchRecord(folder), { skipRepeated: true });
   if (runs.length === 0) return null;
+
   const session = await resume({ results: directory }, folder.directory, terminal);
   const untilMs = performance.now() + (folder.header.time_ms ?? Infinity) - folder.ageMs;
   return repeatRuns({ ...session, untilMs }, runs, { signal }, terminal).finally(() => session.record.close());
@@ -121,12 +132,13 @@ async function repeatStarved(directory: string, signal: AbortSignal, terminal: T
 
 /** An engine may need this long to notice a dead machine and to start its workers elsewhere. */
 const restartMs = 20 * 60_000;
-/** A worker records nothing during a run, which may take many times as long as expected. */
-const slowness = 8;
+/** A run may take this many times as long as expected, and its worker records nothing meanwhile. */
+const maxSlowdown = 8;
 
+/** How long a job may show no progress before --wait gives up on its workers. */
 function patienceMs(folder: BatchFolder | null): number {
   const work = folder?.header.work;
   if (work?.kind !== "campaign") return restartMs;
   const longestMs = work.cells.reduce((max, cell) => Math.max(max, estimatedRunMs(work.plans, cell, work.words)), 0);
-  return restartMs + slowness * longestMs;
+  return restartMs + maxSlowdown * longestMs;
 }

@@ -1,4 +1,9 @@
-// minos replay: simulates a replay file, stores the run, and checks that the history is identical.
+// minos replay: repeats the run in a replay file, which `minos hunt` has written. There are three cases:
+//
+// - Normally the run is simulated again and stored, and its history must be the recorded one, byte for byte.
+// - A Maelstrom program is edited between replays (`isEditedInPlace`), so its history may differ. If the violation is
+//   gone then, that may be a lucky timing. So variations of the run are tried before the program passes.
+// - With --on local or docker, real nodes get the same faults several times, to count how often they fail too.
 import { resolve } from "node:path";
 import { Option, type Command } from "commander";
 import {
@@ -98,31 +103,41 @@ export function registerReplay(command: Command, session: Session): void {
     const replay = await withOptions(repro, flags);
     session.exitCode = await (flags.on === "simulation"
       ? simulateReplay(replay, flags, session.terminal)
-      : replayOn({ ...repro, ...replay }, flags, session.terminal));
+      : replayOnRealCluster({ ...repro, ...replay }, flags, session.terminal));
   });
 }
 
-type Replay = Awaited<ReturnType<typeof withOptions>>;
+/** A replay file, with the plan and the system that the options make of it. */
+interface Replay {
+  readonly path: string;
+  readonly file: ReplayFile;
+  readonly system: System;
+  readonly plan: Plan;
+}
 
 /** Applies the options to a replay file and its plan, and loads its system. Throws UsageError. */
-async function withOptions({ path, replay: read }: StoredRepro, flags: ReplayFlags) {
-  if (read === undefined) throw new UsageError(`${path} is not a replay file`, "minos run --plan repeats a stored run");
-  const { isEditedInPlace } = sourceOf(read.plan);
-  // Code that the user names here takes the place of the file's, so it needs no permission.
+async function withOptions({ path, replay: stored }: StoredRepro, flags: ReplayFlags): Promise<Replay> {
+  if (stored === undefined) throw new UsageError(`${path} is not a replay file`, "minos run --plan repeats a stored run");
+  const { isEditedInPlace } = sourceOf(stored.plan);
+
+  // Code that the file names runs only with --allow-code. A program that the user names here replaces it, and may run.
   const { options, commands } = sourceOf(flags);
   if (commands.length > 0 && !isEditedInPlace) throw new UsageError(`--program: ${path} is no case of a program`);
   if (isEditedInPlace && flags.on !== "simulation")
-    throw new UsageError("the case of a program repeats only in virtual time", inRealTime(read.plan));
-  if (flags.allowCode !== true && commands.length === 0) assertNoCode(read.plan, path);
-  const file = withSource(read, options);
-  // The stored run names the patch, so the patch stays in the results folder too.
+    throw new UsageError("the case of a program repeats only in virtual time", inRealTime(stored.plan));
+  if (flags.allowCode !== true && commands.length === 0) assertNoCode(stored.plan, path);
+
+  const file = withSource(stored, options);
+  // The file may contain the patch of a mutant. That is unpacked into the results folder, where the stored run finds it.
   const recorded = { ...unpackPlan(file, resolve(flags.results, "hunt")), seed: flags.seed ?? file.plan.seed };
-  const changed = optionsFrom({ set: flags.set }).settings;
+  const newSettings = optionsFrom({ set: flags.set }).settings;
   const plan =
-    changed === undefined ? recorded : { ...recorded, settings: [recorded.settings ?? [], changed].flat().join(",") };
+    newSettings === undefined ? recorded : { ...recorded, settings: withEarlier(newSettings, recorded.settings ?? undefined) };
+
   const system = await loadBuild(buildOf(plan), flags.on);
   const problem = system.refuses(plan.nodes, plan.replication);
   if (problem !== null) throw new UsageError(`${path}: ${problem}`);
+
   if (isEditedInPlace) return { path, file, system, plan: { ...plan, system: system.name, build: system.buildHash } };
   if (system.buildHash !== plan.build && flags.anyBuild !== true) {
     throw new UsageError(
@@ -133,8 +148,11 @@ async function withOptions({ path, replay: read }: StoredRepro, flags: ReplayFla
   return { path, file, system, plan };
 }
 
-/** A program that only logs more has another build, and still makes the recorded history. */
-function hashOf({ directory }: Run, plan: Plan): string {
+/**
+ * The hash of a run's history, for comparison with the replay file. The header of a history names the build, which any
+ * edit of a program changes. So for a program, the recorded build is put in its place.
+ */
+function historyHashOf({ directory }: Run, plan: Plan): string {
   const { isEditedInPlace } = sourceOf(plan);
   const { build } = plan;
   const { events } = readStoredHistory(directory);
@@ -144,24 +162,28 @@ function hashOf({ directory }: Run, plan: Plan): string {
 async function simulateReplay(replay: Replay, flags: ReplayFlags, terminal: Terminal): Promise<ExitCode> {
   const { path, file, plan, system } = replay;
   const observer = { note: (text: string) => terminal.err(terminal.colors.dim(text)), progress: () => undefined };
-  const runAndStore = (one: Plan) => runReplay(path, { plan: one, system, resultsFolder: flags.results, observer });
+  const runAndStore = (planToRun: Plan) => runReplay(path, { plan: planToRun, system, resultsFolder: flags.results, observer });
   await assertTerminates(plan);
+
   const first = await runAndStore(plan);
-  const sha256 = hashOf(first, file.plan);
+  const sha256 = historyHashOf(first, file.plan);
   const identical = sha256 === file.history_sha256;
+
   const isChanged = system.buildHash !== file.plan.build || (flags.set ?? flags.seed) !== undefined;
   const isRetried = sourceOf(plan).isEditedInPlace === true && !identical;
   const sameness = identical ? "identical, byte for byte" : "NOT the history that was recorded";
-  const { printed, exitCode, lines }: Judged = isRetried
+  const { printed, exitCode, lines }: ReplayResult = isRetried
     ? await judgeChanged(file, first, runAndStore, terminal)
     : { printed: first, exitCode: exitCodeOf(first.verdict), lines: [sameness] };
+
   const { verdict, directory } = printed;
   if (flags.trace === true) printTrace(directory, flags, terminal);
-  // A case is too small for the word "valid", and its weakness is expected.
+  // A shrunk run is too small to be called valid, and warnings about its test strength would be noise.
   if (!isRetried || exitCode !== exitCodes.valid) printVerdict(verdict, terminal);
   for (const line of ["", ...lines]) terminal.out(line);
   terminal.out(`report   ${directory.reportFile}`);
   terminal.out(`trace    ${directory.traceFile}`);
+
   terminal.document({
     valid: verdict.valid,
     summary: verdict.summary,
@@ -170,17 +192,19 @@ async function simulateReplay(replay: Replay, flags: ReplayFlags, terminal: Term
     build: system.buildHash,
     identical,
     ...(isRetried ? { passed: exitCode === exitCodes.valid } : {}),
-    history_sha256: printed === first ? sha256 : hashOf(printed, file.plan),
+    history_sha256: printed === first ? sha256 : historyHashOf(printed, file.plan),
     counts: verdict.counts,
     violations: verdict.violations,
     unknown: verdict.unknown,
   });
+
   if (identical || isChanged) return exitCode;
+  // Nothing was changed, and yet the history differs. So the replay cannot be trusted.
   terminal.err(whyDifferent(file));
   return isRetried ? exitCode : combineExitCodes([exitCode, exitCodes.unknown]);
 }
 
-/** The build's hash covers the system, and not its imports, Node.js, the simulator or the file. */
+/** Guesses why an unchanged build gave another history. The build's hash does not cover imports, Node.js or Minos. */
 function whyDifferent({ plan, node = process.version }: ReplayFile): string {
   if (node !== process.version)
     return `the history differs; Node.js ${node} made the file, and this is ${process.version}`;
@@ -191,10 +215,11 @@ function whyDifferent({ plan, node = process.version }: ReplayFile): string {
     : "another version of Minos made the file, or it was edited; if neither is true, report a bug of Minos";
 }
 
-interface Judged {
+interface ReplayResult {
   /** The run to print. */
   readonly printed: Run;
   readonly exitCode: ExitCode;
+  /** The lines that follow the verdict. */
   readonly lines: readonly string[];
 }
 
@@ -207,22 +232,24 @@ async function judgeChanged(
   first: Run,
   runAndStore: (plan: Plan) => Promise<Run>,
   terminal: Terminal,
-): Promise<Judged> {
+): Promise<ReplayResult> {
   const { plan, verdict } = first;
-  const failing = (printed: Run, how: string): Judged => ({
+  const failing = (printed: Run, description: string): ReplayResult => ({
     printed,
     exitCode: exitCodes.violation,
-    lines: [`NOT FIXED  ${plan.system} ${how}`],
+    lines: [`NOT FIXED  ${plan.system} ${description}`],
   });
   if (verdict.valid === false) return failing(first, "still fails this case");
+
   terminal.err("the recorded timing shows no violation; trying variations of it");
   const retried = await withGuard((tryRun) => retryCase({ ...file, plan }, tryRun));
   if (retried.kind === "violated") {
-    const how = retried.isWithoutFaults
+    const description = retried.isWithoutFaults
       ? "fails a run without faults"
       : `fails this case with another timing: --seed ${retried.plan.seed}`;
-    return failing(await runAndStore(retried.plan), how);
+    return failing(await runAndStore(retried.plan), description);
   }
+
   if (retried.kind === "undecided")
     return { printed: first, exitCode: exitCodes.unknown, lines: [`UNKNOWN  ${retried.why}`] };
   const args = file.hunt === undefined ? null : argsOfLoad(file.hunt, "store").map((arg) => quoted(arg));
@@ -231,7 +258,7 @@ async function judgeChanged(
 }
 
 /** minos replay FILE --on local|docker: counts how often a real cluster reproduces a simulated run. */
-async function replayOn(
+async function replayOnRealCluster(
   { path, plan, signature, summary, classes, system }: StoredRepro & { readonly system: System },
   options: { readonly on: string; readonly repeats: number; readonly rate?: number | "max"; readonly results: string },
   terminal: Terminal,
@@ -240,21 +267,24 @@ async function replayOn(
   const simulated = await simulateAndJudge(plan, system);
   const real = realPlan(plan, simulated.run.events, { on, ratePerS });
   await assertFaultsSupported(storedTest(real, system));
+
   terminal.err(
     `${plan.nodes} nodes on ${on}, ${real.nemesis.faults.length} faults in ${plan.time_limit_ms / 1000} s, ${repeats} tries of ${summary}`,
   );
+
   const runs: { readonly seed: number; readonly valid: Verdict["valid"]; readonly report: string }[] = [];
   const rerun = `${rerunOfReplay(path, plan)} --on ${on}`;
-  const runner = oneByOne(async (one, seed) => {
-    const began = performance.now();
-    const prepared = { ...storedTest({ ...one, seed }, system), provenance: {}, rerun };
+  const runner = oneByOne(async (planToRun, seed) => {
+    const beganMs = performance.now();
+    const prepared = { ...storedTest({ ...planToRun, seed }, system), provenance: {}, rerun };
     const { verdict, directory, interrupted } = await performRun(prepared, results, terminal);
     if (interrupted) return null;
     runs.push({ seed, valid: verdict.valid, report: directory.reportFile });
-    const seconds = ((performance.now() - began) / 1000).toFixed(1);
+    const seconds = ((performance.now() - beganMs) / 1000).toFixed(1);
     terminal.err(`try ${runs.length} of ${repeats}, ${seconds} s: ${verdict.summary}`);
     return verdict;
   });
+
   const tally = await repeat({ plan: real, signature }, { runner, seeds: seedsFrom(plan.seed, { count: repeats }) });
   const rate = { tries: allRuns(tally), reproduced: tally.reproduced, others: tally.other, unknown: tally.unknown };
   terminal.out(
@@ -262,6 +292,7 @@ async function replayOn(
       (rate.others > 0 ? `, ${rate.others} with another failure` : "") +
       (rate.unknown > 0 ? `, ${rate.unknown} unknown` : ""),
   );
+
   for (const { report, valid } of runs) if (valid === false) terminal.out(`report   ${report}`);
   terminal.document({ replay: path, on, classes, ...rate, runs });
   if (violatedRuns(tally) > 0) return exitCodes.violation;

@@ -1,4 +1,5 @@
-// minos run: one run, live progress, the verdict, the report's path.
+// minos run: makes one run, shows its progress, and prints the verdict and the path of the report.
+// ../run-options.ts declares most of its options, and ../perform-run.ts carries it out.
 import type { Command } from "commander";
 import { prepareRun, type Extension } from "../../plan/index.js";
 import type { CommandHost } from "../../run/index.js";
@@ -31,6 +32,7 @@ export function registerRun(command: Command, session: Session): void {
     .addOption(allowCodeOption());
   addResultOptions(command, session.terminal);
   addFreezeOptions(command);
+
   addShortHelp(
     command,
     "system compose client targets set workload consistency nemesis on nodes time-limit seed plan",
@@ -39,18 +41,23 @@ export function registerRun(command: Command, session: Session): void {
       'minos run --compose compose.yaml --client "python client.py"',
     ],
   );
+
   command.action(async (options: RunFlags & FreezeFlags & { readonly memory?: string; readonly dryRun?: true }) => {
     const { terminal } = session;
     if (options.dryRun) return printDryRun(options, terminal);
+
     const prepared = await prepareRun(requestFrom(options), settingsFrom(options));
     const { plan } = prepared;
-    const more = { freezeForMs: freezeForMs(options, plan), memory: options.memory ?? null };
+    const runOptions = { freezeForMs: freezeForMs(options, plan), memory: options.memory ?? null };
     announce(plan, terminal);
-    session.exitCode = await runAndPrint({ ...prepared, ...more }, options, terminal);
+    session.exitCode = await runAndPrint({ ...prepared, ...runOptions }, options, terminal);
   });
 }
 
-/** The command of an extension is `minos run` under other names. */
+/**
+ * Makes the command of an extension, such as `minos maelstrom`. The extension declares its own options, translates them
+ * into those of `minos run`, and calls `run` with them.
+ */
 export async function commandOfExtension(extension: Extension): Promise<Register> {
   const { register } = await extension.load();
   return (command, session) => {
@@ -58,8 +65,10 @@ export async function commandOfExtension(extension: Extension): Promise<Register
       const file = { options: {}, faults: null, requirements: {}, workloadOptions };
       const prepared = await prepareRun({ flags: optionsFrom(options), file });
       announce(prepared.plan, session.terminal);
+
       const repeatable = { ...prepared, rerun: rerun(prepared.plan.seed) };
-      return (session.exitCode = await runAndPrint(repeatable, options, session.terminal));
+      session.exitCode = await runAndPrint(repeatable, options, session.terminal);
+      return session.exitCode;
     };
     register(command, { numberOption, run });
   };

@@ -1,4 +1,4 @@
-// minos serve: the results folder in a browser.
+// minos serve: starts a local web server on which the user can browse the stored runs, until Ctrl-C.
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
@@ -21,6 +21,7 @@ export function registerServe(command: Command, session: Session): void {
           "minos run makes one; --results names another folder",
         );
       assertResultsFolder(options.results);
+
       const { terminal } = session;
       const { colors } = terminal;
       const onError = (error: unknown): void => terminal.err(`${colors.red("serve:")} ${String(error)}`);
@@ -30,8 +31,10 @@ export function registerServe(command: Command, session: Session): void {
           throw new UsageError(`port ${options.port} is taken`, "--port names another, and 0 any that is free");
         },
       );
+
       terminal.out(`${options.results} at ${colors.bold(server.url)}  (Ctrl-C ends it)`);
       terminal.document({ url: server.url, store: options.results });
+      // Print the document of --json now, because its reader needs the address while the server runs.
       terminal.end();
       await interruptible(terminal, null, (signal) => once(signal, "abort"));
       await server.close();

@@ -1,4 +1,5 @@
-// minos shrink: finds the faults that the violation of a real run needs.
+// minos shrink: finds out which faults the violation of a real run needs, by repeating the run with fewer of them.
+// campaign/ has the search, and ../shrink-text.ts formats its results.
 import { join } from "node:path";
 import type { Command } from "commander";
 import { prepareShrink, readRepro, shrinkRun } from "../../campaign/index.js";
@@ -11,6 +12,7 @@ import { endedLine, faultsText, openingLines, shrinkDocument, shrinkLines } from
 import type { Terminal } from "../terminal.js";
 
 interface ShrinkFlags extends Pick<RunFlags, "allowCode" | "toxiproxy" | "baseImage"> {
+  /** In milliseconds. */
   readonly budget: number;
   readonly maxRuns: number;
   readonly repeats: number;
@@ -35,6 +37,7 @@ export function registerShrink(command: Command, session: Session): void {
   });
 }
 
+/** Shrinks the run at `path`. The exit code is 0 if the search finished and its smallest plan fails again. */
 export async function performShrink(path: string, flags: ShrinkFlags, terminal: Terminal): Promise<ExitCode> {
   const prepared = await prepareShrink(readRepro(path), {
     allowCode: flags.allowCode === true,
@@ -42,6 +45,7 @@ export async function performShrink(path: string, flags: ShrinkFlags, terminal: 
     cluster: settingsFrom(flags),
   });
   for (const line of openingLines(prepared)) terminal.err(line);
+
   const shrunk = await interruptible(terminal, "ending this run, and keeping the best plan so far", (signal) =>
     shrinkRun(prepared, {
       budgetMs: flags.budget,
@@ -53,9 +57,12 @@ export async function performShrink(path: string, flags: ShrinkFlags, terminal: 
       onRun: (ended) => terminal.err(endedLine(ended)),
     }),
   );
+
   const document = shrinkDocument(prepared, shrunk);
   for (const line of shrinkLines(document)) terminal.out(line);
   terminal.document(document);
   writeJson(join(shrunk.folder, "result.json"), document);
-  return shrunk.end === "finished" && shrunk.withAll.reproduced > 0 ? exitCodes.valid : exitCodes.unknown;
+
+  const isConfirmed = shrunk.end === "finished" && shrunk.withAll.reproduced > 0;
+  return isConfirmed ? exitCodes.valid : exitCodes.unknown;
 }

@@ -1,4 +1,5 @@
-// minos systems: the real systems that Minos can test, and what this machine has of them.
+// minos systems: lists the real systems in Minos' catalogue, such as etcd: what each claims, its settings, the versions
+// that this machine has, and how to install it.
 import type { Command } from "commander";
 import { entryNamed, installClient, installDebian, installVersion } from "../../plan/index.js";
 import {
@@ -18,11 +19,13 @@ export function registerSystems(command: Command, { terminal }: Session): void {
     .action(async (name: string | undefined) => {
       const entries = name === undefined ? await catalogue() : [await entryNamed(name)];
       const systems = await Promise.all(entries.map(factsOf));
+
       for (const system of systems) {
         terminal.out(labelled(terminal.colors.bold(system.name), system.title));
         for (const line of linesOf(system, name !== undefined)) terminal.out(line);
         terminal.out("");
       }
+
       const example = (systems.find(({ versions }) => versions.length > 0) ?? systems[0])?.name;
       terminal.out("The first version and the first value of each setting are the defaults.");
       terminal.out(labelled("test", `minos run --system ${example} [--system-version V] [--set NAME=VALUE]`));
@@ -31,6 +34,7 @@ export function registerSystems(command: Command, { terminal }: Session): void {
     });
 }
 
+/** What is shown about a system. This is also its entry in the document of `--json`. */
 async function factsOf(entry: CatalogueEntry) {
   const { name, title, claim, settings, server } = entry;
   const install = {
@@ -45,46 +49,58 @@ async function factsOf(entry: CatalogueEntry) {
 
 function linesOf(system: Awaited<ReturnType<typeof factsOf>>, inDetail: boolean): readonly string[] {
   const { claim, settings, versions, install } = system;
-  const list = (label: string, lines: readonly string[]) =>
+  const labelledList = (label: string, lines: readonly string[]) =>
     lines.map((line, index) => labelled(index === 0 ? `  ${label}` : "", line));
-  const details = (lines: readonly string[]) => (inDetail ? lines : []);
+  const ifDetailed = (lines: readonly string[]) => (inDetail ? lines : []);
   const installed = inDetail
     ? versions.map(({ version, path }) => `${version}  ${path}`)
     : [versions.map(({ version }) => version).join(", ")];
+
   return [
     ...folded("  claims", claim.message),
-    ...details([labelled("", claim.source)]),
+    ...ifDetailed([labelled("", claim.source)]),
     ...Object.entries(settings).flatMap(([name, { values, help }]) => [
       labelled("  --set", `${name}=${values.join("|")}`),
-      ...details(folded("", help)),
+      ...ifDetailed(folded("", help)),
     ]),
-    ...list("versions", versions.length === 0 ? ["none on this machine"] : installed),
-    ...list("install", [
+    ...labelledList("versions", versions.length === 0 ? ["none on this machine"] : installed),
+    ...labelledList("install", [
       install.debian,
       ...(install.image === null ? [] : [`or --on docker, with ${install.image}`]),
-      // Where Debian has no package at all, both ways are one script.
-      ...details(install.version.endsWith(install.debian) ? [] : [`or, beside other versions, ${install.version}`]),
+      // If Debian has no package, both commands are the same script, which is shown only once.
+      ...ifDetailed(install.version.endsWith(install.debian) ? [] : [`or, beside other versions, ${install.version}`]),
     ]),
-    ...list("client", install.client === null ? [] : [`missing: ${install.client}`]),
-    ...details(faultLines(system.faults)),
+    ...labelledList("client", install.client === null ? [] : [`missing: ${install.client}`]),
+    ...ifDetailed(faultLines(system.faults)),
   ];
 }
 
-/** The kinds of faults, grouped by where they are unsupported and why. */
+/** Where a kind of fault works: on both backends, on only one of them, or on neither. */
+const supportLabels = ["faults", "on local", "on docker", "unsupported"] as const;
+
+/** `local` and `docker` say why that backend does not support a fault, and are null if it does. */
+function supportOf(local: string | null, docker: string | null) {
+  if (local === null) return { label: docker === null ? "faults" : "on local", reason: docker };
+  if (docker === null) return { label: "on docker", reason: local };
+  return { label: "unsupported", reason: local === docker ? local : `on local, ${local}; on docker, ${docker}` };
+}
+
+/** Lists the kinds of faults, grouped by where they work, and by why they do not work elsewhere. */
 export function faultLines(faults: FaultSupport): readonly string[] {
-  const rows = Object.entries(faults).map(([kind, { local, docker }]) => {
-    const label =
-      local === null ? (docker === null ? "faults" : "on local") : docker === null ? "on docker" : "unsupported";
-    const isSplit = local !== null && docker !== null && local !== docker;
-    return { kind, label, why: isSplit ? `on local, ${local}; on docker, ${docker}` : (local ?? docker) };
-  });
-  return ["faults", "on local", "on docker", "unsupported"].flatMap((label) => {
-    const own = rows.filter((row) => row.label === label);
-    return [...new Set(own.map(({ why }) => why))].flatMap((why) => {
-      const kinds = own.flatMap((row) => (row.why === why ? row.kind : [])).join(", ");
-      const text = why === null ? kinds : `${kinds} (${label === "unsupported" ? "" : "only there: "}${why})`;
+  const rows = Object.entries(faults).map(([kind, { local, docker }]) => ({ kind, ...supportOf(local, docker) }));
+  const lines: string[] = [];
+
+  for (const label of supportLabels) {
+    const withLabel = rows.filter((row) => row.label === label);
+    for (const reason of new Set(withLabel.map((row) => row.reason))) {
+      const withReason = withLabel.filter((row) => row.reason === reason);
+      const kinds = withReason.map((row) => row.kind).join(", ");
+
+      if (reason === null) lines.push(...folded(`  ${label}`, kinds));
+      else if (label !== "unsupported") lines.push(...folded(`  ${label}`, `${kinds} (only there: ${reason})`));
       // This label is wider than its column, so it gets a line of its own.
-      return label === "unsupported" ? [`  ${label}`, ...folded("", text)] : folded(`  ${label}`, text);
-    });
-  });
+      else lines.push(`  ${label}`, ...folded("", `${kinds} (${reason})`));
+    }
+  }
+  return lines;
 }

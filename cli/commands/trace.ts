@@ -1,5 +1,5 @@
-// minos trace: prints the messages, requests, writes, state changes and faults of a simulated run.
-// `minos replay --trace` has the same options.
+// minos trace: prints what happened inside a simulated run: its messages, requests, writes, changes of state and faults.
+// A simulated run records these in its trace, in place of logs. `minos replay --trace` has the same options.
 import type { Command } from "commander";
 import { UsageError, parseDuration } from "../../common/index.js";
 import { runWithHistoryAt, readTrace, type RunDirectory } from "../../run/index.js";
@@ -34,14 +34,15 @@ export function addTraceOptions(command: Command): Command {
     .option("--all", "trace: also show heartbeats");
 }
 
-function timeNs(text: string, what: string): number {
+/** Parses a duration that may be negative, for a time before the load began. */
+function parseTimeNs(text: string, flag: string): number {
   const sign = text.startsWith("-") ? -1 : 1;
-  return sign * parseDuration(text.replace(/^-/, ""), what) * 1e6;
+  return sign * parseDuration(text.replace(/^-/, ""), flag) * 1e6;
 }
 
 function filterOf(options: TraceOptions): TraceFilter {
-  const fromNs = options.from === undefined ? -Infinity : timeNs(options.from, "--from");
-  const toNs = options.to === undefined ? Infinity : timeNs(options.to, "--to");
+  const fromNs = options.from === undefined ? -Infinity : parseTimeNs(options.from, "--from");
+  const toNs = options.to === undefined ? Infinity : parseTimeNs(options.to, "--to");
   if (fromNs > toNs) throw new UsageError("--from is after --to");
   return { ...options, fromNs, toNs, nodes: options.node?.split(",").map((name) => name.trim()) ?? [] };
 }
@@ -52,25 +53,30 @@ export function printTrace(directory: RunDirectory, options: TraceOptions, termi
   const trace = readTrace(directory);
   if (trace === null)
     throw new UsageError(`${directory.path} has no trace.jsonl`, "only simulated runs and programs have a trace");
+
   const known = new Set(trace.events.map(({ node }) => node));
   for (const node of filter.nodes ?? [])
     if (!known.has(node)) throw new UsageError(`--node: the trace knows no node ${node}`);
+
   const { dropped } = trace.header;
-  if (dropped > 0)
-    terminal.err(`${dropped} ${trace.header.opaque === true ? "later" : "earlier"} events were not kept`);
+  // The trace of real programs (`opaque`) keeps its first events, and that of a simulation its last ones.
+  const droppedPart = trace.header.opaque === true ? "later" : "earlier";
+  if (dropped > 0) terminal.err(`${dropped} ${droppedPart} events were not kept`);
+
   for (const event of filterTrace(trace.events, filter)) {
     terminal.line(event);
     terminal.out(coloured(event, terminal));
   }
 }
 
-const routine: readonly TraceEvent["what"][] = ["receive", "ask", "asked", "answer", "answered"];
+/** The normal traffic of messages and requests, which is printed without colour so that the rest stands out. */
+const routineEvents: readonly TraceEvent["what"][] = ["receive", "ask", "asked", "answer", "answered"];
 
 function coloured(event: TraceEvent, { colors }: Terminal): string {
   const text = traceText(event);
   if (event.what === "violation") return colors.red(colors.bold(text));
   if (event.what === "state") return colors.cyan(text);
   if (event.what === "write" || event.what === "durable") return colors.dim(text);
-  const isRoutine = event.what === "send" ? event.fate === "sent" : routine.includes(event.what);
+  const isRoutine = event.what === "send" ? event.fate === "sent" : routineEvents.includes(event.what);
   return isRoutine ? text : colors.yellow(text);
 }

@@ -1,11 +1,12 @@
-// minos triage: groups stored violations by fingerprint, and shows the state of each group.
+// minos triage: groups the violations of all stored runs, and says for each group whether it is new, ongoing, rare or
+// resolved. Violations belong together if they have the same fingerprint, a short text that describes their kind.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Command } from "commander";
 import { ResultsIndex, triage, type TriageGroup } from "../../campaign/index.js";
 import { rerunOfStored } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
-import { exitCodes } from "../../run/index.js";
+import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { assertResultsFolder, resultsOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
@@ -15,38 +16,47 @@ export function registerTriage(command: Command, session: Session): void {
     .description("group all stored violations by fingerprint: new, ongoing, rare or resolved")
     .addOption(resultsOption())
     .action(async (options: { readonly results: string }) => {
-      if (!existsSync(options.results)) throw new UsageError(`there is no results folder ${options.results}`);
-      assertResultsFolder(options.results);
-      const { terminal } = session;
-      const { runs, leftOut } = await new ResultsIndex(options.results).forTriage();
-      const groups = triage(runs);
-      for (const group of groups) printGroup(group, terminal);
-      const unread = leftOut.map(({ id, valid, summary }) => ({
-        path: join(options.results, id),
-        damage: valid === null ? null : summary,
-      }));
-      for (const { path, damage } of unread)
-        terminal.out(
-          damage === null
-            ? `unjudged ${path}: it is under way or was killed; minos report judges it`
-            : `damaged  ${path}: ${damage}`,
-        );
-      const sum = groups.length === 0 ? "no violation" : `${groups.length} different violations`;
-      const more = unread.length === 0 ? "" : `; ${unread.length} more left out`;
-      terminal.out(`${groups.length === 0 ? "" : "\n"}${runs.length} runs in ${options.results}: ${sum}${more}`);
-      terminal.document({ runs: runs.length, groups, left_out: unread });
-      // A run that is left out may have shown a violation.
-      const otherwise = unread.length > 0 ? exitCodes.unknown : exitCodes.valid;
-      session.exitCode = groups.some(({ state }) => state === "new" || state === "ongoing")
-        ? exitCodes.violation
-        : otherwise;
+      session.exitCode = await performTriage(options.results, session.terminal);
     });
+}
+
+/** Whether the group needs attention, and makes the command fail. */
+const isOpen = ({ state }: TriageGroup): boolean => state === "new" || state === "ongoing";
+
+async function performTriage(resultsFolder: string, terminal: Terminal): Promise<ExitCode> {
+  if (!existsSync(resultsFolder)) throw new UsageError(`there is no results folder ${resultsFolder}`);
+  assertResultsFolder(resultsFolder);
+
+  const { runs, leftOut } = await new ResultsIndex(resultsFolder).forTriage();
+  const groups = triage(runs);
+  for (const group of groups) printGroup(group, terminal);
+
+  // A run is left out if it has no verdict yet, or if its files are damaged.
+  const skipped = leftOut.map(({ id, valid, summary }) => ({
+    path: join(resultsFolder, id),
+    damage: valid === null ? null : summary,
+  }));
+  for (const { path, damage } of skipped) {
+    if (damage === null) terminal.out(`unjudged ${path}: it is under way or was killed; minos report judges it`);
+    else terminal.out(`damaged  ${path}: ${damage}`);
+  }
+
+  const gap = groups.length === 0 ? "" : "\n";
+  const found = groups.length === 0 ? "no violation" : `${groups.length} different violations`;
+  const more = skipped.length === 0 ? "" : `; ${skipped.length} more left out`;
+  terminal.out(`${gap}${runs.length} runs in ${resultsFolder}: ${found}${more}`);
+  terminal.document({ runs: runs.length, groups, left_out: skipped });
+
+  if (groups.some(isOpen)) return exitCodes.violation;
+  // A run that is left out may have shown a violation.
+  return skipped.length > 0 ? exitCodes.unknown : exitCodes.valid;
 }
 
 function printGroup(group: TriageGroup, terminal: Terminal): void {
   const { fingerprint, subject, state, count, now, before, first, last, cheapest } = group;
   const { bold, red, dim } = terminal.colors;
-  const label = state === "new" || state === "ongoing" ? red(bold(state.padEnd(8))) : bold(state.padEnd(8));
+  const label = isOpen(group) ? red(bold(state.padEnd(8))) : bold(state.padEnd(8));
+
   terminal.out(`${label} ${fingerprint}  in ${subject}, ${count} times`);
   terminal.out(`  ${cheapest.message}`);
   const counts = `this build ${now.shown} of ${now.runs} runs, earlier ones ${before.shown} of ${before.runs}`;

@@ -25,6 +25,7 @@ const panicWithinMs = 500;
 const recentMs = 3_000;
 
 /** An error or an exit quotes at most this many of the last lines of a log. */
+export const tailLines = 40;
 const tailBytes = 16 * 1024;
 
 const polls = new Set<() => void>();

@@ -28,7 +28,10 @@ export function programsOf(
   return {
     async observe(node) {
       const { byName } = await processesOf(node);
-      return [...byName].map(([name, processes]) => ({ name, isPaused: processes.some(({ state }) => state === "paused") }));
+      return [...byName].map(([name, processes]) => ({
+        name,
+        isPaused: processes.some(({ state }) => state === "paused"),
+      }));
     },
 
     async setPaused(node, name, isPaused) {

@@ -67,7 +67,8 @@ export class NodeWatch {
       (detail) => emit({ type: "error", detail }),
       new LogTimes(join(directory, logTimesFile), (detail) => emit({ type: "notice", detail: `${node}: ${detail}` })),
       // If the whole node has ended, its exit is judged with the panic.
-      (program) => this.#pids.some(isAlive) && this.#updateEndedServers().some((server) => program.test(server.program)),
+      (program) =>
+        this.#pids.some(isAlive) && this.#updateEndedServers().some((server) => program.test(server.program)),
     );
   }
 

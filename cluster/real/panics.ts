@@ -94,7 +94,8 @@ export class PanicReader {
   find(hasEnded: (program: RegExp) => boolean): Panic | undefined {
     const text = this.#hasSuspect ? `${this.#lines.join("\n")}\n` : "";
     const prefixWidth = supervisorPrefix.exec(text)?.[0].length;
-    const unprefixed = prefixWidth === undefined ? "" : `${this.#lines.map((line) => line.slice(prefixWidth)).join("\n")}\n`;
+    const unprefixed =
+      prefixWidth === undefined ? "" : `${this.#lines.map((line) => line.slice(prefixWidth)).join("\n")}\n`;
 
     this.#lines = [];
     this.#hasSuspect = false;

@@ -80,7 +80,13 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     this.adminActions = adminActionsOf(this, shared);
     this.members = new SystemMembers(system, this, this.#contexts);
     this.versions = new RealVersions(this, shared, emit);
-    this.clients = system.clientsAt?.({ ...shared, addresses, emit, logOf: (node) => this.member(node).log.path, ...site });
+    this.clients = system.clientsAt?.({
+      ...shared,
+      addresses,
+      emit,
+      logOf: (node) => this.member(node).log.path,
+      ...site,
+    });
   }
 
   /** Starts proxies and nodes, and sets `proxies` and `realNodes`. Returns the details of the boot. */

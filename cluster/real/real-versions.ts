@@ -30,7 +30,12 @@ export class RealVersions implements Versions {
     private readonly emit: (event: ClusterEvent) => void,
   ) {
     const check = () =>
-      resultOfUpgrade({ steps: this.steps, completed: this.#completedSteps, given: this.#assignedSteps, seen: this.#observedVersions });
+      resultOfUpgrade({
+        steps: this.steps,
+        completed: this.#completedSteps,
+        given: this.#assignedSteps,
+        seen: this.#observedVersions,
+      });
     if (options.plan?.upgrade_to !== undefined) this.checker = { name: "upgrade", check };
   }
 

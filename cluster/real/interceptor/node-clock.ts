@@ -27,7 +27,10 @@ const obstacles: Readonly<Record<string, ClockObstacle>> = {
     advice: "run Minos without a tracer",
   },
   "not-64-bit": { why: "% is a 32-bit program", advice: leaveOut },
-  "not-mapped": { why: "% could not be given the clock, perhaps because it is in a sandbox of its own", advice: leaveOut },
+  "not-mapped": {
+    why: "% could not be given the clock, perhaps because it is in a sandbox of its own",
+    advice: leaveOut,
+  },
   "too-many": { why: "the node has more than 16,384 threads or timers", advice: leaveOut },
   io_uring: {
     why: "% has ended without io_uring, whose time-outs cannot be translated",

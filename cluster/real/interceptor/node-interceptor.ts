@@ -306,7 +306,8 @@ export class NodeInterceptor {
       for (const settle of session.waiting.values()) settle(false);
       if (this.#session !== session) return;
       this.#session = null;
-      if (!session.hasEnded && !this.#isEndExpected && !mayHaveLostLines) this.#reportFailure("has ended before its node");
+      if (!session.hasEnded && !this.#isEndExpected && !mayHaveLostLines)
+        this.#reportFailure("has ended before its node");
     });
 
     void this.#sendOrder(session, this.#orderForNextStart);
