@@ -72,7 +72,10 @@ export class BatchLive {
 
     const meanMs = Math.max(1, this.#endedRuns.ms / this.#endedRuns.runs);
     // Subtract the progress of active runs. An overdue run counts as done.
-    const progressMs = [...this.#underWay.values()].reduce((sum, startedMs) => sum + Math.min(meanMs, nowMs - startedMs), 0);
+    const progressMs = [...this.#underWay.values()].reduce(
+      (sum, startedMs) => sum + Math.min(meanMs, nowMs - startedMs),
+      0,
+    );
     const neededMs = (meanMs * runsLeft - progressMs) / Math.max(1, Math.min(this.workers(), runsLeft));
     return Math.min(neededMs, Math.max(0, this.untilMs - nowMs) + meanMs);
   }

@@ -48,7 +48,11 @@ export function entryLine({ commit, state, tally, recorded, reason, tookMs }: Co
 /** The final answer, and the statistics behind it. */
 export function bisectLines(report: BisectReport): readonly string[] {
   const { outcome, rate, needed, runs, tried, commits, elapsedMs, signature } = report;
-  const lines = [...answerLines(outcome), "", `looked for  ${(signature.fingerprints ?? signature.classes).join(", ")}`];
+  const lines = [
+    ...answerLines(outcome),
+    "",
+    `looked for  ${(signature.fingerprints ?? signature.classes).join(", ")}`,
+  ];
 
   if (rate !== null) {
     const failing = `${rate.reproduced} of ${countFormat.format(rate.runs)} runs of the bad commit`;

@@ -101,7 +101,10 @@ export function historyFiles(paths: readonly string[]): readonly string[] {
   for (const path of paths) {
     const files = isDirectory(path) ? filesIn(path, 0) : [path];
     if (files.length === 0)
-      throw new UsageError(`${path} holds no history`, `looked for ${historyNamesOfRun.join(", ")} and *${historyExtensions.join(", *")}`);
+      throw new UsageError(
+        `${path} holds no history`,
+        `looked for ${historyNamesOfRun.join(", ")} and *${historyExtensions.join(", *")}`,
+      );
 
     for (const file of files) {
       const key = realPathOf(file);

@@ -95,7 +95,10 @@ export function programOf(commands: Commands, session: Session): Command {
   return program;
 }
 
-const withSubcommands = (command: Command): readonly Command[] => [command, ...command.commands.flatMap(withSubcommands)];
+const withSubcommands = (command: Command): readonly Command[] => [
+  command,
+  ...command.commands.flatMap(withSubcommands),
+];
 
 /** The headings and summaries of `minos --help`, in order. They stand here, so that the help loads no command's code. */
 const summariesByTask: Readonly<Record<string, Readonly<Record<string, string>>>> = {

@@ -37,7 +37,9 @@ function printViolation(violation: Violation, read: ReadOperations, { out, color
   const { certificate } = violation;
   const minimal = certificate?.minimal === true ? ", none of which can be left out" : "";
   const verified = certificate?.verified === true ? "; re-checked by the verifier" : "";
-  out(`\n  ${colors.bold(violation.class)}: ${operations.length} operations contradict each other${minimal}${verified}`);
+  out(
+    `\n  ${colors.bold(violation.class)}: ${operations.length} operations contradict each other${minimal}${verified}`,
+  );
 
   const shown = operations.toSorted((left, right) => left.callNs - right.callNs).slice(0, maxOperations);
   for (const operation of shown) out(`    ${lineOf(operation)}`);

@@ -111,7 +111,9 @@ export async function writeIssue(
   if (isFromLibrary) holds.push("the test that called Minos; please add it");
 
   const subcommand = needsReplay ? "replay --any-build" : "run --plan";
-  const command = isHistory ? checkCommand(subject, asked) : allowingCode(`minos ${subcommand} ${archivedPlan}`, subject);
+  const command = isHistory
+    ? checkCommand(subject, asked)
+    : allowingCode(`minos ${subcommand} ${archivedPlan}`, subject);
   const zeroMs = environment?.clock_zero_unix_ms ?? null;
   const logAt = (node: string, causeNs: number) =>
     logExcerpt({ folder: join(dirname(page), "nodes", node), node, zeroMs, causeNs });
@@ -126,7 +128,8 @@ export async function writeIssue(
   writeAtomically(markdown, `${paragraphs.join("\n\n")}\n\n${markdownList(holds)}\n`);
 
   terminal.out(`${markdown}\n${archive} holds:\n  ${holds.join("\n  ")}`);
-  if (!isSameBuild) terminal.err("warning: this is not the run's compose project. Restore its files and its variables.");
+  if (!isSameBuild)
+    terminal.err("warning: this is not the run's compose project. Restore its files and its variables.");
   terminal.out("Minos cannot recognise every secret. Read these files before you send them.");
   return { markdown, archive, holds };
 }

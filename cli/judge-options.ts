@@ -98,7 +98,12 @@ export function withJudgeOptions(command: Command): Command {
       ),
     )
     .addOption(
-      numberOption("--configurations <n>", `limit of configurations searched for each key; ${beyondLimit}`, [1], 20_000_000),
+      numberOption(
+        "--configurations <n>",
+        `limit of configurations searched for each key; ${beyondLimit}`,
+        [1],
+        20_000_000,
+      ),
     );
 }
 

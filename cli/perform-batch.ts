@@ -77,7 +77,8 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
   const stopped = await interruptible(terminal, notice, async (signal) => {
     const observer = { signal, ...runEvents(record, events) };
     const reason =
-      (await performWithProgress(session, observer, terminal, events)) ?? (await repeatAlone(session, observer, terminal));
+      (await performWithProgress(session, observer, terminal, events)) ??
+      (await repeatAlone(session, observer, terminal));
     return signal.aborted ? "interrupted" : reason;
   }).finally(() => record.close());
 

@@ -65,7 +65,9 @@ export function announce(plan: Plan, terminal: Terminal): void {
   const { faults } = plan.nemesis;
   // A paced schedule waits for the system to recover after each fault, so the time may not suffice for all of them.
   const atMost = timingOf(plan.nemesis) === "paced" ? "up to " : "";
-  terminal.err(`${subject} ${plan.time_limit_ms / 1000} s, ${atMost}${plural(faults.length, "fault")}, seed ${plan.seed}`);
+  terminal.err(
+    `${subject} ${plan.time_limit_ms / 1000} s, ${atMost}${plural(faults.length, "fault")}, seed ${plan.seed}`,
+  );
 }
 
 /** `rerun` is the command that repeats the run, if that is not `minos run`. */
@@ -135,7 +137,14 @@ export async function runAndPrint(
   const exitCode = exitCodeOf(verdict);
   const tookMs = performance.now() - beganMs;
   const { summary, violations } = verdict;
-  const outcome = { exit_code: exitCode, duration_ms: tookMs, summary, violations, report: end.report, again: end.again };
+  const outcome = {
+    exit_code: exitCode,
+    duration_ms: tookMs,
+    summary,
+    violations,
+    report: end.report,
+    again: end.again,
+  };
   const plainLines = endOfRun(end, createColors(false));
   terminal.results(resultsOfRun(prepared.plan, { ...outcome, not_tested: verdict.notTested ?? [] }, plainLines));
   return exitCode;

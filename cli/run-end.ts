@@ -120,7 +120,9 @@ function inspectCommand({ verdict, directory, isSimulated, source }: EndOfRun): 
 function documentedLines({ violations }: Verdict): readonly string[] {
   const documented = violations[0]?.documented;
   if (documented === undefined) return [];
-  const undocumented = new Set(violations.filter((violation) => violation.documented === undefined).map((violation) => violation.class));
+  const undocumented = new Set(
+    violations.filter((violation) => violation.documented === undefined).map((violation) => violation.class),
+  );
   return [
     ...folded("documented", documented.message),
     labelled("", documented.source),

@@ -250,7 +250,9 @@ function* outcomeFindings({
   const { violations, unknown } = verdict;
   const failedButApplied = violations.filter(({ class: name }) => name === "read of a failed write" || name === "G1a");
   // If a broken connection explains the violation, `connectionFindings` reports it with better advice.
-  for (const violation of failedButApplied.filter((candidate) => candidate.brokenConnection === undefined).slice(0, 1)) {
+  for (const violation of failedButApplied
+    .filter((candidate) => candidate.brokenConnection === undefined)
+    .slice(0, 1)) {
     const involved = [...violation.operations, ...(violation.related ?? [])].map((index) => operations[index]);
     const failed = involved.find((operation) => operation?.outcome === "fail");
     yield wrong(
@@ -263,10 +265,15 @@ function* outcomeFindings({
   // A transaction that ends before its commit is sent has definitely failed, whatever the error.
   // So has a dequeue that ends before its acknowledgement.
   const uncertain = writes
-    .filter((operation) => !isTransaction(operation) && operation.function !== "dequeue" && !saysNotSent.test(operation.error ?? ""))
+    .filter(
+      (operation) =>
+        !isTransaction(operation) && operation.function !== "dequeue" && !saysNotSent.test(operation.error ?? ""),
+    )
     .filter(
       ({ outcome, error, callNs, returnNs }) =>
-        outcome === "fail" && timeoutOrDisconnect.test(error ?? "") && (returnNs ?? callNs) - callNs > (timeoutMs * 1e6) / 10,
+        outcome === "fail" &&
+        timeoutOrDisconnect.test(error ?? "") &&
+        (returnNs ?? callNs) - callNs > (timeoutMs * 1e6) / 10,
     );
   const [first] = uncertain;
   if (first !== undefined && failedButApplied.length === 0)
@@ -301,7 +308,11 @@ function* functionFindings(operations: readonly Operation[], { functions }: Obse
           "another workload can ask for it, or one of your own: docs/library.md#write-a-workload",
         );
 
-  const casStatuses = new Set(answered.filter((operation) => operation.function === "cas").map((operation) => fieldOf(operation.output, "status")));
+  const casStatuses = new Set(
+    answered
+      .filter((operation) => operation.function === "cas")
+      .map((operation) => fieldOf(operation.output, "status")),
+  );
   if (casStatuses.size > 0 && !casStatuses.has("ok"))
     yield wrong("no `cas` ever succeeded", 'answer `{ status: "ok", observed }` when the value was swapped');
   if (casStatuses.size > 0 && !casStatuses.has("mismatch"))
@@ -336,7 +347,11 @@ function* faultFindings({ faults, events, advice }: Observed): Generator<Finding
 
 /** Reports measured times that are too close to the declared limits, since a busy machine would exceed those. */
 function* timingFindings({ system: { timing }, bootMs, faults, events, advice }: Observed): Generator<Finding> {
-  const durationsMs = (kinds: readonly string[], from: "requested" | "healRequested", to: "confirmedOn" | "confirmedOff") =>
+  const durationsMs = (
+    kinds: readonly string[],
+    from: "requested" | "healRequested",
+    to: "confirmedOn" | "confirmedOff",
+  ) =>
     faults.flatMap((fault) => {
       const beganNs = fault[from];
       const endedNs = fault[to];

@@ -125,7 +125,11 @@ export function registerCampaign(command: Command, session: Session): void {
   );
 }
 
-async function performCampaign(fromFile: Campaign | null, options: CampaignOptions, terminal: Terminal): Promise<ExitCode> {
+async function performCampaign(
+  fromFile: Campaign | null,
+  options: CampaignOptions,
+  terminal: Terminal,
+): Promise<ExitCode> {
   // Reject a malformed budget before anything else happens.
   if (options.budget !== undefined) parseDuration(options.budget, "--budget");
   const { resume: folder } = options;
@@ -161,7 +165,10 @@ async function performCampaign(fromFile: Campaign | null, options: CampaignOptio
 
   // This run is prepared only to find the campaign's name. It has no faults, because each cell may choose its own.
   const prepared = await prepareRun(requestFrom({ ...withoutCanary, nemesis: "none" }), settingsFrom(withoutCanary));
-  return performMany(() => beginCampaign(withoutCanary, campaignOfOptions(options, cells, prepared), terminal), terminal);
+  return performMany(
+    () => beginCampaign(withoutCanary, campaignOfOptions(options, cells, prepared), terminal),
+    terminal,
+  );
 }
 
 /** Opens a session and performs it. Until it ends, uncaught errors of modules are ignored. */
@@ -222,7 +229,11 @@ const splitList = (text: string | undefined): readonly string[] =>
 
 const systemNameOf = (options: CampaignOptions): string => sourceOf(givenOptions(requestFrom(options))).name;
 
-async function performSingleRun(options: CampaignOptions, cell: Cell | undefined, terminal: Terminal): Promise<ExitCode> {
+async function performSingleRun(
+  options: CampaignOptions,
+  cell: Cell | undefined,
+  terminal: Terminal,
+): Promise<ExitCode> {
   const { flags, file } = requestFrom(options);
   const prepared = await prepareRun(
     { flags: cell === undefined ? flags : cellOptions(cell, flags), file },

@@ -82,7 +82,12 @@ function printFinding({ kind, message, advice }: Finding, { out, colors }: Termi
   out(`         → ${advice}`);
 }
 
-function conclusionOf(subject: string, findings: readonly Finding[], valid: boolean | "unknown", summary: string): string {
+function conclusionOf(
+  subject: string,
+  findings: readonly Finding[],
+  valid: boolean | "unknown",
+  summary: string,
+): string {
   const count = findings.filter(({ kind }) => kind === "wrong").length;
   if (count > 0)
     return `${count} ${count === 1 ? "thing is" : "things are"} wrong: fix ${subject} first, or verdicts will be unreliable`;

@@ -108,7 +108,10 @@ function documentOf(checked: Checked, asked: Asked): Readonly<Record<string, unk
   if (judged === null) return { file, error };
 
   const { assumed, verdict, advice } = judged;
-  const alternatives = advice.map(({ when, options }) => ({ when, command: checkCommand(file, { ...asked, ...options }) }));
+  const alternatives = advice.map(({ when, options }) => ({
+    when,
+    command: checkCommand(file, { ...asked, ...options }),
+  }));
   const { level, levels, details } = isolationOf(verdict) ?? {};
   return { file, error, level, levels, class: fieldOf(details, "class"), assumed, ...verdict, advice: alternatives };
 }

@@ -59,7 +59,8 @@ async function performDoctor({ system, compose, profile, allow }: DoctorFlags, t
   const findings: Finding[] = [];
   /** Prints and collects some findings, and returns whether all of them work. */
   const show = (found: readonly Finding[]): boolean => {
-    for (const finding of found) terminal.out(`${markOf(finding, terminal)} ${finding.what.padEnd(26)} ${finding.detail}`);
+    for (const finding of found)
+      terminal.out(`${markOf(finding, terminal)} ${finding.what.padEnd(26)} ${finding.detail}`);
     findings.push(...found);
     return found.every(({ works }) => works);
   };
@@ -96,7 +97,11 @@ function markOf({ works, optional }: Finding, { colors }: Terminal): string {
   return optional ? colors.yellow("–") : colors.red("✗");
 }
 
-const findingsOfProbes = (area: string, probed: Readonly<Record<string, ProbeFinding>>, optional: boolean): readonly Finding[] =>
+const findingsOfProbes = (
+  area: string,
+  probed: Readonly<Record<string, ProbeFinding>>,
+  optional: boolean,
+): readonly Finding[] =>
   Object.entries(probed).map(([what, probe]) => ({
     what: `${area}: ${what}`,
     works: probe.works,
@@ -174,6 +179,11 @@ function selfTest(): readonly Finding[] {
   const falsified = verdictOf(1);
   return [
     { what: "correct history", works: correct.valid === true, detail: correct.summary, optional: false },
-    { what: "falsified answer", works: falsified.valid === false, detail: `caught: ${falsified.summary}`, optional: false },
+    {
+      what: "falsified answer",
+      works: falsified.valid === false,
+      detail: `caught: ${falsified.summary}`,
+      optional: false,
+    },
   ];
 }

@@ -123,5 +123,7 @@ function caseLines({ events, history }: Pick<SimulatedRun, "events" | "history">
 
   const entries = [...faults, ...operations].toSorted((one, other) => one.fromNs - other.fromNs);
   if (entries.length > maxLines) return [];
-  return entries.map(({ fromNs, toNs, text }) => `  ${formatSeconds(fromNs)} to ${formatSeconds(toNs)} s  ${visible(text)}`);
+  return entries.map(
+    ({ fromNs, toNs, text }) => `  ${formatSeconds(fromNs)} to ${formatSeconds(toNs)} s  ${visible(text)}`,
+  );
 }

@@ -180,7 +180,10 @@ async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal)
 
   const untilMs = performance.now() + leftMs;
   const workers = flags.parallel ?? availableParallelism();
-  return performBatch({ record, runner: huntRunner(work, hunt), workers, untilMs, after: keepFirstViolation }, terminal);
+  return performBatch(
+    { record, runner: huntRunner(work, hunt), workers, untilMs, after: keepFirstViolation },
+    terminal,
+  );
 }
 
 /** What the options say about each run of a simulated hunt. */

@@ -53,16 +53,18 @@ export function registerJobs(command: Command, session: Session): void {
       "--volume <name>",
       "the shared results folder; kubernetes: an existing claim (default: a new one); swarm: a path or a volume (default: /mnt/minos)",
     )
-    .action(async (engine: EngineName, file: string, args: string[], { deadline, memory, ...resources }: JobsOptions) => {
-      const { assertRunnable, ...work } = await workOf(session, file, args);
-      const job = jobOf({ ...resources, ...work, deadlineMs: deadline, memoryGb: memory, engine, args });
-      await assertRunnable();
+    .action(
+      async (engine: EngineName, file: string, args: string[], { deadline, memory, ...resources }: JobsOptions) => {
+        const { assertRunnable, ...work } = await workOf(session, file, args);
+        const job = jobOf({ ...resources, ...work, deadlineMs: deadline, memoryGb: memory, engine, args });
+        await assertRunnable();
 
-      const text = textFor(engine, job);
-      // `terminal.out` would rewrite the commands in the text for this machine.
-      if (!terminal.json) terminal.output.write(text);
-      terminal.document({ engine, runs: job.runs, shards: job.shards, workers: job.workers, text });
-    });
+        const text = textFor(engine, job);
+        // `terminal.out` would rewrite the commands in the text for this machine.
+        if (!terminal.json) terminal.output.write(text);
+        terminal.document({ engine, runs: job.runs, shards: job.shards, workers: job.workers, text });
+      },
+    );
 }
 
 /** Options that a worker must not get from the user, each with the reason. */

@@ -117,7 +117,8 @@ interface Replay {
 
 /** Applies the options to a replay file and its plan, and loads its system. Throws UsageError. */
 async function withOptions({ path, replay: stored }: StoredRepro, flags: ReplayFlags): Promise<Replay> {
-  if (stored === undefined) throw new UsageError(`${path} is not a replay file`, "minos run --plan repeats a stored run");
+  if (stored === undefined)
+    throw new UsageError(`${path} is not a replay file`, "minos run --plan repeats a stored run");
   const { isEditedInPlace } = sourceOf(stored.plan);
 
   // Code that the file names runs only with --allow-code. A program that the user names here replaces it, and may run.
@@ -132,7 +133,9 @@ async function withOptions({ path, replay: stored }: StoredRepro, flags: ReplayF
   const recorded = { ...unpackPlan(file, resolve(flags.results, "hunt")), seed: flags.seed ?? file.plan.seed };
   const newSettings = optionsFrom({ set: flags.set }).settings;
   const plan =
-    newSettings === undefined ? recorded : { ...recorded, settings: withEarlier(newSettings, recorded.settings ?? undefined) };
+    newSettings === undefined
+      ? recorded
+      : { ...recorded, settings: withEarlier(newSettings, recorded.settings ?? undefined) };
 
   const system = await loadBuild(buildOf(plan), flags.on);
   const problem = system.refuses(plan.nodes, plan.replication);
@@ -162,7 +165,8 @@ function historyHashOf({ directory }: Run, plan: Plan): string {
 async function simulateReplay(replay: Replay, flags: ReplayFlags, terminal: Terminal): Promise<ExitCode> {
   const { path, file, plan, system } = replay;
   const observer = { note: (text: string) => terminal.err(terminal.colors.dim(text)), progress: () => undefined };
-  const runAndStore = (planToRun: Plan) => runReplay(path, { plan: planToRun, system, resultsFolder: flags.results, observer });
+  const runAndStore = (planToRun: Plan) =>
+    runReplay(path, { plan: planToRun, system, resultsFolder: flags.results, observer });
   await assertTerminates(plan);
 
   const first = await runAndStore(plan);

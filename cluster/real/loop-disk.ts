@@ -1,4 +1,7 @@
-// A node's disk that can lose power. `disk-holder.pl` holds it; docs/durability.md explains it.
+// A node's disk that can lose power. docs/durability.md describes it for users.
+//
+// The disk is ext4 on a loop device. A separate program, the disk holder (cluster/scripts/disk-holder.pl), mounts it and
+// does all work on it. This class sends requests to the holder, and puts the steps of a power cut in the right order.
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { setTimeout as elapse } from "node:timers/promises";
@@ -11,12 +14,12 @@ import type { CutResult, PowerCut, ProcessObservation } from "../parts.js";
 const answerWithinMs = 20_000;
 const exitWithinMs = 5_000;
 const exitPollMs = 5;
-/** An engine answers a kill only after the exit, which a hanging disk prevents. */
+/** The longest wait for a kill before the disk is thawed. Docker answers only after the exit, which a frozen disk prevents. */
 const signalWithinMs = 1_000;
 
 export interface LoopDiskOptions {
   readonly node: NodeName;
-  /** The input and output of one disk holder for each file system. They all lose their power together. */
+  /** The input and output of the disk holders, one for each of the node's file systems. All lose their power together. */
   readonly holders: readonly { readonly requests: Writable; readonly answers: Readable }[];
   readonly emit: (event: ClusterEvent) => void;
 }
@@ -29,8 +32,8 @@ export interface DiskUser {
 
 export class LoopDisk {
   readonly #answers: readonly AsyncIterator<string, undefined>[];
-  /** The disk holds files from Minos that may not be durable yet. */
-  #isTouched = true;
+  /** Whether the disk has files that Minos itself has changed, and that may not be durable yet. */
+  #hasUnsyncedChanges = true;
   #isClosed = false;
 
   constructor(private readonly options: LoopDiskOptions) {
@@ -48,55 +51,66 @@ export class LoopDisk {
     await this.#ask("check");
   }
 
+  /** Makes all files durable. */
   async flush(): Promise<void> {
     await this.#ask("flush");
   }
 
+  /** Removes all files. */
   async empty(): Promise<void> {
     await this.#ask("empty");
   }
 
-  /** Notes that Minos changes files. No cut may undo that. */
+  /** Call this when Minos changes files on the disk. They are then synced before the next start, so no cut undoes that. */
   touch(): void {
-    this.#isTouched = true;
+    this.#hasUnsyncedChanges = true;
   }
 
   /** Makes Minos' own files durable. What a killed node has not synced stays at risk. */
   async beforeStart(): Promise<void> {
-    await this.#ask(this.#isTouched ? "flush" : "check");
-    this.#isTouched = false;
+    await this.#ask(this.#hasUnsyncedChanges ? "flush" : "check");
+    this.#hasUnsyncedChanges = false;
   }
 
   /**
    * Kills the node, and then drops what it has not synced.
    * The order matters: an fsync during the shutdown can report success for data that is gone.
    */
-  async cutPower(user: DiskUser, how: PowerCut): Promise<CutResult> {
-    const { hangMs, flush, unsynced = "drop", seed = 0, watchNamesMs = 0 } = how;
+  async cutPower(user: DiskUser, cut: PowerCut): Promise<CutResult> {
+    const { hangMs, flush, unsynced = "drop", seed = 0, watchNamesMs = 0 } = cut;
     if (watchNamesMs > 0 && !flush) await this.#ask("watch-names");
-    // A hang keeps writes inside the process, where the flush of a control cannot save them.
+
+    // During a hang, the node's writes block. A control (`flush`) has none, because its flush could not save such writes.
     if (hangMs > 0 && !flush) await this.#ask("hang");
     await elapse(hangMs + watchNamesMs);
+
+    // Send the kill while the disk still hangs, so that no blocked write gets through. The exit needs the thaw.
     const killed = (async () => user.end("SIGKILL"))();
     await Promise.race([killed, elapse(signalWithinMs, null, { ref: false })]).catch(() => undefined);
     await this.#ask("thaw");
     await killed;
+
     const giveUpMs = performance.now() + exitWithinMs;
     while ((await user.observe()).state !== "exited") {
       if (performance.now() > giveUpMs)
         throw new ClusterError(`${this.options.node} did not end, so its disk kept its power`);
       await elapse(exitPollMs);
     }
+
     this.touch();
     const answers = await this.#ask(`cut ${flush ? "flush" : unsynced} ${seed}`);
     const results = answers.map((text) => JSON.parse(text) as CutResult);
 
-    // One file system that did the opposite spoils the cut.
+    // The marker is an unsynced file: a cut must lose it, and a control must keep it. If any one file system has done
+    // the opposite, that counts for the whole cut.
     const spoiled = results.find(({ marker }) => marker === (flush ? "lost" : "kept"));
     return { marker: spoiled?.marker ?? (flush ? "kept" : "lost"), files: results.flatMap(({ files }) => files) };
   }
 
-  /** Takes from a file what is not on the disk, and returns that span. `inode` is "DEVICE INODE". No call may change it meanwhile. */
+  /**
+   * Drops the unsynced data of one file, and returns the range that has changed, if any. `inode` is "DEVICE INODE".
+   * Nothing may write to the file meanwhile.
+   */
   async loseUnsynced(inode: string): Promise<{ readonly offset: number; readonly bytes: number } | undefined> {
     const [offset, bytes] = (await this.#ask(`lose ${inode}`)).join("").split(" ").map(Number);
     return offset === undefined || bytes === undefined ? undefined : { offset, bytes };
@@ -111,23 +125,27 @@ export class LoopDisk {
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const { requests } of this.options.holders) requests.end();
-    await this.#answer();
+    await this.#nextAnswers();
   }
 
+  /** Sends a request to all holders, and returns their results. If one fails, this ends the run and throws. */
   async #ask(request: DiskHolderRequest): Promise<readonly string[]> {
     const { node, holders, emit } = this.options;
     if (this.#isClosed) throw new ClusterError(`the disk of ${node} is gone`);
+
     for (const { requests } of holders) requests.write(`${request}\n`);
-    const answers = await this.#answer();
-    const answer = answers.find((one) => !one.startsWith("ok "));
-    if (answer === undefined) return answers.map((one) => one.slice("ok ".length));
-    const detail = `the disk of ${node} failed at "${request}": ${answer.replace(/^error /, "")}`;
+    const answers = await this.#nextAnswers();
+
+    const failure = answers.find((line) => !line.startsWith("ok "));
+    if (failure === undefined) return answers.map((line) => line.slice("ok ".length));
+
+    const detail = `the disk of ${node} failed at "${request}": ${failure.replace(/^error /, "")}`;
     // A node on a broken disk says nothing about the system.
     emit({ type: "error", detail, endsRun: true });
     throw new ClusterError(detail, "docs/durability.md#power-cuts says what power cuts need");
   }
 
-  #answer(): Promise<readonly string[]> {
+  #nextAnswers(): Promise<readonly string[]> {
     return Promise.race([
       Promise.all(this.#answers.map(async (lines) => (await lines.next()).value ?? "its disk holder has ended")),
       elapse(answerWithinMs, [`no answer within ${answerWithinMs} ms`], { ref: false }),
