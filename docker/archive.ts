@@ -1,4 +1,4 @@
-// Tar archives, in which the engine exchanges images and the files of containers.
+// Packs and unpacks tar archives, the format in which the Docker engine exchanges images and the files of containers.
 import { createHash } from "node:crypto";
 import { mkdir, readFile, readdir, stat, writeFile } from "node:fs/promises";
 import { dirname, join, posix, sep } from "node:path";
@@ -9,16 +9,16 @@ import { extract, pack, type Pack } from "tar-stream";
 import { ClusterError } from "../cluster/index.js";
 
 export interface ArchiveEntry {
-  /** Relative, with "/". */
+  /** A relative path, with "/" between its parts. */
   readonly path: string;
-  /** Null: a directory. */
+  /** The content of a file, or null for a directory. */
   readonly content: Buffer | null;
   readonly mode: number;
   readonly uid?: number;
   readonly gid?: number;
 }
 
-/** Limits, because a program is read into memory whole. */
+/** The files of a program and of a node's disk are read into memory whole, so their size is limited. */
 const maxProgramBytes = 512 * 1024 * 1024;
 const maxProgramFiles = 20_000;
 const maxCollectedBytes = 1024 * 1024 * 1024;
@@ -26,13 +26,17 @@ const maxCollectedBytes = 1024 * 1024 * 1024;
 /** Packs entries with time 0, so that equal entries give equal archives. */
 export async function packArchive(entries: readonly ArchiveEntry[]): Promise<Buffer> {
   const archive = pack();
-  const whole = buffer(archive);
+  const packed = buffer(archive);
   addEntries(archive, entries);
   archive.finalize();
-  return whole;
+  return packed;
 }
 
-/** No request removes a file. But the engine clears the way for an entry, before it fails at this link to itself. */
+/**
+ * Packs an archive that removes a file from a container, which the engine's API cannot do directly.
+ * The only entry is a hard link to itself. The engine deletes the file to make room for the link, and then fails to
+ * create the link. So the request fails, and the file is gone.
+ */
 export function packRemoval(path: string): Promise<Buffer> {
   const archive = pack();
   archive.entry({ name: path, type: "link", linkname: path });
@@ -52,6 +56,7 @@ export function addEntries(archive: Pack, entries: readonly ArchiveEntry[]): voi
 export async function readTree(directory: string, prefix: string): Promise<readonly ArchiveEntry[]> {
   const entries: ArchiveEntry[] = [];
   let bytes = 0;
+
   const visit = async (relative: string): Promise<void> => {
     const names = await readdir(join(directory, relative));
     for (const name of names.sort()) {
@@ -63,6 +68,7 @@ export async function readTree(directory: string, prefix: string): Promise<reado
         throw new ClusterError(
           `the program in ${directory} is larger than ${maxProgramBytes / 1024 / 1024} MB or ${maxProgramFiles} files`,
         );
+
       if (stats.isDirectory()) {
         entries.push({ path: inArchive, content: null, mode: 0o755 });
         await visit(path);
@@ -71,14 +77,15 @@ export async function readTree(directory: string, prefix: string): Promise<reado
       }
     }
   };
+
   await visit("");
   return entries;
 }
 
-/** A file of this machine keeps its execute bits, and becomes readable for the node's user. */
+/** Returns a mode with which every user may read a file, and may run it if anybody may. */
 export const publicMode = (mode: number): number => ((mode & 0o111) === 0 ? 0o644 : 0o755);
 
-/** Equal for equal paths, modes and contents. */
+/** Returns a hash of the salt, and of the paths, modes and contents of the entries. */
 export function hashEntries(entries: readonly ArchiveEntry[], salt: string): string {
   const hash = createHash("sha256").update(salt);
   for (const { path, content, mode } of entries) {
@@ -98,8 +105,9 @@ async function* filesIn(archive: Readable): AsyncGenerator<FileEntry> {
   let bytes = 0;
   const reader = extract();
   const piped = pipeline(archive, reader);
-  // The reader fails with the same error.
+  // The loop below gets the same error from the reader, so this promise need not report it.
   piped.catch(() => undefined);
+
   for await (const entry of reader) {
     const { name, type, size, mode, uid, gid } = entry.header;
     if (type === "file") {
@@ -108,6 +116,7 @@ async function* filesIn(archive: Readable): AsyncGenerator<FileEntry> {
       yield { path: posix.normalize(name), content: await buffer(entry), mode, uid, gid };
     } else entry.resume();
   }
+
   await piped;
 }
 

@@ -1,8 +1,11 @@
-// The backend `docker`. It loads its cluster, and with it the Docker client, only when a run needs it.
+// The backend `docker`. The code of its cluster, and with it the Docker client, is loaded only when a run needs it.
 import { assertUnix, type Backend } from "../cluster/index.js";
 
 export interface DockerOptions {
-  /** The path of a `toxiproxy-server` for the proxy's image, or `PATH` to search for it. */
+  /**
+   * The path of a `toxiproxy-server` from which to build the proxy's image, or the word `PATH` to search for one.
+   * By default, Minos tries the official image, this machine's program, and its built-in proxy.
+   */
   readonly toxiproxy?: string | null;
   /** An image with `node` on its PATH, for systems in JavaScript. Default: this machine's Node.js. */
   readonly baseImage?: string | null;
@@ -11,6 +14,13 @@ export interface DockerOptions {
 /**
  * Runs each node in a container, on a network that it shares only with the proxy. It needs a local
  * Docker engine, but no registry (docs/backends.md).
+ *
+ * @example
+ * ```ts
+ * import { docker, run, store, workloads } from "minos-suite";
+ *
+ * const { verdict } = await run({ system: await store(), on: docker(), workload: workloads.register });
+ * ```
  */
 export function docker({ toxiproxy = null, baseImage = null }: DockerOptions = {}): Backend {
   const chosen = { toxiproxy, baseImage };

@@ -1,13 +1,13 @@
-# Which Go builds Toxiproxy: the newest on the machine, not the first on PATH. Sourced by prepare.sh and by its test.
-# Defines functions only.
+# Chooses the Go that builds Toxiproxy: the newest one on the machine, which need not be the first on PATH.
+# This file only defines functions. prepare.sh and a test source it.
 
-# Version of one go binary, e.g. "1.26.8"; nothing when it does not run. GOTOOLCHAIN=local: the version of this very binary,
-# not of one it would fetch.
+# Prints the version of one go binary, such as "1.26.8", or nothing if it does not run. GOTOOLCHAIN=local makes the
+# binary report its own version, and not that of a toolchain that it would download.
 go_version_of() {
   GOTOOLCHAIN=local "$1" version 2>/dev/null | sed -n 's/^go version go\([0-9][0-9.]*\).*$/\1/p' | head -n 1
 }
 
-# Every go binary found, one a line. GO_SEARCH replaces the default places (for the test).
+# Prints the path of every go binary, one on each line. A test sets GO_SEARCH to replace the usual places outside PATH.
 go_candidates() {
   local IFS=':' directory
   for directory in $PATH; do
@@ -35,12 +35,12 @@ newest_go() {
   done | sort -s -t ' ' -k 1,1V | tail -n 1 | grep .
 }
 
-# version_at_least 1.26.8 1.23
+# Succeeds if the first version is at least the second, as in `version_at_least 1.26.8 1.23`.
 version_at_least() {
   [ "$(printf '%s\n%s\n' "$2" "$1" | sort -V | head -n 1)" = "$2" ]
 }
 
-# Prints the path of the newest Go of at least the given version. Else says on standard error what was found, and fails.
+# Prints the path of the newest Go, if that has at least the given version. Otherwise explains on stderr, and fails.
 choose_go() {
   local wanted=$1 found version path
   if ! found=$(newest_go); then

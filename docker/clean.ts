@@ -1,5 +1,7 @@
-// Removes what interrupted runs left in the engine. It touches only objects with our labels and a
-// dead owner, and none of another user.
+// Removes what interrupted runs have left in the Docker engine, for `minos clean`.
+//
+// Each container, network, volume and image of Minos has labels that name its "owner", the process that created it
+// (labels.ts). An object is removed only if its owner is known to be dead, and never if it belongs to another user.
 import type Docker from "dockerode";
 import { mayLive, reasonToKeepRun, type CleanReport, type Owner } from "../cluster/index.js";
 import { ask, connectEngine, EngineError, messageOf, readEngine } from "./engine.js";
@@ -7,17 +9,23 @@ import { repository } from "./images.js";
 import { isForeign, label, ownerOf, runOf, type Labels } from "./labels.js";
 import { listAll, removeCluster } from "./remove.js";
 
-interface Found {
+interface FoundCluster {
   readonly cluster: string;
   readonly run: string;
+  /** Null if the labels of any of the cluster's objects name no owner. */
   readonly owner: Owner | null;
+  /** Whether the cluster belongs to another user. */
   readonly foreign: boolean;
 }
 
-/** `ended`: see `reasonToKeepRun`. Rejects with ClusterError when no engine answers. */
+/**
+ * Removes the clusters and images of dead owners. `ended` has the ids of runs that the user declares to be over (see
+ * `reasonToKeepRun`). Rejects with ClusterError when no engine answers.
+ */
 export async function cleanDocker(engine?: Docker, ended: readonly string[] = []): Promise<CleanReport> {
   const docker = engine ?? connectEngine();
   await readEngine(docker);
+
   const removed: string[] = [];
   const kept: string[] = [];
   const failed: string[] = [];
@@ -31,8 +39,9 @@ export async function cleanDocker(engine?: Docker, ended: readonly string[] = []
     }
     const leftBehind = await removeCluster(docker, cluster);
     if (leftBehind.length === 0) removed.push(`run ${run}: containers, networks and volumes`);
-    else failed.push(...leftBehind.map((what) => `run ${run}: ${what}`));
+    else failed.push(...leftBehind.map((object) => `run ${run}: ${object}`));
   }
+
   // Users share images, and a run needs some of them only for a later fault.
   if (clusters.some(({ foreign, owner }) => foreign && owner !== null && mayLive(owner)))
     kept.push("all images: another user's run may need them");
@@ -45,26 +54,27 @@ export async function abandonedRuns(docker = connectEngine()): Promise<readonly 
   return (await findClusters(docker)).filter((found) => reasonToKeep(found) === null).map(({ run }) => run);
 }
 
-function reasonToKeep({ run, owner, foreign }: Found, ended: readonly string[] = []): string | null {
+function reasonToKeep({ run, owner, foreign }: FoundCluster, ended: readonly string[] = []): string | null {
   if (foreign) return "it belongs to another user";
   if (owner === null) return "its labels name no owner";
   return reasonToKeepRun(run, owner, ended);
 }
 
-async function findClusters(docker: Docker): Promise<readonly Found[]> {
-  const things = (await listAll(docker, label.cluster)).flat();
-  const labels: readonly (Labels | undefined)[] = things.map((thing) => thing.Labels);
-  const found = new Map<string, Found>();
-  for (const of of labels) {
-    const cluster = of?.[label.cluster];
+async function findClusters(docker: Docker): Promise<readonly FoundCluster[]> {
+  const objects = (await listAll(docker, label.cluster)).flat();
+  const labels: readonly (Labels | undefined)[] = objects.map((object) => object.Labels);
+
+  const found = new Map<string, FoundCluster>();
+  for (const objectLabels of labels) {
+    const cluster = objectLabels?.[label.cluster];
     if (cluster === undefined) continue;
-    const owner = ownerOf(of);
-    // One thing without a readable owner protects the whole cluster.
+    const owner = ownerOf(objectLabels);
+    // One object without a readable owner protects the whole cluster.
     const before = found.get(cluster);
     found.set(cluster, {
       cluster,
-      run: runOf(of),
-      foreign: isForeign(of),
+      run: runOf(objectLabels),
+      foreign: isForeign(objectLabels),
       owner: before === undefined ? owner : before.owner && owner,
     });
   }
@@ -79,20 +89,22 @@ async function removeImages(docker: Docker, removed: string[], failed: string[])
     const owner = ownerOf(image.Labels);
     return owner !== null && !mayLive(owner) && !isForeign(image.Labels);
   });
-  // Newer images build on older ones.
+
+  // Newer images build on older ones, so they must go first.
   for (const image of dead.sort((a, b) => b.Created - a.Created || (b.ParentId === a.Id ? -1 : 1))) {
     // Some engines list an untagged image as `<none>:<none>`, others without a name.
     const names = (image.RepoTags ?? []).filter((name) => name !== "<none>:<none>");
-    // A user's tag of such an image has its labels too, and so has an image that builds on it.
-    for (const name of names.length > 0 ? names.filter((one) => one.startsWith(`${repository}/`)) : [image.Id]) {
+    // A tag that the user gave to such an image has its labels too, so only the tags of Minos are removed.
+    const references = names.length > 0 ? names.filter((tag) => tag.startsWith(`${repository}/`)) : [image.Id];
+    for (const name of references) {
       try {
         await ask(`remove the image ${name}`, (abortSignal) =>
           docker.getImage(name).remove({ abortSignal } as Docker.ImageRemoveOptions),
         );
         removed.push(`image ${name}`);
       } catch (error) {
-        const inUse = error instanceof EngineError && (error.status === 409 || error.status === 404);
-        if (!inUse) failed.push(`image ${name}: ${messageOf(error)}`);
+        const isInUseOrGone = error instanceof EngineError && (error.status === 409 || error.status === 404);
+        if (!isInUseOrGone) failed.push(`image ${name}: ${messageOf(error)}`);
       }
     }
   }

@@ -1,4 +1,8 @@
-// The Docker cluster: one container per node, each in a network that only Toxiproxy shares.
+// The cluster of the backend `docker`: one container for each node, and one for Toxiproxy.
+//
+// Each node is alone with Toxiproxy in an internal network, so no byte can reach another node without passing a proxy.
+// README.md has a picture. The boot creates the networks, then the images and containers, then the proxies, and only
+// then starts the nodes. Faults that need special disks or packet rules get a helper container.
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type Docker from "dockerode";
@@ -44,11 +48,11 @@ import { probeWrites } from "./slow-disk.js";
 import { volumeOf } from "./volumes.js";
 
 const enginePollMs = 25;
-/** A stopping engine signals all its containers within this time. */
+/** An engine that shuts down signals all its containers within this time. */
 const engineStopMs = 1_000;
 
-/** The containers that a run cannot continue without, by role. */
-const helpers: ReadonlyMap<string | null, string> = new Map([
+/** The containers without which a run cannot continue, by their role, with the names that messages use. */
+const helperNames: ReadonlyMap<string | null, string> = new Map([
   ["toxiproxy", "Toxiproxy"],
   ["sampler", "the container that counts Toxiproxy's bytes"],
   ["packets", "the container that drops packets"],
@@ -67,10 +71,10 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   #proxy: ProxyContainer | null = null;
   #disks: LimitedDisks | null = null;
   #packets: PacketRules | null = null;
-  /** Set if the nodes' image cannot make a connection attempt. */
-  #attemptsFromProxy = false;
-  /** Set when Toxiproxy is signalled, which Minos does only at teardown. */
-  #engineStops = false;
+  /** Set if a node's image lacks Node.js. A test connection then starts beside Toxiproxy, and not inside the node. */
+  #dialsFromProxy = false;
+  /** Minos signals Toxiproxy only at the teardown, so an earlier signal means that the engine is shutting down. */
+  #hasProxyGotSignal = false;
 
   constructor(private readonly options: DockerClusterOptions) {
     super(options, unsupportedReasonsOf(options));
@@ -86,14 +90,16 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     const run: RunInEngine = { docker, engine, identity };
     this.#docker = docker;
     const images = new Images(docker, engine, imageLabelsOf(identity), baseImage, signal);
+
     const events = new EngineEvents(
       docker,
       identity.cluster,
-      (event) => void this.#take(event),
+      (event) => void this.#handleEvent(event),
       // Without the event stream, the crash of a node would go unnoticed.
       (detail) => this.emit({ type: "error", detail, endsRun: true }),
     );
     this.#events = events;
+
     const findProxyImage = () => (usesBuiltinProxy(this.options) ? images.builtinProxy() : images.toxiproxy(toxiproxy));
     const [layout, foundImage] = await allOrFirstError([
       createNetworks(docker, identity, this.nodes, signal),
@@ -105,18 +111,20 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       toolsImage: () => images.hostBase(),
       layout,
       directory: resolve(this.options.directory),
-      trouble: (detail) => this.emit({ type: "error", detail }),
+      onLogError: (detail) => this.emit({ type: "error", detail }),
     });
     this.#proxy = proxy;
+
     if (prepare.includes("disk-full")) {
       this.#disks = await createLimitedDisks(run, this.nodes, images);
     } else if (prepare.includes("power-cut")) {
       const disks = await createLoopDisks(run, this.nodes, images, (event) => this.emit(event));
       for (const [node, disk] of disks) this.loopDisks.set(node, disk);
     }
+
     const startProxy = async () => {
-      const image = await unlessImageGone(async (anew) => {
-        const found = anew ? await findProxyImage() : foundImage;
+      const image = await unlessImageGone(async (isRetry) => {
+        const found = isRetry ? await findProxyImage() : foundImage;
         await proxy.create(found);
         return found;
       });
@@ -125,11 +133,13 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     };
     const [nodeImages, proxyImage] = await allOrFirstError([this.#createNodes(run, images, layout), startProxy()]);
     signal.throwIfAborted();
+
     this.proxies = await this.#createMesh(layout, proxy, proxyImage);
     if (prepare.includes("packet-loss")) {
       this.#packets = new PacketRules({ ...run, layout, images, proxy: proxy.container() });
       await this.#packets.start();
     }
+
     await allOrFirstError([...this.realNodes.values()].map((container) => container.start()));
     const choices = new Set(nodeImages.flatMap(({ choice }) => choice ?? []));
     return {
@@ -141,41 +151,45 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       base_image: baseImage ?? `this machine's Node.js ${process.version}`,
       node_limits: describeLimits(this.#limits, engine),
       addresses: `${layout.front.subnet} and ${this.nodes.length} internal networks after it`,
-      link_attempts: this.#attemptsFromProxy
+      link_attempts: this.#dialsFromProxy
         ? "made in Toxiproxy's network namespace, as the nodes' image has no Node.js"
         : "made in the dialling node's network namespace",
     };
   }
 
+  /** Builds the nodes' images, and creates their containers without starting them. */
   async #createNodes(run: RunInEngine, images: Images, layout: ClusterLayout): Promise<readonly NodeImage[]> {
     const { stopSignal } = this.options.system;
     const { engine } = run;
     const limits = { ...this.#limits, cpus: Math.min(this.#limits.cpus, engine.cpus) };
+
     const built = new Map<string, Promise<NodeImage>>();
-    const imageOf = ({ program }: Launch, anew: boolean): Promise<NodeImage> => {
+    const imageOf = ({ program }: Launch, isRetry: boolean): Promise<NodeImage> => {
       const key = JSON.stringify(program);
-      const image = (anew ? undefined : built.get(key)) ?? chooseImage(images, program, this.options.prepare ?? []);
+      const image = (isRetry ? undefined : built.get(key)) ?? chooseImage(images, program, this.options.prepare ?? []);
       built.set(key, image);
       return image;
     };
+
     const addresses = addressesOf(layout, this.options.system);
     const launchOf = (node: NodeName, step?: UpgradeStep) =>
       withFilesOfCompanions(this.launchOf(node, addresses, dataDirectory, step));
     return allOrFirstError(
       this.nodes.map(async (node) => {
-        const chosen = await imageOf(launchOf(node), false);
-        // A build or a pull must not delay an upgrade under load.
-        const later = await allOrFirstError(this.versions.steps.map((step) => imageOf(launchOf(node, step), false)));
-        if ([chosen, ...later].some(({ program }) => program.kind === "image")) this.#attemptsFromProxy = true;
+        const firstImage = await imageOf(launchOf(node), false);
+        // The images of upgrades are fetched now, because a build or a pull must not delay an upgrade under load.
+        const upgradeImages = await allOrFirstError(this.versions.steps.map((step) => imageOf(launchOf(node, step), false)));
+        if ([firstImage, ...upgradeImages].some(({ program }) => program.kind === "image")) this.#dialsFromProxy = true;
+
         const volume = this.#disks === null ? (this.loopDisks.get(node) ?? null) : "limited";
         const disk = volume === null ? null : volumeOf(run.identity, node);
         const { log: follower, assertions } = this.watchOf(node);
         const plan = { ...run, node, stopSignal, layout, limits, disk, assertionsFile: assertions.path };
         const container = new NodeContainer({
           ...plan,
-          async blueprint(anew) {
+          async blueprint(isRetry) {
             const described = launchOf(node);
-            const { reference, program } = await imageOf(described, anew);
+            const { reference, program } = await imageOf(described, isRetry);
             const launch = { ...described, program };
             return { launch, container: containerOptions({ ...plan, launch }, reference) };
           },
@@ -188,7 +202,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
         });
         this.realNodes.set(node, container);
         await container.create();
-        return chosen;
+        return firstImage;
       }),
     );
   }
@@ -202,11 +216,12 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       const { clientPort, adminPort } = nodeLayout(layout, role.node);
       return { host: layout.front.proxyAddress, port: role.kind === "client" ? clientPort : adminPort };
     };
+
     return LinkMesh.create<NodeName>({
       api: proxy.api,
       nodes: layout.nodes.map(({ name, nodeAddress: host }) => {
-        const at = (port: number): Address => ({ ...addresses.listen(name, port), host });
-        return { name, peerPorts: peerPortsOf(ports).map(at), client: at(ports.client), admin: at(ports.admin) };
+        const addressAt = (port: number): Address => ({ ...addresses.listen(name, port), host });
+        return { name, peerPorts: peerPortsOf(ports).map(addressAt), client: addressAt(ports.client), admin: addressAt(ports.admin) };
       }),
       counters: image.kind === "builtin" ? builtinCounters(proxy.api) : kernelCounters(() => tools.ss()),
       listen,
@@ -217,7 +232,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
 
   /** Dials from inside the node if possible, because a fault may affect its path to Toxiproxy. */
   async #attempt(layout: ClusterLayout, link: DirectedLink, listen: Address): Promise<"accepted" | "refused"> {
-    if (!this.#attemptsFromProxy) {
+    if (!this.#dialsFromProxy) {
       const { host, port } = linkTarget(layout, link.to);
       const answer = await this.member(link.from).dial(host, port);
       if (answer !== null) return answer;
@@ -255,7 +270,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
 
   readonly resources: Resources = {
     limitCpu: (node, cores) => this.member(node).limits.limitCpu(cores),
-    limitMemory: (node, how) => this.member(node).limitMemory(how),
+    limitMemory: (node, limit) => this.member(node).limitMemory(limit),
     slowDisk: async (node, bytesPerS) => {
       this.assertCapable("disk-slow");
       await this.member(node).limits.slowDisk(bytesPerS);
@@ -268,7 +283,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       await made(this.#disks, "disks of a limited size")(full ? "fill" : "empty", node);
       if (full || this.damaged.get(node) !== "full") return;
       this.damaged.delete(node);
-      // The life that has met the error may end later.
+      // The process that has met the full disk may exit later, and that is still no crash.
       this.exits.expectExit(node, { ...exitOnDamage("full"), until: this.exits.untilRestart(node) });
     },
     observeDisk: (node) => made(this.#disks, "disks of a limited size")("measure", node),
@@ -285,21 +300,23 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   protected async remove(wasRunning: boolean): Promise<readonly string[]> {
     for (const container of this.realNodes.values()) container.expectEnd();
     this.#events?.close();
+
     let leftBehind: readonly string[] = [];
     if (this.#docker !== null) {
       const closed = this.proxies?.close();
       leftBehind = await removeCluster(this.#docker, this.#identity.cluster, async () => {
-        if (wasRunning) await this.#collect();
+        if (wasRunning) await this.#collectFiles();
         await this.closeLoopDisks();
       });
       await closed;
     }
+
     this.#proxy?.close();
     for (const container of this.realNodes.values()) container.close();
     return leftBehind;
   }
 
-  async #collect(): Promise<void> {
+  async #collectFiles(): Promise<void> {
     const { filesToCollect } = this.options.system;
     await Promise.all(
       [...this.realNodes.values()].map(async (container) => {
@@ -313,27 +330,29 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     );
   }
 
-  async #take(event: ContainerEvent): Promise<void> {
+  async #handleEvent(event: ContainerEvent): Promise<void> {
     if (this.stage === "torn-down") return;
     if (event.role === "toxiproxy" && endsContainer(event)) {
-      this.#engineStops = true;
+      this.#hasProxyGotSignal = true;
       const detail = "Toxiproxy got a stop signal: the engine is probably shutting down";
       this.emit({ type: "error", detail, endsRun: true });
     }
-    const helper = event.action === "die" ? helpers.get(event.role) : undefined;
+
+    const helper = event.action === "die" ? helperNames.get(event.role) : undefined;
     if (helper !== undefined) {
       const tail = event.role === "toxiproxy" ? ((await this.#proxy?.logTail()) ?? []) : [];
       const detail = [`${helper} ended with code ${event.exitCode}`, ...tail.slice(-5)].join("\n");
       this.emit({ type: "proxy-died", detail });
     }
+
     for (const container of this.realNodes.values()) if (container.node === event.node) await container.take(event);
   }
 
-  /** Waits briefly for Toxiproxy's signal, because a node may exit before that arrives. */
+  /** Whether the engine is shutting down. Waits briefly, because a node may exit before Toxiproxy gets its signal. */
   async #isEngineStopping(): Promise<boolean> {
     const giveUpMs = performance.now() + engineStopMs;
-    while (!this.#engineStops && performance.now() < giveUpMs)
+    while (!this.#hasProxyGotSignal && performance.now() < giveUpMs)
       await new Promise((resolve) => setTimeout(resolve, enginePollMs));
-    return this.#engineStops;
+    return this.#hasProxyGotSignal;
   }
 }

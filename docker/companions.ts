@@ -1,4 +1,5 @@
-// Puts all programs of a node into one container.
+// Puts all programs of a node into one container. A node may have "companions": further programs that start and end
+// together with its main program. They must all come from one image, or all from this machine.
 import { join } from "node:path";
 import {
   ClusterError,
@@ -9,27 +10,31 @@ import {
   type Program,
 } from "../cluster/index.js";
 
-type Started = Pick<Launch, "program" | "args">;
+type ProgramWithArgs = Pick<Launch, "program" | "args">;
 
 /** Makes the main program need the files of its companions, so that its image holds them too. */
 export function withFilesOfCompanions(launch: Launch): Launch {
   const { program, companions = [] } = launch;
   if (companions.length === 0) return launch;
+
   const isOneImage =
     program.kind === "image" &&
-    companions.every((one) => one.program.kind === "image" && one.program.reference === program.reference);
+    companions.every((companion) => companion.program.kind === "image" && companion.program.reference === program.reference);
   if (isOneImage && program.otherwise === undefined) return launch;
-  const main = onHost(launch);
-  const needs = [main, ...companions.map(onHost)].flatMap((one) => [one.program.path, ...(one.program.needs ?? [])]);
-  const whole = { ...main.program, needs };
-  return { ...launch, args: main.args, program: isOneImage ? { ...program, otherwise: whole } : whole };
+
+  // Either the programs come from this machine, or the image has a fallback (`otherwise`) that does.
+  const main = asHostExecutable(launch);
+  const needs = [main, ...companions.map(asHostExecutable)].flatMap((part) => [part.program.path, ...(part.program.needs ?? [])]);
+  const withAllFiles = { ...main.program, needs };
+  return { ...launch, args: main.args, program: isOneImage ? { ...program, otherwise: withAllFiles } : withAllFiles };
 }
 
-/** The command of a container. `launch.program` is the program that was chosen with the image. */
+/** Returns the command that starts all programs of a node. `launch.program` must be the one chosen with the image. */
 export function containerCommand(launch: Launch): readonly string[] {
-  const argsOf = ({ program, args }: Started): readonly string[] => [...commandOf(program), ...args];
+  const argsOf = ({ program, args }: ProgramWithArgs): readonly string[] => [...commandOf(program), ...args];
   const { program, companions = [] } = launch;
-  return withCompanions(argsOf(launch), (program.kind === "image" ? companions : companions.map(onHost)).map(argsOf));
+  const companionsToRun = program.kind === "image" ? companions : companions.map(asHostExecutable);
+  return withCompanions(argsOf(launch), companionsToRun.map(argsOf));
 }
 
 export function commandOf(program: Program): readonly string[] {
@@ -37,9 +42,10 @@ export function commandOf(program: Program): readonly string[] {
   return program.kind === "image" ? program.command : [program.path];
 }
 
-function onHost(started: Started): Started & { readonly program: Executable } {
-  const program = withoutImage(started.program);
-  if (program.kind === "executable") return { program, args: started.args };
+/** Expresses a program as an executable of this machine. Throws ClusterError if the program exists only as an image. */
+function asHostExecutable(part: ProgramWithArgs): ProgramWithArgs & { readonly program: Executable } {
+  const program = withoutImage(part.program);
+  if (program.kind === "executable") return { program, args: part.args };
   if (program.kind === "image")
     throw new ClusterError(
       `the image ${program.reference} cannot share a container with the other programs of its node`,
@@ -47,6 +53,6 @@ function onHost(started: Started): Started & { readonly program: Executable } {
     );
   return {
     program: { kind: "executable", path: process.execPath, needs: [program.directory] },
-    args: [join(program.directory, program.entry), ...started.args],
+    args: [join(program.directory, program.entry), ...part.args],
   };
 }

@@ -1,4 +1,9 @@
-// The processes of a node in a container: their start, signals, exit and log, as the engine shows them.
+// A node that runs in a container: its start, signals, pauses and exits, as the Docker engine shows them. The backend
+// `docker` (node-container.ts) and compose files (compose/service-node.ts) both extend this class.
+//
+// The hard part is to tell a crash from an exit that Minos has caused. So each request to end the node is recorded
+// before it is sent. When the engine reports the exit, it counts as expected only if it fits that request. For example,
+// a node that exits with code 1 just before Minos' SIGKILL arrives has crashed.
 import { constants } from "node:os";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
@@ -20,6 +25,7 @@ import { cpuTimeOf, diskPathsOf, isFrozen, processesOf, readCgroups, throttledTi
 import { continueProcesses, stopProcesses } from "./signals.js";
 
 export interface ContainerNodeOptions extends Omit<NodeLimitsOptions, "container"> {
+  /** Watches the node's log for panics. */
   readonly follower: LogFollower;
   readonly interceptor?: NodeInterceptor | undefined;
   /** The folder in the container whose disk a fault may fill. */
@@ -31,14 +37,31 @@ export interface ContainerNodeOptions extends Omit<NodeLimitsOptions, "container
 
 /** The state of a container from one start to its exit. */
 class Incarnation {
-  /** The signal that this cluster sent, or `out-of-memory`. A matching exit is not a crash. */
+  /** The signal that Minos has sent, or `out-of-memory`, or null. An exit that fits this is not a crash. */
   asked: string | null = null;
+  /** Whether the engine has reported that the kernel killed a process for lack of memory. */
   outOfMemory = false;
-  /** The engine sent an ending signal, for Minos or another client. */
+  /** Whether the engine has sent a signal that ends the container, for Minos or for anybody else. */
   signalled = false;
   markReported = (): void => undefined;
   /** Resolves when the exit event has been emitted. */
-  readonly reported = new Promise<void>((resolve) => (this.markReported = resolve));
+  readonly reported = new Promise<void>((resolve) => {
+    this.markReported = resolve;
+  });
+
+  /** Whether an exit with this signal is the one that Minos has asked for. */
+  isRequestedExit(signal: string | null, outOfMemory: boolean): boolean {
+    if (this.asked === "out-of-memory") return outOfMemory;
+    if (this.asked === "SIGKILL") return signal === "SIGKILL";
+    // A program may end in any way after its stop signal.
+    return this.asked !== null;
+  }
+
+  /** Names the cause of an exit if that lies outside the node's program, and is not a signal from Minos. */
+  outsideCause(outOfMemory: boolean, hadRequest: boolean): "out-of-memory" | "signal" | undefined {
+    if (outOfMemory) return "out-of-memory";
+    return this.signalled && !hadRequest ? "signal" : undefined;
+  }
 }
 
 /** An exit event takes about 50 ms. After this time the event stream must be lost. */
@@ -56,16 +79,16 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   #closed = false;
   /** The control groups since the last start; null if the host cannot see them. */
   #cgroups: Cgroups | null = null;
-  /** The processes got SIGSTOP and no SIGCONT yet. */
-  #held = false;
+  /** Whether `suspendNow` has sent SIGSTOP, and no SIGCONT has followed yet. */
+  #isSuspended = false;
   #diskPaths: readonly string[] = [];
 
   constructor(readonly options: Options) {
     this.node = options.node;
     this.limits = new NodeLimits({ ...options, container: () => this.container() });
     const { node, emit, follower } = options;
-    const trouble = (detail: string): void => emit({ type: "error", detail: `${node}: ${detail}` });
-    this.log = new ContainerLog(follower.path, trouble, follower);
+    const onLogError = (detail: string): void => emit({ type: "error", detail: `${node}: ${detail}` });
+    this.log = new ContainerLog(follower.path, onLogError, follower);
   }
 
   /** Prepares the stopped container for its next start. It may replace the container. */
@@ -87,12 +110,14 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     const { docker, node } = this.options;
     const { State } = await this.inspect();
     if (State.Running) throw new ClusterError(`${node} runs already`);
-    // Otherwise the previous exit could look like a crash after this start.
+
+    // The previous exit must be reported first. Otherwise it could look like a crash after this start.
     if (this.#incarnation !== null) await Promise.race([this.#incarnation.reported, elapse(reportWithinMs)]);
     await this.beforeStart();
     const container = this.container();
     await this.options.follower.beginLife();
     this.options.interceptor?.beforeStart();
+
     await this.log.follow(docker, container, node);
     this.#incarnation = new Incarnation();
     await ask(`start ${node}`, (abortSignal) => container.start({ abortSignal }), startLimit);
@@ -110,46 +135,48 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   async end(signal: string): Promise<void> {
     const incarnation = this.#incarnation;
     if (incarnation === null) throw new ClusterError(`${this.node} has not been started`);
-    const before = incarnation.asked;
+
+    const earlierRequest = incarnation.asked;
     incarnation.asked = signal;
     this.options.follower.expectEnd();
     this.options.interceptor?.expectEnd(signal);
+
     try {
       await ask(`send ${signal} to ${this.node}`, () => this.container().kill({ signal }));
     } catch (error) {
-      // It did not run, so its end was not asked for.
-      if (error instanceof EngineError && error.status === 409) incarnation.asked = before;
+      // Status 409 means that the container did not run, so this request has not caused its exit.
+      if (error instanceof EngineError && error.status === 409) incarnation.asked = earlierRequest;
       throw error;
     }
   }
 
-  /** Stops all processes by signals, before `pause`. Returns false if that is not possible. */
+  /** Stops all processes at once by signals, ahead of the slower `pause`. Returns false if that is not possible. */
   async suspendNow(): Promise<boolean> {
     const cgroups = this.#cgroups;
     if (cgroups === null) return false;
-    this.#held = true;
+    this.#isSuspended = true;
     const stop = () => stopProcesses(cgroups);
     return this.options.interceptor?.pausing(stop) ?? stop();
   }
 
   async pause(): Promise<void> {
     try {
-      await this.#pause();
+      await this.#pauseWithRetries();
     } finally {
-      // From here on the engine holds them, so that its own `unpause` is enough to let them go.
-      if (this.#held && this.#cgroups !== null) continueProcesses(this.#cgroups);
-      this.#held = false;
+      // The engine has frozen the processes by now. Undoing SIGSTOP makes the engine's `unpause` enough to resume them.
+      if (this.#isSuspended && this.#cgroups !== null) continueProcesses(this.#cgroups);
+      this.#isSuspended = false;
     }
   }
 
   /** Retries, because a busy kernel cannot always freeze all threads before the engine gives up. */
-  async #pause(): Promise<void> {
+  async #pauseWithRetries(): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       try {
         return await ask(`pause ${this.node}`, () => this.container().pause());
       } catch (error) {
-        const unfrozen = error instanceof EngineError && /unable to freeze/i.test(error.reason);
-        if (!unfrozen || attempt === pauseAttempts) throw error;
+        const couldNotFreeze = error instanceof EngineError && /unable to freeze/i.test(error.reason);
+        if (!couldNotFreeze || attempt === pauseAttempts) throw error;
         await elapse(pauseRetryMs);
       }
     }
@@ -160,8 +187,8 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   }
 
   /** Lowers the memory limit until the kernel kills the node. Null restores the limit. */
-  async limitMemory(how: "until-killed" | null): Promise<void> {
-    if (how === null) return this.limits.restoreMemory();
+  async limitMemory(limit: "until-killed" | null): Promise<void> {
+    if (limit === null) return this.limits.restoreMemory();
     if (this.#incarnation === null) throw new ClusterError(`${this.node} has not been started`);
     this.#incarnation.asked = "out-of-memory";
     this.options.follower.expectEnd("out-of-memory");
@@ -174,13 +201,16 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     const { state } = await this.observe();
     if (state === "paused") await this.resume();
     await this.limits.restore();
-    const asked = this.#incarnation?.asked === "out-of-memory" ? null : (this.#incarnation?.asked ?? null);
+
+    const request = this.#incarnation?.asked ?? null;
+    const asked = request === "out-of-memory" ? null : request;
     if (asked !== null) {
       // The signal may not have had its effect yet.
       await ask(`wait for the end of ${this.node}`, () => this.container().wait()).catch((error: unknown) => {
         if (!(error instanceof EngineError) || error.status !== null) throw error;
       });
     }
+
     const now = await this.observe();
     if (now.state !== "running") await this.start();
     else if (asked !== null) throw new ClusterError(`${this.node} did not end after its stop signal`);
@@ -190,24 +220,30 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
 
   async observe(inspection?: Docker.ContainerInspectInfo): Promise<ProcessObservation> {
     const { Id, State } = inspection ?? (await this.inspect());
-    const never = State.Status === "created";
-    const ended = !State.Running;
+    const isNeverStarted = State.Status === "created";
+    const hasEnded = !State.Running;
     const pid = State.Pid > 0 ? State.Pid : null;
     const cgroups = pid === null ? null : readCgroups(pid, Id);
+
     // The kernel must confirm the engine's state, if we can see its control groups.
     const paused = State.Paused && (cgroups === null || isFrozen(cgroups) !== false);
-    const signal = State.ExitCode > 128 ? signalName(State.ExitCode - 128) : null;
+    const signal = signalOfExitCode(State.ExitCode);
     const engineStats = pid !== null && cgroups === null ? await this.#stats() : null;
+    const hasExited = hasEnded && !isNeverStarted;
+
+    let state: ProcessObservation["state"] = paused ? "paused" : "running";
+    if (isNeverStarted) state = "never-started";
+    else if (hasExited) state = "exited";
     return {
       node: this.node,
-      state: never ? "never-started" : ended ? "exited" : paused ? "paused" : "running",
+      state,
       pid,
-      incarnation: never ? null : `${Id.slice(0, 12)} started ${State.StartedAt}`,
+      incarnation: isNeverStarted ? null : `${Id.slice(0, 12)} started ${State.StartedAt}`,
       cpuTimeMs: cgroups === null ? (engineStats?.cpuTimeMs ?? null) : cpuTimeOf(cgroups),
       throttledMs: cgroups === null ? (engineStats?.throttledMs ?? null) : throttledTime(cgroups),
-      outOfMemory: ended && !never && (this.#incarnation?.outOfMemory ?? false),
-      exitCode: never || !ended || signal !== null ? null : State.ExitCode,
-      exitSignal: never || !ended ? null : signal,
+      outOfMemory: hasExited && (this.#incarnation?.outOfMemory ?? false),
+      exitCode: hasExited && signal === null ? State.ExitCode : null,
+      exitSignal: hasExited ? signal : null,
     };
   }
 
@@ -228,6 +264,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   async take(event: ContainerEvent): Promise<void> {
     const incarnation = this.#incarnation;
     if (incarnation === null || this.#closed || event.containerId !== this.#container?.id) return;
+
     if (event.action === "oom") incarnation.outOfMemory = true;
     if (endsContainer(event)) incarnation.signalled = true;
     if (event.action !== "die") return;
@@ -245,30 +282,32 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     const outOfMemory = incarnation.outOfMemory || inspection?.State.OOMKilled === true;
     if (outOfMemory)
       this.log.note(`minos: the kernel ended a process of ${node}: out of memory (limit ${limits.memoryMb} MB)`);
-    const signal = code !== null && code > 128 ? signalName(code - 128) : null;
-    const { asked } = incarnation;
-    const isAsked =
-      asked === "out-of-memory" ? outOfMemory : asked === "SIGKILL" ? signal === "SIGKILL" : asked !== null;
-    const expected = isAsked || (incarnation.signalled && (await this.options.isEngineStopping()));
-    const outside = outOfMemory ? "out-of-memory" : incarnation.signalled && asked === null ? "signal" : undefined;
+
+    const signal = code === null ? null : signalOfExitCode(code);
+    const isRequested = incarnation.isRequestedExit(signal, outOfMemory);
+    const hadRequest = incarnation.asked !== null;
+    const expected = isRequested || (incarnation.signalled && (await this.options.isEngineStopping()));
+    const outside = incarnation.outsideCause(outOfMemory, hadRequest);
     const status = { code: signal === null ? code : null, signal };
+
     await this.log.drained();
-    await this.options.follower.endLife((said) =>
-      emit({ type: "exited", node, ...status, expected, outside, ...said }),
+    await this.options.follower.endLife((logFindings) =>
+      emit({ type: "exited", node, ...status, expected, outside, ...logFindings }),
     );
   }
 
-  /** A command that joins the container's namespaces, because `docker exec` fails while paused. */
-  protected async attachLineFor(program: string, files: string): Promise<string> {
+  /** Returns a command with which the user can enter the container's namespaces. `docker exec` fails while paused. */
+  protected async attachLineFor(program: string, dataPath: string): Promise<string> {
     const { Name, Config } = await this.inspect();
     const name = Name.replace(/^\//, "");
     return (
       `docker run --rm -it --pid container:${name} --network container:${name} --cap-add SYS_PTRACE --user 0 ` +
-      `--entrypoint ${program} ${Config.Image}  (its files are below /proc/1/root${files}; ` +
+      `--entrypoint ${program} ${Config.Image}  (its files are below /proc/1/root${dataPath}; ` +
       `or docker unpause ${name} && docker exec -it ${name} ${program})`
     );
   }
 
+  /** Describes how the node has ended, such as "SIGKILL" or "code 1". */
   async ending(): Promise<string> {
     const { exitCode, exitSignal } = await this.observe();
     return exitSignal ?? `code ${exitCode}`;
@@ -297,6 +336,8 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   }
 }
 
-function signalName(number: number): string | null {
-  return Object.entries(constants.signals).find(([, value]) => value === number)?.[0] ?? null;
+/** A shell, and Docker too, reports the death by a signal as 128 plus the signal's number. Null for any other code. */
+function signalOfExitCode(code: number): string | null {
+  if (code <= 128) return null;
+  return Object.entries(constants.signals).find(([, number]) => number === code - 128)?.[0] ?? null;
 }

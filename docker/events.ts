@@ -1,4 +1,5 @@
-// The engine's events for this cluster's containers. They show all exits, requested or not.
+// Follows the Docker engine's stream of events for the containers of one cluster. This is how Minos learns of every
+// exit, whether it has asked for it or not. If the stream breaks, it is reopened from the time of the last event.
 import { constants } from "node:os";
 import type { Readable } from "node:stream";
 import type Docker from "dockerode";
@@ -6,14 +7,16 @@ import { ask, messageOf } from "./engine.js";
 import { label } from "./labels.js";
 
 export interface ContainerEvent {
-  /** `die`, `oom`, `start`, `pause`, … */
+  /** The kind of event, such as `die`, `kill`, `oom` or `start`. */
   readonly action: string;
   readonly containerId: string;
-  /** The labels `minos.node` and `minos.role`. */
+  /** The container's label `minos.node`. */
   readonly node: string | null;
+  /** The container's label `minos.role`. */
   readonly role: string | null;
+  /** The exit code in a `die` event. */
   readonly exitCode: number | null;
-  /** The signal of a `kill`. */
+  /** The number of the signal in a `kill` event. */
   readonly signal: number | null;
 }
 
@@ -40,7 +43,7 @@ export class EngineEvents {
   #stream: Readable | null = null;
   #closed = false;
   #reopens = 0;
-  #rest = "";
+  #partialLine = "";
   /** Where to resume a lost stream, in Unix seconds. */
   #since: string | null = null;
 
@@ -56,8 +59,9 @@ export class EngineEvents {
     const options = { filters, ...(this.#since === null ? {} : { since: this.#since as unknown as number }) };
     const stream = (await ask("watch events", () => this.docker.getEvents(options))) as Readable;
     if (this.#closed) return void stream.destroy();
+
     this.#stream = stream;
-    this.#rest = "";
+    this.#partialLine = "";
     stream.setEncoding("utf8");
     stream.on("data", (chunk: string) => this.#read(chunk));
     stream.on("error", () => undefined);
@@ -72,7 +76,8 @@ export class EngineEvents {
   async #reopen(): Promise<void> {
     if (this.#closed) return;
     try {
-      if (++this.#reopens > maxReopens) throw new Error(`it was lost ${this.#reopens} times`);
+      this.#reopens += 1;
+      if (this.#reopens > maxReopens) throw new Error(`it was lost ${this.#reopens} times`);
       await this.open();
     } catch (error) {
       this.#closed = true;
@@ -81,15 +86,16 @@ export class EngineEvents {
   }
 
   #read(chunk: string): void {
-    const lines = (this.#rest + chunk).split("\n");
-    this.#rest = lines.pop() ?? "";
-    for (const line of lines) if (line.trim() !== "") this.#take(JSON.parse(line) as RawEvent);
+    const lines = (this.#partialLine + chunk).split("\n");
+    this.#partialLine = lines.pop() ?? "";
+    for (const line of lines) if (line.trim() !== "") this.#dispatch(JSON.parse(line) as RawEvent);
   }
 
-  #take(event: RawEvent): void {
+  #dispatch(event: RawEvent): void {
     const attributes = event.Actor?.Attributes ?? {};
-    // JSON loses the last digits. Add a microsecond, so that the event does not come again.
+    // A JSON number loses the last digits of the time. One more microsecond keeps this event from coming again.
     if (event.timeNano !== undefined) this.#since = ((event.timeNano + 1_000) / 1e9).toFixed(6);
+
     const { exitCode: code, signal } = attributes;
     this.onEvent({
       action: event.Action ?? "",

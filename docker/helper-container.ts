@@ -1,4 +1,5 @@
-// Helper containers. Each has Node.js and waits for programs to run in it.
+// Starts helper containers. A helper idles until Minos runs a program in it (run-inside.ts), for work that needs rights
+// or a namespace that Minos' own process lacks, such as mounting a disk or changing a packet filter.
 import type Docker from "dockerode";
 import { ask, type EngineInfo } from "./engine.js";
 import { containerUser } from "./host-files.js";
@@ -16,17 +17,17 @@ export interface HelperOptions {
   readonly role: Role;
   /** An image with Node.js. */
   readonly image: string;
-  /** `none`, or another container's, as `container:ID`. */
+  /** The network mode: `none`, or `container:ID` to share the network namespace of another container. */
   readonly network: string;
   readonly memoryMb: number;
-  /** May change the packet filter of its network namespace, as root of the container. */
+  /** Whether the helper runs as root and may change the packet filter of its network namespace. */
   readonly changesNetwork?: boolean;
-  /** May attach and mount loop devices, as root of the container. */
+  /** Whether the helper runs as root and may attach and mount loop devices. */
   readonly mountsDisks?: boolean;
   readonly mounts?: Docker.MountConfig;
 }
 
-/** Less than `--privileged`, which fails on an engine that itself lacks any capability. */
+/** The rights to mount loop devices. `--privileged` would fail on an engine that itself lacks any capability. */
 const diskRights: Docker.HostConfig = {
   CapAdd: ["SYS_ADMIN", "MKNOD", "DAC_OVERRIDE", "FOWNER", "CHOWN"],
   Devices: [{ PathOnHost: "/dev/loop-control", PathInContainer: "/dev/loop-control", CgroupPermissions: "rw" }],

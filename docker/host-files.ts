@@ -1,5 +1,8 @@
-// Builds a root file system from this machine's files, so that images need no registry. Files and
-// links keep their paths, because programs find their parts by them and look at their own names.
+// Builds the root file system of an image from this machine's files, so that Minos needs no registry.
+//
+// Given some programs, it adds all that they need: the interpreters of scripts, the libraries that `ldd` lists, and the
+// class paths of jars. Files and links keep their paths, because programs find their parts by them, and some behave
+// according to the name by which they are called.
 import { createHash } from "node:crypto";
 import { accessSync, constants, createReadStream, lstatSync, readFileSync, readlinkSync, type Stats } from "node:fs";
 import { basename, dirname, isAbsolute, join, resolve } from "node:path";
@@ -12,14 +15,15 @@ import { orElse } from "../common/index.js";
 import { ClusterError, findProgram, headOf, namesIn, systemFolders } from "../cluster/index.js";
 import { addEntries, hashEntries, publicMode, type ArchiveEntry } from "./archive.js";
 
-/** An arbitrary user other than root. */
+/** The id of the user and the group as which containers run. Any id other than root's would do. */
 export const containerUser = 65_532;
+/** The path of a node's data directory in its container. */
 export const dataDirectory = "/data";
 
 /** A link to a folder such as /usr must not copy the whole machine. */
 const maxFiles = 50_000;
-/** The engine provides these. */
-const mounted = /^\/(?:dev|proc|sys)(?:\/|$)/;
+/** The engine mounts these folders into every container. */
+const providedByEngine = /^\/(?:dev|proc|sys)(?:\/|$)/;
 
 /** A file is no longer the one that `HostFiles.of` found. */
 export class FileChanged extends ClusterError {
@@ -32,8 +36,9 @@ export class FileChanged extends ClusterError {
 }
 
 export class HostFiles {
-  /** By path. No path leads through a link, and a folder comes before its content. */
+  /** The entries of the image, by path. No path leads through a link, and a folder comes before its content. */
   readonly #found = new Map<string, Stats>();
+  /** The real paths whose dependencies have been added. */
   readonly #added = new Set<string>();
   readonly #binaries: string[] = [];
   readonly #programFolders = new Set<string>();
@@ -46,18 +51,19 @@ export class HostFiles {
         throw new ClusterError(
           `an image needs ${name}, which is neither a readable absolute path nor a program on PATH`,
         );
+
     // The loader needs its cache for libraries outside the standard folders.
     for (const path of [...(await librariesOf(files.#binaries)), "/etc/ld.so.cache"])
-      if (isReadable(path)) files.#reach(path);
+      if (isReadable(path)) files.#recordPath(path);
     return files;
   }
 
-  /** A value for PATH that finds the programs that were wanted by name. */
+  /** A value for PATH that finds the programs that were named without a path. */
   get searchPath(): string {
     return [...new Set([...this.#programFolders, dirname(process.execPath), ...systemFolders])].join(":");
   }
 
-  /** Changes when a file changes. It reads no content, because a JVM has hundreds of megabytes. */
+  /** Returns a hash that changes when a file does. The content is not read, because a JVM has hundreds of megabytes. */
   hash(): string {
     const hash = createHash("sha256").update(hashEntries(skeleton, this.searchPath));
     for (const [path, stats] of this.#found) hash.update(`\0${path}\0${versionOf(stats)}`);
@@ -87,50 +93,54 @@ export class HostFiles {
     archive.finalize();
   }
 
-  /** Returns false if it is missing. Packages have links to parts that are not installed. */
+  /** Adds a file with its dependencies. Returns false if it is missing, as the optional parts of packages often are. */
   #add(name: string): boolean {
     const path = isAbsolute(name) ? name : findProgram(name);
     if (path === null || !isReadable(path)) return false;
     if (path !== name) this.#programFolders.add(dirname(path));
-    const real = this.#reach(path);
+
+    const real = this.#recordPath(path);
     if (this.#found.size > maxFiles)
       throw new ClusterError(`an image would have more than ${maxFiles} files, such as ${real}`);
+
     if (this.#added.has(real)) return true;
     this.#added.add(real);
-    for (const part of this.#partsOf(real)) this.#add(part);
+    for (const dependency of this.#dependenciesOf(real)) this.#add(dependency);
     return true;
   }
 
-  #partsOf(path: string): readonly string[] {
+  #dependenciesOf(path: string): readonly string[] {
     const stats = this.#found.get(path);
     if (stats?.isDirectory() === true) return namesIn(path).map((name) => join(path, name));
     if (stats?.isFile() !== true) return [];
     if (path.endsWith(".jar")) return classPathOf(path);
-    if ((stats.mode & 0o111) === 0 && !/\.so(?:\.\d+)*$/.test(path)) return [];
+    const isExecutable = (stats.mode & 0o111) !== 0;
+    const isSharedLibrary = /\.so(?:\.\d+)*$/.test(path);
+    if (!isExecutable && !isSharedLibrary) return [];
     if (isElf(path)) this.#binaries.push(path);
     return interpretersOf(path);
   }
 
   /** Records each folder and link on the way to an existing path, and returns where it leads. */
-  #reach(path: string, from = "/"): string {
+  #recordPath(path: string, from = "/"): string {
     let real = isAbsolute(path) ? "/" : from;
     for (const name of path.split("/")) {
       real = join(real, name);
-      if (real === "/" || mounted.test(real)) continue;
+      if (real === "/" || providedByEngine.test(real)) continue;
       const stats = this.#found.get(real) ?? lstatSync(real);
       this.#found.set(real, stats);
-      if (stats.isSymbolicLink()) real = this.#reach(readlinkSync(real), dirname(real));
+      if (stats.isSymbolicLink()) real = this.#recordPath(readlinkSync(real), dirname(real));
     }
     return real;
   }
 }
 
-/** Differs after each change of a file or a link. */
+/** Returns a text that differs after each change of a file or a link. */
 const versionOf = (stats: Stats): string => (stats.isDirectory() ? "" : `${stats.ino} ${stats.size} ${stats.ctimeMs}`);
 
 function assertUnchanged(path: string, found: Stats): void {
-  const now = lstatSync(path, { throwIfNoEntry: false });
-  if (now === undefined || versionOf(now) !== versionOf(found)) throw new FileChanged(path);
+  const current = lstatSync(path, { throwIfNoEntry: false });
+  if (current === undefined || versionOf(current) !== versionOf(found)) throw new FileChanged(path);
 }
 
 function targetOf(path: string, found: Stats): string {
@@ -156,28 +166,31 @@ async function* contentOf(path: string, found: Stats): AsyncGenerator<Buffer> {
   if (bytes !== found.size) throw new FileChanged(path);
 }
 
-/** Also false for a link that leads nowhere or in a circle. */
+/** Whether this user may read the path. False also for a link that leads nowhere or in a circle. */
 const isReadable = (path: string): boolean => orElse(false, () => accessSync(path, constants.R_OK)) !== false;
 
-const text = (path: string, content: string) => ({ path, content: Buffer.from(content), mode: 0o644 });
+const textFile = (path: string, content: string) => ({ path, content: Buffer.from(content), mode: 0o644 });
 
-/** The writable folders, and the files for users and name lookups. */
+/** What every image has: the writable folders, and the files for looking up users and host names. */
 const skeleton: readonly ArchiveEntry[] = [
   { path: "tmp", content: null, mode: 0o1777 },
   { path: dataDirectory.slice(1), content: null, mode: 0o755, uid: containerUser, gid: containerUser },
-  text("etc/passwd", `root:x:0:0::/:/sbin/nologin\nminos:x:${containerUser}:${containerUser}::/data:/sbin/nologin\n`),
-  text("etc/group", `root:x:0:\nminos:x:${containerUser}:\n`),
-  text("etc/nsswitch.conf", "hosts: files dns\n"),
+  textFile("etc/passwd", `root:x:0:0::/:/sbin/nologin\nminos:x:${containerUser}:${containerUser}::/data:/sbin/nologin\n`),
+  textFile("etc/group", `root:x:0:\nminos:x:${containerUser}:\n`),
+  textFile("etc/nsswitch.conf", "hosts: files dns\n"),
 ];
 
-// The other files that a program, a script or a jar of this machine needs in order to run.
 const isElf = (path: string): boolean => headOf(path).startsWith("\u007FELF");
 
-/** The programs in the `#!` line of a script: a path, and after `env` also a name. */
+/** Returns the programs in the `#!` line of a script: the path, and after `env` also the name that follows. */
 function interpretersOf(path: string): readonly string[] {
   const [first, ...args] = /^#![ \t]*(\/.*)/.exec(headOf(path))?.[1]?.split(/\s+/) ?? [];
   if (first === undefined) return [];
-  return basename(first) === "env" ? [first, ...args.filter((arg) => /^\w[^=]*$/.test(arg)).slice(0, 1)] : [first];
+  if (basename(first) !== "env") return [first];
+
+  // Options and assignments may come before the name.
+  const name = args.find((arg) => /^\w[^=]*$/.test(arg));
+  return name === undefined ? [first] : [first, name];
 }
 
 /** Parses the paths that `ldd` prints. */
@@ -185,7 +198,7 @@ export function parseLdd(text: string): readonly string[] {
   return [...text.matchAll(/(?:=> |^\t)(\/.+) \(0x[0-9a-f]+\)$/gm)].flatMap(([, path]) => path ?? []);
 }
 
-/** Leaves out what ldd cannot find: a plugin often needs a library that its host has loaded. */
+/** Lists the shared libraries of binaries. Skips those that `ldd` cannot find, as a plugin may get them from its host. */
 async function librariesOf(binaries: readonly string[]): Promise<readonly string[]> {
   const text = await new Promise<string>((resolve, reject) => {
     execFile("ldd", binaries, { timeout: 120_000, maxBuffer: 64 << 20 }, (error, output) => {
@@ -194,11 +207,12 @@ async function librariesOf(binaries: readonly string[]): Promise<readonly string
       else reject(new ClusterError(`ldd cannot list the libraries of ${binaries[0]}: ${error.code ?? error.signal}`));
     });
   });
+
   const libraries = [...new Set(parseLdd(text))];
   // glibc loads these at run time, so ldd does not show them.
-  const late = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2", "libgcc_s.so.1"];
+  const loadedAtRuntime = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2", "libgcc_s.so.1"];
   const folders = libraries.filter((path) => basename(path) === "libc.so.6").map((path) => dirname(path));
-  return [...libraries, ...folders.flatMap((folder) => late.map((name) => join(folder, name)))];
+  return [...libraries, ...folders.flatMap((folder) => loadedAtRuntime.map((name) => join(folder, name)))];
 }
 
 /** The files in a jar's `Class-Path`. Debian's jars name their dependencies there. */
@@ -208,13 +222,22 @@ function classPathOf(jar: string): readonly string[] {
   return names.map((name) => resolve(dirname(jar), name));
 }
 
-/** The text of one file of a zip archive, or "". The offsets are from PKWARE's APPNOTE, 4.3. */
+/** The fixed sizes of the headers of a zip archive, and the offsets of their fields (PKWARE's APPNOTE, 4.3). */
+const centralHeader = { bytes: 46, signature: 0x02_01_4b_50, method: 10, compressedSize: 20, localOffset: 42 };
+const localHeader = { bytes: 30, nameLength: 26, extraLength: 28 };
+
+/** Returns the text of one file of a zip archive, or "" if the archive lacks it. */
 function unzip(zip: Buffer, name: string): string {
-  const listed = zip.lastIndexOf(name) - 46;
-  if (listed < 0 || zip.readUInt32LE(listed) !== 0x02_01_4b_50) return "";
-  const header = zip.readUInt32LE(listed + 42);
-  const start = header + 30 + zip.readUInt16LE(header + 26) + zip.readUInt16LE(header + 28);
-  const bytes = zip.subarray(start, start + zip.readUInt32LE(listed + 20));
-  const isStored = zip.readUInt16LE(listed + 10) === 0;
-  return (isStored ? bytes : inflateRawSync(bytes)).toString();
+  // The central directory is at the end of the archive, and has each name right after its header.
+  const central = zip.lastIndexOf(name) - centralHeader.bytes;
+  if (central < 0 || zip.readUInt32LE(central) !== centralHeader.signature) return "";
+
+  const local = zip.readUInt32LE(central + centralHeader.localOffset);
+  const nameBytes = zip.readUInt16LE(local + localHeader.nameLength);
+  const extraBytes = zip.readUInt16LE(local + localHeader.extraLength);
+  const start = local + localHeader.bytes + nameBytes + extraBytes;
+  const bytes = zip.subarray(start, start + zip.readUInt32LE(central + centralHeader.compressedSize));
+
+  const isUncompressed = zip.readUInt16LE(central + centralHeader.method) === 0;
+  return (isUncompressed ? bytes : inflateRawSync(bytes)).toString();
 }

@@ -1,5 +1,6 @@
-// The images of a run. Each is named after a hash of its files, so later runs reuse it. Minos
-// downloads only images that the user or a system names, and the official Toxiproxy.
+// Builds and finds the images of a run. Each image that Minos builds is named after a hash of its files, so later runs
+// reuse it. Minos downloads only the images that the user or a system names, and the official Toxiproxy.
+//
 // - base: this machine's Node.js, `sh` and `ss` with their libraries, or the user's image
 // - node: base + the program of the system under test
 // - packets: base + this machine's packet filter
@@ -13,12 +14,12 @@ import { hashEntries, packArchive, readTree, type ArchiveEntry } from "./archive
 import { ask, EngineError, engineTimeoutMs, messageOf, type EngineInfo } from "./engine.js";
 import { FileChanged, HostFiles } from "./host-files.js";
 
-/** Names a registry that does not exist, so an engine finds these images only locally. */
+/** The prefix of the images that Minos builds. No such registry exists, so the engine finds them only locally. */
 export const repository = "minos.local";
-/** Short, because a registry behind a firewall may never answer, and every boot would wait. */
+/** The wait for a registry is short, because one behind a firewall may never answer, and every boot would wait. */
 const registryAnswerMs = 2_500;
-/** The engine answers only when it has read and unpacked all files. */
-const importMs = 300_000;
+/** An import may take long, because the engine answers only when it has read and unpacked all files. */
+const importTimeoutMs = 300_000;
 /** A build or an update of a package may replace files during an import. */
 const importAttempts = 3;
 export const officialToxiproxy = "ghcr.io/shopify/toxiproxy:2.12.0";
@@ -26,9 +27,9 @@ export const officialToxiproxy = "ghcr.io/shopify/toxiproxy:2.12.0";
 export interface ToxiproxyImage {
   readonly reference: string;
   readonly kind: "official" | "binary" | "builtin";
-  /** For the run's details. */
+  /** Says in the run's details which proxy was used. */
   readonly description: string;
-  /** Takes `--host` and `--port`. */
+  /** The command of the server, which takes `--host` and `--port`. */
   readonly entrypoint: readonly string[];
 }
 
@@ -39,16 +40,16 @@ export class Images {
     private readonly docker: Docker,
     private readonly engine: EngineInfo,
     private readonly labels: Readonly<Record<string, string>>,
-    /** An image with Node.js that the user named. */
-    private readonly named: string | null,
+    /** An image with Node.js that the user has named, or null. */
+    private readonly userBaseImage: string | null,
     private readonly signal: AbortSignal,
   ) {}
 
-  /** The named image, pulled when it is not there; else the host's own. */
+  /** Returns the user's base image, which is pulled if necessary, or else the one made of this machine's Node.js. */
   async #nodeBase(): Promise<string> {
-    if (this.named === null) return this.hostBase();
-    await this.pull(this.named);
-    return this.named;
+    if (this.userBaseImage === null) return this.hostBase();
+    await this.pull(this.userBaseImage);
+    return this.userBaseImage;
   }
 
   hostBase(): Promise<string> {
@@ -56,14 +57,16 @@ export class Images {
     return this.#base;
   }
 
-  /** An image with these files, folders and programs of this machine, and those of the base. */
+  /** Returns an image with these files, folders and programs of this machine, and with Node.js, `sh` and `ss`. */
   fromHost(name: string, wanted: readonly string[]): Promise<string> {
-    return this.withOnly(name, [...wanted, process.execPath, "/bin/sh", ...(findProgram("ss") === null ? [] : ["ss"])]);
+    const basePrograms = [process.execPath, "/bin/sh"];
+    if (findProgram("ss") !== null) basePrograms.push("ss");
+    return this.withOnly(name, [...wanted, ...basePrograms]);
   }
 
-  /** An image with only these, and the libraries that they need. */
+  /** Returns an image with only these files, folders and programs of this machine, and what they need to run. */
   async withOnly(name: string, wanted: readonly string[]): Promise<string> {
-    this.#requireSameKind();
+    this.#requireSamePlatform();
     for (let attempt = 1; ; attempt++) {
       try {
         return await this.#import(name, await HostFiles.of(wanted));
@@ -73,25 +76,26 @@ export class Images {
     }
   }
 
-  /** An archive that fails ends its request, so the engine names no image after its hash. */
+  /** If a file changes meanwhile, the archive fails and aborts the request, so no image gets a wrong hash as its tag. */
   async #import(name: string, files: HostFiles): Promise<string> {
     const repo = `${repository}/${name}`;
     const tag = files.hash().slice(0, 16);
     const reference = `${repo}:${tag}`;
     if ((await this.#find(reference)) !== null) return reference;
+
     const labels = Object.entries(this.labels).map(([name, value]) => `LABEL ${name}=${JSON.stringify(value)}`);
     const changes = [`ENV PATH=${JSON.stringify(files.searchPath)}`, "WORKDIR /", ...labels].join("\n");
     const progress = await this.#ask(
       `import the image ${reference}`,
       (abortSignal) => this.docker.importImage(files.archive(), { repo, tag, changes, abortSignal }),
-      importMs,
+      importTimeoutMs,
     );
-    await this.#follow(progress);
+    await this.#awaitProgress(progress);
     return reference;
   }
 
   /** The host's programs run in a container only on the same operating system and processor. */
-  #requireSameKind(): void {
+  #requireSamePlatform(): void {
     const arch = { x64: "amd64", arm64: "arm64", ia32: "386", arm: "arm" }[process.arch as string] ?? process.arch;
     if (process.platform === this.engine.os && arch === this.engine.arch) return;
     throw new ClusterError(
@@ -100,7 +104,7 @@ export class Images {
     );
   }
 
-  /** base + program. */
+  /** Returns the base image with a JavaScript program added below /app. */
   async program(program: Program & { readonly kind: "node" }): Promise<string> {
     const files = await readTree(program.directory, "app");
     if (!files.some(({ path }) => path === `app/${program.entry}`))
@@ -108,9 +112,9 @@ export class Images {
     return this.#build("node", files, "COPY app /app");
   }
 
-  /** Without a `named` program, it tries the official image, the local binary, then the built-in proxy. */
-  async toxiproxy(named: string | null): Promise<ToxiproxyImage> {
-    if (named !== null) return this.#fromBinary(named);
+  /** Returns an image of `binary`. For null, tries the official image, this machine's binary, and the built-in proxy. */
+  async toxiproxy(binary: string | null): Promise<ToxiproxyImage> {
+    if (binary !== null) return this.#fromBinary(binary);
     const reasons: string[] = [];
     for (const find of [() => this.#official(officialToxiproxy), () => this.#fromBinary("PATH")]) {
       try {
@@ -129,8 +133,8 @@ export class Images {
     return { reference, kind: "official", description: `Toxiproxy, image ${reference}`, entrypoint: ["/toxiproxy"] };
   }
 
-  async #fromBinary(named: string): Promise<ToxiproxyImage> {
-    const path = named === "PATH" ? findProgram("toxiproxy-server") : named;
+  async #fromBinary(binary: string): Promise<ToxiproxyImage> {
+    const path = binary === "PATH" ? findProgram("toxiproxy-server") : binary;
     if (path === null)
       throw new ClusterError("there is no toxiproxy-server on PATH", "`bash docker/prepare.sh` builds one");
     this.#requireSs();
@@ -149,7 +153,7 @@ export class Images {
         "the real Toxiproxy's bytes are counted by `ss`, which this machine lacks",
         "install iproute2, or use the built-in proxy",
       );
-    this.#requireSameKind();
+    this.#requireSamePlatform();
   }
 
   async builtinProxy(): Promise<ToxiproxyImage> {
@@ -158,7 +162,7 @@ export class Images {
     return {
       reference,
       kind: "builtin",
-      description: `the built-in proxy, image made of ${this.named ?? "this machine's Node.js"}`,
+      description: `the built-in proxy, image made of ${this.userBaseImage ?? "this machine's Node.js"}`,
       entrypoint: ["node", "/proxy/server.mjs"],
     };
   }
@@ -187,22 +191,24 @@ export class Images {
         "load it with `docker load`, or use this machine's own programs",
       );
     }
+
     // Once the pull has begun, it may take any time as long as it makes progress.
     const progress = await this.#ask(`pull ${reference}`, () => this.docker.pull(reference));
-    await this.#follow(progress);
+    await this.#awaitProgress(progress);
   }
 
-  /** FROM base + files, named after both. */
-  async #build(name: string, files: readonly ArchiveEntry[], copy: string): Promise<string> {
+  /** Builds an image of the base image and these files, and names it after a hash of both. */
+  async #build(name: string, files: readonly ArchiveEntry[], copyInstruction: string): Promise<string> {
     for (let attempt = 1; ; attempt++) {
       const base = await this.#nodeBase();
-      // Our base is named after its content. The user's tag may move to another image.
-      const salt = (base === this.named ? await this.#find(base) : null) ?? base;
+      // Minos' own base is named after its content. The user's tag may move, so the id of its image counts.
+      const salt = (base === this.userBaseImage ? await this.#find(base) : null) ?? base;
       const tag = hashEntries(files, salt).slice(0, 16);
       const reference = `${repository}/${name}:${tag}`;
       if ((await this.#find(reference)) !== null) return reference;
+
       try {
-        const dockerfile = { path: "Dockerfile", content: Buffer.from(`FROM ${base}\n${copy}\n`), mode: 0o644 };
+        const dockerfile = { path: "Dockerfile", content: Buffer.from(`FROM ${base}\n${copyInstruction}\n`), mode: 0o644 };
         await this.buildContext(reference, await packArchive([dockerfile, ...files]), {}, engineTimeoutMs);
         return reference;
       } catch (error) {
@@ -213,34 +219,35 @@ export class Images {
     }
   }
 
-  /** Builds a tar archive with a Dockerfile, without a network. `patienceMs` limits each step. */
+  /** Builds an image from a tar archive with a Dockerfile, without a network. */
   async buildContext(
     reference: string,
     context: Buffer,
-    more: Pick<Docker.ImageBuildOptions, "dockerfile" | "buildargs">,
-    patienceMs = importMs,
+    buildOptions: Pick<Docker.ImageBuildOptions, "dockerfile" | "buildargs">,
+    stepTimeoutMs = importTimeoutMs,
   ): Promise<void> {
-    const options = { ...more, t: reference, labels: { ...this.labels }, rm: true, forcerm: true, networkmode: "none" };
+    const options = { ...buildOptions, t: reference, labels: { ...this.labels }, rm: true, forcerm: true, networkmode: "none" };
     const progress = await this.#ask(
       `build the image ${reference}`,
       (abortSignal) => this.docker.buildImage(asFile(context), { ...options, abortSignal }),
-      patienceMs,
+      stepTimeoutMs,
     );
-    await this.#follow(progress, patienceMs);
+    await this.#awaitProgress(progress, stepTimeoutMs);
   }
 
-  /** Reads progress messages to the end. Fails after `patienceMs` without one. */
-  async #follow(stream: NodeJS.ReadableStream, patienceMs = engineTimeoutMs): Promise<void> {
+  /** Reads the progress messages of a build, an import or a pull to their end. Fails if they stall, or hold an error. */
+  async #awaitProgress(stream: NodeJS.ReadableStream, idleTimeoutMs = engineTimeoutMs): Promise<void> {
     const readable = stream as Readable;
-    let idle: NodeJS.Timeout | undefined;
+    let idleTimer: NodeJS.Timeout | undefined;
     const rearm = () => {
-      clearTimeout(idle);
-      idle = setTimeout(() => readable.destroy(new Error(`no progress within ${patienceMs / 1000} s`)), patienceMs);
+      clearTimeout(idleTimer);
+      idleTimer = setTimeout(() => readable.destroy(new Error(`no progress within ${idleTimeoutMs / 1000} s`)), idleTimeoutMs);
     };
     const stop = () => readable.destroy(new Error("stopped"));
     this.signal.addEventListener("abort", stop, { once: true });
     rearm();
     readable.on("data", rearm);
+
     try {
       await new Promise<void>((resolve, reject) => {
         readable.once("error", reject);
@@ -251,13 +258,13 @@ export class Images {
         });
       });
     } finally {
-      clearTimeout(idle);
+      clearTimeout(idleTimer);
       this.signal.removeEventListener("abort", stop);
     }
   }
 
-  #ask<T>(what: string, call: (signal: AbortSignal) => Promise<T>, timeoutMs = engineTimeoutMs): Promise<T> {
-    return ask(what, call, { signal: this.signal, timeoutMs });
+  #ask<T>(action: string, call: (signal: AbortSignal) => Promise<T>, timeoutMs = engineTimeoutMs): Promise<T> {
+    return ask(action, call, { signal: this.signal, timeoutMs });
   }
 }
 
@@ -273,10 +280,10 @@ function withReasons(image: ToxiproxyImage, reasons: readonly string[]): Toxipro
 }
 
 /**
- * Runs `use`, and retries once with `anew` set if an image has disappeared.
+ * Runs `use`, and retries once with `isRetry` set if an image has disappeared. The retry must build the image again.
  * A concurrent clean-up may remove an image that no container uses yet.
  */
-export async function unlessImageGone<T>(use: (anew: boolean) => Promise<T>): Promise<T> {
+export async function unlessImageGone<T>(use: (isRetry: boolean) => Promise<T>): Promise<T> {
   try {
     return await use(false);
   } catch (error) {

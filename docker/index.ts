@@ -1,7 +1,7 @@
-// A cluster of containers. Each node has an internal network that only Toxiproxy shares. It needs a
-// local Docker engine but no registry, because it builds images from this machine's programs.
+// The backend `docker`: a cluster of containers, in which each node has an internal network that only Toxiproxy shares.
+// The backend needs a local Docker engine but no registry, because it builds images from this machine's programs.
 //
-// `prepare.sh` installs the engine and Toxiproxy on Debian. README.md shows the layout.
+// `prepare.sh` installs the engine and Toxiproxy on Debian. README.md shows the layout of the networks.
 export { abandonedRuns, cleanDocker } from "./clean.js";
 export { createDockerCluster } from "./cluster.js";
 export type { DockerClusterOptions } from "./options.js";

@@ -1,4 +1,6 @@
-// Puts the interceptor before the command of a container. The image stays as it is.
+// Puts the interceptor in front of the command of a container. The interceptor (cluster/real/interceptor/) is a small
+// program that starts the real command and intercepts its system calls, for crash points and faults of clocks. Its
+// folder is mounted into the container, so the image stays unchanged.
 import type Docker from "dockerode";
 import { interceptorInside, type NodeInterceptor } from "../cluster/index.js";
 import { ask } from "./engine.js";
@@ -8,18 +10,28 @@ type Args = string | readonly string[] | null | undefined;
 
 const listOf = (args: Args): readonly string[] => [args ?? []].flat();
 
-/** What the engine would run. An own entry point also drops the image's command. `quote` applies to the image's arguments. */
+/**
+ * Returns the entry point and the command that the engine would run for these options, as one list.
+ * `quote` is applied to the arguments that come from the image.
+ */
 export async function wholeCommand(
   docker: Docker,
   { Image = "", Entrypoint = null, Cmd }: { Image?: string | undefined; Entrypoint?: Args; Cmd?: Args },
   quote = (arg: string) => arg,
 ): Promise<readonly string[]> {
   const command = listOf(Cmd);
-  if (Entrypoint !== null) return [...(listOf(Entrypoint).join("") === "" ? [] : listOf(Entrypoint)), ...command];
+  if (Entrypoint !== null) {
+    // An explicit entry point also discards the image's command. An empty one means that there is none.
+    const entrypoint = listOf(Entrypoint);
+    return entrypoint.join("") === "" ? command : [...entrypoint, ...command];
+  }
+
   const { Config } = await ask(`inspect the image ${Image}`, () => docker.getImage(Image).inspect());
-  return [...listOf(Config.Entrypoint).map(quote), ...(command.length > 0 ? command : listOf(Config.Cmd).map(quote))];
+  const args = command.length > 0 ? command : listOf(Config.Cmd).map(quote);
+  return [...listOf(Config.Entrypoint).map(quote), ...args];
 }
 
+/** Returns the options of a container in which the interceptor starts the original command. */
 export async function behindInterceptor(
   docker: Docker,
   options: Docker.ContainerCreateOptions,

@@ -1,4 +1,5 @@
-// The labels on a run's objects in the engine. A clean-up finds runs and their owners by them.
+// The labels on the containers, networks, volumes and images of a run. They name the run and its "owner", the Minos
+// process that created the object. With them, a teardown finds its objects, and `minos clean` finds those of dead owners.
 import { randomBytes } from "node:crypto";
 import { currentOwner, type Owner } from "../cluster/index.js";
 
@@ -7,8 +8,9 @@ export const label = {
   /** Distinguishes the clusters of one run. */
   cluster: "minos.cluster",
   node: "minos.node",
-  /** A `Role`. */
+  /** What the object is for. The value is a `Role`. */
   role: "minos.role",
+  /** This label and the next three hold the fields of an `Owner`. */
   ownerPid: "minos.owner-pid",
   ownerStart: "minos.owner-start",
   bootId: "minos.boot-id",
@@ -19,6 +21,10 @@ export const label = {
 
 const currentUser = (): string => String(process.getuid?.() ?? "unknown");
 
+/**
+ * What an object is for. `sampler` reads Toxiproxy's socket counters, `disks` holds the nodes' special disks, and
+ * `packets` drops packets. `filter` is a compose node's packet filter, and `service` a service that gets no faults.
+ */
 export type Role =
   | "node"
   | "toxiproxy"
@@ -34,7 +40,7 @@ export type Labels = Readonly<Record<string, string>>;
 
 export interface RunIdentity {
   readonly runId: string;
-  /** Random; part of every name too. */
+  /** A random id of the cluster, which is also a part of the name of each of its objects. */
   readonly cluster: string;
   readonly owner: Owner;
 }
@@ -44,7 +50,7 @@ export function newIdentity(runId: string): RunIdentity {
 }
 
 /** The name of one of this cluster's objects in the engine. */
-export const nameOf = ({ runId, cluster }: RunIdentity, what: string): string => `minos-${runId}-${cluster}-${what}`;
+export const nameOf = ({ runId, cluster }: RunIdentity, suffix: string): string => `minos-${runId}-${cluster}-${suffix}`;
 
 export function labelsOf({ runId, cluster, owner }: RunIdentity, role: Role, node?: string): Record<string, string> {
   return {
@@ -62,18 +68,21 @@ export function labelsOf({ runId, cluster, owner }: RunIdentity, role: Role, nod
 
 /**
  * The labels of an image, which name its owner but no cluster.
- * Containers inherit them, and a container that a user creates must not look like ours.
+ * Containers inherit the labels of their image, and a container that a user creates must not look like one of a cluster.
  */
 export function imageLabelsOf(identity: RunIdentity): Record<string, string> {
   const { [label.cluster]: _cluster, ...rest } = labelsOf(identity, "image");
   return rest;
 }
 
-/** The labels of an image that runs rebuild. They name a dead owner, so they leave its hash the same. */
+/**
+ * The labels of an image that each run builds again. They are constant, so that the build cache gives the same image,
+ * and they name a dead owner, so that `minos clean` may remove it.
+ */
 export const cachedImageLabels = (): Record<string, string> =>
   imageLabelsOf({ runId: "any", cluster: "", owner: { pid: 1, startTime: "never", bootId: "none" } });
 
-/** Reads the owner from labels. Null means that the object is not ours to remove. */
+/** Reads the owner from labels. Returns null if they name none, and then Minos must not remove the object. */
 export function ownerOf(labels: Labels | null | undefined): Owner | null {
   const pid = Number(labels?.[label.ownerPid]);
   const startTime = labels?.[label.ownerStart];

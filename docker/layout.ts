@@ -1,6 +1,9 @@
-// Computes all addresses and ports from a block of addresses and the nodes' names.
-// - front network: .1 the host, .2 Toxiproxy (API, client and admin proxies)
-// - node network: .1 the host, .2 Toxiproxy (this node's link proxies), .3 the node
+// Computes all addresses and ports of a Docker cluster. README.md has a picture.
+//
+// A run has a block of IP addresses (subnets.ts), which is split into small networks:
+// - The front network joins this machine (first address) and Toxiproxy (second), for its API and the clients.
+// - Each node's network has the gateway (first address), Toxiproxy (second) and the node (third). There, Toxiproxy
+//   listens for the connections that this node opens to its peers, and the port says which peer is meant.
 import {
   ClusterError,
   peerPortsOf,
@@ -22,14 +25,22 @@ const firstAdminPort = 23_001;
 
 export const maxNodes = subnetsPerBlock - 1;
 
-export type NetworkLayout = Readonly<ReturnType<typeof networkLayout>>;
+export interface NetworkLayout {
+  /** The network in CIDR notation. */
+  readonly subnet: string;
+  readonly gateway: string;
+  /** Toxiproxy's IP address in this network. */
+  readonly proxyAddress: string;
+}
 
 export interface NodeLayout extends NetworkLayout {
   readonly name: NodeName;
   readonly nodeAddress: string;
-  /** The first Toxiproxy port that leads to this node. Peers share it, but not the address. */
+  /** The first of Toxiproxy's ports that lead to this node. All peers dial this port, each in its own network. */
   readonly linkPort: number;
+  /** Toxiproxy's port in the front network that leads to the node's client port. */
   readonly clientPort: number;
+  /** Toxiproxy's port in the front network that leads to the node's admin port. */
   readonly adminPort: number;
 }
 
@@ -38,7 +49,7 @@ export interface ClusterLayout {
   readonly nodes: readonly NodeLayout[];
 }
 
-function networkLayout(subnet: Subnet) {
+function networkLayout(subnet: Subnet): NetworkLayout {
   return {
     subnet: formatSubnet(subnet),
     gateway: formatAddress(subnet.base + 1),
@@ -49,6 +60,7 @@ function networkLayout(subnet: Subnet) {
 export function layOut(block: Subnet, names: readonly NodeName[]): ClusterLayout {
   if (names.length > maxNodes)
     throw new ClusterError(`a Docker cluster has at most ${maxNodes} nodes, not ${names.length}`);
+
   return {
     front: networkLayout(subnetOf(block, 0)),
     nodes: names.map((name, index) => {
@@ -71,7 +83,7 @@ export function nodeLayout(layout: ClusterLayout, name: NodeName): NodeLayout {
   return node;
 }
 
-/** What `from` dials to reach `to`: a name that resolves to Toxiproxy in `from`'s own network. */
+/** Returns what a peer dials to reach `to`. In the peer's own network, that name resolves to Toxiproxy. */
 export function linkTarget(layout: ClusterLayout, to: NodeName, portIndex = 0): Address {
   return { host: to, port: nodeLayout(layout, to).linkPort + portIndex };
 }
@@ -82,18 +94,21 @@ export function linkListen(layout: ClusterLayout, from: NodeName, to: NodeName, 
 }
 
 /**
- * In a node's container, its own name resolves to itself and not to Toxiproxy. So a node with a
- * shared address listens on the port that its peers dial, and reaches itself there too.
+ * Returns the addresses at which nodes listen, and which they dial.
+ *
+ * Some systems need one address for each node that all nodes share, including the node itself. In a node's container,
+ * its own name resolves to itself and not to Toxiproxy. So such a node listens on the very port that its peers dial.
  */
 export function addressesOf(layout: ClusterLayout, system: System): Addresses {
   const peerPorts = peerPortsOf(system.ports);
   if (peerPorts.length > maxPeerPorts)
     throw new ClusterError(`a node on Docker has at most ${maxPeerPorts} ports for peers, not ${peerPorts.length}`);
+
   const target = (node: NodeName, port: number): Address => linkTarget(layout, node, peerPorts.indexOf(port));
-  const ownPort = (node: NodeName, port: number): number =>
+  const listeningPort = (node: NodeName, port: number): number =>
     sharesAddresses(system) && peerPorts.includes(port) ? target(node, port).port : port;
   return {
-    listen: (node, port) => ({ host: "0.0.0.0", port: ownPort(node, port) }),
-    dial: (from, to, port) => (from === to ? { host: to, port: ownPort(to, port) } : target(to, port)),
+    listen: (node, port) => ({ host: "0.0.0.0", port: listeningPort(node, port) }),
+    dial: (from, to, port) => (from === to ? { host: to, port: listeningPort(to, port) } : target(to, port)),
   };
 }

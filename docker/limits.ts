@@ -1,36 +1,36 @@
-// What a container of a run may use, and what it may not do.
+// The resource limits and the security settings of the containers that Minos creates.
 import type Docker from "dockerode";
 import type { EngineInfo } from "./engine.js";
 
 export interface ContainerLimits {
-  /** Megabytes of 2^20 bytes, swap included. Beyond it the kernel kills. */
+  /** The memory in units of 2^20 bytes, including swap. The kernel kills a container that needs more. */
   readonly memoryMb: number;
-  /** Processes and threads. */
+  /** The number of processes and threads. */
   readonly pids: number;
-  /** Cores, may be a fraction. */
+  /** The number of cores, which may be a fraction. */
   readonly cpus: number;
-  /** Its share of a busy machine, as a multiple of a plain container's. Default: 1. */
+  /** The container's share of a busy machine, as a multiple of a plain container's. Default: 1. */
   readonly cpuWeight?: number;
 }
 
-/** A JVM and Erlang start several threads for each core of the machine. */
+/** The limit of threads is high, because a JVM and Erlang start several for each core of the machine. */
 export const defaultNodeLimits: ContainerLimits = { memoryMb: 1024, pids: 2048, cpus: 2 };
 /**
- * Toxiproxy needs memory for a stack per connection and for the bytes of stalled links. It goes
- * before the nodes, because only quick readings of its sockets can prove a delay.
+ * Toxiproxy needs memory for a stack per connection, and for the bytes of stalled links. Its CPU weight is far above
+ * the nodes', because only quick readings of its sockets can prove a delay.
  */
 export const proxyLimits: ContainerLimits = { memoryMb: 1024, pids: 512, cpus: 2, cpuWeight: 32 };
 
-/** Some engines allow a billion, and Erlang then reserves gigabytes for its table of ports. */
+/** The limit of open files. Some engines allow a billion, and Erlang then reserves gigabytes for a table of them. */
 const openFiles = 16_384;
 
-/** The engine's own copy of a container's output; ours goes to the results folder as it comes. */
+/** Keeps the engine's own copy of a container's output small. Minos writes the output to the run's folder itself. */
 export const engineLog = { Type: "json-file", Config: { "max-size": "10m", "max-file": "2" } };
 
 export function hostConfig(limits: ContainerLimits, engine: EngineInfo): Docker.HostConfig {
   const memory = Math.round(limits.memoryMb * 1024 * 1024);
   return {
-    // Without an init a stop signal to process 1 is lost until the program has a handler for it.
+    // Without an init process, the program is process 1, and ignores a stop signal until it has a handler for it.
     Init: true,
     CapDrop: ["ALL"],
     SecurityOpt: ["no-new-privileges"],

@@ -1,4 +1,5 @@
-// A container's output, written to a file while it comes.
+// Copies a container's output to a file as it arrives. The engine sends stdout and stderr in one stream, and the file
+// gets both, in whole lines.
 import { setTimeout as elapse } from "node:timers/promises";
 import { Writable, type Readable } from "node:stream";
 import type Docker from "dockerode";
@@ -12,19 +13,20 @@ const lastLinesMs = 500;
 export class ContainerLog {
   readonly #file: LimitedFile;
   /** Resolves when the attached stream has ended. */
-  #open: Promise<void> = Promise.resolve();
+  #streamClosed: Promise<void> = Promise.resolve();
   #stream: Readable | null = null;
+  /** Writes the unfinished last lines of stdout and stderr. */
   #flush = (): void => undefined;
 
   constructor(
     readonly path: string,
     /** Called once if the file cannot be written or is full. */
-    trouble: (detail: string) => void,
+    onError: (detail: string) => void,
     /** Watches the file for crashes. */
     private readonly follower: LogFollower | null = null,
   ) {
-    this.#file = new LimitedFile(path, (reason) => trouble(`a log is cut short: ${reason}`));
-    // A silent container has a log too.
+    this.#file = new LimitedFile(path, (reason) => onError(`a log is cut short: ${reason}`));
+    // This creates the file, so that a silent container has a log too.
     this.#file.append(Buffer.alloc(0));
   }
 
@@ -35,14 +37,14 @@ export class ContainerLog {
     this.attach(docker, output as unknown as Readable);
   }
 
-  /** Reads what a started container has written since that date, and then what it writes until its exit. */
+  /** Follows a container that runs already, from the date `since` or from its beginning, until it exits. */
   async followStarted(docker: Docker, container: Docker.Container, name: string, since?: string): Promise<void> {
     const options = { stdout: true, stderr: true, since: since === undefined ? 0 : Date.parse(since) / 1000 };
     const output = await ask(`read the log of ${name}`, () => container.logs({ ...options, follow: true }));
     this.attach(docker, output as Readable);
   }
 
-  /** Reads the engine's stream of stdout and stderr, interleaved as they came. One stream at a time. */
+  /** Copies a stream of the engine to the file. Only one stream may be attached at a time. */
   attach(docker: Docker, stream: Readable): void {
     const out = this.#lineWriter();
     const err = this.#lineWriter();
@@ -50,22 +52,22 @@ export class ContainerLog {
     this.#stream = stream;
     this.#flush = () => [out, err].forEach(({ flush }) => flush());
     stream.on("error", () => undefined).once("close", this.#flush);
-    this.#open = new Promise((resolve) => stream.once("close", () => resolve()));
+    this.#streamClosed = new Promise((resolve) => stream.once("close", () => resolve()));
   }
 
   /** Writes whole lines only, so that stdout and stderr never share a line. */
   #lineWriter(): { readonly writable: Writable; readonly flush: () => void } {
-    let rest = Buffer.alloc(0);
+    let partialLine = Buffer.alloc(0);
     const flush = (): void => {
-      if (rest.length > 0) this.#write(Buffer.concat([rest, Buffer.from("\n")]));
-      rest = Buffer.alloc(0);
+      if (partialLine.length > 0) this.#write(Buffer.concat([partialLine, Buffer.from("\n")]));
+      partialLine = Buffer.alloc(0);
     };
     const write = (chunk: Buffer, _encoding: string, done: () => void): void => {
-      const bytes = Buffer.concat([rest, chunk]);
+      const bytes = Buffer.concat([partialLine, chunk]);
       const end = bytes.lastIndexOf("\n") + 1;
       if (end > 0) this.#write(bytes.subarray(0, end));
-      rest = bytes.subarray(end);
-      if (rest.length > maxLineBytes) flush();
+      partialLine = bytes.subarray(end);
+      if (partialLine.length > maxLineBytes) flush();
       done();
     };
     return { writable: new Writable({ write }), flush };
@@ -73,7 +75,7 @@ export class ContainerLog {
 
   /** Waits a moment for the lines that are still under way. */
   async drained(): Promise<void> {
-    await Promise.race([this.#open, elapse(lastLinesMs, undefined, { ref: false })]);
+    await Promise.race([this.#streamClosed, elapse(lastLinesMs, undefined, { ref: false })]);
   }
 
   async tail(): Promise<readonly string[]> {
@@ -94,7 +96,7 @@ export class ContainerLog {
   }
 
   #write(lines: Buffer): void {
-    // The follower reads the file, and would miss a crash after the file was cut short.
+    // The follower reads the file. Once the file is full, it must get the lines directly, or it would miss a crash.
     if (!this.#file.append(lines))
       for (const line of lines.toString().trimEnd().split("\n")) this.follower?.judge(line);
   }

@@ -1,5 +1,6 @@
-// Disks that can lose power. A privileged helper container runs their disk holders, so the user needs
-// only access to the engine. Each node gets its loop device as a volume, and stays unprivileged.
+// Gives the nodes disks that can lose power. Each is an ext4 file system on a loop device, which a "disk holder"
+// (cluster/scripts/disk-holder.pl) creates and cuts off. A helper container with the right to mount runs the holders, so
+// the user needs only access to the engine. Each node gets its loop device as a volume, and stays unprivileged.
 import { allOrFirstError } from "../common/index.js";
 import {
   diskHolderCommand,
@@ -32,13 +33,14 @@ export async function createLoopDisks(
     mountsDisks: true,
   });
   const { State } = await inspect(helper, "the container for disks");
+
   const disks = nodes.map(async (node) => {
-    const holders = disksOf(node).map(async (one) => {
-      const name = volumeOf(identity, one);
-      // This path ends with the disk holder. /dev/loopN would later lead to another disk.
-      await createVolume(run, one, { type: "ext4", device: `/proc/${State.Pid}/root/dev/${name}` });
+    const holders = disksOf(node).map(async (diskName) => {
+      const name = volumeOf(identity, diskName);
+      // This path to the device disappears with the helper container. /dev/loopN could later lead to another disk.
+      await createVolume(run, diskName, { type: "ext4", device: `/proc/${State.Pid}/root/dev/${name}` });
       const command = diskHolderCommand(`/${name}`, `/dev/${name}`);
-      return converse(docker, helper, { command, what: "start a disk holder", withErrors: true });
+      return converse(docker, helper, { command, action: "start a disk holder", withErrors: true });
     });
     const disk = new LoopDisk({ node, emit, holders: await allOrFirstError(holders) });
     await disk.create();

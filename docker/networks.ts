@@ -1,4 +1,5 @@
-// A run's networks: one to the host, and an internal one per node that only Toxiproxy shares.
+// Creates the networks of a run: the front network, which this machine can reach, and an internal network for each
+// node, which only Toxiproxy shares. layout.ts computes their addresses.
 import { randomInt } from "node:crypto";
 import type Docker from "dockerode";
 import { allOrFirstError } from "../common/index.js";
@@ -27,9 +28,10 @@ export async function createNetworks(
       IPAM: { Driver: "default", Config: [{ Subnet: subnet, Gateway: gateway }] },
       Labels: labelsOf(identity, "network", node),
     };
-    const what = `create the network ${options.Name}`;
-    return ask(what, (abortSignal) => docker.createNetwork({ ...options, abortSignal }), { signal });
+    const action = `create the network ${options.Name}`;
+    return ask(action, (abortSignal) => docker.createNetwork({ ...options, abortSignal }), { signal });
   };
+
   const blocks = freeBlocks(addressPool, await takenSubnets(docker), randomInt(2 ** 24), maxTries);
   let refusal = "all are taken";
   for (const block of blocks) {
@@ -39,11 +41,12 @@ export async function createNetworks(
       return layout;
     } catch (error) {
       await removeCluster(docker, identity.cluster);
-      // Another run or an unseen route has taken the block. The engine has no code for this.
+      // Another run, or a route that Minos cannot see, may have the block. Only the text of the error shows that.
       if (!(error instanceof EngineError) || !/overlap|Pool/i.test(error.reason)) throw error;
       refusal = error.reason;
     }
   }
+
   const pool = formatSubnet(addressPool);
   throw new ClusterError(`no addresses are free in ${pool}: ${refusal}`, "remove what dead runs left by `minos clean`");
 }

@@ -1,4 +1,8 @@
-// A node in a container that Minos creates, with the disk that Minos gives it.
+// A node of the backend `docker`, whose container Minos creates itself.
+//
+// A container's image and command are fixed, but a node may need others at its next start, as in an upgrade. So before
+// each start, the node compares the container that it needs with the one that it has. If they differ, it creates a new
+// container and carries its data directory over.
 import { isDeepStrictEqual } from "node:util";
 import type Docker from "dockerode";
 import { ClusterError } from "../cluster/index.js";
@@ -18,37 +22,39 @@ export interface Blueprint {
 }
 
 export interface NodeContainerOptions extends ContainerNodeOptions {
-  /** Asked before each start. `anew`: somebody has removed its image. */
-  readonly blueprint: (anew: boolean) => Promise<Blueprint>;
-  /** The volume of its data directory. Null: that is a part of the container. */
+  /** Called before each start. `isRetry` means that the image has disappeared, and must be built again. */
+  readonly blueprint: (isRetry: boolean) => Promise<Blueprint>;
+  /** The data directory: a disk that can lose power, a disk of limited size, or null for a folder of the container. */
   readonly volume: LoopDisk | "limited" | null;
 }
 
-/** The tools are rarely needed once a cut is confirmed. */
+/** The program that tries connections ends after this idle time, because it is rarely needed once a cut is confirmed. */
 const toolsIdleMs = 20_000;
 
 export class NodeContainer extends ContainerNode<NodeContainerOptions> implements RealNode {
   #tools: NamespaceTools | null = null;
-  /** The container is new and its disk not yet restored. A start now would be an unwanted wipe. */
-  #withoutDisk = false;
-  /** The disk holds only the configuration files. */
+  /** Set while a new container lacks the data of the old one. Starting it would wipe the node unintentionally. */
+  #isDiskMissing = false;
+  /** Set while the data directory holds only the configuration files, because the node has not run on it. */
   #isBlank = true;
   #blueprint: Blueprint | null = null;
 
   /** Creates the container, in place of an earlier one. Its data directory holds only the configuration files. */
   async create(): Promise<void> {
-    const { files, program } = await this.#newContainer();
+    const { files, program } = await this.#replaceContainer();
     await this.#disk().create(files, program.kind === "image");
     this.#isBlank = true;
   }
 
-  async #newContainer(): Promise<Launch> {
+  async #replaceContainer(): Promise<Launch> {
     const { docker, blueprint, node, interceptor } = this.options;
     if (this.hasContainer)
       await ask(`remove the container of ${node}`, () => this.container().remove({ force: true, v: true }));
     this.#tools = null;
-    return unlessImageGone(async (anew) => {
-      const { launch, container } = (this.#blueprint = await blueprint(anew));
+
+    return unlessImageGone(async (isRetry) => {
+      this.#blueprint = await blueprint(isRetry);
+      const { launch, container } = this.#blueprint;
       const options = interceptor === undefined ? container : await behindInterceptor(docker, container, interceptor);
       const create = (abortSignal: AbortSignal) => docker.createContainer({ ...options, abortSignal });
       this.use(await ask(`create the container of ${node}`, create));
@@ -56,37 +62,41 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
     });
   }
 
-  /** A container's image and command are fixed, so other ones need a new container. */
-  async #moveDisk(): Promise<void> {
+  /** Replaces the container and keeps the data. A volume survives by itself, and a plain folder is copied. */
+  async #moveToNewContainer(): Promise<void> {
     const packed = this.options.volume === null ? await this.#disk().pack() : null;
-    this.#withoutDisk = true;
-    await this.#newContainer();
+    this.#isDiskMissing = true;
+    await this.#replaceContainer();
     if (packed !== null) await this.#disk().unpack(packed);
-    this.#withoutDisk = false;
+    this.#isDiskMissing = false;
   }
 
   protected async beforeStart(): Promise<void> {
-    if (this.#withoutDisk)
+    if (this.#isDiskMissing)
       throw new ClusterError(`the disk of ${this.node} could not be put back, so it is not started`);
+
     const next = await this.options.blueprint(false);
-    if (!this.#isBlank) {
-      if (!isDeepStrictEqual(next.container, this.#blueprint?.container)) await this.#moveDisk();
+    if (this.#isBlank) {
+      if (!isDeepStrictEqual(next, this.#blueprint)) await this.create();
+    } else {
+      if (!isDeepStrictEqual(next.container, this.#blueprint?.container)) await this.#moveToNewContainer();
       await this.#disk().renew(next.launch);
-    } else if (!isDeepStrictEqual(next, this.#blueprint)) await this.create();
+    }
+
     this.#isBlank = false;
     if (this.options.volume !== "limited") await this.options.volume?.beforeStart();
   }
 
   /** Tries a connection from inside the container. Returns null if the node is down or paused. */
   async dial(host: string, port: number): Promise<"accepted" | "refused" | null> {
-    const able = async () => (await this.observe()).state === "running";
+    const isRunning = async () => (await this.observe()).state === "running";
     this.#tools ??= new NamespaceTools(this.options.docker, this.container(), toolsIdleMs);
-    for (let attempt = 1; await able(); attempt++) {
+    for (let attempt = 1; await isRunning(); attempt++) {
       try {
         return await this.#tools.dial(host, port);
       } catch (error) {
         // The tools may have ended unnoticed when the container restarted.
-        if (attempt === 2 && (await able())) throw error;
+        if (attempt === 2 && (await isRunning())) throw error;
       }
     }
     return null;

@@ -1,4 +1,5 @@
-// Reads and writes a container's data directory through archives, even while the node is down.
+// Reads and writes the data directory of a container. The engine exchanges files as tar archives, which works even while
+// the node is down, and needs no program in the container.
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import type Docker from "dockerode";
@@ -12,13 +13,13 @@ export class NodeDisk {
   constructor(
     private readonly node: NodeName,
     private readonly container: Docker.Container,
-    /** Another directory to read and damage, for a container that Minos has not laid out. */
+    /** The directory that `read` and `writeDamage` use. A service of a compose file has its data elsewhere. */
     private readonly directory = dataDirectory,
   ) {}
 
-  /** Creates the directory with the configuration files. `anyUser` makes all world-writable. */
-  async create(files: Launch["files"], anyUser: boolean): Promise<void> {
-    await this.#put(`write the files of ${this.node}`, await packArchive(dataEntries(files, anyUser)), "/");
+  /** Creates the directory with the configuration files. They must be world-writable if the node's user is unknown. */
+  async create(files: Launch["files"], isWorldWritable: boolean): Promise<void> {
+    await this.#put(`write the files of ${this.node}`, await packArchive(dataEntries(files, isWorldWritable)), "/");
   }
 
   /** Writes the configuration files again before a restart, except those that are written once. */
@@ -29,9 +30,9 @@ export class NodeDisk {
 
   /** Returns the directory as an archive, with owners and empty directories. */
   async pack(path = this.directory): Promise<Buffer> {
-    const what = `read the disk of ${this.node}`;
-    const archive = await ask(what, () => this.container.getArchive({ path }));
-    return ask(what, () => gather(archive as Readable));
+    const action = `read the disk of ${this.node}`;
+    const archive = await ask(action, () => this.container.getArchive({ path }));
+    return ask(action, () => gather(archive as Readable));
   }
 
   /** Unpacks the result of `pack` into an empty directory. */
@@ -39,15 +40,17 @@ export class NodeDisk {
     await this.#put(`set back the disk of ${this.node}`, packed, dirname(dataDirectory));
   }
 
-  /** Default: all files. */
+  /** Reads the files for which `isWanted` is true, by default all. Paths are relative to the directory. */
   async read(isWanted = (_path: string) => true): Promise<readonly DiskFile[]> {
     const files = await filesOf(await this.pack());
-    return files.flatMap(({ path, content, ...access }) => (isWanted(path) ? { path, bytes: content, access } : []));
+    const wanted = files.filter(({ path }) => isWanted(path));
+    return wanted.map(({ path, content, ...access }) => ({ path, bytes: content, access }));
   }
 
   /** Damages, removes or restores a file. */
   async writeDamage({ path, after, access }: DamagedFile): Promise<void> {
     const put = (archive: Buffer) => this.#put(`damage ${path} of ${this.node}`, archive, this.directory);
+    // The request that removes a file always fails, as `packRemoval` explains.
     if (after === null) await put(await packRemoval(path)).catch(() => undefined);
     else await put(await packArchive([{ path, content: after, mode: 0o644, ...access }]));
   }
@@ -56,9 +59,9 @@ export class NodeDisk {
   async collect(paths: readonly string[], directory: string): Promise<void> {
     for (const path of paths) {
       try {
-        const what = `copy ${path} of ${this.node}`;
-        const archive = await ask(what, () => this.container.getArchive({ path: join(dataDirectory, path) }));
-        await ask(what, () => unpackArchive(archive as Readable, join(directory, path, "..")));
+        const action = `copy ${path} of ${this.node}`;
+        const archive = await ask(action, () => this.container.getArchive({ path: join(dataDirectory, path) }));
+        await ask(action, () => unpackArchive(archive as Readable, join(directory, path, "..")));
       } catch (error) {
         if (error instanceof EngineError && error.status === 404) continue;
         throw error;
@@ -66,8 +69,8 @@ export class NodeDisk {
     }
   }
 
-  async #put(what: string, archive: Buffer, path: string): Promise<void> {
-    await ask(what, (abortSignal) => this.container.putArchive(archive, { path, abortSignal }));
+  async #put(action: string, archive: Buffer, path: string): Promise<void> {
+    await ask(action, (abortSignal) => this.container.putArchive(archive, { path, abortSignal }));
   }
 }
 
@@ -77,8 +80,8 @@ async function filesOf(packed: Buffer): Promise<readonly FileEntry[]> {
   return files.map((file) => ({ ...file, path: file.path.split("/").slice(1).join("/") }));
 }
 
-/** `anyUser` is for third-party images, whose user is unknown. */
-function dataEntries(files: Launch["files"], anyUser: boolean): readonly ArchiveEntry[] {
+/** Returns the archive entries of the configuration files, and of all directories above them. */
+function dataEntries(files: Launch["files"], isWorldWritable: boolean): readonly ArchiveEntry[] {
   const owner = { uid: containerUser, gid: containerUser };
   const root = dataDirectory.slice(1);
   const directories = new Set<string>([root]);
@@ -88,12 +91,13 @@ function dataEntries(files: Launch["files"], anyUser: boolean): readonly Archive
       throw new ClusterError(`the configuration file ${path} is outside of the data directory`);
     for (let depth = 1; depth < parts.length; depth++) directories.add(`${root}/${parts.slice(0, depth).join("/")}`);
   }
+
   return [
-    ...[...directories].map((path) => ({ path, content: null, mode: anyUser ? 0o777 : 0o755, ...owner })),
+    ...[...directories].map((path) => ({ path, content: null, mode: isWorldWritable ? 0o777 : 0o755, ...owner })),
     ...files.map(({ path, content }) => ({
       path: `${root}/${path}`,
       content: Buffer.from(content),
-      mode: anyUser ? 0o666 : 0o644,
+      mode: isWorldWritable ? 0o666 : 0o644,
       ...owner,
     })),
   ];

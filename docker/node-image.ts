@@ -1,15 +1,17 @@
-// Chooses the image of a node: the one that its description names, or one of this machine's files.
+// Chooses the image in which a node runs. A system may name an image, with a program of this machine as the fallback
+// (`otherwise`) in case the image cannot be used. For a program of this machine, Minos builds an image.
 import { ClusterError, type CapabilityName, type Program } from "../cluster/index.js";
 import type { Images } from "./images.js";
 
 export interface NodeImage {
   readonly reference: string;
-  /** What runs in it. */
+  /** The program that runs in the image, which may be the fallback. */
   readonly program: Program;
   /** Tells the user which image runs, and why. Null if there was no choice. */
   readonly choice: string | null;
 }
 
+/** `prepare` lists the capabilities that the run's faults need. */
 export async function chooseImage(
   images: Pick<Images, "program" | "fromHost" | "pull">,
   program: Program,
@@ -20,15 +22,16 @@ export async function chooseImage(
     const reference = await images.fromHost("node", [program.path, ...(program.needs ?? [])]);
     return { reference, program, choice: `an image made of this machine's ${program.path}` };
   }
+
   const { reference, otherwise } = program;
   try {
-    const need = `a slow disk is measured with this machine's Node.js, which ${reference} lacks`;
-    if (prepare.includes("disk-slow")) throw new ClusterError(need, "leave these faults out");
+    const problem = `a slow disk is measured with this machine's Node.js, which ${reference} lacks`;
+    if (prepare.includes("disk-slow")) throw new ClusterError(problem, "leave these faults out");
     await images.pull(reference);
     return { reference, program, choice: `the image ${reference}` };
   } catch (error) {
     if (otherwise === undefined || !(error instanceof Error)) throw error;
-    const own = await chooseImage(images, otherwise, prepare);
-    return { ...own, choice: `${own.choice}, because ${error.message}` };
+    const fallback = await chooseImage(images, otherwise, prepare);
+    return { ...fallback, choice: `${fallback.choice}, because ${error.message}` };
   }
 }

@@ -1,4 +1,4 @@
-// Limits a node's memory, CPU time and disk writes through its control group.
+// Implements the faults that limit a container's memory, CPU time and disk writes. All work through its control group.
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { ClusterError, type NodeName } from "../cluster/index.js";
@@ -9,6 +9,7 @@ import { limitWrites } from "./slow-disk.js";
 
 /** The lowest limit that the engine accepts. */
 const minMemoryBytes = 6 * 1024 * 1024;
+/** The limits to try, as shares of the memory in use. The kernel may refuse the lower ones. */
 const memoryShares = [0.7, 0.85, 1] as const;
 const exhaustWithinMs = 8_000;
 const exhaustPollMs = 100;
@@ -22,16 +23,17 @@ export interface NodeLimitsOptions {
 }
 
 export class NodeLimits {
-  /** How to end each fault that has begun. */
+  /** For each limit that is in force, the function that lifts it. */
   readonly #undo = new Map<"cpu" | "disk" | "memory", () => Promise<void>>();
 
   constructor(private readonly options: NodeLimitsOptions) {}
 
+  /** Lifts all limits that faults have set. */
   async restore(): Promise<void> {
     for (const undo of this.#undo.values()) await undo();
   }
 
-  /** Null restores the limit. */
+  /** Limits the node to this many cores. Null restores its usual limit. */
   async limitCpu(cores: number | null): Promise<void> {
     const { limits, node } = this.options;
     this.#undo.set("cpu", () => this.limitCpu(null));
@@ -41,14 +43,16 @@ export class NodeLimits {
     if (cores === null) this.#undo.delete("cpu");
   }
 
-  /** The limit ends with the process. */
+  /** Limits the rate of writes, or with null lifts that limit. The limit also ends when the container stops. */
   async slowDisk(bytesPerS: number | null): Promise<void> {
     const { docker, container, node } = this.options;
     const { Id, State } = await inspect(container(), node);
     if (!State.Running && bytesPerS === null) return;
+
     const cgroups = State.Pid > 0 ? readCgroups(State.Pid, Id) : null;
     if (cgroups === null)
       throw new ClusterError(`${node} does not run, or not on this machine: its disk cannot be slowed`);
+
     this.#undo.set("disk", () => this.slowDisk(null));
     await limitWrites(docker, cgroups, bytesPerS);
     if (bytesPerS === null) this.#undo.delete("disk");
@@ -95,7 +99,7 @@ export class NodeLimits {
     await this.#update(`limit the memory of ${this.options.node}`, { Memory: whole, MemorySwap: whole });
   }
 
-  async #update(what: string, limits: object): Promise<void> {
-    await ask(what, () => this.options.container().update(limits));
+  async #update(action: string, limits: object): Promise<void> {
+    await ask(action, () => this.options.container().update(limits));
   }
 }

@@ -1,4 +1,4 @@
-// Computes each node's container options, without I/O.
+// Computes the options with which the engine creates a node's container. This file does no I/O.
 import type Docker from "dockerode";
 import { assertionsInside, assertionsVariable, type Launch, type NodeName } from "../cluster/index.js";
 import { commandOf, containerCommand } from "./companions.js";
@@ -16,8 +16,9 @@ export interface NodePlan {
   readonly layout: ClusterLayout;
   readonly limits: ContainerLimits;
   readonly engine: EngineInfo;
-  /** The volume that is its data directory; null: a part of the container. */
+  /** The name of the volume that is the data directory, or null if that is a folder of the container. */
   readonly disk: string | null;
+  /** The file on this machine to which the node writes the results of its own assertions. */
   readonly assertionsFile: string;
 }
 
@@ -30,11 +31,12 @@ export function containerOptions(plan: NodePlan, image: string): Docker.Containe
   const names = layout.nodes.map(({ name }) => name);
   const network = nameOf(identity, node);
   const command = commandOf(program);
+
   return {
     name: nameOf(identity, node),
     Hostname: node,
     Image: image,
-    // The entry points of official images change owners and users, which needs capabilities.
+    // The image's entry point is skipped, because it may change owners and users, and the node has no capabilities.
     ...(command.length === 0 ? {} : { Entrypoint: [] }),
     ...(program.kind === "image" ? {} : { User: `${containerUser}:${containerUser}`, WorkingDir: dataDirectory }),
     Cmd: [...containerCommand(launch)],
@@ -46,7 +48,7 @@ export function containerOptions(plan: NodePlan, image: string): Docker.Containe
       NetworkMode: network,
       Binds: [`${assertionsFile}:${assertionsInside}`],
       ...(disk === null ? {} : { Mounts: [{ Type: "volume" as const, Source: disk, Target: dataDirectory }] }),
-      // Toxiproxy also has these aliases, but the engine's DNS blocks for seconds once it is gone.
+      // Each peer's name leads to Toxiproxy. The engine's DNS knows that too, but blocks for seconds if Toxiproxy is gone.
       ExtraHosts: names.filter((other) => other !== node).map((other) => `${other}:${proxyAddress}`),
     },
     NetworkingConfig: { EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: nodeAddress } } } },

@@ -1,4 +1,4 @@
-// The options of a Docker cluster, and what it cannot do.
+// The options of a Docker cluster, and the faults that such a cluster cannot inject.
 import {
   kernelCountsOnly,
   mixesTraffic,
@@ -21,12 +21,16 @@ export interface DockerClusterOptions extends RealClusterOptions, DockerOptions 
   readonly noSlowDisks?: string | null;
 }
 
-/** Only the built-in proxy can redial, or count the bytes of links whose port serves clients too. */
+/**
+ * Whether the links use Minos' built-in proxy in place of Toxiproxy. By default they do if the system needs it: only the
+ * built-in proxy can wait for a port that refuses, or count the bytes of a link whose port also serves clients.
+ */
 export function usesBuiltinProxy({ system, toxiproxy = null, builtinProxy }: DockerClusterOptions): boolean {
   const isNeeded = mixesTraffic(system.ports) || system.timing.redialMs !== undefined;
   return builtinProxy ?? (toxiproxy === null && isNeeded);
 }
 
+/** Maps capabilities to the reason why this cluster lacks them. Null means that a capability is supported. */
 export function unsupportedReasonsOf(options: DockerClusterOptions): UnsupportedReasons {
   const { noSlowDisks = whyNoSlowDisks(), noPowerCuts = whyNoDiskHolder() } = options;
   const { isRoot = process.getuid?.() === 0 } = options;

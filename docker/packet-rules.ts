@@ -1,8 +1,10 @@
-// Drops packets of directed links below TCP. A privileged sidecar adds filter rules in Toxiproxy's
-// network namespace only. There, address and port identify each link.
+// Implements the fault `packet-loss` for the backend `docker`. A proxy sees only the bytes of a TCP stream, so packets
+// must be dropped below it, by iptables. A sidecar container adds the rules in Toxiproxy's network namespace, where an
+// address and a port identify each link. The rules of this machine are never touched.
 //
-// The link a>b needs two rules. One matches packets from a to b's port. The other matches packets
-// to b from a's port, on connections that b opened. Both also drop acknowledgements.
+// Each link gets a chain that counts its packets and drops some at random. Two rules lead the packets of the link a>b
+// into that chain. One matches packets from a to b's port. The other matches packets to b from a's port, on connections
+// that b has opened. Both also match acknowledgements.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type Docker from "dockerode";
@@ -22,14 +24,15 @@ import type { Images } from "./images.js";
 import { maxPeerPorts, nodeLayout, type ClusterLayout, type NodeLayout } from "./layout.js";
 import { runInside } from "./run-inside.js";
 
-/** A command that changes or lists something, and whether it matters that it succeeds. */
-interface Change {
+/** An iptables command for scripts/run-commands.cjs. */
+interface Command {
   readonly args: readonly string[];
+  /** Whether the command must succeed. */
   readonly must: boolean;
 }
-const filter = ["iptables-nft", "-w", "5", "-t", "mangle"];
-const must = (...args: readonly string[]): Change => ({ args: [...filter, ...args], must: true });
-const may = (...args: readonly string[]): Change => ({ args: [...filter, ...args], must: false });
+const iptables = ["iptables-nft", "-w", "5", "-t", "mangle"];
+const required = (...args: readonly string[]): Command => ({ args: [...iptables, ...args], must: true });
+const optional = (...args: readonly string[]): Command => ({ args: [...iptables, ...args], must: false });
 
 export interface PacketRulesOptions extends RunInEngine {
   readonly layout: ClusterLayout;
@@ -39,10 +42,10 @@ export interface PacketRulesOptions extends RunInEngine {
 }
 
 export class PacketRules {
-  /** The links that drop packets. */
-  readonly #on = new Map<string, DirectedLink>();
+  /** The links that have rules, by name. */
+  readonly #activeLinks = new Map<string, DirectedLink>();
   #sidecar: Docker.Container | null = null;
-  /** One change of the tables at a time. */
+  /** Lets only one change of the rules run at a time. */
   readonly #inTurn = oneAtATime();
 
   constructor(private readonly options: PacketRulesOptions) {}
@@ -57,9 +60,10 @@ export class PacketRules {
       memoryMb: 256,
       changesNetwork: true,
     });
+
     try {
-      await this.#change([must("-N", "minos-try"), must(...dropping("minos-try", 50))]);
-      await this.#change([must("-F", "minos-try"), must("-X", "minos-try")]);
+      await this.#run([required("-N", "minos-try"), required(...dropRule("minos-try", 50))]);
+      await this.#run([required("-F", "minos-try"), required("-X", "minos-try")]);
     } catch (error) {
       throw new ClusterError(
         `this engine's kernel takes no rule that drops packets at random: ${messageOf(error)}`,
@@ -68,62 +72,64 @@ export class PacketRules {
     }
   }
 
-  /** `percent`: null takes the rules away again. */
+  /** Makes the links drop this percentage of their packets, in place of any earlier one. Null removes their rules. */
   drop(links: readonly DirectedLink[], percent: number | null): Promise<void> {
     return this.#inTurn(async () => {
-      const ruled = links.filter((link) => this.#on.has(linkName(link)));
-      if (ruled.length > 0) {
-        const listed = await this.#change([...ruled.flatMap((link) => this.#removing(link)), must("-nvxL")]);
-        const left = ruled.filter((link) => listed.includes(`Chain ${chainOf(link)} `));
-        for (const link of ruled) if (!left.includes(link)) this.#on.delete(linkName(link));
-        if (left.length > 0)
-          throw new ClusterError(`the rules of ${left.map(linkName).join(", ")} could not be taken away`);
+      const active = links.filter((link) => this.#activeLinks.has(linkName(link)));
+      if (active.length > 0) {
+        const listing = await this.#run([...active.flatMap((link) => this.#commandsToRemove(link)), required("-nvxL")]);
+        const remaining = active.filter((link) => listing.includes(`Chain ${chainOf(link)} `));
+        for (const link of active) if (!remaining.includes(link)) this.#activeLinks.delete(linkName(link));
+        if (remaining.length > 0)
+          throw new ClusterError(`the rules of ${remaining.map(linkName).join(", ")} could not be taken away`);
       }
+
       if (percent === null) return;
-      for (const link of links) this.#on.set(linkName(link), link);
-      await this.#change(links.flatMap((link) => this.#adding(link, percent)));
+      for (const link of links) this.#activeLinks.set(linkName(link), link);
+      await this.#run(links.flatMap((link) => this.#commandsToAdd(link, percent)));
     });
   }
 
   /** Takes all rules away. */
   healAll(): Promise<void> {
-    return this.drop([...this.#on.values()], null);
+    return this.drop([...this.#activeLinks.values()], null);
   }
 
   /** Reads the rules' counters for the links that have rules. */
   counts(): Promise<readonly PacketCounts[]> {
     return this.#inTurn(async () => {
-      if (this.#on.size === 0) return [];
-      const listed = await this.#change([must("-nvxL")]);
-      return [...this.#on.values()].flatMap((link) => {
-        const counted = countsOf(listed, link);
+      if (this.#activeLinks.size === 0) return [];
+      const listing = await this.#run([required("-nvxL")]);
+      return [...this.#activeLinks.values()].flatMap((link) => {
+        const counted = countsOf(listing, link);
         return counted === null ? [] : [{ link, ...counted }];
       });
     });
   }
 
-  #adding(link: DirectedLink, percent: number): readonly Change[] {
+  #commandsToAdd(link: DirectedLink, percent: number): readonly Command[] {
     const chain = chainOf(link);
     return [
-      must("-N", chain),
+      required("-N", chain),
       // This rule only counts.
-      must("-A", chain),
-      must(...dropping(chain, percent)),
-      ...this.#rules(link).map(([where, ...rule]) => must("-I", where, ...rule, "-j", chain)),
+      required("-A", chain),
+      required(...dropRule(chain, percent)),
+      ...this.#jumpRules(link).map(([hook, ...rule]) => required("-I", hook, ...rule, "-j", chain)),
     ];
   }
 
   /** These commands may fail, because a failed change may have added only some rules. */
-  #removing(link: DirectedLink): readonly Change[] {
+  #commandsToRemove(link: DirectedLink): readonly Command[] {
     const chain = chainOf(link);
     return [
-      ...this.#rules(link).map(([where, ...rule]) => may("-D", where, ...rule, "-j", chain)),
-      may("-F", chain),
-      may("-X", chain),
+      ...this.#jumpRules(link).map(([hook, ...rule]) => optional("-D", hook, ...rule, "-j", chain)),
+      optional("-F", chain),
+      optional("-X", chain),
     ];
   }
 
-  #rules({ from, to }: DirectedLink): readonly (readonly [where: "INPUT" | "OUTPUT", ...string[]])[] {
+  /** Returns the two rules that match a link's packets, each beginning with the built-in chain that gets it. */
+  #jumpRules({ from, to }: DirectedLink): readonly (readonly [where: "INPUT" | "OUTPUT", ...string[]])[] {
     const { layout } = this.options;
     const sender = nodeLayout(layout, from);
     const receiver = nodeLayout(layout, to);
@@ -136,9 +142,9 @@ export class PacketRules {
   }
 
   /** Runs commands in order until a required one fails. Returns the output of the last. */
-  async #change(changes: readonly Change[]): Promise<string> {
+  async #run(commands: readonly Command[]): Promise<string> {
     const sidecar = made(this.#sidecar, "rules for packets");
-    const script = [scriptText("docker/scripts/run-commands.cjs"), JSON.stringify(changes)] as const;
+    const script = [scriptText("docker/scripts/run-commands.cjs"), JSON.stringify(commands)] as const;
     return runInside(this.options.docker, sidecar, script, "change the packet rules");
   }
 }
@@ -151,7 +157,7 @@ export const silentDropTarget = ["NFQUEUE", "--queue-num", "65535"] as const;
 
 const chainOf = ({ from, to }: DirectedLink): string => `minos-${from}-${to}`;
 
-const dropping = (chain: string, percent: number): readonly string[] => {
+const dropRule = (chain: string, percent: number): readonly string[] => {
   const share = (percent / 100).toFixed(6);
   // At 100 %, let the sender know. After silent loss, TCP backs off as long as the loss lasted, and
   // the healed link would look cut.
@@ -160,25 +166,25 @@ const dropping = (chain: string, percent: number): readonly string[] => {
 };
 
 /** Parses a link's chain: its first rule counts offered packets, its second dropped ones. */
-export function countsOf(listed: string, link: DirectedLink): Omit<PacketCounts, "link"> | null {
-  const lines = listed.split("\n");
-  const at = lines.findIndex((line) => line.startsWith(`Chain ${chainOf(link)} `));
-  if (at < 0) return null;
-  const [offered, dropped] = lines.slice(at + 2, at + 4).map((line) => /^\s*(\d+)\s/.exec(line)?.[1]);
+export function countsOf(listing: string, link: DirectedLink): Omit<PacketCounts, "link"> | null {
+  const lines = listing.split("\n");
+  const start = lines.findIndex((line) => line.startsWith(`Chain ${chainOf(link)} `));
+  if (start < 0) return null;
+  const [offered, dropped] = lines.slice(start + 2, start + 4).map((line) => /^\s*(\d+)\s/.exec(line)?.[1]);
   if (offered === undefined || dropped === undefined) return null;
   return { offeredPackets: Number(offered), droppedPackets: Number(dropped) };
 }
 
-const matches = ["standard", "tcp", "udp", "statistic", "NFQUEUE", "DNAT"].map((name) => `libxt_${name}.so`);
-const matchFolders = ["/usr/lib/x86_64-linux-gnu/xtables", "/usr/lib/aarch64-linux-gnu/xtables", "/usr/lib64/xtables"];
+const pluginNames = ["standard", "tcp", "udp", "statistic", "NFQUEUE", "DNAT"].map((name) => `libxt_${name}.so`);
+const pluginFolders = ["/usr/lib/x86_64-linux-gnu/xtables", "/usr/lib/aarch64-linux-gnu/xtables", "/usr/lib64/xtables"];
 
-/** This machine's packet filter, which is never run outside a container. */
+/** Lists the files of this machine's iptables, for an image. Throws ClusterError if they are missing. */
 export function packetToolFiles(): readonly string[] {
   const name = "iptables-nft";
   if (findProgram(name) === null) throw new ClusterError(`there is no ${name} on this machine (package iptables)`);
   // The plugins that the packet filter loads at run time. `ldd` does not show them.
-  const plugins = matchFolders.map((folder) => matches.map((match) => join(folder, match)));
+  const plugins = pluginFolders.map((folder) => pluginNames.map((match) => join(folder, match)));
   const found = plugins.find((paths) => paths.every((path) => existsSync(path)));
   if (found !== undefined) return [name, ...found];
-  throw new ClusterError(`${matches.join(", ")} of the packet filter were not found (package iptables)`);
+  throw new ClusterError(`${pluginNames.join(", ")} of the packet filter were not found (package iptables)`);
 }

@@ -98,7 +98,7 @@ install_without_starting() (
   install_packages "$@"
 )
 
-# Prints the engine's version, or nothing. Uses the API, because the client may be missing or old.
+# Prints the engine's version, or nothing if no engine answers.
 engine_version() {
   if have docker; then timeout 10 docker version --format '{{.Server.Version}}' 2>/dev/null || true; fi
 }
@@ -121,7 +121,7 @@ start_engine() {
     return
   fi
   local log=/var/log/minos-dockerd.log
-  # A bare init may leave this to us.
+  # Without a service manager, nobody may have mounted the control groups.
   grep -q '^cgroup' /proc/mounts || as_root mount -t cgroup2 cgroup2 /sys/fs/cgroup || true
   # Without a service manager, all containers together would get the CPU share of one process.
   as_root sh -c "nohup setsid dockerd --cgroup-parent=/ >>'$log' 2>&1 </dev/null &"
@@ -265,11 +265,11 @@ have ss || install_packages iproute2
 # The tests also run local clusters the way that macOS does.
 have ps || install_packages procps
 have lsof || install_packages lsof
-# The tests open the zip files of `minos serve` with it.
+# The tests open the zip files of `minos serve` with Python.
 have python3 || install_packages python3
-# `npm run image` puts it into the image of Minos.
+# `npm run image` puts tini into the image of Minos.
 have tini || install_packages tini
-# Only --synced-copies needs this.
+# Only --synced-copies needs strace.
 have strace || install_packages strace
 if [ "$browser" = yes ] && ! have chromium && ! have chromium-browser && ! have google-chrome; then
   install_packages chromium

@@ -1,4 +1,4 @@
-// Finds out what this machine's engine can do, for `minos doctor` and for messages.
+// Finds out what this machine's Docker engine can do, for `minos doctor` and for error messages.
 import { findProgram, ClusterError, nodeNames } from "../cluster/index.js";
 import { ask, connectEngine, EngineError, messageOf, readEngine } from "./engine.js";
 import { officialToxiproxy } from "./images.js";
@@ -6,11 +6,12 @@ import { nameOf, newIdentity } from "./labels.js";
 import { createNetworks } from "./networks.js";
 import { removeCluster } from "./remove.js";
 
+/** The result of one check of the machine. */
 export type Finding =
   | { readonly works: true; readonly detail: string }
   | { readonly works: false; readonly reason: string };
 
-/** What `attempt` returns, or else its error with the hint. */
+/** Runs a check. The finding holds the text that `attempt` returns, or else its error with the hint. */
 export async function findingOf(attempt: () => Promise<string> | string): Promise<Finding> {
   try {
     return { works: true, detail: await attempt() };
@@ -20,14 +21,14 @@ export async function findingOf(attempt: () => Promise<string> | string): Promis
   }
 }
 
-/** Waits for a busy engine, and gives `tell` a line about that. */
+/** Checks that an engine answers. If the engine is busy, waits for it, and gives `tell` a line about that. */
 export const probeEngine = (tell?: (line: string) => void): Promise<Finding> =>
   findingOf(async () => {
     const { version, apiVersion, os, arch, cpus } = await readEngine(connectEngine(), undefined, tell);
     return `Docker ${version}, API ${apiVersion}, ${os}/${arch}, ${cpus} cores`;
   });
 
-/** What `--on docker` needs, besides an engine that answers. */
+/** Checks what `--on docker` needs besides an engine. The keys are the names that the user sees. */
 export async function probeDocker() {
   const programOf = (name: string, missing: string): Finding => {
     const path = findProgram(name);
@@ -44,7 +45,7 @@ export async function probeDocker() {
 
 async function tryLimits(): Promise<string> {
   const { memoryLimit: memory, pidsLimit: processes, cpuLimit: cores } = await readEngine(connectEngine());
-  const missing = Object.entries({ memory, processes, cores }).flatMap(([name, isThere]) => (isThere ? [] : name));
+  const missing = Object.entries({ memory, processes, cores }).filter(([, canLimit]) => !canLimit).map(([name]) => name);
   if (missing.length > 0) throw new ClusterError(`the engine cannot limit ${missing.join(", ")}`);
   return "memory, processes, cores";
 }

@@ -1,11 +1,12 @@
-// Reads a container's processes from the host's kernel. The answers are null if the host cannot see
-// them, as with an engine in a virtual machine. Reads take microseconds and are synchronous.
+// Reads the state of a container's processes from this machine's kernel, through their control groups. That takes
+// microseconds, so it is done synchronously, and it confirms what the engine claims. The answers are null if this
+// machine cannot see the processes, as with an engine in a virtual machine.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type Docker from "dockerode";
 import { parseCgroups, parseThrottling, readProcess, readText, type Cgroups } from "../cluster/index.js";
 
-const root = "/sys/fs/cgroup";
+const cgroupRoot = "/sys/fs/cgroup";
 /** The limit of nested control groups to search. */
 const maxGroups = 1_000;
 
@@ -17,14 +18,15 @@ export function readCgroups(pid: number, containerId: string): Cgroups | null {
 }
 
 /**
- * Paths that lead to the disks of a container: the engine's data root, and each mount that it may write, except `filled`.
- * Only root can follow those through /proc, which also reach disks that the host has not mounted.
+ * Returns paths that lead to the disks of a container: the engine's data root, and each writable mount except
+ * `filledPath`, which a fault fills on purpose. The paths through /proc also reach disks that this machine has not
+ * mounted, but only root can follow them.
  */
 export function diskPathsOf(
   { State, Mounts, HostsPath }: Docker.ContainerInspectInfo,
-  filled?: string,
+  filledPath?: string,
 ): readonly string[] {
-  const mounts = Mounts.filter(({ RW, Destination }) => RW && Destination !== filled);
+  const mounts = Mounts.filter(({ RW, Destination }) => RW && Destination !== filledPath);
   return [
     HostsPath.replace(/\/containers\/[^/]+\/hosts$/, ""),
     ...mounts.map(({ Source }) => Source),
@@ -32,15 +34,18 @@ export function diskPathsOf(
   ];
 }
 
-/** The possible folders of a control group, in versions 1 and 2. */
+/** Returns the folders in which the files of a controller may be, with control groups of version 1 or 2. */
 export function foldersOf(cgroups: Cgroups, controller: string): readonly string[] {
-  const own = cgroups.get(controller);
-  const unified = cgroups.get("");
-  return [
-    ...(own === undefined ? [] : [`${root}/${controller}${own}`]),
-    ...(own !== undefined && controller === "cpu" ? [`${root}/cpu,cpuacct${own}`] : []),
-    ...(unified === undefined ? [] : [`${root}${unified}`, `${root}/unified${unified}`]),
-  ];
+  const version1Path = cgroups.get(controller);
+  const version2Path = cgroups.get("");
+
+  const folders: string[] = [];
+  if (version1Path !== undefined) {
+    folders.push(`${cgroupRoot}/${controller}${version1Path}`);
+    if (controller === "cpu") folders.push(`${cgroupRoot}/cpu,cpuacct${version1Path}`);
+  }
+  if (version2Path !== undefined) folders.push(`${cgroupRoot}${version2Path}`, `${cgroupRoot}/unified${version2Path}`);
+  return folders;
 }
 
 /** Whether the kernel holds the container's processes frozen. */
@@ -63,7 +68,7 @@ export function throttledTime(cgroups: Cgroups): number | null {
   return null;
 }
 
-/** User and system time of all processes of a container. */
+/** Returns the user and system time of all processes of a container, in ms. */
 export const cpuTimeOf = (cgroups: Cgroups): number | null =>
   processesOf(cgroups)?.reduce((sum, pid) => sum + (readProcess(pid)?.cpuTimeMs ?? 0), 0) ?? null;
 
@@ -71,7 +76,7 @@ export const cpuTimeOf = (cgroups: Cgroups): number | null =>
 export function processesOf(cgroups: Cgroups): readonly number[] | null {
   for (const root of foldersOf(cgroups, "freezer")) {
     const processes = listProcesses(root);
-    // The kernel lists processes of other namespaces as 0, and signalling 0 would hit us.
+    // The kernel lists a process of another pid namespace as 0, and a signal to 0 would hit Minos' own process group.
     if (processes.length > 0) return processes.includes(0) ? null : processes;
   }
   return null;
@@ -79,14 +84,14 @@ export function processesOf(cgroups: Cgroups): readonly number[] | null {
 
 function listProcesses(root: string): readonly number[] {
   const processes: number[] = [];
-  const open = [root];
+  const unvisited = [root];
   for (let count = 0; count < maxGroups; count++) {
-    const group = open.pop();
+    const group = unvisited.pop();
     if (group === undefined) break;
     try {
       processes.push(...readFileSync(join(group, "cgroup.procs"), "utf8").split("\n").filter(Boolean).map(Number));
       for (const entry of readdirSync(group, { withFileTypes: true }))
-        if (entry.isDirectory()) open.push(join(group, entry.name));
+        if (entry.isDirectory()) unvisited.push(join(group, entry.name));
     } catch {
       // The group has ended, or this machine has none there.
     }

@@ -1,5 +1,8 @@
-// Toxiproxy's container. It is on the host's network, and joins each node's network under the names
-// of the other nodes. If its image lacks our tools, a sidecar shares its network namespace.
+// The container of Toxiproxy. It publishes its API and the clients' ports on 127.0.0.1 through the front network, and
+// joins each node's network under the names of all other nodes.
+//
+// Counting bytes and trying connections need Node.js and `ss` in Toxiproxy's network namespace (tools.ts). The official
+// image has neither, so it gets a sidecar container that shares the namespace.
 import { join } from "node:path";
 import type Docker from "dockerode";
 import { withLimit } from "../common/index.js";
@@ -16,16 +19,17 @@ import { NamespaceTools } from "./tools.js";
 
 const apiPollMs = 20;
 const apiReadyMs = 10_000;
-/** Samples come several times a second, so this never runs out while the cluster lives. */
+/** The counters are sampled several times a second, so the tools are never idle this long while the cluster lives. */
 const toolsIdleMs = 600_000;
 const loopback = "127.0.0.1";
 
 export interface ProxyContainerOptions extends RunInEngine {
-  /** Image with Node.js and `ss`, for the sidecar. */
+  /** Returns an image with Node.js and `ss`, for the sidecar. */
   readonly toolsImage: () => Promise<string>;
   readonly layout: ClusterLayout;
+  /** The run's directory, which gets toxiproxy.log. */
   readonly directory: string;
-  readonly trouble: (detail: string) => void;
+  readonly onLogError: (detail: string) => void;
 }
 
 export class ProxyContainer {
@@ -33,10 +37,11 @@ export class ProxyContainer {
   #container: Docker.Container | null = null;
   #hasTools = false;
   #tools: NamespaceTools | null = null;
+  /** Maps each published port of the container to its port on this machine. */
   #ports: ReadonlyMap<number, number> = new Map();
 
   constructor(private readonly options: ProxyContainerOptions) {
-    this.#log = new ContainerLog(join(options.directory, "toxiproxy.log"), options.trouble);
+    this.#log = new ContainerLog(join(options.directory, "toxiproxy.log"), options.onLogError);
   }
 
   /** Creates the container and joins the networks, but does not start it. */
@@ -45,6 +50,7 @@ export class ProxyContainer {
     const { front, nodes } = layout;
     const network = nameOf(identity, "front");
     const published = [apiPort, ...nodes.flatMap((node) => [node.clientPort, node.adminPort])];
+
     const container = await ask("create Toxiproxy's container", (abortSignal) =>
       docker.createContainer({
         name: nameOf(identity, "toxiproxy"),
@@ -67,6 +73,7 @@ export class ProxyContainer {
         abortSignal,
       }),
     );
+
     this.#container = container;
     // The official image has neither Node.js nor `ss`.
     this.#hasTools = image.kind !== "official";
@@ -85,7 +92,7 @@ export class ProxyContainer {
     );
   }
 
-  /** Resolves when the API answers. */
+  /** Starts the container, and resolves when its API answers. */
   async start(signal: AbortSignal): Promise<void> {
     const { docker } = this.options;
     const container = this.container();
@@ -93,12 +100,13 @@ export class ProxyContainer {
     await ask("start Toxiproxy", (abortSignal) => container.start({ abortSignal }), startLimit);
     const { NetworkSettings } = await inspect(container, "Toxiproxy");
     this.#ports = publishedPorts(NetworkSettings.Ports);
+
     const withTools = this.#hasTools ? container : await this.#startSidecar(container);
     this.#tools = new NamespaceTools(docker, withTools, toolsIdleMs);
     await this.#waitForApi(signal);
   }
 
-  /** Shares Toxiproxy's network namespace and nothing else. */
+  /** Starts a helper that shares Toxiproxy's network namespace, and nothing else. */
   async #startSidecar(container: Docker.Container): Promise<Docker.Container> {
     const image = await this.options.toolsImage();
     const network = `container:${container.id}`;
@@ -111,11 +119,12 @@ export class ProxyContainer {
       signal.throwIfAborted();
       const askVersion = (limited: AbortSignal) => getText(this.published(apiPort), "/version", limited);
       if ((await withLimit(signal, 1_000, askVersion).catch(() => null)) !== null) return;
+
       const { State } = await inspect(this.container(), "Toxiproxy");
       if (!State.Running || performance.now() > deadline) {
-        const how = State.Running ? `did not answer within ${apiReadyMs} ms` : `ended with code ${State.ExitCode}`;
+        const problem = State.Running ? `did not answer within ${apiReadyMs} ms` : `ended with code ${State.ExitCode}`;
         const hint = "its log is toxiproxy.log in the run's directory";
-        throw new ClusterError(`Toxiproxy ${how}`, hint, await this.logTail());
+        throw new ClusterError(`Toxiproxy ${problem}`, hint, await this.logTail());
       }
       await new Promise((resolve) => setTimeout(resolve, apiPollMs));
     }

@@ -1,46 +1,51 @@
-// Removes a cluster's containers, networks and volumes. Failures are returned, not thrown.
+// Removes the containers, networks and volumes of a cluster, which it finds by their label. A teardown must go on after
+// an error, so failures are returned and not thrown.
 import type Docker from "dockerode";
 import { ask, EngineError, messageOf } from "./engine.js";
 import { label } from "./labels.js";
 
+/** A removal may fail because another object still uses its target, so it is tried in several rounds. */
 const maxRounds = 3;
 
-/** Kills the containers, calls `whenStopped`, removes everything, and returns what is left. */
+/** Kills the containers, calls `whenStopped`, and removes everything. Returns a line for each leftover and each error. */
 export async function removeCluster(
   docker: Docker,
   cluster: string,
   whenStopped: () => Promise<void> = async () => undefined,
 ): Promise<readonly string[]> {
-  const labelled = `${label.cluster}=${cluster}`;
-  const troubles = new Set<string>();
-  const attempt = async (what: string, call: (signal: AbortSignal) => Promise<unknown>): Promise<void> => {
+  const labelFilter = `${label.cluster}=${cluster}`;
+  const errors = new Set<string>();
+  const attempt = async (action: string, call: (signal: AbortSignal) => Promise<unknown>): Promise<void> => {
     try {
-      await ask(what, call);
+      await ask(action, call);
     } catch (error) {
-      // It is already gone, stopped or being removed.
+      // The object is already gone, stopped or being removed.
       if (error instanceof EngineError && (error.status === 404 || error.status === 409)) return;
-      troubles.add(messageOf(error));
+      errors.add(messageOf(error));
     }
   };
+
   try {
-    const running = await listContainers(docker, labelled);
+    const running = await listContainers(docker, labelFilter);
     await Promise.all(
       running
         .filter(({ State }) => State === "running" || State === "paused")
-        // The nodes' files must stay readable, and a disk that hangs must be thawed.
+        // The holder of the disks lives on, to keep the nodes' files readable and to release a disk that hangs.
         .filter(({ Labels }) => Labels[label.role] !== "disks")
         .map(({ Id, Names }) => attempt(`kill ${Names[0]}`, () => docker.getContainer(Id).kill())),
     );
     await whenStopped();
+
     for (let round = 0; ; round++) {
-      const [containers, networks, volumes] = await listAll(docker, labelled);
+      const [containers, networks, volumes] = await listAll(docker, labelFilter);
       const left = [
         ...containers.map(({ Names, Id }) => `container ${Names[0]?.slice(1) ?? Id}`),
         ...networks.map(({ Name }) => `network ${Name}`),
         ...volumes.map(({ Name }) => `volume ${Name}`),
       ];
       if (left.length === 0) return [];
-      if (round === maxRounds) return [...left, ...troubles];
+      if (round === maxRounds) return [...left, ...errors];
+
       await Promise.all(
         containers.map(({ Id, Names }) =>
           attempt(`remove ${Names[0]}`, (abortSignal) =>
@@ -58,20 +63,20 @@ export async function removeCluster(
       ]);
     }
   } catch (error) {
-    return [`unknown: ${messageOf(error)}`, ...troubles];
+    return [`unknown: ${messageOf(error)}`, ...errors];
   }
 }
 
-function listContainers(docker: Docker, labelled: string): Promise<Docker.ContainerInfo[]> {
-  const filters = { label: [labelled] };
+function listContainers(docker: Docker, labelFilter: string): Promise<Docker.ContainerInfo[]> {
+  const filters = { label: [labelFilter] };
   return ask("list the containers", (abortSignal) => docker.listContainers({ all: true, filters, abortSignal }));
 }
 
 /** Lists the containers, networks and volumes with a label, given as `name` or `name=value`. */
-export function listAll(docker: Docker, labelled: string) {
-  const filters = { label: [labelled] };
+export function listAll(docker: Docker, labelFilter: string) {
+  const filters = { label: [labelFilter] };
   return Promise.all([
-    listContainers(docker, labelled),
+    listContainers(docker, labelFilter),
     ask("list the networks", (abortSignal) => docker.listNetworks({ filters, abortSignal })),
     ask("list the volumes", (abortSignal) => docker.listVolumes({ filters, abortSignal })).then(
       ({ Volumes }) => Volumes ?? [],

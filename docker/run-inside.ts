@@ -1,4 +1,5 @@
-// Runs a program inside a container.
+// Runs programs inside a running container, as `docker exec` does. In each function, `action` completes the error
+// message "could not …".
 import { PassThrough } from "node:stream";
 import type Docker from "dockerode";
 import { ClusterError } from "../cluster/index.js";
@@ -8,28 +9,28 @@ const callTimeoutMs = 8_000;
 const maxOutputBytes = 1 << 20;
 const maxQuotedCharacters = 400;
 
-/** Starts a command in a running container. `stream` takes its input, and carries both outputs in the engine's frames. */
+/** Starts a command. `stream` takes its input, and carries stdout and stderr together, for `demuxStream` to separate. */
 export async function startInside(
   container: Docker.Container,
   options: Pick<Docker.ExecCreateOptions, "Cmd" | "Env" | "AttachStdin" | "AttachStderr">,
-  what: string,
+  action: string,
   limit: Parameters<typeof ask>[2] = {},
 ) {
   const attached = { AttachStdout: true, AttachStderr: true, ...options };
-  const exec = await ask(what, (abortSignal) => container.exec({ ...attached, abortSignal }), limit);
-  const stream = await ask(what, () => exec.start({ hijack: true, stdin: options.AttachStdin === true }), limit);
-  const exitCode = async () => (await ask(what, (abortSignal) => exec.inspect({ abortSignal }), limit)).ExitCode;
+  const exec = await ask(action, (abortSignal) => container.exec({ ...attached, abortSignal }), limit);
+  const stream = await ask(action, () => exec.start({ hijack: true, stdin: options.AttachStdin === true }), limit);
+  const exitCode = async () => (await ask(action, (abortSignal) => exec.inspect({ abortSignal }), limit)).ExitCode;
   return { stream, exitCode };
 }
 
-/** Starts a command that reads requests. `answers` has its output, with its errors if `withErrors`. */
+/** Starts a command that answers requests. `answers` carries its stdout, and also its stderr if `withErrors` is set. */
 export async function converse(
   docker: Docker,
   container: Docker.Container,
-  { command, what, withErrors }: { readonly command: string[]; readonly what: string; readonly withErrors: boolean },
+  { command, action, withErrors }: { readonly command: string[]; readonly action: string; readonly withErrors: boolean },
 ) {
   const options = { Cmd: command, AttachStdin: true, AttachStderr: withErrors };
-  const { stream: requests } = await startInside(container, options, what);
+  const { stream: requests } = await startInside(container, options, action);
   const answers = new PassThrough();
   docker.modem.demuxStream(requests, answers, answers);
   for (const event of ["end", "close"]) requests.once(event, () => answers.end());
@@ -44,28 +45,30 @@ export async function runInside(
   docker: Docker,
   container: Docker.Container,
   script: readonly [program: string, ...args: string[]],
-  what: string,
+  action: string,
 ): Promise<string> {
-  const { stream, exitCode } = await startInside(container, { Cmd: ["node", "-e", ...script] }, what);
+  const { stream, exitCode } = await startInside(container, { Cmd: ["node", "-e", ...script] }, action);
+
   const output = new PassThrough();
   const errors = new PassThrough();
   docker.modem.demuxStream(stream, output, errors);
   const printed = { output: "", errors: "" };
-  const take = (name: "output" | "errors") => (chunk: Buffer) => {
+  const appendTo = (name: "output" | "errors") => (chunk: Buffer) => {
     printed[name] = (printed[name] + chunk.toString()).slice(0, maxOutputBytes);
   };
-  output.on("data", take("output"));
-  errors.on("data", take("errors"));
-  const late = setTimeout(
-    () => stream.destroy(new ClusterError(`${what}: no end within ${callTimeoutMs} ms`)),
+  output.on("data", appendTo("output"));
+  errors.on("data", appendTo("errors"));
+
+  const timer = setTimeout(
+    () => stream.destroy(new ClusterError(`${action}: no end within ${callTimeoutMs} ms`)),
     callTimeoutMs,
   );
   await new Promise<void>((resolve, reject) => {
     stream.once("end", resolve);
     stream.once("error", reject);
-  }).finally(() => clearTimeout(late));
+  }).finally(() => clearTimeout(timer));
+
   if ((await exitCode()) === 0) return printed.output;
-  throw new ClusterError(
-    `could not ${what}: ${(printed.errors || printed.output).trim().slice(0, maxQuotedCharacters)}`,
-  );
+  const quote = (printed.errors || printed.output).trim().slice(0, maxQuotedCharacters);
+  throw new ClusterError(`could not ${action}: ${quote}`);
 }

@@ -1,5 +1,5 @@
-// Stops and continues a container's processes by signals, which is much faster than the engine's
-// pause. This works only if the local kernel runs them and this user may signal them.
+// Stops and continues a container's processes with SIGSTOP and SIGCONT, which is much faster than the engine's pause.
+// This works only if this machine's kernel runs the processes, and this user may signal them.
 import { readdirSync, readFileSync } from "node:fs";
 import { orElse } from "../common/index.js";
 import { operatingSystem, type Cgroups } from "../cluster/index.js";
@@ -15,14 +15,15 @@ const pollEveryMs = 1;
 export async function stopProcesses(cgroups: Cgroups): Promise<boolean> {
   const giveUpMs = performance.now() + stopWithinMs;
   for (let isFirst = true; performance.now() < giveUpMs; isFirst = false) {
-    // Signal first. A repeated SIGSTOP is harmless.
+    // The first round signals all processes without looking at their state. A repeated SIGSTOP is harmless.
     const processes = processesOf(cgroups)?.filter((pid) => isFirst || !isStopped(pid));
     if (processes === undefined || !signal(operatingSystem.withoutTracers(processes), "SIGSTOP")) return false;
     await new Promise((resolve) => setTimeout(resolve, pollEveryMs));
+
     // A stopped process cannot fork, so the list is complete when all are stopped.
     if (processesOf(cgroups)?.every(isStopped) === true) return true;
     if (isFrozen(cgroups) === true) {
-      // It was already paused. Undo the signal, which would otherwise act after the resume.
+      // The engine had paused the container already. Undo the signal, which would otherwise act after the resume.
       continueProcesses(cgroups);
       return true;
     }
@@ -35,6 +36,7 @@ export function continueProcesses(cgroups: Cgroups): void {
   signal(processesOf(cgroups) ?? [], "SIGCONT");
 }
 
+/** Signals the processes, and returns false if that is not allowed for one of them. */
 function signal(processes: readonly number[], name: "SIGSTOP" | "SIGCONT"): boolean {
   let allowed = true;
   for (const pid of processes) {
@@ -48,11 +50,15 @@ function signal(processes: readonly number[], name: "SIGSTOP" | "SIGCONT"): bool
   return allowed;
 }
 
-/** Every thread is stopped, or has ended. False if one ends during the check, so that the next check decides. */
+/** The letters in /proc/PID/stat for a thread that is stopped, stopped by a tracer, a zombie, or dead. */
+const stoppedStates = "TtZX";
+
+/** Whether every thread is stopped or has ended. False if one ends during the check, so that the next check decides. */
 const isStopped = (pid: number): boolean =>
   orElse(false, () =>
     readdirSync(`/proc/${pid}/task`).every((thread) => {
       const stat = readFileSync(`/proc/${pid}/task/${thread}/stat`, "utf8");
-      return "TtZX".includes(stat.charAt(stat.lastIndexOf(")") + 2));
+      // The state follows the program's name, which is in parentheses.
+      return stoppedStates.includes(stat.charAt(stat.lastIndexOf(")") + 2));
     }),
   );

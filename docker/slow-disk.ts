@@ -9,15 +9,15 @@ import { dataDirectory } from "./host-files.js";
 import { foldersOf } from "./process.js";
 import { runInside } from "./run-inside.js";
 
-const root = "/sys/fs/cgroup";
+const cgroupRoot = "/sys/fs/cgroup";
 
-/** Returns why we cannot throttle disks with control groups of version 1 or 2; null if we can. */
+/** Returns why Minos cannot throttle disks with control groups of version 1 or 2, or null if it can. */
 export function whyNoSlowDisks(): string | null {
   try {
-    const second = readText(`${root}/cgroup.controllers`);
-    if (second !== null && !second.split(/\s+/).includes("io"))
+    const version2Controllers = readText(`${cgroupRoot}/cgroup.controllers`);
+    if (version2Controllers !== null && !version2Controllers.split(/\s+/).includes("io"))
       return "the kernel's control groups have no io controller";
-    accessSync(second === null ? `${root}/blkio` : root, constants.W_OK);
+    accessSync(version2Controllers === null ? `${cgroupRoot}/blkio` : cgroupRoot, constants.W_OK);
     return null;
   } catch (error) {
     return `the control groups of this machine cannot be written to (${messageOf(error)}): it takes root, and the engine on this machine`;
@@ -27,12 +27,17 @@ export function whyNoSlowDisks(): string | null {
 /** Limits the rate of a container's writes. Null removes the limit. */
 export async function limitWrites(docker: Docker, cgroups: Cgroups, bytesPerS: number | null): Promise<void> {
   const device = await deviceOf(docker);
-  for (const folder of foldersOf(cgroups, "blkio"))
-    for (const [file, limit] of [
-      ["blkio.throttle.write_bps_device", String(bytesPerS ?? 0)],
-      ["io.max", `wbps=${bytesPerS ?? "max"}`],
-    ] as const)
+  const limitsByFile = [
+    { file: "blkio.throttle.write_bps_device", limit: String(bytesPerS ?? 0) },
+    { file: "io.max", limit: `wbps=${bytesPerS ?? "max"}` },
+  ];
+
+  // The first file belongs to control groups of version 1, and the second to version 2.
+  for (const folder of foldersOf(cgroups, "blkio")) {
+    for (const { file, limit } of limitsByFile) {
       if (existsSync(`${folder}/${file}`)) return writeFileSync(`${folder}/${file}`, `${device} ${limit}`);
+    }
+  }
   throw new ClusterError("the container's control group has no limit for a disk on this machine");
 }
 
@@ -42,13 +47,13 @@ async function deviceOf(docker: Docker): Promise<string> {
     readonly DockerRootDir: string;
   };
   const { dev } = statSync(DockerRootDir);
-  // Like major() and minor() of the C library.
+  // These are the bits that major() and minor() of the C library take.
   const number = `${(dev >>> 8) & 0xfff}:${(dev & 0xff) | ((dev >>> 12) & 0xfff00)}`;
-  const isPart = existsSync(`/sys/dev/block/${number}/partition`);
-  return isPart ? readFileSync(`/sys/dev/block/${number}/../dev`, "utf8").trim() : number;
+  const isPartition = existsSync(`/sys/dev/block/${number}/partition`);
+  return isPartition ? readFileSync(`/sys/dev/block/${number}/../dev`, "utf8").trim() : number;
 }
 
-/** Measures a write. Rejects if the container is down or has no Node.js. */
+/** Measures how long a write with a sync takes in the container. Rejects if that is down or has no Node.js. */
 export async function probeWrites(docker: Docker, container: Docker.Container, bytes: number): Promise<WriteProbe> {
   const script = [
     scriptText("docker/scripts/timed-write.cjs"),

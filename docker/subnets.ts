@@ -1,9 +1,9 @@
-// Chooses a run's addresses: a block of 256, in subnets of 8, that overlaps no network or route. If
-// two runs choose the same block, the engine refuses the second, which then tries the next.
+// Chooses the IP addresses of a run: a "block" of 256 addresses that overlaps no network or route of this machine, split
+// into subnets of 8. If two runs choose the same block, the engine refuses the second, which then tries the next block.
 import { networkInterfaces } from "node:os";
 import { readText } from "../cluster/index.js";
 
-/** An IPv4 network: first address and prefix length. */
+/** An IPv4 network. `base` is its first address as a 32-bit number, and `prefix` the length of its prefix. */
 export interface Subnet {
   readonly base: number;
   readonly prefix: number;
@@ -13,9 +13,10 @@ export interface Subnet {
 export const addressPool: Subnet = { base: (10 * 256 + 208) * 256 * 256, prefix: 12 };
 const blockPrefix = 24;
 const subnetPrefix = 29;
-/** Subnets in a block: one for each node and one for the way to the host. */
+/** The number of subnets in a block. Each node takes one, and so does the front network. */
 export const subnetsPerBlock = 2 ** (subnetPrefix - blockPrefix);
 
+/** Parses CIDR notation such as `10.0.0.0/8`, or returns null. */
 export function parseSubnet(text: string): Subnet | null {
   const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\/(\d{1,2})$/.exec(text);
   if (match === null) return null;
@@ -68,17 +69,17 @@ export function hostSubnets(): readonly Subnet[] {
   return [...interfaces, ...routes].filter((subnet) => subnet !== null);
 }
 
-/** /proc/net/route: destination and mask are hexadecimal, least significant byte first. */
+/** Parses /proc/net/route, in which destination and mask are hexadecimal, with the least significant byte first. */
 export function parseRoutes(text: string): readonly Subnet[] {
   const fromHex = (hex: string): number =>
-    [6, 4, 2, 0].reduce((sum, at) => sum * 256 + Number.parseInt(hex.slice(at, at + 2), 16), 0);
+    [6, 4, 2, 0].reduce((sum, offset) => sum * 256 + Number.parseInt(hex.slice(offset, offset + 2), 16), 0);
   return text
     .split("\n")
     .slice(1)
     .flatMap((line) => {
       const [, destination, , , , , , mask] = line.trim().split(/\s+/);
       if (destination === undefined || mask === undefined) return [];
-      const ones = fromHex(mask).toString(2).replaceAll("0", "").length;
-      return ones === 0 ? [] : [{ base: fromHex(destination), prefix: ones }];
+      const prefixLength = fromHex(mask).toString(2).replaceAll("0", "").length;
+      return prefixLength === 0 ? [] : [{ base: fromHex(destination), prefix: prefixLength }];
     });
 }

@@ -1,5 +1,6 @@
-// A helper program that reads socket counters and tries connections in a container's network
-// namespace. It keeps running, because each exec costs 0.1 s, or seconds on a busy machine.
+// Reads socket counters and tries connections inside a container's network namespace. The program that does so
+// (scripts/socket-tools.cjs) keeps running and answers JSON lines, because each `docker exec` costs 0.1 s, or seconds on
+// a busy machine.
 import type { Readable, Writable } from "node:stream";
 import { createInterface } from "node:readline";
 import type Docker from "dockerode";
@@ -20,14 +21,15 @@ interface Request {
 interface Answer {
   readonly id: number;
   readonly output?: string;
+  /** When `ss` ran, on the container's monotonic clock. */
   readonly read?: SsReading["read"];
   readonly error?: string;
 }
 
-/** The helper program in one container. It starts on demand. */
+/** The tools in one container. Their program starts at the first call, and again after it has ended. */
 export class NamespaceTools {
   #session: Promise<Session> | null = null;
-  #idle: NodeJS.Timeout | undefined;
+  #idleTimer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly docker: Docker,
@@ -36,7 +38,7 @@ export class NamespaceTools {
     private readonly idleMs: number,
   ) {}
 
-  /** Output of `ss -4tineHO` in the container's network namespace. */
+  /** Returns the output of `ss -4tineHO`, which lists each IPv4 TCP socket with its byte counts. */
   async ss(): Promise<SsReading> {
     const { output = "", read } = await this.#call({ run: "ss" });
     if (read === undefined) throw new Error("the socket counters came without the time of their reading");
@@ -50,23 +52,25 @@ export class NamespaceTools {
 
   /** Ends the program. The next call starts it again. */
   close(): void {
-    clearTimeout(this.#idle);
+    clearTimeout(this.#idleTimer);
     void this.#session?.then((session) => session.close("closed")).catch(() => undefined);
     this.#session = null;
   }
 
   async #call(request: Request): Promise<Answer> {
-    clearTimeout(this.#idle);
-    this.#idle = setTimeout(() => this.close(), this.idleMs).unref();
+    clearTimeout(this.#idleTimer);
+    this.#idleTimer = setTimeout(() => this.close(), this.idleMs).unref();
+
     // The program ends when its container restarts, and its start may have failed.
-    const known = this.#session;
-    const isUsable = (await known?.catch(() => null))?.ended === false;
-    if (!isUsable && this.#session === known) this.#session = null;
+    const previous = this.#session;
+    const isUsable = (await previous?.catch(() => null))?.ended === false;
+    if (!isUsable && this.#session === previous) this.#session = null;
     this.#session ??= Session.open(this.docker, this.container);
     return (await this.#session).call(request);
   }
 }
 
+/** One run of the program, with the requests that wait for an answer. */
 class Session {
   readonly #waiting = new Map<number, { resolve: (answer: Answer) => void; reject: (error: Error) => void }>();
   #lastId = 0;
@@ -74,7 +78,7 @@ class Session {
 
   static async open(docker: Docker, container: Docker.Container): Promise<Session> {
     const command = ["node", "-e", scriptText("docker/scripts/socket-tools.cjs")];
-    const helper = { command, what: "start the socket counters", withErrors: false };
+    const helper = { command, action: "start the socket counters", withErrors: false };
     const { requests, answers } = await converse(docker, container, helper);
     return new Session(requests, answers);
   }
@@ -90,9 +94,11 @@ class Session {
   }
 
   call(request: Request): Promise<Answer> {
-    const id = ++this.#lastId;
+    this.#lastId += 1;
+    const id = this.#lastId;
     const timer = setTimeout(() => this.close(`no answer within ${callTimeoutMs} ms`), callTimeoutMs);
     const answered = new Promise<Answer>((resolve, reject) => this.#waiting.set(id, { resolve, reject }));
+
     if (this.ended) this.close("it ended");
     else this.stream.write(`${JSON.stringify({ id, ...request })}\n`);
     return answered.finally(() => {

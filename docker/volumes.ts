@@ -1,12 +1,15 @@
-// The volume that is a node's data directory, in runs whose faults need a special disk.
+// Creates the volume that is a node's data directory, in runs whose faults need a special disk.
 import { ask } from "./engine.js";
 import type { RunInEngine } from "./helper-container.js";
 import { labelsOf, nameOf, type RunIdentity } from "./labels.js";
 
-/** `disk-holder.pl` and `confine.sh` in `cluster/scripts/` recognise mounts by this name. `disk` is a node, or a key of a compose file's volumes. */
+/**
+ * Returns the name of a disk's volume. `disk` is the name of a node, or a key of a compose file's `volumes`.
+ * `disk-holder.pl` and `confine.sh` in `cluster/scripts/` recognise mounts by this name.
+ */
 export const volumeOf = (identity: RunIdentity, disk: string): string => nameOf(identity, `${disk}-disk`);
 
-/** `mount`: what the engine mounts while a container uses the volume. */
+/** Creates a volume. `mount` has the arguments with which the engine mounts it while a container uses it. */
 export async function createVolume(
   { docker, identity }: RunInEngine,
   disk: string,

@@ -1,4 +1,5 @@
-// Runs a client command in the image of a service, as `x-minos.client` asks.
+// Runs the user's client command inside a container, if `x-minos.client` names a service for it. The client then has
+// the libraries of that service's image, and reaches the servers by the project's networks.
 import { spawnSync } from "node:child_process";
 import { PassThrough } from "node:stream";
 import type Docker from "dockerode";
@@ -8,13 +9,14 @@ import { withFilledCopies } from "./copies.js";
 import { deriveLoneClient, shortNameOf } from "./file/derive.js";
 import type { Project } from "./file/project.js";
 
-/** A command without shell syntax runs directly, because many images have no shell. */
-export const argsOf = (command: string): string[] =>
-  /^[\w./:@+-][\w./:@+,-]*(?: +[\w./:@+,=-]+)*$/.test(command.trim())
-    ? command.trim().split(/ +/)
-    : ["/bin/sh", "-c", command];
+/** Matches words between spaces, without quotes, variables, redirections or a leading assignment. */
+const plainCommand = /^[\w./:@+-][\w./:@+,-]*(?: +[\w./:@+,=-]+)*$/;
 
-/** Starts clients in a container, as soon as that runs. */
+/** Splits a command into arguments. One without shell syntax runs directly, because many images have no shell. */
+export const argsOf = (command: string): string[] =>
+  plainCommand.test(command.trim()) ? command.trim().split(/ +/) : ["/bin/sh", "-c", command];
+
+/** Returns a function that starts client processes in a container. `running` resolves as soon as the container runs. */
 export const startIn =
   (running: () => Promise<{ readonly docker: Docker; readonly container: Docker.Container }>): StartClient =>
   async (command, environment): Promise<ClientProcess> => {
@@ -22,17 +24,20 @@ export const startIn =
     const variables = Object.entries(environment).map((pair) => pair.join("="));
     const options = { Cmd: argsOf(command), Env: variables, AttachStdin: true };
     const { stream: input, exitCode } = await startInside(container, options, "start a client in its container");
+
     const output = new PassThrough();
     const errors = new PassThrough();
     docker.modem.demuxStream(input, output, errors);
+
     let isKilled = false;
-    const ended = new Promise((resolve) => input.on("error", resolve).once("end", resolve).once("close", resolve)).then(
-      async () => {
-        for (const stream of [output, errors]) stream.end();
-        return isKilled ? "SIGKILL" : ((await exitCode().catch(() => null)) ?? "code unknown");
-      },
-    );
-    // The engine cannot signal such a process. It ends with its input, and at last with its container.
+    const closed = new Promise((resolve) => input.on("error", resolve).once("end", resolve).once("close", resolve));
+    const ended = closed.then(async () => {
+      for (const stream of [output, errors]) stream.end();
+      if (isKilled) return "SIGKILL";
+      return (await exitCode().catch(() => null)) ?? "code unknown";
+    });
+
+    // The engine cannot signal a process of `docker exec`. The client ends when its input closes, or with its container.
     const kill = (): void => {
       isKilled = true;
       input.destroy();
@@ -40,7 +45,10 @@ export const startIn =
     return { input, output, errors, ended, kill };
   };
 
-/** Lends the client's service for one question before any run: alone, and without a network. */
+/**
+ * Starts only the client's service, without a network, calls `use`, and removes the service again.
+ * Minos does this before any run, to ask the client what it can do.
+ */
 export async function withLoneClient<T>(
   project: Project,
   command: string,
@@ -51,11 +59,15 @@ export async function withLoneClient<T>(
   const identity = newIdentity("describe");
   const model = deriveLoneClient({ project, identity, clientCommand: argsOf(command) });
   const name = shortNameOf(identity, "client");
-  // Before a run begins, Ctrl-C ends the process at once.
+
+  // Before a run begins, Ctrl-C ends Minos at once. A handler of "exit" cannot await, so it calls the program `docker`.
   const volumes = Object.keys(model.volumes ?? {}).map((key) => shortNameOf(identity, `volume-${key}`));
-  const remove = (...args: string[]) => spawnSync("docker", args, { timeout: 10_000 });
-  const removeNow = (): void => void [remove("rm", "--force", "--volumes", name), remove("volume", "rm", ...volumes)];
+  const removeNow = (): void => {
+    spawnSync("docker", ["rm", "--force", "--volumes", name], { timeout: 10_000 });
+    spawnSync("docker", ["volume", "rm", ...volumes], { timeout: 10_000 });
+  };
   process.once("exit", removeNow);
+
   try {
     const args = ["up", "--detach", "--no-build"];
     const { isOk, errors } = await project.call(args, await withFilledCopies(model, project, { docker, identity }));
@@ -64,6 +76,7 @@ export async function withLoneClient<T>(
         `the client \`${command}\` did not start in the service ${project.roles.client}: ${errors.at(-1)}`,
         "the command must exist in that service's image",
       );
+
     const container = docker.getContainer(name);
     return await use(startIn(() => Promise.resolve({ docker, container })));
   } finally {

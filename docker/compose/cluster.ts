@@ -1,4 +1,8 @@
-// The cluster of a compose file. Compose starts its services; from then on Minos talks to the engine.
+// The cluster that consists of the services of a compose file.
+//
+// The boot derives a private project from the user's (file/derive.ts), lets Compose start it (start.ts), and connects
+// to the packet filter of each node (links/). Once the system serves, Minos turns the nodes' restart policies off. From
+// then on, it injects faults through the Docker engine and the filters, and learns of exits from the engine's events.
 import { mkdirSync } from "node:fs";
 import { totalmem } from "node:os";
 import { resolve } from "node:path";
@@ -32,11 +36,11 @@ export interface ComposeClusterOptions extends ClusterOptions {
   readonly project: Project;
   /** The command that the service of `x-minos.client` runs. */
   readonly client?: string | undefined;
-  /** Whether idle links get probes. Default: true. */
+  /** Whether idle links get a datagram now and then, so that faults on them can be confirmed. Default: true. */
   readonly probes?: boolean;
 }
 
-/** A stopping engine signals all its containers within this time. */
+/** An engine that shuts down signals all its containers within this time. */
 const engineStopMs = 1_000;
 const megabyte = 1024 * 1024;
 
@@ -45,16 +49,18 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   readonly #identity: RunIdentity;
   /** Resolves when the services run, and rejects at the teardown. */
   readonly running: Deferred<{ readonly docker: Docker; readonly started: Started }>;
+  /** Resolves after the boot, with the function that puts a relay between a client and a service. */
   readonly #relays: Deferred<RelayTo>;
+  /** The IP address at which clients reach each service. The map is empty until all services are ready. */
   readonly #hosts = new Map<string, string>();
-  readonly #ends: End[] = [];
-  /** Those of the services that are no nodes. */
-  readonly #logs = new Map<string, ContainerLog>();
+  readonly #endpoints: End[] = [];
+  /** The logs of the services that are not nodes. */
+  readonly #serviceLogs = new Map<string, ContainerLog>();
   #docker: Docker | null = null;
   #events: EngineEvents | null = null;
-  #engineStops = false;
-  /** Ends the boot. Its reason is the failure of a node, if that is the cause. */
-  readonly #bootOver = new AbortController();
+  #isEngineStopping = false;
+  /** Aborts the boot. If a service has failed, the reason of the abort is that ClusterError. */
+  readonly #bootAbort = new AbortController();
 
   constructor(private readonly options: ComposeClusterOptions) {
     const { nodes, client } = options.project.roles;
@@ -65,12 +71,14 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       return { docker, container: docker.getContainer(made(started.services.get(client ?? ""), "clients").Id) };
     };
     const relays = deferred<RelayTo>();
+
     super(options, unsupportedReasonsOf(options.project, options.system), {
       addresses: () => new Map([...nodes, ...servers].map((name) => [name, this.clientAddress(name)])),
       logOf: (name) => this.#logOf(name),
       start: client === null ? undefined : startIn(clientContainer),
-      relayTo: async (...asked) => (await relays.promise)(...asked),
+      relayTo: async (...args) => (await relays.promise)(...args),
     });
+
     this.versions = new ServiceVersions(this, options, (event) => this.emit(event));
     this.running = running;
     this.#relays = relays;
@@ -79,19 +87,22 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
   /** The restart policies apply until the system serves, because many services end until what they need is up. */
   override async boot(signal: AbortSignal): Promise<BootReport> {
-    const interrupt = (): void => this.#bootOver.abort();
+    const interrupt = (): void => this.#bootAbort.abort();
     signal.addEventListener("abort", interrupt, { once: true });
     if (signal.aborted) interrupt();
+
     try {
-      const report = await super.boot(this.#bootOver.signal);
+      const report = await super.boot(this.#bootAbort.signal);
       await allOrFirstError([...this.realNodes.values()].map((member) => this.#takeOver(member)));
+
       const name = this.options.project.roles.client;
-      const filter = this.#ends.find((end) => end.name === name)?.filter;
-      this.#relays.resolve(relaysTo((await this.running.promise).started, name === null ? null : { name, filter }));
+      const filter = this.#endpoints.find((endpoint) => endpoint.name === name)?.filter;
+      const { started } = await this.running.promise;
+      this.#relays.resolve(relaysTo(started, name === null ? null : { name, filter }));
       return report;
     } catch (error) {
       await this.teardown();
-      const { reason } = this.#bootOver.signal as { readonly reason: unknown };
+      const { reason } = this.#bootAbort.signal as { readonly reason: unknown };
       throw reason instanceof ClusterError ? reason : error;
     } finally {
       signal.removeEventListener("abort", interrupt);
@@ -106,9 +117,11 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const engine = await readEngine(docker, signal, tell);
     const run: RunInEngine = { docker, engine, identity };
     this.#docker = docker;
+
     const images = new Images(docker, engine, imageLabelsOf(identity), null, signal);
-    const lost = (detail: string): void => this.emit({ type: "error", detail, endsRun: true });
-    this.#events = new EngineEvents(docker, identity.cluster, (event) => void this.#take(event), lost);
+    const onEventsLost = (detail: string): void => this.emit({ type: "error", detail, endsRun: true });
+    this.#events = new EngineEvents(docker, identity.cluster, (event) => void this.#handleEvent(event), onEventsLost);
+
     const hasLoopDisks = prepare.includes("power-cut");
     const emit = (event: ClusterEvent) => this.emit(event);
     const disksOfNode = (node: NodeName) => disksOf(project, node);
@@ -119,6 +132,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       this.#events.open(),
     ]);
     for (const [node, disk] of disks) this.loopDisks.set(node, disk);
+
     const clientCommand = client === undefined ? null : argsOf(client);
     const unfilled = derive({
       project,
@@ -126,30 +140,34 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       filter: { image, command: filterCommand() },
       clientCommand,
       hasLoopDisks,
-      // The watch begins now, because a restart policy may let a node empty this file during the boot.
+      // Watching begins before the start, because a node that restarts during the boot may empty this file.
       assertionsFileOf: (node) => this.watchOf(node).assertions.path,
     });
-    const own = await withFilledCopies(unfilled, project, run, { signal, tell });
+    const filled = await withFilledCopies(unfilled, project, run, { signal, tell });
     const withInterceptors = (model: Model) =>
       behindInterceptors(model, (node) => this.interceptors.of(node), { docker, project, signal, tell });
-    const derived = await withInterceptors(own);
+    const derived = await withInterceptors(filled);
+
     await this.versions.prepare({
       docker,
       project,
       images,
-      own,
+      filled,
       withInterceptors,
       member: (node) => this.member(node),
     });
+
     const directory = resolve(this.options.directory);
     const { bootTimeoutMs } = system.timing;
     const started = await startProject({ ...run, project, derived, directory, bootTimeoutMs, signal, tell });
     for (const name of started.services.keys()) this.#hosts.set(name, hostOf(name, started, project.roles.client));
     this.running.resolve({ docker, started });
+
     await allOrFirstError([
       this.#connectLinks(docker, started),
-      ...[...started.services].map(([name, inspection]) => this.#watch(run, name, inspection)),
+      ...[...started.services].map(([name, inspection]) => this.#watchService(run, name, inspection)),
     ]);
+
     const imageOf = (node: NodeName) => `${node}: ${started.services.get(node)?.Config.Image}`;
     return {
       engine: `Docker ${engine.version} (API ${engine.apiVersion})`,
@@ -173,19 +191,22 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
             `${name} has an IPv6 address, and the packet filters see only IPv4`,
             "write enable_ipv6: false for its networks",
           );
+
         const addresses = new Map(networks.map(([network, { IPAddress }]) => [network, IPAddress]));
-        const end = { name, addresses, filter: await attachFilter(docker, docker.getContainer(Id), name) };
-        this.#ends.push(end);
-        return end;
+        const endpoint = { name, addresses, filter: await attachFilter(docker, docker.getContainer(Id), name) };
+        this.#endpoints.push(endpoint);
+        return endpoint;
       }),
     );
+
     this.proxies = await FilteredLinks.connect({ ends, nodes: this.nodes, probes });
   }
 
-  async #watch({ docker, engine }: RunInEngine, name: string, inspection: Docker.ContainerInspectInfo): Promise<void> {
-    const node = this.nodes.find((one) => one === name);
-    if (node === undefined) return this.#follow(docker, name, inspection.Id);
-    // The engine cannot take a limit away. So after a fault, the limit of a service without one is the machine.
+  async #watchService({ docker, engine }: RunInEngine, name: string, inspection: Docker.ContainerInspectInfo): Promise<void> {
+    const node = this.nodes.find((candidate) => candidate === name);
+    if (node === undefined) return this.#followServiceLog(docker, name, inspection.Id);
+
+    // The engine cannot remove a limit. So after a fault, a service that had none gets the size of the machine.
     const { Memory: memory = 0, NanoCpus: cpus = 0 } = inspection.HostConfig;
     const member = new ServiceNode({
       docker,
@@ -198,48 +219,56 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       interceptor: this.interceptors.of(node),
       follower: this.watchOf(node).log,
       emit: (event) => this.emit(event),
-      isEngineStopping: () => elapse(this.#engineStops ? 0 : engineStopMs).then(() => this.#engineStops),
+      isEngineStopping: () => elapse(this.#isEngineStopping ? 0 : engineStopMs).then(() => this.#isEngineStopping),
     });
+
     this.realNodes.set(node, member);
     await member.watch();
     await this.#checkBoot(member);
   }
 
-  async #follow(docker: Docker, name: string, id: string): Promise<void> {
-    if (this.#logs.has(name)) return;
+  async #followServiceLog(docker: Docker, name: string, id: string): Promise<void> {
+    if (this.#serviceLogs.has(name)) return;
     const log = new ContainerLog(this.#logOf(name), (why) => this.emit({ type: "notice", detail: `${name}: ${why}` }));
-    this.#logs.set(name, log);
+    this.#serviceLogs.set(name, log);
     await log.followStarted(docker, docker.getContainer(id), name);
   }
 
   #logOf(name: string): string {
-    const node = this.nodes.find((one) => one === name);
+    const node = this.nodes.find((candidate) => candidate === name);
     return node === undefined ? serviceLog(resolve(this.options.directory), name) : this.member(node).log.path;
   }
 
-  /** A service without faults has failed. If the boot does not end soon, that is the likely cause. */
-  async #blame(name: string, { containerId, exitCode }: ContainerEvent): Promise<void> {
+  /**
+   * Handles the failed exit of a service that is not a node. If nothing restarts the service and the boot does not end
+   * soon, that exit is the likely cause, and the boot fails with the service's log.
+   */
+  async #failBootIfStuck(name: string, { containerId, exitCode }: ContainerEvent): Promise<void> {
     if (restartPolicyOf(this.options.project.model.services[name] ?? {}) !== undefined) return;
     await elapse(this.options.system.timing.bootTimeoutMs / 3, null, { ref: false });
     if (this.stage !== "booting") return;
-    await this.#follow(made(this.#docker, "an engine"), name, containerId);
-    const tail = (await this.#logs.get(name)?.tail()) ?? [];
-    if (this.stage === "booting") this.#bootOver.abort(endedAtBoot(name, exitCode ?? 1, this.#logOf(name), tail));
+
+    await this.#followServiceLog(made(this.#docker, "an engine"), name, containerId);
+    const tail = (await this.#serviceLogs.get(name)?.tail()) ?? [];
+    if (this.stage === "booting") this.#bootAbort.abort(endedAtBoot(name, exitCode ?? 1, this.#logOf(name), tail));
   }
 
   async #checkBoot(member: ServiceNode): Promise<void> {
     const failure = await member.bootFailure(this.#mayBeJob(member)).catch(() => null);
-    if (failure !== null) this.#bootOver.abort(failure);
+    if (failure !== null) this.#bootAbort.abort(failure);
   }
 
+  /** Turns the node's restart policy off. If the node turns out to be a job that has ended, reports its exit. */
   async #takeOver(member: ServiceNode): Promise<void> {
     if (await member.takeOver(this.#mayBeJob(member))) return;
     this.exits.addEvidence((node) => (node === member.node ? { hasListened: false } : {}));
     this.emit({ type: "exited", node: member.node, code: 0, signal: null, expected: false, logTail: [] });
   }
 
+  /** Whether nothing in the file says that the node is a server, so that it may be a job that ends by design. */
   readonly #mayBeJob = ({ node }: ServiceNode): boolean => this.designOf(node).isDeclaredServer === false;
 
+  /** Returns what the file says about the node's exits. `judgeEnd` uses this to decide whether an exit is a crash. */
   protected override designOf(node: NodeName): Evidence {
     const { model, roles } = this.options.project;
     const service = model.services[node] ?? {};
@@ -251,9 +280,11 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     };
   }
 
+  /** Publishes an event. After an unexpected exit of a node with a restart policy, also suggests `may_exit`. */
   protected override publish(event: ClusterEvent): void {
     super.publish(event);
     if (event.type !== "exited" || event.expected || event.unknown !== undefined || event.code === null) return;
+
     const { restartPolicy, mayExit } = this.designOf(event.node);
     const line = `if ${event.node} ends by design and relies on its restart policy, list it in x-minos.may_exit`;
     const mayBeDesign = mayExit !== true && event.panic?.isCertain !== true && !this.damaged.has(event.node);
@@ -268,7 +299,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     return this.#addressOf(name, this.options.system.ports.admin);
   }
 
-  /** A system that only a client describes knows no ports. */
+  /** `port` is 0 if only a client describes the system. Then the first port of the service applies. */
   #addressOf(name: NodeName, port: number): Address {
     const host = made(this.#hosts.get(name), `an address for ${name}`);
     return { host, port: port || firstPortOf(this.options.project.model.services[name] ?? {}) };
@@ -276,9 +307,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
   override async status(node: NodeName, signal: AbortSignal): Promise<NodeStatus> {
     await this.member(node).assertReady(signal);
+
     const { status } = this.clients ?? {};
     if (status === undefined) return super.status(node, signal);
-    // A client may know no status before its set-up, which follows when all nodes are ready.
+    // A client may be unable to tell a status before its set-up, which runs only when all nodes are ready.
     if (this.stage === "booting") return { node, ready: true, groups: [] };
     return this.toJudge(await unlessAborted(signal, status(node, signal)));
   }
@@ -292,7 +324,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
   readonly resources: Resources = {
     limitCpu: (node, cores) => this.member(node).limits.limitCpu(cores),
-    limitMemory: (node, how) => this.member(node).limitMemory(how),
+    limitMemory: (node, limit) => this.member(node).limitMemory(limit),
     slowDisk: rejectFileAccess,
     probeWrites: rejectFileAccess,
     fillDisk: rejectFileAccess,
@@ -322,45 +354,48 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   protected async remove(): Promise<readonly string[]> {
     for (const member of this.realNodes.values()) member.expectEnd();
     this.#events?.close();
-    for (const { filter } of this.#ends) filter.close();
+    for (const { filter } of this.#endpoints) filter.close();
+
     const leftBehind =
       this.#docker === null
         ? []
         : await removeCluster(this.#docker, this.#identity.cluster, () => this.closeLoopDisks());
-    for (const log of this.#logs.values()) log.close();
+
+    for (const log of this.#serviceLogs.values()) log.close();
     for (const member of this.realNodes.values()) member.close();
     return leftBehind;
   }
 
-  async #take(event: ContainerEvent): Promise<void> {
+  async #handleEvent(event: ContainerEvent): Promise<void> {
     const { role, node, action, exitCode } = event;
-    if (this.stage === "booting" && action === "die" && role === "service" && exitCode !== 0)
-      this.#blame(node ?? "", event).catch(() => undefined);
-    // Until all services are ready, the wait for them notices each end.
+    const hasServiceFailed = action === "die" && role === "service" && exitCode !== 0;
+    if (this.stage === "booting" && hasServiceFailed) this.#failBootIfStuck(node ?? "", event).catch(() => undefined);
+    // Until all services are ready, `startProject` notices each exit itself.
     if (this.stage === "torn-down" || this.#hosts.size === 0) return;
-    const fail = (detail: string): void => this.emit({ type: "error", detail, endsRun: true });
+
+    const endRun = (detail: string): void => this.emit({ type: "error", detail, endsRun: true });
     if (role === "filter" && endsContainer(event)) {
-      this.#engineStops = true;
-      fail(`the packet filter of ${node} got a stop signal: the engine is probably shutting down`);
-    } else if (action === "die" && (role === "filter" || role === "disks"))
-      fail(
-        `${role === "filter" ? `the packet filter of ${node}` : "the container that holds the disks"} ended with code ${exitCode}`,
-      );
-    else if (action === "die" && role === "service" && exitCode !== 0) {
+      this.#isEngineStopping = true;
+      endRun(`the packet filter of ${node} got a stop signal: the engine is probably shutting down`);
+    } else if (action === "die" && role === "filter") {
+      endRun(`the packet filter of ${node} ended with code ${exitCode}`);
+    } else if (action === "die" && role === "disks") {
+      endRun(`the container that holds the disks ended with code ${exitCode}`);
+    } else if (hasServiceFailed) {
       const detail = `${node}, which gets no faults, ended with code ${exitCode}; its log is ${this.#logOf(node ?? "")}`;
-      this.emit(
-        node === this.options.project.roles.client
-          ? { type: "error", detail, endsRun: true }
-          : { type: "output", line: detail },
-      );
+      if (node === this.options.project.roles.client) endRun(detail);
+      else this.emit({ type: "output", line: detail });
     }
-    const member = [...this.realNodes.values()].find((one) => role === "node" && one.node === node);
+
+    if (role !== "node") return;
+    const member = [...this.realNodes.values()].find((candidate) => candidate.node === node);
     if (member === undefined) return;
     if (this.stage !== "booting") await member.take(event);
     else if (action === "die") await this.#checkBoot(member);
   }
 }
 
+/** A promise together with the functions that settle it. */
 interface Deferred<T> {
   readonly promise: Promise<T>;
   readonly resolve: (value: T) => void;
@@ -369,8 +404,10 @@ interface Deferred<T> {
 
 function deferred<T>(): Deferred<T> {
   let settle: Omit<Deferred<T>, "promise"> = { resolve: () => undefined, reject: () => undefined };
-  const promise = new Promise<T>((resolve, reject) => (settle = { resolve, reject }));
-  // Only clients in a container await it.
+  const promise = new Promise<T>((resolve, reject) => {
+    settle = { resolve, reject };
+  });
+  // The promise may be rejected while nobody awaits it, which must not count as an unhandled rejection.
   promise.catch(() => undefined);
   return { promise, ...settle };
 }

@@ -1,5 +1,7 @@
-// Fills the private copies of bind mounts. A container does it, because only its root can read and keep all owners.
-// The copies are volumes with the run's labels, so they are removed like all others.
+// Fills the volumes that file/isolate.ts has put in place of the user's bind mounts.
+//
+// A temporary container copies each path from /from/KEY to /to/KEY, because only root can read all files and keep their
+// owners. The volumes have the run's labels, so they are removed with everything else.
 import { join } from "node:path";
 import { scriptText } from "../../common/index.js";
 import { ClusterError, made } from "../../cluster/index.js";
@@ -18,8 +20,12 @@ export async function withFilledCopies(
   const mounts = Object.values(derived.services).flatMap(({ volumes = [] }) => volumes);
   const copies = Object.entries(project.copies).filter(([key]) => mounts.some(({ source }) => source === key));
   if (copies.length === 0) return derived;
-  const partOf = ({ source = "", volume }: Mount) => (source in project.copies ? volume?.subpath : undefined);
-  const parts = mounts.flatMap((one) => (partOf(one) === undefined ? [] : `/to/${one.source}/${partOf(one)}`));
+
+  /** Returns the path within a copy, if the mount shows only that part of it. */
+  const subpathOf = ({ source = "", volume }: Mount) => (source in project.copies ? volume?.subpath : undefined);
+  const partialMounts = mounts.filter((mount) => subpathOf(mount) !== undefined);
+  const parts = partialMounts.map((mount) => `/to/${mount.source}/${subpathOf(mount)}`);
+
   const { signal = new AbortController().signal } = watch;
   const images = new Images(docker, await readEngine(docker), imageLabelsOf(identity), null, signal);
   const copy = {
@@ -34,23 +40,28 @@ export async function withFilledCopies(
       return statsOf(path) === undefined ? to : [from, to];
     }),
   };
+
   const args = ["run", "--rm", "-T", "--interactive=false", "copy"];
   const { isOk, errors } = await project.call(args, { ...derived, services: { copy } }, watch);
   const legend = copies.map(([key, path]) => `${key} is ${path}`).join(", ");
   const hint = `stop what changes these files meanwhile, or mount them with :ro; ${legend}`;
   if (!isOk) throw new ClusterError("the bind mounts could not be copied", hint, errors.slice(-printedLines));
-  // Before version 26, the engine cannot mount a part of a volume, but it can mount that path.
-  const folders = new Map<string | undefined, string>();
+
+  // Before version 26, the engine cannot mount a part of a volume. But it can bind that part's path on this machine.
+  const mountpoints = new Map<string | undefined, string>();
   for (const [key] of copies) {
     const volume = docker.getVolume(made(derived.volumes?.[key]?.name, key));
-    folders.set(key, (await ask(`inspect ${volume.name}`, () => volume.inspect())).Mountpoint);
+    const { Mountpoint } = await ask(`inspect ${volume.name}`, () => volume.inspect());
+    mountpoints.set(key, Mountpoint);
   }
-  const mounted = (one: Mount): Mount => {
-    const part = partOf(one);
-    const { target, read_only = false } = one;
-    const source = join(literal(folders.get(one.source) ?? ""), part ?? "");
-    return part === undefined ? one : { type: "bind", source, target, read_only, bind: { create_host_path: true } };
+  const bindSubpath = (mount: Mount): Mount => {
+    const subpath = subpathOf(mount);
+    if (subpath === undefined) return mount;
+    const { target, read_only = false } = mount;
+    const source = join(literal(mountpoints.get(mount.source) ?? ""), subpath);
+    return { type: "bind", source, target, read_only, bind: { create_host_path: true } };
   };
-  const services = mapValues(derived.services, (one) => ({ ...one, volumes: (one.volumes ?? []).map(mounted) }));
+
+  const services = mapValues(derived.services, (service) => ({ ...service, volumes: (service.volumes ?? []).map(bindSubpath) }));
   return { ...derived, services };
 }

@@ -6,10 +6,10 @@ import { unlessAborted } from "../../common/index.js";
 import { startInside } from "../index.js";
 
 const maxQuotedCharacters = 200;
-/** A check may start a JVM, so a failed one is followed by a pause. */
+/** The pause after a failed health check. A check can be expensive, because it may start a JVM. */
 export const healthEveryMs = 200;
 
-/** The command of the health check that the file or the image gives; null if there is none. */
+/** Returns the command of the health check that the file or the image defines, or null if there is none. */
 export function healthCommandOf({ Config }: Docker.ContainerInspectInfo): string[] | null {
   const [kind, ...args] = Config.Healthcheck?.Test ?? [];
   if (kind === "CMD-SHELL") return ["/bin/sh", "-c", ...args];
@@ -26,11 +26,17 @@ export async function whyUnhealthy(
   const { stream, exitCode } = await startInside(container, { Cmd: command }, "run a health check", { signal });
   const output = new PassThrough();
   let printed = "";
-  output.on("data", (chunk: Buffer) => (printed = (printed + chunk.toString()).slice(-maxQuotedCharacters)));
+  output.on("data", (chunk: Buffer) => {
+    printed = (printed + chunk.toString()).slice(-maxQuotedCharacters);
+  });
   docker.modem.demuxStream(stream, output, output);
+
   const ended = new Promise((resolve) => stream.on("error", resolve).once("end", resolve).once("close", resolve));
   await unlessAborted(signal, ended).finally(() => stream.destroy());
   const code = await exitCode();
-  const said = printed.replaceAll(/\s+/g, " ").trim();
-  return code === 0 ? null : `its health check ended with code ${code}${said === "" ? "" : `: ${said}`}`;
+  if (code === 0) return null;
+
+  const failure = `its health check ended with code ${code}`;
+  const quote = printed.replaceAll(/\s+/g, " ").trim();
+  return quote === "" ? failure : `${failure}: ${quote}`;
 }

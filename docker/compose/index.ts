@@ -1,7 +1,8 @@
-// A system that starts from a compose file, with its files and images unchanged. Packet filters cut
-// and delay its links, so any port, UDP and advertised addresses work. docs/compose.md shows how.
+// Tests a system that starts from a compose file, with its files and images unchanged. Packet filters, and not proxies,
+// cut and delay the links, so any port, UDP and advertised addresses work. docs/compose.md is the user's guide, and
+// ../README.md follows one run through this folder.
 //
-// It loads its parts, and with them the Docker client, only when a test needs them.
+// The functions below import their code on demand, so that other tests do not load the Docker client.
 import type { Composed, ComposeOptions } from "./test.js";
 
 export type { Composed, ComposeOptions };
@@ -11,15 +12,22 @@ export { composeFileIn } from "./file/files.js";
 export const composeName = "compose";
 
 /**
- * Reads a compose file, and gives the `system` and the `on` of a test:
- * `run({ ...(await compose({ file, client })), workload })`. It starts the client once, to ask what it
- * can do. Rejects with UsageError if the file or the client is wrong or unsafe, and with ClusterError
- * if this machine lacks Docker Compose.
+ * Reads a compose file, and returns the `system` and the `on` of a test. It starts the client once, to ask what the
+ * client can do. Rejects with UsageError if the file or the client is wrong or unsafe, and with ClusterError if this
+ * machine lacks Docker Compose.
+ *
+ * @example
+ * ```ts
+ * import { compose, run, workloads } from "minos-suite";
+ *
+ * const { system, on } = await compose({ file: "docker-compose.yml", client: "python client.py" });
+ * const { verdict } = await run({ system, on, workload: workloads.register });
+ * ```
  */
 export const compose = async (options: ComposeOptions): Promise<Composed> =>
   (await import("./test.js")).composed(composeName, options);
 
-/** What the project reads of this machine. It starts nothing, and rejects as `compose` does. */
+/** Lists the files and variables that the project reads. Starts nothing, and rejects as `compose` does. */
 export const composeInputs = async (options: ComposeOptions) => (await import("./file/inputs.js")).inputsOf(options);
 
 /** Finds the roles of a compose file's services, and writes them to a file beside it, as `minos init` does. */

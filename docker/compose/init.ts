@@ -1,4 +1,7 @@
-// Finds the roles for `minos init`, if possible with a boot, and writes them as `x-minos` with a reason beside each.
+// Guesses the roles of a compose file's services for `minos init`, and writes them to compose.minos.yml.
+//
+// If it can, it boots the project once and observes which services end, listen, connect to each other and answer the
+// client. That is better evidence than the file alone. Each role is written with its reason, for the user to check.
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,59 +13,74 @@ import { ask, connectEngine, inspect } from "../index.js";
 import { ComposeCluster } from "./cluster.js";
 import { isOnLoopback } from "./relays.js";
 import { ownFileOf } from "./file/files.js";
-import type { Observations } from "./file/guess.js";
+import { extensionOf } from "./file/extension.js";
+import type { Observations } from "./file/service-facts.js";
 import { mapValues, without } from "./file/model.js";
 import { readProject, type Project, type Watch } from "./file/project.js";
-import { describeRoles, extensionOf, type Roles } from "./file/roles.js";
+import { describeRoles, type Roles } from "./file/roles.js";
 import { hideVariables } from "./file/secrets.js";
 import { describe, type ComposeOptions } from "./test.js";
 
 /** How long the services are watched after the boot. Jobs end in this time, and slower replicas come up. */
 const watchMs = 10_000;
 
-/** Returns the lines for the user. It writes nothing if the user has stated roles. Rejects as `compose` does. */
+/**
+ * Writes the roles, unless the user has stated them already, and returns the lines to show to the user.
+ * Rejects as `compose` does.
+ */
 export async function writeRoles({ file, client, ...choice }: ComposeOptions, watch: Watch & { signal: AbortSignal }) {
   const project = await readProject(file, choice);
   hideVariables(project.files, project.model, {});
   hideCommand(client ?? "");
   for (const note of project.notes) watch.tell?.(note);
+
   const path = ownFileOf(project.file);
   const { nodes, serve, exclude } = extensionOf(project.model, project.file);
-  const kept = existsSync(path) ? `${path}; delete it to guess again` : (nodes ?? serve ?? exclude) && "your x-minos";
-  if (kept !== undefined) return [...describeRoles(project.roles), `kept     ${kept}`];
-  const described = await describe(project, client ?? "", {}, client === undefined);
+  const hasStatedRoles = (nodes ?? serve ?? exclude) !== undefined;
+  if (existsSync(path)) return [...describeRoles(project.roles), `kept     ${path}; delete it to guess again`];
+  if (hasStatedRoles) return [...describeRoles(project.roles), "kept     your x-minos"];
+
+  const isDryRun = client === undefined;
+  const described = await describe(project, client ?? "", {}, isDryRun);
   const seen = await observe(project, described, watch.signal, watch).catch((error: unknown) => {
     if (!(error instanceof ClusterError) || watch.signal.aborted) throw error;
     watch.tell?.([`the guess rests on the file alone: ${error.message}`, error.hint ?? []].flat().join("; "));
     return {};
   });
+
   const roles = project.rolesAfter(seen);
   writeFileSync(path, textOf(roles, seen), { flag: "wx" });
   return [...describeRoles(roles), `wrote    ${path}`];
 }
 
-/** Boots the project without nodes, so that any service may end. Rejects with ClusterError, as for a missing image. */
-async function observe(given: Project, client: DescribedClient, signal: AbortSignal, { tell }: Watch) {
+/**
+ * Boots the project, and observes its services. None of them counts as a node, so that any of them may end.
+ * Rejects with ClusterError if the boot fails or an image is missing.
+ */
+async function observe(original: Project, client: DescribedClient, signal: AbortSignal, { tell }: Watch) {
   const docker = connectEngine();
-  const known = systemOfClient("init", client);
-  const isAsked = client.command !== "";
-  const services = without(given.model.services, given.roles.client ?? "");
+  const baseSystem = systemOfClient("init", client);
+  const hasClient = client.command !== "";
+  const services = without(original.model.services, original.roles.client ?? "");
   for (const { image = "" } of Object.values(services).filter(({ build }) => build === undefined))
     await ask(`find the image ${image}`, () => docker.getImage(image).inspect());
+
   tell?.("starting the services once, to see what each of them does");
-  const roles = { ...given.roles, nodes: [], servers: [], client: isAsked ? given.roles.client : null };
-  const project = { ...given, roles, model: isAsked ? given.model : { ...given.model, services } };
+  const roles = { ...original.roles, nodes: [], servers: [], client: hasClient ? original.roles.client : null };
+  const project = { ...original, roles, model: hasClient ? original.model : { ...original.model, services } };
   const nodes = Object.keys(services).map(nodeName);
-  // As with a leader, the boot ends when one service serves the client.
-  const timing = { ...known.timing, bootTimeoutMs: roles.bootTimeoutMs ?? known.timing.bootTimeoutMs };
-  const { clientsAt, ...plain } = { ...known, timing, servers: nodes, onlyLeaderServes: true };
-  const asks = isAsked && !client.routes && clientsAt;
-  const system: typeof known = asks ? { ...plain, clientsAt: (site) => asks({ ...site, nodes }) } : plain;
+  // Not every service answers the client. With `onlyLeaderServes`, the boot ends as soon as one does.
+  const timing = { ...baseSystem.timing, bootTimeoutMs: roles.bootTimeoutMs ?? baseSystem.timing.bootTimeoutMs };
+  const { clientsAt, ...plain } = { ...baseSystem, timing, servers: nodes, onlyLeaderServes: true };
+  const tryClientsAt = hasClient && !client.routes ? clientsAt : undefined;
+  const system: typeof baseSystem = tryClientsAt ? { ...plain, clientsAt: (site) => tryClientsAt({ ...site, nodes }) } : plain;
+
   // The folder stays after a failure, because the error points to a log in it.
   const run = { runId: `init-${process.pid}`, directory: mkdtempSync(join(tmpdir(), "minos-init-")), replication: 0 };
   const cluster = new ComposeCluster({ ...run, system, project, client: client.command, nodes: [] });
   cluster.onEvent((event) => event.type === "output" && tell?.(event.line));
-  const look = async (): Promise<Observations> => {
+
+  const bootAndObserve = async (): Promise<Observations> => {
     await cluster.boot(signal);
     await elapse(watchMs, null, { signal }).catch(() => Promise.reject(new BootInterrupted()));
     const { started } = await cluster.running.promise;
@@ -70,43 +88,53 @@ async function observe(given: Project, client: DescribedClient, signal: AbortSig
     const states = await Promise.all(nodes.map(async (name) => [name, await stateOf(name)] as const));
     return observationsOf(Object.fromEntries(states), (await cluster.clients?.serving?.(nodes)) ?? []);
   };
-  let seen: Observations;
+
+  let observations: Observations;
   try {
-    seen = await look();
+    observations = await bootAndObserve();
   } finally {
     await cluster.teardown();
   }
   rmSync(run.directory, { recursive: true, force: true });
-  return seen;
+  return observations;
 }
 
-/** The kernel lists a closed connection for another minute, so one look also shows the short ones. */
-function observationsOf(states: Record<string, Docker.ContainerInspectInfo>, answering: readonly string[]) {
+/** Writes an IPv4 address as /proc/net/tcp does: in hexadecimal, with the last byte first. */
+const hexOf = (address: string): string => Buffer.from(address.split(".").map(Number).toReversed()).toString("hex");
+
+/** Reads the sockets of each container. The kernel lists a closed connection for a minute, so short ones show too. */
+function observationsOf(states: Record<string, Docker.ContainerInspectInfo>, answeringClient: readonly string[]) {
   const sockets = mapValues(states, ({ State }) => (State.Running ? allTcpSockets(State.Pid) : []));
-  const open = mapValues(sockets, (all) => all.filter((one) => one.state === "listening" && !isOnLoopback(one)));
-  const hexOf = (address: string) => Buffer.from(address.split(".").map(Number).toReversed()).toString("hex");
-  const dials = (from: string, to: string): boolean =>
-    Object.values(states[to]?.NetworkSettings.Networks ?? {})
-      .flatMap(({ IPAddress }) => open[to]?.map(({ localPort }) => `${hexOf(IPAddress)}:${localPort}`) ?? [])
-      .some((end) => sockets[from]?.some((one) => `${one.remoteHex.toLowerCase()}:${one.remotePort}`.endsWith(end)));
+  const listening = mapValues(sockets, (all) => all.filter((socket) => socket.state === "listening" && !isOnLoopback(socket)));
+
+  const dials = (from: string, to: string): boolean => {
+    const hosts = Object.values(states[to]?.NetworkSettings.Networks ?? {}).map(({ IPAddress }) => hexOf(IPAddress));
+    const addresses = hosts.flatMap((host) => (listening[to] ?? []).map(({ localPort }) => `${host}:${localPort}`));
+    const remotes = (sockets[from] ?? []).map(({ remoteHex, remotePort }) => `${remoteHex.toLowerCase()}:${remotePort}`);
+    // An IPv6 socket shows an IPv4 address at the end of a longer one.
+    return addresses.some((address) => remotes.some((remote) => remote.endsWith(address)));
+  };
+
   return mapValues(states, ({ State, Mounts }, name) => ({
     hasEnded: State.Status === "exited" && State.ExitCode === 0,
-    ports: [...new Set(open[name]?.map(({ localPort }) => String(localPort)))],
+    ports: [...new Set(listening[name]?.map(({ localPort }) => String(localPort)))],
     dials: Object.keys(states).filter((other) => other !== name && dials(name, other)),
     volumes: Mounts.filter(({ RW }) => RW).map(({ Destination }) => Destination),
-    answersClient: answering.includes(name),
+    answersClient: answeringClient.includes(name),
   }));
 }
 
-/** The content of the file with these roles. */
+/** Returns the content of compose.minos.yml for these roles. */
 export function textOf({ nodes, servers, client, reasons }: Roles, seen: Observations): string {
   const entry = (name: string): string => {
     const { ports = [], dials = [], volumes = [] } = seen[name] ?? {};
     const facts = Object.entries({ "listens on": ports, "talks to": dials, "keeps data in": volumes });
-    const shown = facts.flatMap(([what, list]) => (list.length === 0 ? [] : `${what} ${list.join(", ")}`));
+    const shown = facts.filter(([, list]) => list.length > 0).map(([verb, list]) => `${verb} ${list.join(", ")}`);
     return `    - ${JSON.stringify(name)} # ${[reasons.get(name), ...shown].join("; ")}\n`;
   };
-  const alone = [...reasons.keys()].filter((name) => ![...nodes, ...servers, client].some((one) => one === name));
+
+  const withRole = new Set<string | null>([...nodes, ...servers, client]);
+  const alone = [...reasons.keys()].filter((name) => !withRole.has(name));
   return `# \`minos init\` guessed these roles; correct what is wrong. Minos reads this file after your compose file.
 x-minos:
   serve: # These get clients.\n${servers.map(entry).join("")}

@@ -1,4 +1,6 @@
-// Puts the interceptor before the command of each node's service.
+// Puts the interceptor in front of the command of each node's service. The interceptor (cluster/real/interceptor/) is
+// a small program that starts the real command and intercepts its system calls, for crash points and faults of clocks.
+// Its folder is mounted into the container, so the image stays unchanged.
 import { ClusterError, interceptorInside, type NodeInterceptor, type NodeName } from "../../cluster/index.js";
 import { wholeCommand } from "../index.js";
 import { dataDirectoryOf, dataMountsOf } from "./file/data.js";
@@ -6,7 +8,7 @@ import { literal, type Model } from "./file/model.js";
 import { printedLines } from "./file/project.js";
 import type { Start } from "./start.js";
 
-/** Changes only nodes that have an interceptor. Rejects with ClusterError if an image cannot be had. */
+/** Returns the project with the interceptors of those nodes that have one. Rejects with ClusterError if a pull fails. */
 export async function behindInterceptors(
   derived: Model,
   interceptorOf: (node: NodeName) => NodeInterceptor | undefined,
@@ -17,23 +19,28 @@ export async function behindInterceptors(
     const interceptor = interceptorOf(node);
     const service = services[node];
     if (interceptor === undefined || service === undefined) continue;
+
     const { image, entrypoint, command, volumes = [] } = service;
-    const read = () => wholeCommand(docker, { Image: image, Entrypoint: entrypoint, Cmd: command }, literal);
+    const readCommand = () => wholeCommand(docker, { Image: image, Entrypoint: entrypoint, Cmd: command }, literal);
     // Compose would pull a missing image only at the start.
     const pullAndRead = async () => {
       const { isOk, errors } = await project.call(["pull", node], derived, { signal, tell });
       if (!isOk) throw new ClusterError(`Docker Compose could not pull ${image}`, null, errors.slice(-printedLines));
-      return read();
+      return readCommand();
     };
-    // Many servers change their user by themselves. The tracer of the clock then needs this to read their time-outs.
-    const added = [service["cap_add"] ?? []].flat();
-    const hasIt = service["privileged"] === true || /"(?:(?:CAP_)?SYS_PTRACE|ALL)"/i.test(JSON.stringify(added));
-    interceptor.isPtraceLent = interceptor.clock !== undefined && !hasIt && service["pid"] === undefined;
+
+    // Many servers switch to another user. The interceptor then needs SYS_PTRACE to read their time-outs from their
+    // memory. Minos adds ("lends") that capability, unless the service shares the processes of another namespace.
+    const addedCapabilities = [service["cap_add"] ?? []].flat();
+    const addsPtrace = /"(?:(?:CAP_)?SYS_PTRACE|ALL)"/i.test(JSON.stringify(addedCapabilities));
+    const hasPtrace = service["privileged"] === true || addsPtrace;
+    interceptor.isPtraceLent = interceptor.clock !== undefined && !hasPtrace && service["pid"] === undefined;
+
     services[node] = {
       ...service,
-      ...(interceptor.isPtraceLent ? { cap_add: [...added, "SYS_PTRACE"] } : {}),
+      ...(interceptor.isPtraceLent ? { cap_add: [...addedCapabilities, "SYS_PTRACE"] } : {}),
       entrypoint: interceptor.args(dataDirectoryOf(dataMountsOf(project, node)), interceptorInside),
-      command: await read().catch(pullAndRead),
+      command: await readCommand().catch(pullAndRead),
       volumes: [
         ...volumes,
         { type: "bind", source: literal(interceptor.folder), target: interceptorInside, read_only: true },

@@ -1,4 +1,5 @@
-// Tries what the backend needs of this machine, for `minos doctor`.
+// Checks for `minos doctor` that this machine can test a compose file: Docker Compose is installed, the kernel supports
+// the packet filters, and Minos accepts the user's file.
 import { nodeName } from "../../cluster/index.js";
 import { ask, connectEngine, imageLabelsOf, Images, labelsOf, nameOf, newIdentity } from "../index.js";
 import { findingOf, readEngine, removeCluster, type Finding } from "../index.js";
@@ -19,7 +20,7 @@ async function tryProject(options: ComposeOptions): Promise<string> {
   return [`faults for ${roles.nodes.join(", ")}`, ...notes].join("\n    ");
 }
 
-/** A filter answers only after the kernel has taken its queue and its rule. */
+/** Starts a packet filter and asks it once. A filter answers only after the kernel has accepted its queue and rules. */
 async function tryFilter(): Promise<string> {
   const docker = connectEngine();
   const identity = newIdentity("doctor");
@@ -30,6 +31,7 @@ async function tryFilter(): Promise<string> {
     null,
     new AbortController().signal,
   );
+
   const options = {
     name: nameOf(identity, "filter"),
     Image: await filterImage(images),
@@ -38,6 +40,7 @@ async function tryFilter(): Promise<string> {
     Labels: labelsOf(identity, "filter"),
     HostConfig: { NetworkMode: "none", CapDrop: ["ALL"], CapAdd: ["NET_ADMIN", "NET_RAW"] },
   };
+
   try {
     const container = await ask("create a filter", (abortSignal) =>
       docker.createContainer({ ...options, abortSignal }),

@@ -1,48 +1,64 @@
-// Where a client finds its relay to a service. It dials whichever port it knows, so the relay gets an IP address of its
-// own, and takes each port on which the service listens.
+// Puts a relay (cluster/relay/) between a client and a service, for the faults that break a client's connections.
+//
+// Minos does not know which port the client dials. So the client gets an IP address that belongs to its relay alone,
+// and the relay covers each port on which the service listens:
+// - For a client on this machine, the relay listens on a random address in 127.0.0.0/8.
+// - For a client in a container, the relay listens on the network's gateway, and the client's filter redirects a
+//   random address there.
 import { randomInt } from "node:crypto";
 import { ClusterError, listeningSockets, type RelayTo } from "../../cluster/index.js";
 import type { Filter } from "./links/filter.js";
 import type { Started } from "./start.js";
 
-/** No other container reaches such a socket. The engine's name server has one in each container. */
+/**
+ * Whether a socket listens on 127.x.x.x, where no other container reaches it, as the engine's name server does in each
+ * container. The kernel prints the first byte of an address last.
+ */
 export const isOnLoopback = ({ localHex }: { readonly localHex: string }): boolean => localHex.endsWith("7F");
 
-const openPorts = (pid: number): readonly number[] => [
-  ...new Set(listeningSockets(pid).flatMap((socket) => (isOnLoopback(socket) ? [] : socket.localPort))),
-];
+function openPorts(pid: number): readonly number[] {
+  const reachable = listeningSockets(pid).filter((socket) => !isOnLoopback(socket));
+  return [...new Set(reachable.map(({ localPort }) => localPort))];
+}
 
-const anyHost = (network: string): string => `${network}.${randomInt(256)}.${randomInt(1, 255)}`;
+const randomHostIn = (prefix: string): string => `${prefix}.${randomInt(256)}.${randomInt(1, 255)}`;
 
-/** Call it when the system serves. `client` is the service in which the clients run, with its filter. */
+/**
+ * Returns the function that sets up a relay and tells the address that the client must dial. Call this when the system
+ * serves. `client` is the service in which the clients run, or null if they run on this machine.
+ */
 export function relaysTo(
   { services, filters }: Started,
   client: { readonly name: string; readonly filter: Filter | undefined } | null,
 ): RelayTo {
   const containerOf = (name: string) => filters.get(name) ?? services.get(name);
-  // A node may be down when a client needs its relay.
+  // The ports are read now, because a node may be down when a client needs its relay.
   const ports = new Map([...services.keys()].map((name) => [name, openPorts(containerOf(name)?.State.Pid ?? 0)]));
+
   return async (relay, node, { host, port }) => {
-    const targets = (ports.get(node) ?? []).map((one) => ({ host, port: one }));
+    const targets = (ports.get(node) ?? []).map((targetPort) => ({ host, port: targetPort }));
     if (client === null) {
-      const own = anyHost(`127.${randomInt(1, 256)}`);
-      // All or none: at a port that the relay lacks, the client could reach the user's own project.
+      const relayHost = randomHostIn(`127.${randomInt(1, 256)}`);
+      // The relay must get every port. At a port that it lacks, the client could reach the user's own project.
       for (const target of targets)
-        await relay.listen(target, { ...target, host: own }).catch((error: unknown) => {
+        await relay.listen(target, { ...target, host: relayHost }).catch((error: unknown) => {
           throw new ClusterError(
             `a relay to ${node} cannot take the port ${target.port} on this machine: ${String(error)}`,
           );
         });
-      return { host: own, port };
+      return { host: relayHost, port };
     }
+
     const networks = Object.values(containerOf(client.name)?.NetworkSettings.Networks ?? {});
     const gateway = networks.find(({ Gateway }) => Gateway !== "")?.Gateway;
     if (client.filter === undefined || gateway === undefined)
       throw new ClusterError(`${client.name} needs a network of its own that is not internal, to reach a relay`);
-    // RFC 2544 keeps this block for tests.
-    const own = anyHost(`198.${randomInt(18, 20)}`);
+
+    // RFC 2544 reserves 198.18.0.0/15 for tests.
+    const virtualHost = randomHostIn(`198.${randomInt(18, 20)}`);
     const relays = await Promise.all(targets.map((target) => relay.listen(target, { host: gateway, port: 0 })));
-    await client.filter.ask("redirect", own, gateway, ...targets.map((one, at) => `${one.port}:${relays[at]?.port}`));
-    return { host: own, port };
+    const portPairs = targets.map((target, index) => `${target.port}:${relays[index]?.port}`);
+    await client.filter.ask("redirect", virtualHost, gateway, ...portPairs);
+    return { host: virtualHost, port };
   };
 }

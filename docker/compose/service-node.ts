@@ -1,4 +1,7 @@
-// A node in a container that Compose has created and started.
+// A node that is a service of a compose file. Compose has created and started its container, and Minos takes it over.
+//
+// Besides what ContainerNode does, this class stops the node as `docker stop` would, and decides when a restarted node
+// is ready: when its health check passes, or without a check, when it listens on as many ports as before.
 import { basename, dirname, join, relative } from "node:path";
 import type { Readable } from "node:stream";
 import { setTimeout as elapse } from "node:timers/promises";
@@ -28,61 +31,68 @@ import { rejectFileAccess } from "./unsupported.js";
 import { endedAtBoot } from "./start.js";
 
 export interface ServiceNodeOptions extends ContainerNodeOptions {
-  /** The container, as it was when it became ready. */
+  /** The engine's description of the container when it became ready. */
   readonly inspection: Docker.ContainerInspectInfo;
-  /** How long it may take to end after its stop signal. */
+  /** How long the node may take to end after its stop signal. */
   readonly graceMs: number;
+  /** The node's disk in a run with power cuts, and otherwise null. */
   readonly disk: LoopDisk | null;
-  /** The volumes with its data, or why it has none. */
+  /** The mounts with the node's data, or a sentence that says why it has none. */
   readonly data: readonly Mount[] | string;
 }
 
 const defaultHealthLimitMs = 30_000;
 const checkStartsWithinMs = 2_000;
+/** How long to wait until a restarted node listens on all its ports, and how often to look. */
 const listen = { withinMs: 10_000, pollMs: 50 } as const;
 
 export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements RealNode {
-  /** Its present container, as it was at first. */
+  /** The engine's first description of the current container. An upgrade replaces the container. */
   inspection = this.options.inspection;
+  /** During `startIn`, the function that creates the new container. */
   #replace: (() => Promise<Docker.ContainerInspectInfo>) | null = null;
-  /** What Minos has done to it. Asking the engine for each status would cost too much. */
+  /** The state that follows from Minos' own actions. Asking the engine at each poll of the status would cost too much. */
   #state: "healthy" | "starting" | "paused" | "stopped" = "healthy";
   #stateBeforePause: "healthy" | "starting" = "healthy";
-  #check: Promise<string | null> | null = null;
-  /** A late kill. */
-  #timer: NodeJS.Timeout | undefined;
+  #runningCheck: Promise<string | null> | null = null;
+  /** Kills the node when its grace period is over. */
+  #killTimer: NodeJS.Timeout | undefined;
   /** Counts the starts. */
   #incarnation = 0;
-  /** How many ports it listens on when it is up. */
-  #ports = 0;
+  /** The number of sockets on which the node listens when it is up. */
+  #expectedPortCount = 0;
 
-  /** Follows the log of a container that its restart policy still looks after. */
+  /** Follows the container's log during the boot, while its restart policy is still in force. */
   async watch(): Promise<void> {
     const { docker, inspection, node } = this.options;
     this.use(docker.getContainer(inspection.Id));
     await this.log.followStarted(docker, this.container(), node);
   }
 
-  /** Why the boot has failed, if the container has ended for good. A job may end with code 0. */
+  /** Returns the boot's failure if the container has ended for good, and otherwise null. A job may end with code 0. */
   async bootFailure(mayBeJob: boolean): Promise<SystemFailed | null> {
     const { Running, ExitCode } = (await this.inspect()).State;
-    return Running || (mayBeJob && ExitCode === 0)
-      ? null
-      : endedAtBoot(this.node, ExitCode, this.log.path, await this.log.tail());
+    if (Running || (mayBeJob && ExitCode === 0)) return null;
+    return endedAtBoot(this.node, ExitCode, this.log.path, await this.log.tail());
   }
 
-  /** From now on, only Minos starts the container, so that the engine cannot hide a crash. False: it is a finished job. */
+  /**
+   * Turns the restart policy off, so that the engine cannot hide a crash. From now on, only Minos starts the container.
+   * Returns true if the node runs, and false if it is a job that has finished. Rejects after any other exit.
+   */
   async takeOver(mayBeJob: boolean): Promise<boolean> {
     const { docker, inspection, node } = this.options;
     const container = this.container();
     await ask(`end the restart policy of ${node}`, () => container.update({ RestartPolicy: { Name: "no" } }));
     await this.adopt();
+
     const { Status, ExitCode, StartedAt } = (await this.inspect()).State;
     if (StartedAt !== inspection.State.StartedAt) {
       await this.options.follower.beginLife();
       await this.log.followStarted(docker, container, node, StartedAt);
     }
-    this.#ports = await this.#countPorts();
+
+    this.#expectedPortCount = await this.#countPorts();
     if (Status === "running") return true;
     if (!mayBeJob || ExitCode !== 0) throw endedAtBoot(node, ExitCode, this.log.path, await this.log.tail());
     this.#state = "stopped";
@@ -94,24 +104,26 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     return pid === undefined ? 0 : listeningSockets(pid).length;
   }
 
-  /** Without a health check, a node is ready once it listens as before. Otherwise faults would miss its start. */
+  /**
+   * Waits until the node listens as before, and returns null, or else its state if that changes meanwhile.
+   * Without this wait, a node would count as ready at once, and faults that aim at its start would miss it.
+   */
   async #whyNotListening(): Promise<string | null> {
-    for (
-      const giveUpMs = performance.now() + listen.withinMs;
-      this.#state === "starting";
-      await elapse(listen.pollMs)
-    ) {
-      const ports = await this.#countPorts().catch(() => 0);
-      if (ports < this.#ports && performance.now() < giveUpMs) continue;
-      // It may have had a port only in an earlier role.
-      this.#ports = Math.min(this.#ports, ports);
-      return null;
+    const giveUpMs = performance.now() + listen.withinMs;
+    while (this.#state === "starting") {
+      const portCount = await this.#countPorts().catch(() => 0);
+      if (portCount >= this.#expectedPortCount || performance.now() >= giveUpMs) {
+        // The node may have needed a port only in an earlier role, such as that of the leader.
+        this.#expectedPortCount = Math.min(this.#expectedPortCount, portCount);
+        return null;
+      }
+      await elapse(listen.pollMs);
     }
     return `${this.node} is ${this.#state}`;
   }
 
   protected async beforeStart(): Promise<void> {
-    clearTimeout(this.#timer);
+    clearTimeout(this.#killTimer);
     if (this.#replace !== null) {
       this.inspection = await this.#replace();
       this.use(this.options.docker.getContainer(this.inspection.Id));
@@ -119,10 +131,12 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     await this.options.disk?.beforeStart();
   }
 
-  /** Starts it in a new container. `replace` makes that one when the exit of the old one is reported. */
+  /** Starts the node in a new container. `replace` creates that container once the old one's exit has been reported. */
   async startIn(replace: () => Promise<Docker.ContainerInspectInfo>): Promise<void> {
     this.#replace = replace;
-    await this.start().finally(() => (this.#replace = null));
+    await this.start().finally(() => {
+      this.#replace = null;
+    });
   }
 
   override async start(): Promise<void> {
@@ -131,23 +145,23 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     this.#state = "starting";
   }
 
-  /** Any signal but SIGKILL does what `docker stop` does: the service's own signal, and a kill after its grace period. */
+  /** For any signal but SIGKILL, acts like `docker stop`: sends the service's stop signal, and kills after its grace. */
   override async end(signal: string): Promise<void> {
     const { inspection } = this;
     const { graceMs } = this.options;
     const isKill = signal === "SIGKILL";
-    await super.end(
-      isKill ? signal : ((inspection.Config as { readonly StopSignal?: string }).StopSignal ?? "SIGTERM"),
-    );
+    const { StopSignal = "SIGTERM" } = inspection.Config as { readonly StopSignal?: string };
+    await super.end(isKill ? signal : StopSignal);
+
     if (this.#state === "stopped") return;
     this.#state = "stopped";
-    clearTimeout(this.#timer);
+    clearTimeout(this.#killTimer);
     // A program that is process 1 ignores a signal for which it has no handler.
-    if (!isKill) this.#timer = setTimeout(() => void this.#killLate(), graceMs).unref();
+    if (!isKill) this.#killTimer = setTimeout(() => void this.#killAfterGrace(), graceMs).unref();
   }
 
-  async #killLate(): Promise<void> {
-    // It is still the stop signal that has asked for its end.
+  async #killAfterGrace(): Promise<void> {
+    // This bypasses `end`, so that the exit is still attributed to the stop signal.
     const isKilled = await ask(`kill ${this.node}`, () => this.container().kill()).then(
       () => true,
       () => false,
@@ -161,8 +175,9 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
       this.#stateBeforePause = before;
       this.#state = "paused";
     }
+
     // A check that is just starting must not freeze with the container.
-    if (this.#check !== null) await within(checkStartsWithinMs, this.#check);
+    if (this.#runningCheck !== null) await within(checkStartsWithinMs, this.#runningCheck);
     await super.pause().catch((error: unknown) => {
       if (this.#state === "paused") this.#state = before;
       throw error;
@@ -176,44 +191,50 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
 
   override async take(event: ContainerEvent): Promise<void> {
     if (event.action === "die") {
-      clearTimeout(this.#timer);
+      clearTimeout(this.#killTimer);
       this.#state = "stopped";
     }
     await super.take(event);
   }
 
-  /** Rejects with the reason unless it runs, and has passed its health check since its last start. */
+  /** Rejects with the reason, unless the node runs and has passed its health check since its last start. */
   async assertReady(signal: AbortSignal): Promise<void> {
     if (this.#state === "healthy") return;
     if (this.#state !== "starting") throw new ClusterError(`${this.node} is ${this.#state}`);
-    // A slow check outlasts one question, so the next one awaits the same check.
-    this.#check ??= this.#checkHealth().finally(() => (this.#check = null));
-    const why = await unlessAborted(signal, this.#check);
-    if (why !== null) throw new ClusterError(why);
+
+    // A slow check may outlast one poll of the status. The next poll then awaits the same check.
+    this.#runningCheck ??= this.#checkHealth().finally(() => {
+      this.#runningCheck = null;
+    });
+    const failure = await unlessAborted(signal, this.#runningCheck);
+    if (failure !== null) throw new ClusterError(failure);
   }
 
+  /** Runs one check, and returns why the node is not ready, or null if it is. */
   async #checkHealth(): Promise<string | null> {
     const { inspection } = this;
     const { docker } = this.options;
     const command = healthCommandOf(inspection);
     const incarnation = this.#incarnation;
     const limitMs = (inspection.Config.Healthcheck?.Timeout ?? 0) / 1e6 || defaultHealthLimitMs;
-    const why =
+
+    const failure =
       command === null
         ? await this.#whyNotListening()
         : await withLimit(new AbortController().signal, limitMs, (limited) =>
             whyUnhealthy(docker, this.container(), command, limited),
           ).catch((error: unknown) => `its health check failed: ${messageOf(error)}`);
-    if (why !== null) await elapse(healthEveryMs);
+
+    if (failure !== null) await elapse(healthEveryMs);
     else if (incarnation === this.#incarnation && this.#state === "starting") this.#state = "healthy";
-    return why;
+    return failure;
   }
 
   attachLine(): Promise<string> {
     return this.attachLineFor("sh", "");
   }
 
-  /** Copies the content of its volumes, each to a folder with its path. */
+  /** Copies each writable volume into `directory`, below the path that the volume has in the container. */
   async copyVolumes(directory: string): Promise<void> {
     for (const { Destination: path } of this.inspection.Mounts.filter(({ RW }) => RW)) {
       if (path === assertionsInside) continue;
@@ -224,21 +245,24 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   }
 
   override close(): void {
-    clearTimeout(this.#timer);
+    clearTimeout(this.#killTimer);
     super.close();
   }
 
   readonly readDisk: RealNode["readDisk"] = async (isWanted = () => true) => {
     const { data } = this.options;
     if (typeof data === "string") throw new ClusterError(data);
+
     const lists = data.map(async ({ target }) => {
       // The archive of a volume includes all that is mounted inside it.
-      const inner = this.inspection.Mounts.map((one) => one.Destination).filter((one) => !isWithin(target, one));
-      const isOwn = (path: string): boolean => !inner.some((one) => isWithin(join(target, path), one));
-      const named = (path: string): string => relative(dataDirectoryOf(data), join(target, path));
+      const mountPaths = this.inspection.Mounts.map(({ Destination }) => Destination);
+      const otherMounts = mountPaths.filter((path) => !isWithin(target, path));
+      const isInVolume = (path: string): boolean => !otherMounts.some((mountPath) => isWithin(join(target, path), mountPath));
+      const relativeToData = (path: string): string => relative(dataDirectoryOf(data), join(target, path));
+
       const disk = new NodeDisk(this.node, this.container(), target);
-      const files = await disk.read((path) => isOwn(path) && isWanted(named(path)));
-      return files.map((file) => ({ ...file, path: named(file.path) }));
+      const files = await disk.read((path) => isInVolume(path) && isWanted(relativeToData(path)));
+      return files.map((file) => ({ ...file, path: relativeToData(file.path) }));
     });
     return (await allOrFirstError(lists)).flat();
   };

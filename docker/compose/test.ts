@@ -1,4 +1,7 @@
-// Joins a compose file and a client into the system and the backend of a test.
+// Builds the system and the backend of a test from a compose file and a client. This is product code, and no test.
+//
+// The client, or a `System` of the user's, says how to talk to the system. The compose file says which nodes there are
+// and how they start. `onServices` merges the two into one `System`.
 import { isDeepStrictEqual } from "node:util";
 import { either, unknownName, UsageError } from "../../common/index.js";
 import {
@@ -39,13 +42,13 @@ export interface ComposeOptions extends ServiceChoice {
   /** The shell command of a client that speaks JSON lines (docs/clients.md). */
   readonly client?: string | undefined;
   /**
-   * A description whose client, status and timing apply; its `launch` is not used. A function gets the
-   * settings that neither the file nor `client` knows.
+   * A description whose client, status and timing apply; its `launch` is not used. If this is a function, it is called
+   * with the settings that neither the file nor `client` knows.
    */
   readonly system?: SystemDescription | ((settings: Settings) => Promise<SystemDescription>) | undefined;
   /** Variables for the file, and for the client's environment. */
   readonly settings?: Settings | undefined;
-  /** Starts no client, and needs none. The result only tells the roles and the possible faults. */
+  /** Starts no client, and needs none. The result then serves only to show the roles and the possible faults. */
   readonly isDryRun?: boolean | undefined;
 }
 
@@ -54,6 +57,7 @@ export interface Composed {
   readonly on: Backend;
 }
 
+/** Implements `compose` of index.ts. `name` names the backend, and the system if the user describes none. */
 export async function composed(name: string, options: ComposeOptions): Promise<Composed> {
   const { isDryRun = false, client = isDryRun && !options.system ? "" : undefined, settings = {} } = options;
   const file = String(options.file);
@@ -62,34 +66,42 @@ export async function composed(name: string, options: ComposeOptions): Promise<C
       "--compose needs a client",
       `add --client COMMAND; \`minos init --compose ${file} --language python\` writes one`,
     );
+
   const project = await readProject(options.file, options, settings);
   hideVariables(project.files, project.model, settings);
   hideCommand(client ?? "");
   const described = client === undefined ? null : await describe(project, client, settings, isDryRun);
+
   const declared = described?.settings ?? [];
-  const others = await project.unused(Object.keys(settings).filter((one) => !declared.includes(one)));
-  const { system: given } = options;
-  if (others[0] !== undefined && typeof given !== "function")
+  // The settings that neither the client nor the file knows can only be meant for the user's system.
+  const unclaimed = await project.unused(Object.keys(settings).filter((key) => !declared.includes(key)));
+  const { system: systemOption } = options;
+  if (unclaimed[0] !== undefined && typeof systemOption !== "function")
     throw new UsageError(
-      `--set ${others[0]}: ${file} has no such variable, and the client declares ${declared.length === 0 ? "no settings" : `only ${either(declared)}`}`,
-      `write \${${others[0]}} in the file, or add "${others[0]}" to the client's \`settings\` (docs/own-system.md#6-make-it-fail-once)`,
+      `--set ${unclaimed[0]}: ${file} has no such variable, and the client declares ${declared.length === 0 ? "no settings" : `only ${either(declared)}`}`,
+      `write \${${unclaimed[0]}} in the file, or add "${unclaimed[0]}" to the client's \`settings\` (docs/own-system.md#6-make-it-fail-once)`,
     );
-  const rest = Object.fromEntries(Object.entries(settings).filter(([one]) => others.includes(one)));
-  for (const [one, value] of Object.entries(settings)) if (!others.includes(one)) hideSetting(one, value);
-  const own = typeof given === "function" ? await given(rest) : given;
-  const base = withOwnClient(own && completeSystem(own), described, name);
+
+  const systemSettings = Object.fromEntries(Object.entries(settings).filter(([key]) => unclaimed.includes(key)));
+  for (const [key, value] of Object.entries(settings)) if (!unclaimed.includes(key)) hideSetting(key, value);
+  const userSystem = typeof systemOption === "function" ? await systemOption(systemSettings) : systemOption;
+  const base = withOwnClient(userSystem && completeSystem(userSystem), described, name);
+
   const { nodes, allowed, thresholds } = project.roles;
+  // A copied folder or an external volume may hold keys already, so the clients then use keys with a prefix.
   const mayHaveOldData = Object.keys(project.copies).length > 0 || allowed.includes("external-volumes");
-  const withValues = async (values: Readonly<Record<string, number>>): Promise<Project> =>
+  const projectWith = async (values: Readonly<Record<string, number>>): Promise<Project> =>
     Object.keys(values).length === 0
       ? project
       : readProject(options.file, options, { ...settings, ...mapValues(values, String) });
-  // A threshold that reaches no service would pass for tested.
-  for (const [one, [value = 0]] of Object.entries(thresholds)) {
-    const [low, high] = await Promise.all([withValues({ [one]: value }), withValues({ [one]: value + 1 })]);
+
+  // A threshold is a variable whose value the seed draws. One that reaches no service would wrongly count as tested.
+  for (const [variable, [value = 0]] of Object.entries(thresholds)) {
+    const [low, high] = await Promise.all([projectWith({ [variable]: value }), projectWith({ [variable]: value + 1 })]);
     if (isDeepStrictEqual(low.model, high.model))
-      throw new UsageError(`${file}: x-minos.thresholds: the file has no variable ${one}`, `use \${${one}:-DEFAULT}`);
+      throw new UsageError(`${file}: x-minos.thresholds: the file has no variable ${variable}`, `use \${${variable}:-DEFAULT}`);
   }
+
   const system = onServices(mayHaveOldData ? withKeyPrefix(base) : base, project, settings);
   assertAdminActionsFit(described?.admin_actions, system, project.roles);
   return {
@@ -99,57 +111,61 @@ export async function composed(name: string, options: ComposeOptions): Promise<C
       notes: [...describeRoles(project.roles), ...project.notes],
       nodeNames: () => nodes,
       create: async (cluster) =>
-        new ComposeCluster({ ...cluster, project: await withValues(thresholdsIn(cluster.plan?.thresholds)), client }),
+        new ComposeCluster({ ...cluster, project: await projectWith(thresholdsIn(cluster.plan?.thresholds)), client }),
       abandonedRuns: () => abandonedRuns(),
     },
   };
 }
 
-/** An admin action that no node is asked for would pass for tested. Throws UsageError. */
+/** Throws UsageError if no node could be asked for one of the client's admin actions, which would then test nothing. */
 export function assertAdminActionsFit(offered: DescribedClient["admin_actions"], system: System, roles: Roles): void {
   for (const [name, { on, nodes = [] }] of Object.entries(offered ?? {})) {
-    const place = `the client's admin action ${name}: `;
-    const unknown = nodes.find((one) => !roles.reasons.has(one));
-    if (unknown !== undefined) throw unknownName("node", unknown, roles.reasons.keys(), place);
-    const tiers = roles.nodes.filter((one) => nodes.includes(one)).map((one) => system.services?.[one]);
-    const peers = roles.nodes.filter((one) => tiers.includes(system.services?.[one]));
-    if (peers.some((one) => !nodes.includes(one)))
-      throw new UsageError(`${place}its nodes must be whole tiers`, `list ${peers.join(", ")}, or set x-minos.tiers`);
+    const errorPrefix = `the client's admin action ${name}: `;
+    const unknown = nodes.find((node) => !roles.reasons.has(node));
+    if (unknown !== undefined) throw unknownName("node", unknown, roles.reasons.keys(), errorPrefix);
+
+    const tiers = roles.nodes.filter((node) => nodes.includes(node)).map((node) => system.services?.[node]);
+    const peers = roles.nodes.filter((node) => tiers.includes(system.services?.[node]));
+    if (peers.some((node) => !nodes.includes(node)))
+      throw new UsageError(`${errorPrefix}its nodes must be whole tiers`, `list ${peers.join(", ")}, or set x-minos.tiers`);
     if (needsLeader[on] && system.electsLeaders === false)
-      throw new UsageError(`${place}Minos cannot find the leader`, "add `status` to the client");
+      throw new UsageError(`${errorPrefix}Minos cannot find the leader`, "add `status` to the client");
   }
 }
 
-function withOwnClient(own: System | undefined, described: DescribedClient | null, name: string): System {
-  if (described !== null) return own === undefined ? systemOfClient(name, described) : withClient(own, described);
-  if (own === undefined) throw new UsageError("--compose needs a client");
-  return own;
+function withOwnClient(userSystem: System | undefined, described: DescribedClient | null, name: string): System {
+  if (described !== null) return userSystem === undefined ? systemOfClient(name, described) : withClient(userSystem, described);
+  if (userSystem === undefined) throw new UsageError("--compose needs a client");
+  return userSystem;
 }
 
-/** Asks the client what it can do, where it will run. */
+/** Asks the client what it can do. The client runs where it will run in the test: in its service, or on this machine. */
 export function describe(project: Project, command: string, environment: Settings, isDryRun = false) {
   if (isDryRun || project.roles.client === null) return describeClient(command, { environment, isDryRun });
   return withLoneClient(project, command, (start) => describeClient(command, { environment, start }));
 }
 
-/** Three disturbances of the preset `standard` fit, and so at least one partition. */
+/** Returns a time limit of at least 30 s into which three faults of the preset `standard` fit, and so a partition. */
 export const defaultTimeLimitMs = (electionTimeoutMs: number): number =>
   Math.max(30_000, 5_000 * Math.ceil((14 * electionTimeoutMs) / 5_000 + 1));
 
-/** A library that routes may discover each service that runs the program of a server, also one that gets no faults. */
+/**
+ * Returns all services that run the same program as a server, also those that get no faults.
+ * A client library that routes requests itself may discover any of them.
+ */
 function withReplicas(servers: readonly NodeName[], { model: { services }, roles }: Project): readonly NodeName[] {
   const programOf = (name: string): string => {
     const { image, entrypoint, command } = services[name] ?? {};
     const [first] = [entrypoint ?? [], command ?? []].flat();
     return JSON.stringify([image, String(first).startsWith("-") ? null : first]);
   };
+
   const programs = new Set(servers.map(programOf));
-  return Object.keys(services).flatMap((name) =>
-    name !== roles.client && programs.has(programOf(name)) ? [nodeName(name)] : [],
-  );
+  const replicas = Object.keys(services).filter((name) => name !== roles.client && programs.has(programOf(name)));
+  return replicas.map(nodeName);
 }
 
-/** The file decides the nodes, and `x-minos` the times. */
+/** Adapts a system to the project: the compose file decides the nodes, and `x-minos` overrides the timing. */
 function onServices(system: System, project: Project, settings: Settings): System {
   const { nodes, servers, client, recoveryBoundMs, leaseMs, claimsDurability, needsSurvivor, ...times } = project.roles;
   const { electionTimeoutMs = system.timing.electionTimeoutMs, bootTimeoutMs = system.timing.bootTimeoutMs } = times;

@@ -1,4 +1,5 @@
-// Gives the nodes of a compose file another image. Their volumes and addresses stay.
+// Upgrades the nodes of a compose file, for `--upgrade-to IMAGE`. Compose replaces a node's container by one with the
+// new image. The node keeps its volumes, and also its address, which belongs to its filter.
 import { UsageError } from "../../common/index.js";
 import { ClusterError, made, RealVersions, type NodeName, type System } from "../../cluster/index.js";
 import { ask, inspect, type Images } from "../index.js";
@@ -7,7 +8,7 @@ import type { Project } from "./file/project.js";
 import type { ServiceNode } from "./service-node.js";
 import type { Start } from "./start.js";
 
-/** The `upgradeTo` of a compose file: each step is an image. */
+/** Returns the `upgradeTo` of a compose file's system, for which each step of an upgrade is the name of an image. */
 export const upgradeToImage =
   (system: System, { model, roles }: Pick<Project, "model" | "roles">): NonNullable<System["upgradeTo"]> =>
   (image) => {
@@ -24,31 +25,34 @@ export const upgradeToImage =
     };
   };
 
-interface Site extends Pick<Start, "docker" | "project"> {
+interface UpgradeContext extends Pick<Start, "docker" | "project"> {
   readonly images: Pick<Images, "pull">;
   /** The project of the run, without interceptors. */
-  readonly own: Model;
+  readonly filled: Model;
   readonly withInterceptors: (model: Model) => Promise<Model>;
   readonly member: (node: NodeName) => ServiceNode;
 }
 
 export class ServiceVersions extends RealVersions {
-  #site: Site | null = null;
-  /** By the id of its image, because a tag may move. */
+  #context: UpgradeContext | null = null;
+  /** The name and the project of each step, by the id of its image, because a tag may move. */
   readonly #steps = new Map<string, { readonly image: string; readonly model: Model }>();
-  /** What each node's program has called itself in the image that was last confirmed. */
+  /** For each node, the image that was last confirmed, and the version that the program reported in it. */
   readonly #programs = new Map<NodeName, { readonly image: string; readonly version: string }>();
 
-  /** Gets the images before the load. Rejects with ClusterError or UsageError. */
-  async prepare(site: Site): Promise<void> {
-    const { docker, images, own, withInterceptors } = (this.#site = site);
+  /** Pulls the images and derives their projects, before the load begins. Rejects with ClusterError or UsageError. */
+  async prepare(context: UpgradeContext): Promise<void> {
+    this.#context = context;
+    const { docker, images, filled, withInterceptors } = context;
+
     for (const { version: image } of this.steps) {
       await images.pull(image);
       const { Id } = await ask(`inspect the image ${image}`, () => docker.getImage(image).inspect());
-      const twin = this.#steps.get(Id);
-      if (twin !== undefined) throw new UsageError(`--upgrade-to: ${twin.image} and ${image} are the same image`);
+      const sameImage = this.#steps.get(Id);
+      if (sameImage !== undefined) throw new UsageError(`--upgrade-to: ${sameImage.image} and ${image} are the same image`);
+
       // A restart policy would hide a crash.
-      const services = mapValues(own.services, (service, name) =>
+      const services = mapValues(filled.services, (service, name) =>
         this.cluster.nodes.some((node) => node === name)
           ? {
               ...without(service, "build"),
@@ -59,30 +63,32 @@ export class ServiceVersions extends RealVersions {
             }
           : service,
       );
-      this.#steps.set(Id, { image, model: await withInterceptors({ ...own, services }) });
+      this.#steps.set(Id, { image, model: await withInterceptors({ ...filled, services }) });
     }
   }
 
   override async booted(): Promise<void> {
     if (this.steps.length === 0) return;
-    const { member } = made(this.#site, "images");
-    // The file for assertions is mounted below /dev.
-    const kept = (node: NodeName) => member(node).inspection.Mounts.filter(({ RW, Type }) => RW && Type !== "tmpfs");
-    const bare = this.cluster.nodes.find((node) => kept(node).every((one) => one.Destination.startsWith("/dev/")));
-    if (bare !== undefined)
+    const { member } = made(this.#context, "images");
+
+    // A mount below /dev holds no data. The file for assertions is mounted there.
+    const lastingMountsOf = (node: NodeName) => member(node).inspection.Mounts.filter(({ RW, Type }) => RW && Type !== "tmpfs");
+    const nodeWithoutVolume = this.cluster.nodes.find((node) => lastingMountsOf(node).every((mount) => mount.Destination.startsWith("/dev/")));
+    if (nodeWithoutVolume !== undefined)
       throw new UsageError(
-        `--upgrade-to: ${bare} has no volume, so a new container would begin without its data`,
+        `--upgrade-to: ${nodeWithoutVolume} has no volume, so a new container would begin without its data`,
         "give the service a volume for its data",
       );
     await super.booted();
   }
 
   protected override async start(node: NodeName, image: string): Promise<void> {
-    const { docker, project, member } = made(this.#site, "images");
+    const { docker, project, member } = made(this.#context, "images");
     const { model } = made(
-      [...this.#steps.values()].find((one) => one.image === image),
+      [...this.#steps.values()].find((step) => step.image === image),
       image,
     );
+
     await member(node).startIn(async () => {
       const args = ["up", "--no-start", "--no-build", "--no-deps", "--force-recreate", node];
       const { isOk, errors } = await project.call(args, model);
@@ -91,13 +97,16 @@ export class ServiceVersions extends RealVersions {
     });
   }
 
+  /** Returns the image that a node really runs, or a text that equals no step if the upgrade has had no effect. */
   protected override async read(node: NodeName, signal: AbortSignal): Promise<string> {
-    const { Image, Config, State } = await inspect(made(this.#site, "images").member(node).container(), node);
+    const { Image, Config, State } = await inspect(made(this.#context, "images").member(node).container(), node);
     if (!State.Running) throw new ClusterError(`${node} does not run`);
-    const hasMoved = this.steps.some(({ version }) => version === Config.Image);
-    const image = this.#steps.get(Image)?.image ?? (hasMoved ? Image : Config.Image);
+
+    const hasTagMoved = this.steps.some(({ version }) => version === Config.Image);
+    const image = this.#steps.get(Image)?.image ?? (hasTagMoved ? Image : Config.Image);
     if (this.options.system.runningVersion === undefined) return image;
-    // A mount may cover the program of the new image.
+
+    // A mount may cover the program of the new image, so the program must report another version too.
     const version = await super.read(node, signal);
     const before = this.#programs.get(node);
     if (before?.version === version && before.image !== image) return `${version}, as in ${before.image}`;

@@ -1,58 +1,91 @@
-// Where a node keeps the data that faults of disks may hit.
+// Finds the volumes in which a node keeps its data. Faults of disks, such as power cuts, hit only these volumes.
+//
+// A fault on one node must harm nobody else. So a volume counts as a node's data only if the node writes to it and no
+// other service uses it. A shared volume, such as one with certificates, is left alone.
 import { posix } from "node:path";
 import { jobsOf, type Model, type Mount, type Service } from "./model.js";
 import type { Project } from "./project.js";
 import { isOutside } from "./safety.js";
 
-type Services = Pick<Project, "model" | "roles">;
+type ModelWithRoles = Pick<Project, "model" | "roles">;
 
-/**
- * The writable volumes that only this node uses, or why it has none. A shared one, as for certificates, is left alone.
- * A job may prepare a volume, because it has ended before the first fault.
- */
-export function dataMountsOf({ model, roles }: Services, node: string): readonly Mount[] | string {
-  const jobs = jobsOf(model).filter((job) => !roles.nodes.some((one) => one === job));
-  const whyNot = ({ source = "", target, volume }: Mount): string | null => {
-    if (volume?.subpath !== undefined)
-      return `${node} has no volume of its own: ${target} is a file, or a part of a folder that is mounted too`;
-    const shares = ([name, { volumes = [], volumes_from: lenders = [] }]: [string, Service]): boolean =>
-      volumes.some((one) => one.source === source && (!jobs.includes(name) || one.volume?.subpath !== undefined)) ||
-      (!jobs.includes(name) && lenders.some((from) => from.split(":")[0] === node));
-    const [other] = Object.entries(model.services).find((one) => one[0] !== node && shares(one)) ?? [];
-    if (other !== undefined) return `${node} shares its volume with ${other}`;
-    const resource = model.volumes?.[source] ?? {};
-    if (isOutside(resource)) return `${node} keeps its data in an external volume, which Minos never damages`;
-    return resource.driver_opts?.["type"] === "tmpfs" ? `${node} loses its tmpfs volume when it stops` : null;
-  };
-  const written = model.services[node]?.volumes?.filter((one) => one.type === "volume" && one.read_only !== true) ?? [];
-  const own = written.filter((mount) => whyNot(mount) === null);
-  return own.length > 0 ? own : (written.map(whyNot)[0] ?? `${node} has no volume for its data`);
+/** Returns the mounts of the node's data, or a sentence that says why the node has none. */
+export function dataMountsOf(project: ModelWithRoles, node: string): readonly Mount[] | string {
+  const mounts = project.model.services[node]?.volumes ?? [];
+  const writable = mounts.filter((mount) => mount.type === "volume" && mount.read_only !== true);
+  const objections = writable.map((mount) => whyNotDataMount(project, node, mount));
+
+  const dataMounts = writable.filter((_, index) => objections[index] === null);
+  if (dataMounts.length > 0) return dataMounts;
+  return objections[0] ?? `${node} has no volume for its data`;
 }
 
-/** A node without a volume of its own keeps its data in the `VOLUME` paths of its image, which `pathsOf` tells. */
-export async function withVolumesOfImages(project: Services, pathsOf: (image: string) => Promise<string[]>) {
+/** Returns why faults must not hit this mount of the node, or null if they may. */
+function whyNotDataMount(project: ModelWithRoles, node: string, { source = "", target, volume }: Mount): string | null {
+  if (volume?.subpath !== undefined)
+    return `${node} has no volume of its own: ${target} is a file, or a part of a folder that is mounted too`;
+
+  const sharer = otherUserOfVolume(project, node, source);
+  if (sharer !== undefined) return `${node} shares its volume with ${sharer}`;
+
+  const resource = project.model.volumes?.[source] ?? {};
+  if (isOutside(resource)) return `${node} keeps its data in an external volume, which Minos never damages`;
+  return resource.driver_opts?.["type"] === "tmpfs" ? `${node} loses its tmpfs volume when it stops` : null;
+}
+
+/** Returns the first service besides `node` that uses the volume. */
+function otherUserOfVolume({ model, roles }: ModelWithRoles, node: string, volumeKey: string): string | undefined {
+  const jobs = jobsOf(model).filter((job) => !roles.nodes.some((name) => name === job));
+  const usesVolume = (name: string, { volumes = [], volumes_from: lenders = [] }: Service): boolean => {
+    const mounts = volumes.filter(({ source }) => source === volumeKey);
+    // A job may prepare a whole volume, because the job has ended before the first fault.
+    if (jobs.includes(name)) return mounts.some(({ volume }) => volume?.subpath !== undefined);
+    return mounts.length > 0 || lenders.some((lender) => lender.split(":")[0] === node);
+  };
+
+  return Object.entries(model.services).find(([name, service]) => name !== node && usesVolume(name, service))?.[0];
+}
+
+/**
+ * Gives each node without a data volume a named volume for each `VOLUME` path of its image, because its data is there.
+ * `volumePathsOf` returns those paths for an image.
+ */
+export async function withVolumesOfImages(
+  project: ModelWithRoles,
+  volumePathsOf: (image: string) => Promise<string[]>,
+): Promise<Model> {
   const services = { ...project.model.services };
   const volumes = { ...project.model.volumes };
-  const bare = project.roles.nodes.filter((node) => disksOf(project, node).length === 0);
-  const declared = await Promise.all(bare.map((node) => pathsOf(services[node]?.image ?? "")));
-  for (const [index, node] of bare.entries()) {
+  const nodesWithoutData = project.roles.nodes.filter((node) => disksOf(project, node).length === 0);
+  const imagePaths = await Promise.all(nodesWithoutData.map((node) => volumePathsOf(services[node]?.image ?? "")));
+
+  for (const [nodeIndex, node] of nodesWithoutData.entries()) {
     const { volumes: mounts = [], volumes_from: lenders, tmpfs = [] } = services[node] ?? {};
     if (lenders !== undefined) continue;
-    const covered = [...mounts.map(({ target }) => target), ...[tmpfs].flat().map((one) => one.split(":")[0] ?? "")];
-    const paths = (declared[index] ?? []).filter((path) => covered.every((one) => posix.relative(one, path) !== ""));
-    const added = paths.map((target, at) => ({ type: "volume", source: `minos-image-${node}-${at}`, target }));
+
+    const tmpfsTargets = [tmpfs].flat().map((entry) => entry.split(":")[0] ?? "");
+    const targets = [...mounts.map(({ target }) => target), ...tmpfsTargets];
+    const isMounted = (path: string): boolean => targets.some((target) => posix.relative(target, path) === "");
+    const unmounted = (imagePaths[nodeIndex] ?? []).filter((path) => !isMounted(path));
+
+    const added = unmounted.map((target, index) => ({ type: "volume", source: `minos-image-${node}-${index}`, target }));
     for (const { source } of added) volumes[source] = {};
     services[node] = { ...services[node], volumes: [...mounts, ...added] };
   }
-  return { ...project.model, services, volumes } satisfies Model;
+  return { ...project.model, services, volumes };
 }
 
-/** The keys of the volumes that are a node's disks. */
-export function disksOf(project: Services, node: string): readonly string[] {
+/** Returns the keys, in the file's `volumes`, of the volumes with the node's data. */
+export function disksOf(project: ModelWithRoles, node: string): readonly string[] {
   const mounts = dataMountsOf(project, node);
   return typeof mounts === "string" ? [] : [...new Set(mounts.map(({ source = "" }) => source))];
 }
 
-/** The folder where the paths of crash points and of damaged files begin: a node's only volume, or else its root. */
-export const dataDirectoryOf = (mounts: readonly Mount[] | string): string =>
-  (typeof mounts !== "string" && mounts.length === 1 ? mounts[0]?.target : undefined) ?? "/";
+/**
+ * Returns the folder in the container to which the paths of crash points and of damaged files are relative: the node's
+ * data volume if it has exactly one, and otherwise the root. `mounts` is the result of `dataMountsOf`.
+ */
+export function dataDirectoryOf(mounts: readonly Mount[] | string): string {
+  if (typeof mounts === "string" || mounts.length !== 1) return "/";
+  return mounts[0]?.target ?? "/";
+}

@@ -1,6 +1,14 @@
-// Derives the project of one run from the user's. It has names and volumes of its own, and each node
-// joins the network namespace of a filter. That container outlives the node's kills, and so do the
-// node's address, its names and the faults of its links.
+// Derives the compose project that one run starts from the user's project.
+//
+// The derived project has its own names and labels for containers, networks and volumes, so that it collides neither
+// with the user's project nor with other runs. Each node also gets a "filter": a small container that runs
+// docker/scripts/filter.pl to cut and delay the node's links. The filter owns the network namespace, and the node joins
+// it:
+//
+//   the user's file:   db (networks, aliases, ports)
+//   derived:           db-minos-filter (networks, aliases, ports)  <--  db (network_mode: service:db-minos-filter)
+//
+// The filter keeps running when the node is killed, so the node keeps its address, its names and its links' faults.
 import { assertionsInside, assertionsVariable, type NodeName } from "../../../cluster/index.js";
 import { engineLog, labelsOf, volumeOf, type RunIdentity } from "../../index.js";
 import { disksOf } from "./data.js";
@@ -10,32 +18,35 @@ import type { Project } from "./project.js";
 export interface Derivation {
   readonly project: Pick<Project, "model" | "roles">;
   readonly identity: RunIdentity;
+  /** The image and the command of the filters. */
   readonly filter: { readonly image: string; readonly command: readonly string[] };
-  /** What the client's service runs in place of its own command. */
+  /** The command that the service of `x-minos.client` runs in place of its own, or null to keep that. */
   readonly clientCommand: readonly string[] | null;
   /** Whether the nodes keep their data on disks that can lose power. */
   readonly hasLoopDisks: boolean;
+  /** The file on this machine to which a node writes the results of its own assertions. */
   readonly assertionsFileOf: (node: NodeName) => string;
 }
 
-/** What belongs to a network namespace, and so moves to its filter. */
-const ofNetwork = ["networks", "hostname", "domainname", "dns", "dns_opt", "dns_search", "extra_hosts"].concat([
-  "mac_address",
-  "expose",
-  "ports",
-  "external_links",
-]);
+/** The fields of a service that configure its network namespace, and therefore move to its filter. */
+const networkFields = ["networks", "hostname", "domainname", "dns", "dns_opt", "dns_search", "extra_hosts", "mac_address", "expose", "ports", "external_links"];
 const logging = { driver: engineLog.Type, options: engineLog.Config };
-const filterOf = (name: string): string => `${name}-minos-filter`;
+const filterNameOf = (name: string): string => `${name}-minos-filter`;
 
-/** The engine answers a reverse lookup with the names of a container and its network, so these must be short. */
-export const shortNameOf = ({ cluster }: RunIdentity, what: string): string => `minos-${cluster}-${what}`;
+/**
+ * Names an object of the run in the Docker engine, without the id of the run.
+ * The engine answers a reverse DNS lookup with the names of a container and of its network, so these must be short.
+ */
+export const shortNameOf = ({ cluster }: RunIdentity, suffix: string): string => `minos-${cluster}-${suffix}`;
 
-/** The services that get a filter. One with a `network_mode` has no namespace of its own. */
-export const filteredOf = ({ model, roles }: Derivation["project"]): readonly NodeName[] =>
-  [...roles.nodes, roles.client ?? []].flat().filter((name) => model.services[name]?.network_mode === undefined);
+/** Returns the services that get a filter: the nodes and the client, unless `network_mode` denies them a namespace. */
+export function filteredOf({ model, roles }: Derivation["project"]): readonly NodeName[] {
+  const names = roles.client === null ? roles.nodes : [...roles.nodes, roles.client];
+  return names.filter((name) => model.services[name]?.network_mode === undefined);
+}
 
-const own = (identity: RunIdentity, role: "network" | "volume") => (resource: Resource | null, key: string) =>
+/** Returns a function that gives a network or a volume the run's name and labels, unless it is external. */
+const privateResource = (identity: RunIdentity, role: "network" | "volume") => (resource: Resource | null, key: string) =>
   resource?.external === true
     ? { ...resource }
     : {
@@ -46,32 +57,35 @@ const own = (identity: RunIdentity, role: "network" | "volume") => (resource: Re
         labels: { ...resource?.labels, ...labelsOf(identity, role) },
       };
 
+/** Returns the project that the run starts. */
 export function derive(derivation: Derivation): Model {
   const { project, identity, hasLoopDisks } = derivation;
   const { model, roles } = project;
   const filtered = filteredOf(project);
-  const services = Object.entries(model.services).flatMap(([name, given]) => {
-    const service = ownService(name, given, derivation);
-    if (!filtered.some((one) => one === name)) return [[name, service] as const];
+
+  const services = Object.entries(model.services).flatMap(([name, original]) => {
+    const service = deriveService(name, original, derivation);
+    if (!filtered.some((node) => node === name)) return [[name, service] as const];
     return [
       [name, behindFilter(name, service)] as const,
-      [filterOf(name), filterFor(name, service, derivation)] as const,
+      [filterNameOf(name), filterServiceFor(name, service, derivation)] as const,
     ];
   });
+
   const disks = hasLoopDisks ? roles.nodes.flatMap((node) => disksOf(project, node)) : [];
   return {
     ...without(model, "x-minos"),
     name: shortNameOf(identity, "compose"),
     services: Object.fromEntries(services),
-    networks: mapValues(model.networks, own(identity, "network")),
+    networks: mapValues(model.networks, privateResource(identity, "network")),
     volumes: {
-      ...mapValues(model.volumes, own(identity, "volume")),
+      ...mapValues(model.volumes, privateResource(identity, "volume")),
       ...Object.fromEntries(disks.map((key) => [key, { name: volumeOf(identity, key), external: true }])),
     },
   };
 }
 
-/** A project with only the client's service, alone and with volumes of its own, to ask it what it can do. */
+/** Returns a project with only the client's service, without a network, in which Minos asks what the client can do. */
 export function deriveLoneClient({
   project,
   identity,
@@ -79,24 +93,25 @@ export function deriveLoneClient({
 }: Omit<Derivation, "filter" | "hasLoopDisks" | "assertionsFileOf">): Model {
   const { model, roles } = project;
   const name = roles.client ?? "";
-  const given = model.services[name] ?? {};
+  const original = model.services[name] ?? {};
   const service = {
-    ...without(given, ...ofNetwork, "depends_on", "volumes_from", "sysctls"),
-    ...asClient(clientCommand),
+    ...without(original, ...networkFields, "depends_on", "volumes_from", "sysctls"),
+    ...clientFields(clientCommand),
     container_name: shortNameOf(identity, "client"),
     labels: labelsOf(identity, "service", name),
     network_mode: "none",
   };
+
   return {
     ...without(model, "x-minos", "networks"),
-    volumes: mapValues(model.volumes, own(identity, "volume")),
+    volumes: mapValues(model.volumes, privateResource(identity, "volume")),
     name: shortNameOf(identity, "compose"),
     services: { [name]: service },
   };
 }
 
-/** The client waits for its input for ever, and so keeps the container alive. */
-const asClient = (command: readonly string[] | null): Service =>
+/** The fields that make a service run the client. That process waits for input, which keeps the container alive. */
+const clientFields = (command: readonly string[] | null): Service =>
   command === null
     ? {}
     : {
@@ -109,52 +124,55 @@ const asClient = (command: readonly string[] | null): Service =>
       };
 
 /**
- * Keeps a node's health check, but only Minos runs it. With the engine's own checks on, Docker 20.10.24
- * at times gave no answer about a paused container until the check's time-out.
+ * Keeps the command of a health check, but sets so long an interval that only Minos runs it. With the engine's own
+ * checks on, Docker 20.10.24 at times gave no answer about a paused container until the check's time-out.
  */
-const dormant = (check: Service["healthcheck"] = {}) =>
+const withDormantSchedule = (check: Service["healthcheck"] = {}) =>
   check["disable"] === true ? check : { ...without(check, "start_period", "start_interval"), interval: "240h" };
 
-function asNode(node: NodeName, given: Service, { assertionsFileOf }: Derivation) {
-  // An engine that does not see the file must not refuse the container.
+/** The fields that a node gets in addition: the file for its assertions, and the dormant health check. */
+function nodeFields(node: NodeName, service: Service, { assertionsFileOf }: Derivation) {
+  // With `create_host_path`, an engine that cannot see the file still starts the container.
   const file = { source: literal(assertionsFileOf(node)), target: assertionsInside, bind: { create_host_path: true } };
-  const environment = { [assertionsVariable]: assertionsInside, ...given.environment };
-  const volumes = [...(given.volumes ?? []), { type: "bind", ...file }];
-  return { environment, volumes, healthcheck: dormant(given.healthcheck) };
+  const environment = { [assertionsVariable]: assertionsInside, ...service.environment };
+  const volumes = [...(service.volumes ?? []), { type: "bind", ...file }];
+  return { environment, volumes, healthcheck: withDormantSchedule(service.healthcheck) };
 }
 
-function ownService(name: string, given: Service, derivation: Derivation): Service {
+function deriveService(name: string, service: Service, derivation: Derivation): Service {
   const { project, identity, clientCommand } = derivation;
-  const node = project.roles.nodes.find((one) => one === name);
-  const lender = /^service:(.*)/.exec(given.network_mode ?? "")?.[1];
-  const isLenderFiltered = filteredOf(project).some((one) => one === lender);
+  const node = project.roles.nodes.find((candidate) => candidate === name);
+  const namespaceOwner = /^service:(.*)/.exec(service.network_mode ?? "")?.[1];
+  const isOwnerFiltered = filteredOf(project).some((candidate) => candidate === namespaceOwner);
+
   return {
     // Fixed ports of the host would collide with the user's own project, and with other runs.
-    ...without(given, ...(project.roles.allowed.includes("published-ports") ? [] : ["ports"])),
+    ...without(service, ...(project.roles.allowed.includes("published-ports") ? [] : ["ports"])),
     container_name: shortNameOf(identity, `service-${name}`),
-    labels: { ...given.labels, ...labelsOf(identity, node === undefined ? "service" : "node", name) },
+    labels: { ...service.labels, ...labelsOf(identity, node === undefined ? "service" : "node", name) },
     logging,
-    // A terminal would merge the two outputs. Its open input keeps a shell alive.
-    ...(given["tty"] === true ? { tty: false, stdin_open: true } : {}),
-    ...(lender !== undefined && isLenderFiltered ? { network_mode: `service:${filterOf(lender)}` } : {}),
-    ...(node === undefined ? {} : asNode(node, given, derivation)),
-    ...(name === project.roles.client ? asClient(clientCommand) : {}),
+    // A terminal would merge stdout and stderr. The open input keeps a shell alive, as the terminal would.
+    ...(service["tty"] === true ? { tty: false, stdin_open: true } : {}),
+    ...(namespaceOwner !== undefined && isOwnerFiltered ? { network_mode: `service:${filterNameOf(namespaceOwner)}` } : {}),
+    ...(node === undefined ? {} : nodeFields(node, service, derivation)),
+    ...(name === project.roles.client ? clientFields(clientCommand) : {}),
   };
 }
 
+/** Returns either the kernel settings of the network namespace (`net.*`), or all the others. */
 const sysctlsOf = ({ sysctls = {} }: Service, areOfNetwork: boolean) =>
   Object.fromEntries(Object.entries(sysctls).filter(([name]) => name.startsWith("net.") === areOfNetwork));
 
 const behindFilter = (name: string, service: Service): Service => ({
-  ...without(service, ...ofNetwork),
-  network_mode: `service:${filterOf(name)}`,
-  depends_on: { ...service.depends_on, [filterOf(name)]: { condition: "service_started" } },
+  ...without(service, ...networkFields),
+  network_mode: `service:${filterNameOf(name)}`,
+  depends_on: { ...service.depends_on, [filterNameOf(name)]: { condition: "service_started" } },
   sysctls: sysctlsOf(service, false),
 });
 
-function filterFor(name: string, service: Service, { identity, filter }: Derivation): Service {
+function filterServiceFor(name: string, service: Service, { identity, filter }: Derivation): Service {
   return {
-    ...Object.fromEntries(Object.entries(service).filter(([field]) => ofNetwork.includes(field))),
+    ...Object.fromEntries(Object.entries(service).filter(([field]) => networkFields.includes(field))),
     image: filter.image,
     pull_policy: "never",
     entrypoint: filter.command.map(literal),
@@ -166,7 +184,7 @@ function filterFor(name: string, service: Service, { identity, filter }: Derivat
     cap_drop: ["ALL"],
     cap_add: ["NET_ADMIN", "NET_RAW"],
     security_opt: ["no-new-privileges"],
-    // Each packet between nodes waits for it, so it goes before them.
+    // Each packet between nodes waits for a filter, so a filter gets the CPU before the nodes do.
     cpu_shares: 32 * 1024,
     sysctls: sysctlsOf(service, true),
   };

@@ -1,39 +1,53 @@
-// Which files make a project: those that `docker compose up` would read, and then Minos' own.
+// Chooses the files that make up a compose project: those that `docker compose up` would read, followed by
+// compose.minos.yml, in which the user can add settings for Minos without changing the project's own files.
 import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { parseEnv } from "node:util";
 import { readText } from "../../../cluster/index.js";
 
-/** The last override file, beside the compose file. `minos init` writes `x-minos` there. */
+/** Returns the path of compose.minos.yml beside a compose file. `minos init` writes `x-minos` there. */
 export const ownFileOf = (file: string): string => join(dirname(file), "compose.minos.yml");
 
-/** What Compose takes for the variables of a project in this folder. */
+/** Returns the variables that Compose sees for a project in this folder. The environment overrides `.env`. */
 export const variablesIn = (folder: string): Readonly<Record<string, string | undefined>> => ({
   ...parseEnv(readText(join(folder, ".env")) ?? ""),
   ...process.env,
 });
 
-/** Both are in Compose's order of preference. */
-const defaults = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
-const overrides = ["compose", "docker-compose"].flatMap((stem) => [`${stem}.override.yml`, `${stem}.override.yaml`]);
+/** The files that Compose looks for, in its order of preference. */
+const defaultNames = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
+/** The files that Compose merges over a default file, in its order of preference. */
+const overrideNames = ["compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml"];
 
-/** The files of `COMPOSE_FILE`. Those of the environment begin at the working directory. */
-function listedIn(folder: string): readonly string[] {
+/** Returns the files that the variable `COMPOSE_FILE` lists, relative to the working directory. */
+function filesOfVariable(folder: string): readonly string[] {
   const { COMPOSE_FILE: list = "", COMPOSE_PATH_SEPARATOR: separator = ":" } = variablesIn(folder);
+  // A path from the environment starts at the working directory, and a path from `.env` at the project's folder.
   const base = "COMPOSE_FILE" in process.env ? "" : folder;
-  return list.split(separator).flatMap((one) => (one === "" ? [] : relative("", resolve(base, one))));
+  const paths = list.split(separator).filter((path) => path !== "");
+  return paths.map((path) => relative("", resolve(base, path)));
 }
 
-/** What Docker Compose would read in a folder, as a value for `--compose`. */
+/** Returns what Docker Compose would read in a folder, as a value for `--compose`, or undefined if there is no file. */
 export const composeFileIn = (folder: string): string | undefined =>
-  listedIn(folder).join() || defaults.map((one) => join(folder, one)).find(existsSync);
+  filesOfVariable(folder).join() || defaultNames.map((name) => join(folder, name)).find(existsSync);
 
-/** The files in the order in which Compose merges them. Several given files stand alone, as with its `--file`. */
-export function projectFilesOf([file = "", ...more]: readonly string[]): readonly string[] {
-  const listed = listedIn(dirname(file));
-  const hasOverride = more.length === 0 && defaults.includes(basename(file));
-  const override = overrides.map((name) => join(dirname(file), name)).find((one) => hasOverride && existsSync(one));
-  const files = more.length === 0 && listed.includes(relative("", file)) ? listed : [file, ...more, override ?? []];
-  const all = [...files.flat(), ...[ownFileOf(file)].filter((one) => existsSync(one))];
-  return all.filter((one, at) => all.findIndex((other) => resolve(other) === resolve(one)) === at);
+/** Expands the files that the user has named to all files of the project, in the order in which Compose merges them. */
+export function projectFilesOf([file = "", ...further]: readonly string[]): readonly string[] {
+  // With several files, Compose adds no others, as with its option `--file`.
+  const files = further.length > 0 ? [file, ...further] : withImpliedFiles(file);
+  if (existsSync(ownFileOf(file))) files.push(ownFileOf(file));
+
+  const absolutePaths = files.map((path) => resolve(path));
+  return files.filter((path, index) => absolutePaths.indexOf(resolve(path)) === index);
+}
+
+/** Returns a single file together with the others of `COMPOSE_FILE`, or else with its override file. */
+function withImpliedFiles(file: string): string[] {
+  const listed = filesOfVariable(dirname(file));
+  if (listed.includes(relative("", file))) return [...listed];
+  if (!defaultNames.includes(basename(file))) return [file];
+
+  const override = overrideNames.map((name) => join(dirname(file), name)).find(existsSync);
+  return override === undefined ? [file] : [file, override];
 }

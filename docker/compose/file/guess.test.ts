@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { textOf } from "../init.js";
-import type { Observation, Observations } from "./guess.js";
+import type { Observation, Observations } from "./service-facts.js";
 import type { Service } from "./model.js";
 import { describeRoles, rolesOf, type ServiceChoice } from "./roles.js";
 

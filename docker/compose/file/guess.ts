@@ -1,160 +1,170 @@
-// Guesses which services get faults and which get clients, from what any compose file shows: who runs the same program,
-// who names whom, ports, volumes, and the field's common words. Without evidence, a service gets faults.
-import { servicesOf, type Model, type Service } from "./model.js";
+// Guesses which services of a compose file get faults (the nodes) and which get the requests of clients (the servers).
+//
+// A compose file often holds more than the system under test, such as a dashboard or a job that creates a table. The
+// guess has three steps, which use the evidence of service-facts.ts:
+//
+// 1. Set aside the services that are plainly no part of the system: jobs, tools and monitors.
+// 2. Among the rest, choose one program as the servers.
+// 3. The servers and all services that belong with them are the nodes, except for load balancers.
+//
+// For example, with three Kafka brokers, ZooKeeper and a web UI, step 1 sets the UI aside, step 2 prefers the brokers
+// to their coordinator, and step 3 makes nodes of the brokers and ZooKeeper. A service gets faults unless there is
+// evidence against that. Each decision comes with a reason, which the user sees.
+import type { Model } from "./model.js";
+import { factsOf, hasSetupCommand, type Observations, type ServiceFacts } from "./service-facts.js";
 
-/** What a boot has shown of a service: its open TCP ports, the services that it dialled, and its writable volumes. */
-export interface Observation extends Readonly<Record<"ports" | "dials" | "volumes", readonly string[]>> {
-  readonly hasEnded: boolean;
-  readonly answersClient: boolean;
-}
-export type Observations = Readonly<Record<string, Observation>>;
-
-const anyOf = (list: string): RegExp => new RegExp(`\\b(?:${list.replaceAll(/\s+/g, "|").replaceAll("*", "\\w*")})\\b`);
-const words = {
-  job: anyOf(`*init initiali[sz]er? setup bootstrap seeder migrat* creat* configur* provision* gen job tests?$
-    client cli shell tools? toolbox bench* workload loadgen producer consumer`),
-  jobCommand: anyOf("init initiate create setup configure cli"),
-  monitor: anyOf(`dashboards? (?:web|g)?ui console *admin adminer *explorer *navigator *insight browser viewer studio
-    monitor* metrics *exporter alert* pushgateway tracing prometheus grafana kibana jaeger zipkin`),
-  balancer: anyOf("lb *balancer routers? *bouncer *pool haproxy nginx traefik envoy caddy"),
-  gateway: anyOf("gateway gw *proxy* api s3* front*"),
-  coordinator: anyOf(`zk zoo (?:zoo)?keeper etcd consul pd controller *coord coordinator manager meta* config*
-    discovery *lookup* sentinel arbiter witness`),
-  // These may also coordinate the requests of clients.
-  dispatcher: anyOf("coordinator controller"),
-  storage: anyOf("volume *storage* data datanode shard*"),
-  follower: anyOf("replica slave standby follower worker"),
-};
-/** Numbers part words too, except in `s3`. */
-const wordsIn = (text: string): string => (text.toLowerCase().match(/s3[a-z]*|[a-z]+/g) ?? []).join(" ");
-const commandOf = ({ entrypoint, command }: Service): string => [entrypoint ?? [], command ?? []].flat().join(" ");
-
-/** What the file, and a boot if there was one, say about each of these services among the others. */
-function factsOf(model: Model, names: readonly string[], seen: Observations) {
-  const of = (name: string): Service => model.services[name] ?? {};
-  const tiers = servicesOf(model, names);
-  const imageOf = (name: string): string => JSON.stringify([of(name).image, of(name).build]);
-  // A program is what comes before the first option or address. A shell's line tells nothing in this way.
-  const programs = names.map((name) => {
-    const first = names.find((other) => tiers?.[other] === tiers?.[name]) ?? name;
-    const command = commandOf(of(first));
-    const program = / -\w*c /.test(command) ? first : command.replace(/(?:^| )(?:-|\S*[:=]).*/s, "");
-    return [imageOf(first), program, Object.keys(of(first).networks ?? {})].join();
-  });
-  const dials = (from: string, to: string): boolean => {
-    // A variable such as `USER=app` names no service.
-    const variables = Object.entries(of(from).environment ?? {}).map((pair) => pair.join(" "));
-    const addresses = variables.filter((text) => /:|host|addr|seed|server|node|join|peer|endpoint/i.test(text));
-    const joined = Object.values(of(to).networks ?? {}).flatMap((one) => [one?.aliases, one?.["ipv4_address"]]);
-    const hosts = [commandOf(of(from)), ...addresses, ...(seen[from]?.dials ?? [])].join().split(/[^\w.-]+/);
-    return hosts.some((host) => [to, of(to)["hostname"], ...joined.flat()].includes(host));
-  };
-  const uses = (from: string, to: string): boolean => dials(from, to) || to in (of(from).depends_on ?? {});
-  const peersOf = (name: string) => names.filter((_, other) => programs[other] === programs[names.indexOf(name)]);
-  return names.map((name) => {
-    const service = of(name);
-    const others = names.filter((other) => other !== name);
-    const peers = peersOf(name);
-    const users = others.filter((other) => !peers.includes(other) && uses(other, name));
-    const hasOwnImage = others.every((other) => imageOf(other) !== imageOf(name));
-    const text = wordsIn(`${hasOwnImage ? (service.image ?? "").replaceAll(/.*\/|[:@].*/g, "") : ""} ${name}`);
-    const shared = others.flatMap((other) => of(other).volumes ?? []).map(({ source }) => source ?? "");
-    const written = (service.volumes ?? []).filter((one) => one.read_only !== true);
-    const given = { name, service, hasOwnImage, image: imageOf(name), publishes: Boolean(service.ports?.length) };
-    return {
-      ...given,
-      ...seen[name],
-      /** It and all that run the same program. */
-      peers,
-      uses: others.filter((other) => uses(name, other)),
-      isInFront: users.length === 0 && others.some((other) => !peers.includes(other) && uses(name, other)),
-      isBehindReplicas: users.some((user) => peersOf(user).length > 1),
-      isDialled: others.some((other) => dials(other, name)),
-      keepsData: written.some(({ source = name, target }) => !shared.includes(source) && /data|^\/var/.test(target)),
-      isNamedLike: (...kinds: readonly (keyof typeof words)[]): boolean => kinds.some((kind) => words[kind].test(text)),
-    };
-  });
-}
-type Facts = ReturnType<typeof factsOf>[number];
-
-/** Why a service is no part of the system, whichever others get clients; null if it may be one. */
-function whyOutside({ service, peers, uses, isNamedLike, ...one }: Facts): string | null {
-  if (one.hasEnded === true) return "ended with code 0";
-  // Some systems call their coordinator a monitor.
-  const isNeeded = one.isBehindReplicas && one.keepsData && !one.publishes;
-  if (isNamedLike("monitor") && !isNeeded) return "named like a dashboard or a monitor";
-  if (one.publishes || one.isDialled || one.keepsData || one.ports?.length) return null;
-  if (isNamedLike("job")) return "named like a job or a tool, and without a port";
-  const mayEnd = peers.length === 1 && !service.healthcheck && !service.build && !/^al|^un/.test(service.restart ?? "");
-  return mayEnd && uses.length > 0 && words.jobCommand.test(wordsIn(commandOf(service))) ? "sets others up" : null;
+export interface GuessedRoles {
+  /** The services that get faults. */
+  readonly nodes: readonly string[];
+  /** The services that get the requests of clients. */
+  readonly servers: readonly string[];
+  /** Why a service has its role, by the name of the service. */
+  readonly reasons: ReadonlyMap<string, string>;
 }
 
-/** These services, and all that are tied to them, however indirectly. */
-function closureOf(first: readonly Facts[], all: readonly Facts[], isTied: (from: Facts, to: Facts) => boolean) {
-  const found = new Set(first);
-  for (const from of found) for (const to of all) if (isTied(from, to)) found.add(to);
-  return found;
-}
+/** Matches the restart policies `always` and `unless-stopped`. */
+const alwaysRestarts = /^al|^un/;
 
-/** A client speaks one protocol. So each kind of evidence narrows the services down, until one program is left. */
-function serversAmong(members: readonly Facts[], reasons: Map<string, string>): readonly Facts[] {
-  const peersOf = ({ peers }: Facts) => members.filter(({ name }) => peers.includes(name));
-  const reach = (one: Facts): number => closureOf(peersOf(one), members, ({ uses }, to) => uses.includes(to.name)).size;
-  // Beside a single service without data, such as a dashboard, replicated coordinators are themselves the system.
-  const hasSystem = members.filter((one) => !one.isNamedLike("coordinator")).some((one, at) => at > 0 || one.keepsData);
-  const coordinates = (one: Facts): boolean => one.isNamedLike("coordinator") && (hasSystem || one.peers.length === 1);
-  const dispatches = (one: Facts): boolean => one.isNamedLike("dispatcher") && one.isInFront && !one.hasOwnImage;
-  const isGateway = (one: Facts): boolean =>
-    one.isNamedLike("balancer") || (one.isNamedLike("gateway") && !one.hasOwnImage) || dispatches(one);
-  const isApplication = (one: Facts): boolean => one.service.build !== undefined && !one.isBehindReplicas;
-  let left = members;
-  let why = "the only program";
-  const prefer = (score: (one: Facts) => boolean | number, pro: string, contra: string): void => {
-    const best = Math.max(...left.map((one) => Number(score(one))));
-    const dropped = left.filter((one) => Number(score(one)) < best);
-    for (const { name } of dropped) reasons.set(name, contra);
-    if (dropped.length > 0) {
-      left = left.filter((one) => !dropped.includes(one));
-      why = pro;
-    }
-  };
-  prefer((one) => one.answersClient === true, "answered the client", "did not answer the client");
-  prefer((one) => !coordinates(one) || dispatches(one), "in front of the coordinators", "named like a coordinator");
-  prefer((one) => !one.isNamedLike("storage", "follower"), "in front of the backends", "named like a backend");
-  prefer((one) => peersOf(one).some(({ publishes }) => publishes), "with a published port", "no published port");
-  prefer(isApplication, "built from source", "behind what is built from source");
-  prefer(isGateway, "named like a proxy or a gateway", "behind a proxy or a gateway");
-  prefer((one) => one.peers.length > 1, "replicas of one program", "not replicated");
-  prefer(reach, "in front of the most services", "behind other services");
-  prefer((one) => one.peers.includes(left[0]?.name ?? ""), "first by name", "another program than the servers'");
-  for (const { name } of left) reasons.set(name, why);
-  return left;
-}
+const namesOf = (services: readonly ServiceFacts[]): readonly string[] => services.map(({ name }) => name);
 
-/** Whether `to` belongs to the system if `from` does. A lone service that only uses others is an add-on or a client. */
-function isPartWith(from: Facts, to: Facts): boolean {
-  const [ours = [], theirs = []] = [from, to].map(({ service }) => Object.keys(service.networks ?? {}));
-  const isApart = ours.length > 0 && theirs.length > 0 && !ours.some((one) => theirs.includes(one));
-  const isLone = to.peers.length === 1 && to.image !== from.image && !to.isNamedLike("coordinator", "storage");
-  return from.uses.includes(to.name) || !(isApart || (isLone && to.uses.length > 0 && (to.publishes || !to.keepsData)));
-}
-
-/** The roles of `names` in a model with single containers, and why. `stated` are the servers that the user named. */
-export function guessRoles(model: Model, names: readonly string[], seen: Observations, stated?: readonly string[]) {
+/**
+ * Guesses the roles of the services `names`, in a model in which each service has one container.
+ * `statedServers` are the servers that the user has named, if any.
+ */
+export function guessRoles(
+  model: Model,
+  names: readonly string[],
+  observations: Observations,
+  statedServers?: readonly string[],
+): GuessedRoles {
   const reasons = new Map<string, string>();
-  const namesOf = (some: readonly Facts[]) => some.map(({ name }) => name);
-  const all = factsOf(model, [...new Set([...names, ...(stated ?? [])])], seen);
-  for (const [one, why] of all.map((each) => [each, whyOutside(each)] as const))
-    if (why !== null && !stated?.includes(one.name) && !one.answersClient) reasons.set(one.name, why);
+  const all = factsOf(model, [...new Set([...names, ...(statedServers ?? [])])], observations);
+
+  for (const facts of all) {
+    const reason = whyOutsideSystem(facts);
+    const isKnownServer = statedServers?.includes(facts.name) || facts.observed?.answersClient;
+    if (reason !== null && !isKnownServer) reasons.set(facts.name, reason);
+  }
   // The system under test may itself be a monitor.
   if (reasons.size === all.length) reasons.clear();
-  const inside = namesOf(all).filter((name) => !reasons.has(name));
-  const members = factsOf(model, inside, seen);
-  const servers = stated ? members.filter(({ name }) => stated.includes(name)) : serversAmong(members, reasons);
-  const parts = closureOf(servers, members, isPartWith);
-  for (const one of members) if (!parts.has(one)) reasons.set(one.name, "not used by the services that get clients");
-  const open = members.filter((one) => parts.has(one) && names.includes(one.name));
-  // A load balancer is the clients' way in. Like them, it must reach both sides of a partition.
-  const nodes = open.filter((one) => !one.isNamedLike("balancer"));
-  return { nodes: namesOf(nodes.length > 0 ? nodes : open), servers: stated ?? namesOf(servers), reasons };
+
+  // The facts are relations between services, so they change once some services are set aside.
+  const remainingNames = namesOf(all).filter((name) => !reasons.has(name));
+  const remaining = factsOf(model, remainingNames, observations);
+  const servers = statedServers
+    ? remaining.filter(({ name }) => statedServers.includes(name))
+    : chooseServers(remaining, reasons);
+
+  const system = transitiveClosure(servers, remaining, belongsWith);
+  for (const facts of remaining) {
+    if (!system.has(facts)) reasons.set(facts.name, "not used by the services that get clients");
+  }
+
+  // Clients reach the system through a load balancer. Like them, it must reach both sides of a partition.
+  const eligible = remaining.filter((facts) => system.has(facts) && names.includes(facts.name));
+  const withoutBalancers = eligible.filter((facts) => !facts.isNamedLike("balancer"));
+  const nodes = withoutBalancers.length > 0 ? withoutBalancers : eligible;
+  return { nodes: namesOf(nodes), servers: statedServers ?? namesOf(servers), reasons };
+}
+
+/** Returns why a service is no part of the system, whichever services get clients, or null if it may be a part. */
+function whyOutsideSystem(facts: ServiceFacts): string | null {
+  const { service, observed, peers, uses, isNamedLike, publishesPort, keepsData } = facts;
+  if (observed?.hasEnded === true) return "ended with code 0";
+
+  // Some systems call their coordinator a monitor.
+  const looksLikeCoordinator = facts.isBehindReplicas && keepsData && !publishesPort;
+  if (isNamedLike("monitor") && !looksLikeCoordinator) return "named like a dashboard or a monitor";
+
+  const looksLikeServer = publishesPort || facts.isDialled || keepsData || Boolean(observed?.ports.length);
+  if (looksLikeServer) return null;
+  if (isNamedLike("job")) return "named like a job or a tool, and without a port";
+
+  const isAlwaysRestarted = alwaysRestarts.test(service.restart ?? "");
+  const mayBeJob = peers.length === 1 && !isAlwaysRestarted && !service.healthcheck && !service.build;
+  return mayBeJob && uses.length > 0 && hasSetupCommand(service) ? "sets others up" : null;
+}
+
+/**
+ * Chooses the services that get clients, and records a reason for every service in `reasons`.
+ * A client speaks one protocol, so each kind of evidence, strongest first, narrows the choice down to one program.
+ */
+function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, string>): readonly ServiceFacts[] {
+  const peersOf = ({ peers }: ServiceFacts) => services.filter(({ name }) => peers.includes(name));
+  const countReachable = (facts: ServiceFacts): number =>
+    transitiveClosure(peersOf(facts), services, (from, to) => from.uses.includes(to.name)).size;
+  const anyPeerPublishes = (facts: ServiceFacts): boolean => peersOf(facts).some((peer) => peer.publishesPort);
+
+  // Beside a single service without data, such as a dashboard, replicated coordinators are themselves the system.
+  const nonCoordinators = services.filter((facts) => !facts.isNamedLike("coordinator"));
+  const hasOtherSystem = nonCoordinators.length > 1 || nonCoordinators.some(({ keepsData }) => keepsData);
+  const onlyCoordinates = (facts: ServiceFacts): boolean =>
+    facts.isNamedLike("coordinator") && (hasOtherSystem || facts.peers.length === 1) && !isDispatcher(facts);
+
+  let candidates = services;
+  let winningReason = "the only program";
+  /** Keeps only the candidates with the highest score. True scores higher than false. */
+  const prefer = (score: (facts: ServiceFacts) => boolean | number, whyKept: string, whyDropped: string): void => {
+    const best = Math.max(...candidates.map((facts) => Number(score(facts))));
+    const dropped = candidates.filter((facts) => Number(score(facts)) < best);
+    if (dropped.length === 0) return;
+
+    for (const { name } of dropped) reasons.set(name, whyDropped);
+    candidates = candidates.filter((facts) => !dropped.includes(facts));
+    winningReason = whyKept;
+  };
+  const isPeerOfFirst = ({ peers }: ServiceFacts): boolean => peers.includes(candidates[0]?.name ?? "");
+
+  prefer(({ observed }) => observed?.answersClient === true, "answered the client", "did not answer the client");
+  prefer((facts) => !onlyCoordinates(facts), "in front of the coordinators", "named like a coordinator");
+  prefer((facts) => !facts.isNamedLike("storage", "follower"), "in front of the backends", "named like a backend");
+  prefer(anyPeerPublishes, "with a published port", "no published port");
+  prefer(isApplication, "built from source", "behind what is built from source");
+  prefer(isGateway, "named like a proxy or a gateway", "behind a proxy or a gateway");
+  prefer(({ peers }) => peers.length > 1, "replicas of one program", "not replicated");
+  prefer(countReachable, "in front of the most services", "behind other services");
+  prefer(isPeerOfFirst, "first by name", "another program than the servers'");
+
+  for (const { name } of candidates) reasons.set(name, winningReason);
+  return candidates;
+}
+
+/** Whether the service looks like a coordinator that takes requests and passes them to workers of the same image. */
+const isDispatcher = (facts: ServiceFacts): boolean =>
+  facts.isNamedLike("dispatcher") && facts.isInFront && !facts.hasOwnImage;
+
+const isGateway = (facts: ServiceFacts): boolean =>
+  facts.isNamedLike("balancer") || (facts.isNamedLike("gateway") && !facts.hasOwnImage) || isDispatcher(facts);
+
+/** Whether the service looks like the user's own application. */
+const isApplication = (facts: ServiceFacts): boolean => facts.service.build !== undefined && !facts.isBehindReplicas;
+
+/** Whether `candidate` belongs to the system, given that `member` does. */
+function belongsWith(member: ServiceFacts, candidate: ServiceFacts): boolean {
+  if (member.uses.includes(candidate.name)) return true;
+
+  const memberNetworks = Object.keys(member.service.networks ?? {});
+  const candidateNetworks = Object.keys(candidate.service.networks ?? {});
+  const sharesNetwork = memberNetworks.some((network) => candidateNetworks.includes(network));
+  if (memberNetworks.length > 0 && candidateNetworks.length > 0 && !sharesNetwork) return false;
+
+  // A single service of another image that only uses others is an add-on or a client.
+  const isSingle = candidate.peers.length === 1 && candidate.image !== member.image;
+  const looksLikeBackend = candidate.isNamedLike("coordinator", "storage") || (candidate.keepsData && !candidate.publishesPort);
+  const isAddOn = isSingle && !looksLikeBackend && candidate.uses.length > 0;
+  return !isAddOn;
+}
+
+/** Returns the services `start`, and each service of `all` that a chain of `leadsTo` reaches from them. */
+function transitiveClosure(
+  start: readonly ServiceFacts[],
+  all: readonly ServiceFacts[],
+  leadsTo: (from: ServiceFacts, to: ServiceFacts) => boolean,
+): ReadonlySet<ServiceFacts> {
+  const found = new Set(start);
+  // A loop over a Set also visits the items that are added meanwhile.
+  for (const from of found) {
+    for (const to of all) if (leadsTo(from, to)) found.add(to);
+  }
+  return found;
 }

@@ -1,19 +1,29 @@
-// What the mounts of a compose file lead to on this machine.
+// Finds the paths on this machine to which the mounts of a compose file lead. isolate.ts gives each run a private copy
+// of such a path, and safety.ts refuses the sockets and devices, which cannot be copied.
 import { lstatSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { orElse, UsageError } from "../../../common/index.js";
 import { linkOf, namesIn } from "../../../cluster/index.js";
 import type { Model, Mount } from "./model.js";
 
+/** The limits for one file or folder that is copied for each run. */
 export const maxCopy = { bytes: 2 ** 30, files: 200_000 };
 
-/** Also true for the folder itself. */
+/** `stat` counts the blocks of a file in this unit. */
+const statBlockBytes = 512;
+const statelessDevice = /^\/dev\/(?:null|zero|u?random)$/;
+/** Matches /dev and /run themselves. /run holds the sockets of the Docker engine and of other services. */
+const folderOfSocketsOrDevices = /^\/(?:dev|run)$/;
+/** Matches everything in /proc, /sys and /dev, except /dev/shm. */
+const kernelInterface = /^\/(?:proc|sys|dev(?!\/shm))(?:\/|$)/;
+
+/** Whether `path` is `folder` or lies below it. */
 export const isWithin = (path: string, folder: string): boolean => join(path, "/").startsWith(join(folder, "/"));
 
-/** Undefined if nothing is there. Null if this user may not look, although the engine may. */
+/** Returns undefined if the path does not exist, and null if this user may not look at it, although the engine may. */
 export const statsOf = (path: string) => orElse(null, () => lstatSync(path, { throwIfNoEntry: false }));
 
-/** Also follows a link that leads nowhere yet, because the engine would make a folder at its end. */
+/** Resolves all links, also one whose target does not exist yet, because the engine would create a folder there. */
 function realPathOf(path: string): string {
   try {
     return realpathSync(path);
@@ -24,30 +34,38 @@ function realPathOf(path: string): string {
   }
 }
 
-/** The real path of a bind mount, or of a named volume that is one. Null for other mounts, and for devices without state. */
+/**
+ * Returns the real path on this machine of a bind mount, or of a named volume whose driver options make it one.
+ * Returns null for other mounts, and for devices without state, such as /dev/null.
+ */
 export function hostPathOf({ type, source = "", volume }: Mount, { volumes = {} }: Model): string | null {
-  const { o: options = "", device } = volumes[source]?.driver_opts ?? {};
-  const path = type === "bind" ? source : /\br?bind\b/.test(options) ? device : undefined;
-  if (path === undefined || /^\/dev\/(?:null|zero|u?random)$/.test(path)) return null;
+  const { o: mountOptions = "", device } = volumes[source]?.driver_opts ?? {};
+  const boundDevice = /\br?bind\b/.test(mountOptions) ? device : undefined;
+  const path = type === "bind" ? source : boundDevice;
+  if (path === undefined || statelessDevice.test(path)) return null;
+
+  // Compose prints each `$` doubled.
   return realPathOf(join(path, volume?.subpath ?? "").replaceAll("$$", "$"));
 }
 
 /** Whether the mount reaches a program or the kernel, so that neither a copy nor `:ro` protects this machine. */
 export function isSocketOrDevice(path: string, { read_only: isReadOnly }: Mount): boolean {
   const stats = statsOf(path);
-  if (stats ? !stats.isFile() && !stats.isDirectory() : path.endsWith(".sock")) return true;
-  // /run has the sockets of the engine and of other services.
-  return /^\/(?:dev|run)$/.test(path) || (isReadOnly !== true && /^\/(?:proc|sys|dev(?!\/shm))(?:\/|$)/.test(path));
+  const isSpecialFile = stats ? !stats.isFile() && !stats.isDirectory() : path.endsWith(".sock");
+  const writesToKernel = isReadOnly !== true && kernelInterface.test(path);
+  return isSpecialFile || folderOfSocketsOrDevices.test(path) || writesToKernel;
 }
 
 /** Throws UsageError if the file or folder takes more room than `max`. */
 export function assertSmall(root: string, max = maxCopy): void {
   const paths = [root];
   let bytes = 0;
+
   for (const path of paths) {
     const stats = statsOf(path);
-    bytes += 512 * (stats?.blocks ?? 0);
+    bytes += statBlockBytes * (stats?.blocks ?? 0);
     if (stats?.isDirectory() === true) for (const name of namesIn(path)) paths.push(join(path, name));
+
     if (bytes > max.bytes || paths.length > max.files)
       throw new UsageError(
         `${root} is too large to copy for each run: it has more than ${max.bytes / 2 ** 30} GiB or ${max.files} files`,

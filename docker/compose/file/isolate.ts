@@ -1,11 +1,14 @@
-// Faults destroy data. So a run gets volumes and networks of its own in place of those that it would share with the user.
+// Separates a run from the user's data. Faults destroy data, so a run must not write to anything that the user keeps.
+//
+// A writable bind mount, such as `./data:/var/lib/db`, becomes a volume, which ../copies.ts fills with a copy of the
+// folder for each run. An external volume or network is replaced by a new, empty one.
 import { realpathSync } from "node:fs";
 import { relative } from "node:path";
 import { assertSmall, hostPathOf, isSocketOrDevice, isWithin, statsOf } from "./host-paths.js";
 import { literal, mapValues, type Model, type Mount, type Resource } from "./model.js";
 import { isOutside, type Allowance } from "./safety.js";
 
-/** The path on this machine whose copy each of these volumes holds, by the key of the volume. */
+/** Maps the key of each volume that holds a copy to the path on this machine that is copied. */
 export type Copies = Readonly<Record<string, string>>;
 
 /**
@@ -14,51 +17,95 @@ export type Copies = Readonly<Record<string, string>>;
  * Throws UsageError if a copy would be too large.
  */
 export function withPrivateCopies(model: Model, folder: string): { readonly model: Model; readonly copies: Copies } {
-  const binds = Object.values(model.services)
-    .flatMap(({ volumes = [] }) => volumes.map((mount) => ({ mount, volumes, path: hostPathOf(mount, model) })))
-    .flatMap(({ path, ...one }) => (path === null || isSocketOrDevice(path, one.mount) ? [] : { ...one, path }));
-  // The engine would make a missing folder, even for a read-only mount.
-  const missing = binds.filter(({ path }) => statsOf(path) === undefined);
-  const changed = binds.filter((one) => one.mount.read_only !== true || missing.includes(one));
-  // A read-only folder shows what others write into it. One that holds the whole project is there for its code, and
-  // needs a copy only to make room for a missing folder that its service mounts inside it.
-  const shown = binds.filter(({ mount, volumes, path }) => {
-    const inside = missing.filter((one) => one.volumes === volumes && isWithin(one.mount.target, mount.target));
-    return (isWithin(realpathSync(folder), path) ? inside : changed).some((one) => isWithin(one.path, path));
-  });
-  const paths = [...new Set([...changed, ...shown].map(({ path }) => path))];
-  const roots = paths.filter((path) => !paths.some((other) => other !== path && isWithin(path, other)));
+  const roots = pathsToCopy(model, folder);
   for (const root of roots) assertSmall(root);
-  const copies = Object.fromEntries(roots.map((root, at) => [`minos-copy-${at + 1}`, root]));
-  const moved = (mount: Mount): Mount => {
-    const { type, target, read_only: isReadOnly = false } = mount;
-    const path = hostPathOf(mount, model);
-    if (path === null) return mount;
-    const [source, root] = Object.entries(copies).find(([, one]) => isWithin(path, one)) ?? [];
-    if (source === undefined || root === undefined || isSocketOrDevice(path, mount))
-      return type === "bind" ? mount : { type: "bind", source: literal(path), target, read_only: isReadOnly };
-    const subpath = statsOf(root)?.isFile() === true ? "file" : literal(relative(root, path));
-    // Only a volume gets the image's files if it is empty.
-    const volume = { nocopy: type === "bind", ...(subpath === "" ? {} : { subpath }) };
-    return { type: "volume", source, target, read_only: isReadOnly, volume };
-  };
-  const services = mapValues(model.services, (one) => ({ ...one, volumes: (one.volumes ?? []).map(moved) }));
-  return { model: { ...model, services, volumes: { ...model.volumes, ...mapValues(copies, () => ({})) } }, copies };
+  const copies = Object.fromEntries(roots.map((root, index) => [`minos-copy-${index + 1}`, root]));
+
+  const services = mapValues(model.services, (service) => ({
+    ...service,
+    volumes: (service.volumes ?? []).map((mount) => redirectToCopy(mount, model, copies)),
+  }));
+  const volumes = { ...model.volumes, ...mapValues(copies, () => ({})) };
+  return { model: { ...model, services, volumes }, copies };
 }
 
-export const describeCopy = (path: string): string =>
-  `each run gets ${statsOf(path) === undefined ? "an empty folder in place of the missing" : "a private copy of"} ${path}`;
+/** A mount of a file or folder of this machine. */
+interface Bind {
+  readonly serviceName: string;
+  readonly mount: Mount;
+  /** The real path on this machine. */
+  readonly path: string;
+}
 
-/** Puts an empty volume or a new network in place of each external one that is not allowed, and says so. */
+function bindsOf(model: Model): readonly Bind[] {
+  const binds: Bind[] = [];
+  for (const [serviceName, { volumes = [] }] of Object.entries(model.services)) {
+    for (const mount of volumes) {
+      const path = hostPathOf(mount, model);
+      if (path !== null && !isSocketOrDevice(path, mount)) binds.push({ serviceName, mount, path });
+    }
+  }
+  return binds;
+}
+
+/** Returns the paths that need a private copy. None of them lies within another. */
+function pathsToCopy(model: Model, projectFolder: string): readonly string[] {
+  const binds = bindsOf(model);
+  // The engine would create a missing folder, even for a read-only mount.
+  const missing = binds.filter(({ path }) => statsOf(path) === undefined);
+  const changed = binds.filter((bind) => bind.mount.read_only !== true || missing.includes(bind));
+
+  // A read-only folder must show what other mounts write into it, so it needs the copy too.
+  const showingChanges = binds.filter(({ serviceName, mount, path }) => {
+    const liesInside = (bind: Bind): boolean => isWithin(bind.path, path);
+    const holdsProject = isWithin(realpathSync(projectFolder), path);
+    if (!holdsProject) return changed.some(liesInside);
+
+    // The project is mounted for its code. It is copied only if its service mounts a missing folder inside it.
+    const nested = missing.filter((bind) => bind.serviceName === serviceName && isWithin(bind.mount.target, mount.target));
+    return nested.some(liesInside);
+  });
+
+  const paths = [...new Set([...changed, ...showingChanges].map(({ path }) => path))];
+  return paths.filter((path) => !paths.some((other) => other !== path && isWithin(path, other)));
+}
+
+/** Points a mount of this machine at the volume with its copy. Without a copy, the result is a plain bind mount. */
+function redirectToCopy(mount: Mount, model: Model, copies: Copies): Mount {
+  const { type, target, read_only: isReadOnly = false } = mount;
+  const path = hostPathOf(mount, model);
+  if (path === null) return mount;
+
+  const copy = Object.entries(copies).find(([, root]) => isWithin(path, root));
+  if (copy === undefined || isSocketOrDevice(path, mount))
+    return type === "bind" ? mount : { type: "bind", source: literal(path), target, read_only: isReadOnly };
+
+  const [source, root] = copy;
+  const subpath = statsOf(root)?.isFile() === true ? "file" : literal(relative(root, path));
+  // The engine fills an empty volume with the image's files. `nocopy` prevents that for what was a bind mount.
+  const volume = { nocopy: type === "bind", ...(subpath === "" ? {} : { subpath }) };
+  return { type: "volume", source, target, read_only: isReadOnly, volume };
+}
+
+/** Returns the note that tells the user about the copy of a path. */
+export function describeCopy(path: string): string {
+  if (statsOf(path) === undefined) return `each run gets an empty folder in place of the missing ${path}`;
+  return `each run gets a private copy of ${path}`;
+}
+
+/** Puts an empty volume or a new network in place of each external one that is not allowed. `notes` tell the user. */
 export function withOwnResources(model: Model, allowed: readonly Allowance[]) {
   const notes: string[] = [];
-  const replaced = (what: "volume" | "network", isShared: (one: Resource) => boolean) =>
-    mapValues(model[`${what}s`], (one, key): Resource => {
-      if (!isShared(one) || allowed.includes(`external-${what}s`)) return one;
+  const replaceShared = (kind: "volume" | "network", isShared: (resource: Resource) => boolean) =>
+    mapValues(model[`${kind}s`], (resource, key): Resource => {
+      if (!isShared(resource) || allowed.includes(`external-${kind}s`)) return resource;
+
       const isBind = hostPathOf({ type: "volume", source: key, target: "" }, model) !== null;
-      if (!isBind) notes.push(`a new, empty ${what} stands in for ${key}; --allow external-${what}s uses the real one`);
+      if (!isBind) notes.push(`a new, empty ${kind} stands in for ${key}; --allow external-${kind}s uses the real one`);
       return {};
     });
-  const networks = replaced("network", ({ external, driver }) => external === true || driver === "overlay");
-  return { model: { ...model, networks, volumes: replaced("volume", isOutside) }, notes };
+
+  const networks = replaceShared("network", ({ external, driver }) => external === true || driver === "overlay");
+  const volumes = replaceShared("volume", isOutside);
+  return { model: { ...model, networks, volumes }, notes };
 }

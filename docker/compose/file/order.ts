@@ -1,37 +1,42 @@
-// The order in which services start. Minos keeps it in place of Compose, which could wait only for
-// the engine's own health checks.
+// Computes the order in which services start, from their `depends_on`. Compose could wait only for the engine's own
+// health checks, which derive.ts turns off for nodes. So Minos starts the services in waves: each wave has all
+// services whose conditions are met by then.
 import type { Model } from "./model.js";
 
-/** A service that another one waits for, and what for. */
+/** A condition in a `depends_on` that takes waiting: the service `name` must be healthy, or must have ended well. */
 export interface Awaited {
   readonly name: string;
   readonly condition: "service_healthy" | "service_completed_successfully";
 }
 
-const awaitedBy = ({ services }: Model, name: string): readonly Awaited[] =>
-  Object.entries(services[name]?.depends_on ?? {}).flatMap(([other, { condition }]) =>
-    condition === "service_healthy" || condition === "service_completed_successfully" ? { name: other, condition } : [],
-  );
+function awaitedBy({ services }: Model, dependent: string): readonly Awaited[] {
+  const awaited: Awaited[] = [];
+  for (const [name, { condition }] of Object.entries(services[dependent]?.depends_on ?? {})) {
+    if (condition === "service_healthy" || condition === "service_completed_successfully") awaited.push({ name, condition });
+  }
+  return awaited;
+}
 
 export const keyOf = ({ name, condition }: Awaited): string => `${name} ${condition}`;
 
-/** All that any service waits for, each once. */
+/** Returns all conditions that any service waits for, without duplicates. */
 export function allAwaited(model: Model): readonly Awaited[] {
   const all = Object.keys(model.services).flatMap((name) => awaitedBy(model, name));
-  return [...new Map(all.map((one) => [keyOf(one), one])).values()];
+  return [...new Map(all.map((awaited) => [keyOf(awaited), awaited])).values()];
 }
 
-/** The services that can start now. `met` has the keys of what need not be awaited any more. */
+/** Returns the services that can start now. `met` holds the `keyOf` of each condition that is met. */
 export function nextWave(model: Model, started: ReadonlySet<string>, met: ReadonlySet<string>): readonly string[] {
-  const known = new Map<string, boolean>();
-  const canStart = (name: string): boolean => {
-    const can =
-      known.get(name) ??
-      (started.has(name) ||
-        (awaitedBy(model, name).every((one) => met.has(keyOf(one))) &&
-          Object.keys(model.services[name]?.depends_on ?? {}).every(canStart)));
-    known.set(name, can);
-    return can;
+  const cache = new Map<string, boolean>();
+  const isUnblocked = (name: string): boolean => {
+    const areConditionsMet = awaitedBy(model, name).every((awaited) => met.has(keyOf(awaited)));
+    return areConditionsMet && Object.keys(model.services[name]?.depends_on ?? {}).every(canStart);
   };
+  const canStart = (name: string): boolean => {
+    const result = cache.get(name) ?? (started.has(name) || isUnblocked(name));
+    cache.set(name, result);
+    return result;
+  };
+
   return Object.keys(model.services).filter((name) => !started.has(name) && canStart(name));
 }

@@ -1,4 +1,5 @@
-// Runs Docker Compose. It only reads the user's file, builds its images and starts its services.
+// Finds and runs the program Docker Compose. Minos uses it to read the user's files, to build images, and to create and
+// start containers. For everything else, Minos talks to the Docker engine itself.
 import { spawn } from "node:child_process";
 import { ClusterError, findProgram, sendSignal } from "../../../cluster/index.js";
 import type { Model } from "./model.js";
@@ -9,15 +10,17 @@ export interface ComposeCall {
   readonly model?: Model;
   readonly environment?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal | undefined;
-  /** Gets a line about its progress now and then. */
+  /** Gets a line about the progress of a long call every 15 seconds. */
   readonly tell?: ((line: string) => void) | undefined;
-  /** Default: 30,000. */
+  /** Compose is killed after this time. The default is 30 seconds. */
   readonly timeoutMs?: number;
 }
 
+/** The result of one call of Compose. */
 export interface Printed {
+  /** Whether Compose exited with code 0. */
   readonly isOk: boolean;
-  readonly output: string;
+  /** The text of standard output. */
   /** The lines of standard error. */
   readonly errors: readonly string[];
 }
@@ -30,53 +33,61 @@ export interface ComposeProgram {
 
 export const installCompose =
   "install Docker Compose 2 or later: Docker's package docker-compose-plugin, or `bash docker/prepare.sh`";
-const tellEveryMs = 15_000;
+const progressEveryMs = 15_000;
 const maxPrintedCharacters = 8 << 20;
 
+/** Caches the search, unless it has failed. */
 let found: Promise<ComposeProgram> | null = null;
 
 /** Finds the plugin of `docker`, or the program `docker-compose`. Rejects with ClusterError. */
 export function findCompose(): Promise<ComposeProgram> {
   found ??= search();
-  found.catch(() => (found = null));
+  found.catch(() => {
+    found = null;
+  });
   return found;
 }
 
 async function search(): Promise<ComposeProgram> {
-  let old: string | null = null;
+  let outdatedVersion: string | null = null;
   for (const command of [["docker", "compose"], ["docker-compose"]] as const) {
     if (findProgram(command[0]) === null) continue;
-    const { isOk, output } = await perform(command, { args: ["version", "--short"] });
+    const { isOk, output } = await runCompose(command, { args: ["version", "--short"] });
     const version = output.trim();
-    if (isOk && !/^v?1\./.test(version)) return { version, call: (call) => perform(command, call) };
-    if (isOk) old = version;
+    const isVersion1 = /^v?1\./.test(version);
+    if (isOk && !isVersion1) return { version, call: (call) => runCompose(command, call) };
+    if (isOk) outdatedVersion = version;
   }
+
   throw new ClusterError(
-    old === null ? "this machine has no Docker Compose" : `Docker Compose ${old} is too old`,
+    outdatedVersion === null ? "this machine has no Docker Compose" : `Docker Compose ${outdatedVersion} is too old`,
     installCompose,
   );
 }
 
-function perform([program, ...first]: readonly [string, ...string[]], call: ComposeCall): Promise<Printed> {
+function runCompose([program, ...leadingArgs]: readonly [string, ...string[]], call: ComposeCall): Promise<Printed> {
   const { args, model, environment, signal, tell, timeoutMs = 30_000 } = call;
-  const project = model === undefined ? [] : ["--file", "-", "--project-name", model.name];
-  // dockerode knows no contexts, and both must talk to the same engine.
-  const engine = process.env["DOCKER_HOST"] === undefined ? { DOCKER_CONTEXT: "default" } : {};
-  const env = { ...process.env, ...environment, ...engine, COMPOSE_ANSI: "never" };
-  // In a group of its own, Ctrl-C does not reach it, and we can end the plugin together with `docker`.
-  const child = spawn(program, [...first, ...project, ...args], { env, detached: true });
+  const projectArgs = model === undefined ? [] : ["--file", "-", "--project-name", model.name];
+  // dockerode ignores Docker contexts, and Compose must talk to the same engine as dockerode.
+  const contextVariable = process.env["DOCKER_HOST"] === undefined ? { DOCKER_CONTEXT: "default" } : {};
+  const env = { ...process.env, ...environment, ...contextVariable, COMPOSE_ANSI: "never" };
+
+  // Compose gets its own process group, so Ctrl-C does not reach it, and one signal ends both `docker` and its plugin.
+  const child = spawn(program, [...leadingArgs, ...projectArgs, ...args], { env, detached: true });
   child.stdin.on("error", () => undefined).end(model === undefined ? "" : JSON.stringify(model));
+
   const printed = { stdout: "", stderr: "" };
   let latest = "";
-  const progress = setInterval(
-    () => tell?.(`waiting for Docker Compose: ${linesOf(latest).at(-1)?.trim().slice(0, 200) ?? ""}`),
-    tellEveryMs,
-  );
+  const progress = setInterval(() => {
+    const lastLine = linesOf(latest).at(-1)?.trim().slice(0, 200) ?? "";
+    tell?.(`waiting for Docker Compose: ${lastLine}`);
+  }, progressEveryMs);
   for (const name of ["stdout", "stderr"] as const)
     child[name].setEncoding("utf8").on("data", (text: string) => {
       latest = text;
       printed[name] = (printed[name] + text).slice(-maxPrintedCharacters);
     });
+
   const stop = (): void => {
     if (child.pid !== undefined) sendSignal({ pid: -child.pid }, "SIGKILL");
   };
@@ -87,6 +98,7 @@ function perform([program, ...first]: readonly [string, ...string[]], call: Comp
   signal?.addEventListener("abort", stop, { once: true });
   process.once("exit", stop);
   if (signal?.aborted === true) stop();
+
   return new Promise<Printed>((resolve, reject) => {
     child.once("error", (error) => reject(new ClusterError(`${program} did not start: ${error.message}`)));
     child.once("close", (code) =>

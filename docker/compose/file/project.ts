@@ -1,4 +1,8 @@
-// Reads a compose file, and finds every reason to refuse it before anything starts.
+// Reads a compose project once, for all runs of a test, and finds every reason to refuse it before anything starts.
+//
+// Compose merges the files into a model (model.ts). Then this file finds the roles of the services (roles.ts), replaces
+// what the project shares with the user (isolate.ts), and refuses what cannot be replaced (safety.ts). derive.ts later
+// turns the result into the project of a single run.
 import { createHash } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
@@ -7,17 +11,19 @@ import { ClusterError } from "../../../cluster/index.js";
 import { ask, cachedImageLabels, connectEngine, repository } from "../../index.js";
 import { withVolumesOfImages } from "./data.js";
 import { projectFilesOf } from "./files.js";
-import type { Observations } from "./guess.js";
+import type { Observations } from "./service-facts.js";
 import { describeCopy, withOwnResources, withPrivateCopies, type Copies } from "./isolate.js";
 import { graceMsOf, mapValues, without, withSingleContainers, type Model, type Service } from "./model.js";
 import { findCompose, linesOf, type ComposeCall, type Printed } from "./program.js";
-import { extensionOf, rolesOf, type Roles, type ServiceChoice } from "./roles.js";
+import { extensionOf } from "./extension.js";
+import { rolesOf, type Roles, type ServiceChoice } from "./roles.js";
 import { assertSafe } from "./safety.js";
 
+/** How a caller cancels a long call of Compose, and hears of its progress. */
 export type Watch = Pick<ComposeCall, "signal" | "tell">;
 
 export interface Project {
-  /** The first path, as the user wrote it. */
+  /** The path of the first file, as the user wrote it. */
   readonly file: string;
   /** All files that Compose has merged, in order. */
   readonly files: readonly string[];
@@ -25,17 +31,21 @@ export interface Project {
   readonly notes: readonly string[];
   /** The version of Docker Compose. */
   readonly version: string;
-  /** Each of its services has one container, each image that it builds has a name of Minos, and it changes no file of the user's. */
+  /**
+   * The user's project, made safe to run: each service has one container, each built image has a name that Minos chose,
+   * and no service can change a file of the user.
+   */
   readonly model: Model;
+  /** The paths of which each run gets a private copy. */
   readonly copies: Copies;
   readonly roles: Roles;
-  /** The roles, if the guess also knows what a boot has shown. */
-  rolesAfter(seen: Observations): Roles;
-  /** Changes with the file and its variables, but not with the folder that holds it. */
+  /** Guesses the roles again, with what a boot has shown as further evidence. */
+  rolesAfter(observations: Observations): Roles;
+  /** A hash of the project. It changes with the files and their variables, but not with the folder that holds them. */
   readonly hash: string;
   /** How long the slowest node may take to end after its stop signal. */
   readonly stopTimeoutMs: number;
-  /** Those of these variables that the file does not mention. */
+  /** Returns those of the variables that the files do not mention. */
   unused(variables: readonly string[]): Promise<readonly string[]>;
   /** Calls Compose on a derived project, with the folder and the variables of this one. */
   call(args: readonly string[], derived: Model, watch?: Watch): Promise<Printed>;
@@ -43,76 +53,78 @@ export interface Project {
   build(watch?: Watch): Promise<void>;
 }
 
-/** A build or a pull may download much. */
-const downloadMs = 30 * 60_000;
+/** The time limit for a call that may build or pull images. */
+const downloadTimeoutMs = 30 * 60_000;
+/** An error quotes this many of Compose's last lines. */
 export const printedLines = 20;
-/** Time for the kill that follows a grace period. */
+/** The time allowed for the kill that follows a grace period. */
 const killMs = 5_000;
 const asJson = "--format=json";
 
 /** Compose logs a warning as `time="…" level=warning msg="…"`. */
 const withoutLogFields = (line: string): string => /\bmsg="(.*)"$/.exec(line)?.[1]?.replaceAll(/\\(.)/g, "$1") ?? line;
 
-/** `variables` come before those of the environment. Throws UsageError, or ClusterError without Compose. */
+/** Runs `docker compose config` with these active profiles and further options. */
+type ReadConfig = (profiles: readonly string[], ...options: readonly string[]) => Promise<Printed>;
+
+interface ActiveServices {
+  /** The project with the services that start. */
+  readonly model: Model;
+  /** Maps each service that a profile keeps from starting to the advice that would start it. */
+  readonly inactive: Readonly<Record<string, string>>;
+  /** Compose's warnings. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Reads the project that consists of one or several files. `variables` override those of the environment.
+ * Rejects with UsageError if the project is wrong or unsafe, and with ClusterError if Compose is missing.
+ */
 export async function readProject(
-  named: string | readonly string[],
+  fileOrFiles: string | readonly string[],
   choice: ServiceChoice = {},
   variables: Readonly<Record<string, string>> = {},
 ): Promise<Project> {
-  const [file = ""] = [named].flat();
-  const files = projectFilesOf([named].flat());
-  const lacking = files.find((one) => statSync(one, { throwIfNoEntry: false })?.isFile() !== true);
-  if (lacking !== undefined)
-    throw new UsageError(
-      `--compose: there is no file ${lacking}`,
-      "give the path of a file such as compose.yml; a comma separates files",
-    );
+  const namedFiles = [fileOrFiles].flat();
+  const [file = ""] = namedFiles;
+  const files = projectFilesOf(namedFiles);
+  assertFilesExist(files);
+
   const program = await findCompose();
   const folder = dirname(resolve(files[0] ?? file));
-  const texts = files.map((one) => readFileSync(one, "utf8"));
-  const config = (profiles: readonly string[], ...options: readonly string[]): Promise<Printed> => {
-    const project = [...files.map((one) => `--file=${resolve(one)}`), ...profiles.map((one) => `--profile=${one}`)];
-    return program.call({ args: [...project, "config", ...options], environment: variables });
+  const texts = files.map((path) => readFileSync(path, "utf8"));
+  const readConfig: ReadConfig = (profiles, ...options) => {
+    const fileArgs = files.map((path) => `--file=${resolve(path)}`);
+    const profileArgs = profiles.map((profile) => `--profile=${profile}`);
+    return program.call({ args: [...fileArgs, ...profileArgs, "config", ...options], environment: variables });
   };
-  const modelOf = ({ isOk, output, errors }: Printed): Model => {
-    const why = errors.slice(-printedLines).map(withoutLogFields).join("; ");
-    if (!isOk) throw new UsageError(`Docker Compose refuses ${files.join(" with ")}: ${why}`);
-    return { services: {}, ...(JSON.parse(output) as Pick<Model, "name">) };
-  };
-  const [active, whole] = await Promise.all([config(choice.profiles ?? [], asJson), config(["*"], asJson)]);
-  let given = modelOf(active);
-  const fileOfRoles = files.findLast((_, at) => texts[at]?.includes("x-minos")) ?? file;
-  const { client } = extensionOf(given, fileOfRoles);
-  // A profile keeps the client's service from a plain `docker compose up`.
-  if (client !== undefined && !(client in given.services)) given = withService(given, modelOf(whole), client);
-  // A service that does not start may well lack its `env_file`.
-  const others = without(whole.isOk ? modelOf(whole).services : {}, ...Object.keys(given.services));
-  // Compose ignores an unknown profile, so a typing error would test fewer services.
-  const known = new Set(Object.values({ ...others, ...given.services }).flatMap(({ profiles = [] }) => profiles));
-  const odd = choice.profiles?.find((one) => one !== "*" && !known.has(one));
-  if (odd !== undefined && known.size > 0) throw unknownName("profile", odd, known, "--profile: ");
-  const inactive = mapValues(others, ({ profiles = [] }) => `add ${either(profiles.map((one) => `--profile ${one}`))}`);
-  const notes = [
-    ...(files.length > [named].flat().length ? [`the project is ${files.join(" with ")}`] : []),
-    ...new Set(active.errors.map((line) => `Docker Compose warns: ${withoutLogFields(line)}`)),
-    ...Object.entries(inactive).map(([name, how]) => `${name} does not start, because of its profile; ${how}`),
-  ];
-  const roles = rolesOf(given, fileOfRoles, choice, inactive);
-  const { model: copied, copies } = withPrivateCopies(withSingleContainers(withOwnImages(given)), folder);
-  const { model: isolated, notes: replaced } = withOwnResources(copied, roles.allowed);
+  const fileOfRoles = files.findLast((_, index) => texts[index]?.includes("x-minos")) ?? file;
+  const { model: original, inactive, warnings } = await readActiveServices(readConfig, files, fileOfRoles, choice);
+
+  const roles = rolesOf(original, fileOfRoles, choice, inactive);
+  const { model: copied, copies } = withPrivateCopies(withSingleContainers(withOwnImages(original)), folder);
+  const { model: isolated, notes: replacementNotes } = withOwnResources(copied, roles.allowed);
   assertSafe(isolated, file, roles.allowed);
   const model = await withVolumesOfImages({ model: isolated, roles }, volumesOfImage);
-  notes.push(...replaced, ...Object.values(copies).map(describeCopy));
+
+  const notes = [
+    ...(files.length > namedFiles.length ? [`the project is ${files.join(" with ")}`] : []),
+    ...new Set(warnings.map((warning) => `Docker Compose warns: ${warning}`)),
+    ...Object.entries(inactive).map(([name, advice]) => `${name} does not start, because of its profile; ${advice}`),
+    ...replacementNotes,
+    ...Object.values(copies).map(describeCopy),
+  ];
   const call: Project["call"] = (args, derived, watch) =>
     program.call({
       ...watch,
       args: ["--project-directory", folder, ...args],
       model: derived,
       environment: variables,
-      timeoutMs: downloadMs,
+      timeoutMs: downloadTimeoutMs,
     });
+  const hashedText = JSON.stringify(without(original, "name", "networks", "volumes", "secrets", "configs"));
   let built: Promise<void> | null = null;
-  const content = JSON.stringify(without(given, "name", "networks", "volumes", "secrets", "configs"));
+
   return {
     file,
     files,
@@ -122,47 +134,108 @@ export async function readProject(
     call,
     model,
     roles,
-    rolesAfter: (seen) => rolesOf(given, fileOfRoles, { ...choice, seen }, inactive),
-    hash: hashOf(content.replaceAll(folder, ".")),
+    rolesAfter: (seen) => rolesOf(original, fileOfRoles, { ...choice, seen }, inactive),
+    hash: hashOf(hashedText.replaceAll(folder, ".")),
     stopTimeoutMs: killMs + Math.max(...roles.nodes.map((node) => graceMsOf(model.services[node] ?? {}))),
     unused: async (names) => {
       const absent = absentFrom(texts.join("\n"), names);
       if (absent.length === 0) return absent;
-      // The file may include others.
-      return absentFrom((await config(choice.profiles ?? [], "--no-interpolate")).output, absent);
+      // The files may include others, which only Compose finds.
+      const { output } = await readConfig(choice.profiles ?? [], "--no-interpolate");
+      return absentFrom(output, absent);
     },
     build: (watch) => {
       built ??= buildImages(call, model, watch);
-      built.catch(() => (built = null));
+      built.catch(() => {
+        built = null;
+      });
       return built;
     },
   };
 }
 
-/** `$NAME`, `${NAME}`, or a name without a value, which `environment` passes on. */
-const absentFrom = (text: string, names: readonly string[]): readonly string[] =>
-  names.filter(
-    (name) =>
-      !/^\w+$/.test(name) ||
-      !new RegExp(`\\$\\{?${name}\\b|[\\s[,{]${name}(?::| null|: null)? *(?:[,\\]}]|$)`, "m").test(text),
+function assertFilesExist(files: readonly string[]): void {
+  const missing = files.find((path) => statSync(path, { throwIfNoEntry: false })?.isFile() !== true);
+  if (missing === undefined) return;
+  throw new UsageError(
+    `--compose: there is no file ${missing}`,
+    "give the path of a file such as compose.yml; a comma separates files",
   );
+}
+
+/** Reads the project twice, with the chosen profiles and with all of them, to learn which services are left out. */
+async function readActiveServices(
+  readConfig: ReadConfig,
+  files: readonly string[],
+  fileOfRoles: string,
+  { profiles: chosenProfiles = [] }: ServiceChoice,
+): Promise<ActiveServices> {
+  const parse = ({ isOk, output, errors }: Printed): Model => {
+    const reason = errors.slice(-printedLines).map(withoutLogFields).join("; ");
+    if (!isOk) throw new UsageError(`Docker Compose refuses ${files.join(" with ")}: ${reason}`);
+    return { services: {}, ...(JSON.parse(output) as Pick<Model, "name">) };
+  };
+  const [active, whole] = await Promise.all([readConfig(chosenProfiles, asJson), readConfig(["*"], asJson)]);
+
+  let model = parse(active);
+  const { client } = extensionOf(model, fileOfRoles);
+  // Users give the client's service a profile, so that a plain `docker compose up` does not start it.
+  if (client !== undefined && !(client in model.services)) model = withService(model, parse(whole), client);
+
+  // Reading all profiles may fail harmlessly, because a service that does not start may lack its `env_file`.
+  const leftOut = without(whole.isOk ? parse(whole).services : {}, ...Object.keys(model.services));
+
+  // Compose ignores an unknown profile, so a typing error would test fewer services.
+  const known = new Set(Object.values({ ...leftOut, ...model.services }).flatMap(({ profiles = [] }) => profiles));
+  const unknown = chosenProfiles.find((profile) => profile !== "*" && !known.has(profile));
+  if (unknown !== undefined && known.size > 0) throw unknownName("profile", unknown, known, "--profile: ");
+
+  const inactive = mapValues(leftOut, ({ profiles = [] }) => {
+    const options = profiles.map((profile) => `--profile ${profile}`);
+    return `add ${either(options)}`;
+  });
+  return { model, inactive, warnings: active.errors.map(withoutLogFields) };
+}
+
+/** Returns the variables that the text of a compose file does not mention. */
+const absentFrom = (text: string, names: readonly string[]): readonly string[] =>
+  names.filter((name) => !mentionsVariable(text, name));
+
+function mentionsVariable(text: string, name: string): boolean {
+  if (!/^\w+$/.test(name)) return false;
+
+  // `$NAME` or `${NAME}`.
+  const reference = `\\$\\{?${name}\\b`;
+  // A name without a value, which `environment` passes on from the shell.
+  const bareName = `[\\s[,{]${name}(?::| null|: null)? *(?:[,\\]}]|$)`;
+  return new RegExp(`${reference}|${bareName}`, "m").test(text);
+}
 
 const hashOf = (text: string): string => createHash("sha256").update(text).digest("hex");
 
 /** Adds a service of an inactive profile, with all that it depends on. */
 function withService(active: Model, whole: Model, name: string): Model {
   const wanted = new Set([...Object.keys(active.services), name]);
-  for (const one of wanted) for (const other of Object.keys(whole.services[one]?.depends_on ?? {})) wanted.add(other);
-  return { ...whole, services: Object.fromEntries(Object.entries(whole.services).filter(([one]) => wanted.has(one))) };
+  for (const service of wanted) {
+    for (const dependency of Object.keys(whole.services[service]?.depends_on ?? {})) wanted.add(dependency);
+  }
+
+  const entries = Object.entries(whole.services).filter(([service]) => wanted.has(service));
+  return { ...whole, services: Object.fromEntries(entries) };
 }
 
-/** A build must not move a tag or fill a cache of the user's. Equal builds share one image, which later runs reuse. */
+/**
+ * Renames the images that the project builds, because a build must not move the user's tags or fill the user's caches.
+ * The name is a hash of the `build` section, so equal builds share one image, which later runs reuse.
+ */
 function withOwnImages(model: Model): Model {
   const imageOf = ({ build }: Service): string => `${repository}/compose:${hashOf(JSON.stringify(build)).slice(0, 16)}`;
   const builders = Object.values(model.services).filter(({ build }) => build !== undefined);
+
   const services = mapValues(model.services, (service): Service => {
     const builder = service.build === undefined ? builders.find(({ image }) => image === service.image) : service;
     if (builder?.build === undefined) return service;
+
     const labels = { ...builder.build.labels, ...cachedImageLabels() };
     const build = { ...without(builder.build, "tags", "cache_to", "x-bake"), labels };
     return { ...service, image: imageOf(builder), build, pull_policy: "never" };
@@ -170,7 +243,7 @@ function withOwnImages(model: Model): Model {
   return { ...model, services };
 }
 
-/** Empty if the image is not on this machine. */
+/** Returns the `VOLUME` paths of an image, or none if the image is not on this machine. */
 async function volumesOfImage(image: string): Promise<string[]> {
   const found = await ask(`inspect ${image}`, () => connectEngine().getImage(image).inspect()).catch(() => null);
   return Object.keys(found?.Config.Volumes ?? {});
@@ -180,6 +253,7 @@ async function buildImages(call: Project["call"], model: Model, watch?: Watch): 
   const all = Object.entries(model.services).filter(([, { build }]) => build !== undefined);
   const distinct = new Map(all.map(([name, { image }]) => [image, name]));
   if (distinct.size === 0) return;
+
   const args = ["build", ...distinct.values()];
   const { isOk, output, errors } = await call(args, model, watch);
   if (!isOk)

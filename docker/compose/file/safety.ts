@@ -1,8 +1,10 @@
-// Refuses a file that reaches a part of this machine for which a run cannot get a private one, unless told so.
+// Refuses a compose file that could harm this machine. isolate.ts gives a run its own files, volumes and networks, but
+// nothing can stand in for the Docker socket, a device or the host's network. The user must allow each such use.
 import { UsageError } from "../../../common/index.js";
 import { hostPathOf, isSocketOrDevice } from "./host-paths.js";
 import type { Model, Resource, Service } from "./model.js";
 
+/** The values of `--allow` and of `x-minos.allow`. */
 export const allowances = [
   "external-volumes",
   "sockets-and-devices",
@@ -12,10 +14,12 @@ export const allowances = [
 ] as const;
 export type Allowance = (typeof allowances)[number];
 
-interface Reach {
+/** A service's use of something on this machine that a run could damage. */
+interface Risk {
+  /** The allowance with which the user accepts the risk. */
   readonly needs: Allowance;
-  readonly what: string;
-  /** How to do without it. */
+  readonly description: string;
+  /** Advice on how to avoid the risk. */
   readonly instead: string;
 }
 
@@ -27,52 +31,66 @@ export function assertSafe(model: Model, file: string, allowed: readonly Allowan
       `${file}: a provider makes ${provided} outside of the engine, and Minos could not remove it`,
       "give the service an image, or a profile that keeps it out",
     );
-  const found = Object.entries(model.services)
-    .flatMap(([name, service]) => [...dataReached(name, service, model), ...networksReached(name, service, model)])
+
+  const risks = Object.entries(model.services)
+    .flatMap(([name, service]) => [...mountRisksOf(name, service, model), ...networkRisksOf(name, service, model)])
     .filter(({ needs }) => !allowed.includes(needs));
-  if (found.length === 0) return;
-  const distinct = (of: (reach: Reach) => string): readonly string[] => [...new Set(found.map(of))];
+  if (risks.length === 0) return;
+
+  const distinct = (field: keyof Risk): readonly string[] => [...new Set(risks.map((risk) => risk[field]))];
   throw new UsageError(
-    `${file} uses resources of this machine that a run could damage: ${distinct(({ what }) => what).join("; ")}`,
-    `${distinct(({ instead }) => instead).join("; ")}; or accept the risk with --allow ${distinct(({ needs }) => needs).join(",")}`,
+    `${file} uses resources of this machine that a run could damage: ${distinct("description").join("; ")}`,
+    `${distinct("instead").join("; ")}; or accept the risk with --allow ${distinct("needs").join(",")}`,
   );
 }
 
-/** A volume of another driver, or with a device, has its data outside of the engine. */
-export const isOutside = ({ external, driver = "local", driver_opts: options = {} }: Resource): boolean =>
-  external === true || driver !== "local" || (Object.keys(options).length > 0 && options["type"] !== "tmpfs");
+/** Whether a volume has its data outside the project: it is external, has another driver, or mounts a device. */
+export function isOutside({ external, driver = "local", driver_opts: options = {} }: Resource): boolean {
+  const mountsDevice = Object.keys(options).length > 0 && options["type"] !== "tmpfs";
+  return external === true || driver !== "local" || mountsDevice;
+}
 
-function dataReached(name: string, service: Service, model: Model): readonly Reach[] {
-  const ownVolume = { needs: "external-volumes", instead: "use a plain named volume" } as const;
-  const instead = ":ro does not protect it, so in compose.minos.yml take it away, or give that service a profile";
-  const mounted = (service.volumes ?? []).flatMap((mount) => {
+function mountRisksOf(name: string, service: Service, model: Model): readonly Risk[] {
+  const specialPaths: string[] = [];
+  for (const mount of service.volumes ?? []) {
     const path = hostPathOf(mount, model);
-    return path !== null && isSocketOrDevice(path, mount) ? path : [];
-  });
+    if (path !== null && isSocketOrDevice(path, mount)) specialPaths.push(path);
+  }
   // Older versions of Compose print a device as `SOURCE:TARGET`.
-  const devices = (service.devices ?? []).map((one) => (typeof one === "string" ? one : one.source));
-  const mounts = [...mounted, ...devices, ...(service["use_api_socket"] === true ? ["of the engine"] : [])].map(
-    (path): Reach => ({ needs: "sockets-and-devices", what: `${name} mounts the socket or device ${path}`, instead }),
-  );
-  // With `ipc` comes the other container's /dev/shm.
+  for (const device of service.devices ?? []) specialPaths.push(typeof device === "string" ? device : device.source);
+  if (service["use_api_socket"] === true) specialPaths.push("of the engine");
+  const deviceRisks = specialPaths.map((path): Risk => ({
+    needs: "sockets-and-devices",
+    description: `${name} mounts the socket or device ${path}`,
+    instead: ":ro does not protect it, so in compose.minos.yml take it away, or give that service a profile",
+  }));
+
+  // With `ipc`, a service gets the /dev/shm of the other container.
   const lenders = [...(service.volumes_from ?? []), service.ipc ?? ""].filter((from) => from.startsWith("container:"));
-  return [...mounts, ...lenders.map((from) => ({ ...ownVolume, what: `${name} uses the volumes of ${from}` }))];
+  const volumeRisks = lenders.map((lender): Risk => ({
+    needs: "external-volumes",
+    description: `${name} uses the volumes of ${lender}`,
+    instead: "use a plain named volume",
+  }));
+  return [...deviceRisks, ...volumeRisks];
 }
 
-function networksReached(name: string, service: Service, { networks = {} }: Model): readonly Reach[] {
+function networkRisksOf(name: string, service: Service, { networks = {} }: Model): readonly Risk[] {
   const { network_mode: mode = "", external_links: links = [] } = service;
   const instead = "use a network of the file";
-  if (mode === "host") return [{ needs: "host-network", what: `${name} uses the host's network`, instead }];
+  if (mode === "host") return [{ needs: "host-network", description: `${name} uses the host's network`, instead }];
+
+  const isHarmlessMode = ["", "none", "bridge", "default"].includes(mode) || mode.startsWith("service:");
   const isShared = ({ external, driver = "bridge" }: Resource): boolean => external === true || driver !== "bridge";
   const outside = [
     ...Object.keys(service.networks ?? {}).filter((key) => isShared(networks[key] ?? {})),
     // Any other mode names a container or a network that exists already.
-    ...(/^(?:|none|bridge|default|service:.*)$/.test(mode) ? [] : [mode]),
+    ...(isHarmlessMode ? [] : [mode]),
     ...links,
   ];
-  return outside.map((one) => ({
+  return outside.map((network) => ({
     needs: "external-networks",
-    what: `${name} joins ${one}, which is external`,
+    description: `${name} joins ${network}, which is external`,
     instead,
   }));
 }

@@ -1,8 +1,12 @@
-// Cuts the links between the clients' container and a node.
+// Defines the fault `client-partition`, which cuts the links between the clients' container and some nodes. The fault
+// exists only if the clients run in a service, because only then do they have a packet filter.
 import { linkName, partOf, type Cluster, type DirectedLink, type NodeName } from "../../../cluster/index.js";
 import { defineFault, type FaultDefinition } from "../../../nemesis/index.js";
 
-/** The fault `client-partition`. The filters' counts of bytes confirm it. */
+/**
+ * Defines the fault for the clients in the service `client`. The filters' byte counts confirm it: during the cut, each
+ * link must be offered bytes and deliver none, and after the heal it must deliver again.
+ */
 export const clientPartition = (client: NodeName): FaultDefinition =>
   defineFault({
     kind: "client-partition",
@@ -13,31 +17,33 @@ export const clientPartition = (client: NodeName): FaultDefinition =>
         ...(direction === "requests" ? [] : [{ from: node, to: client }]),
       ]);
       await partOf(cluster, "links").cut(links, "drop");
-      let since = await countsOf(cluster, links);
-      const see = async (isShown: (offered: number, delivered: number) => boolean) => {
-        const grown = (await countsOf(cluster, links)).map(({ name, offered, delivered }, index) => ({
+
+      let baseline = await countsOf(cluster, links);
+      const confirm = async (isExpected: (offered: number, delivered: number) => boolean) => {
+        const increases = (await countsOf(cluster, links)).map(({ name, offered, delivered }, index) => ({
           link: name,
-          offered_bytes: offered - (since[index]?.offered ?? 0),
-          delivered_bytes: delivered - (since[index]?.delivered ?? 0),
+          offered_bytes: offered - (baseline[index]?.offered ?? 0),
+          delivered_bytes: delivered - (baseline[index]?.delivered ?? 0),
         }));
-        return { confirmed: grown.every((one) => isShown(one.offered_bytes, one.delivered_bytes)), evidence: grown };
+        return { confirmed: increases.every((link) => isExpected(link.offered_bytes, link.delivered_bytes)), evidence: increases };
       };
+
       return {
-        seenOn: () => see((offered, delivered) => offered > 0 && delivered === 0),
+        seenOn: () => confirm((offered, delivered) => offered > 0 && delivered === 0),
         heal: async () => {
           await partOf(cluster, "links").heal(links);
-          since = await countsOf(cluster, links);
+          baseline = await countsOf(cluster, links);
         },
-        seenOff: () => see((_, delivered) => delivered > 0),
+        seenOff: () => confirm((_, delivered) => delivered > 0),
       };
     },
   });
 
 async function countsOf(cluster: Cluster, links: readonly DirectedLink[]) {
-  const seen = new Map((await partOf(cluster, "links").observe()).map((one) => [linkName(one.link), one]));
+  const observations = new Map((await partOf(cluster, "links").observe()).map((observation) => [linkName(observation.link), observation]));
   return links.map(linkName).map((name) => ({
     name,
-    offered: seen.get(name)?.offeredBytes ?? 0,
-    delivered: seen.get(name)?.deliveredBytes ?? 0,
+    offered: observations.get(name)?.offeredBytes ?? 0,
+    delivered: observations.get(name)?.deliveredBytes ?? 0,
   }));
 }

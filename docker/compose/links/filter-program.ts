@@ -1,15 +1,16 @@
-// Starts `docker/scripts/filter.pl`, the program that filters what its peers send to a service.
+// The command that starts `docker/scripts/filter.pl`, the program that filters the packets on their way to a service.
 import { scriptText } from "../../../common/index.js";
 
-/** The filters probe and dial each other here. It lies above the ports that the kernel hands out. */
+/** The port on which the filters probe and dial each other. The kernel's ephemeral ports lie below it. */
 const filterPort = 65_431;
 
-/** Perl has no clock finer than a second without a module. */
+/** The number of the system call `clock_gettime` on each processor. Perl without modules has no other fine clock. */
 const clockGettime: Readonly<Record<string, number>> = { x64: 228, arm64: 113 };
 
+/** Whether the filter can run on this kind of machine. */
 export const isFilterable = process.platform === "linux" && process.arch in clockGettime;
 
-/** The command of a filter. It needs the capabilities NET_ADMIN and NET_RAW. */
+/** Returns the command of a filter. Its container needs the capabilities NET_ADMIN and NET_RAW. */
 export const filterCommand = (): string[] => [
   "perl",
   "-e",

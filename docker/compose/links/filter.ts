@@ -1,4 +1,5 @@
-// Talks with the filter of one service, over the input and output of its container.
+// Talks to the packet filter of one service (docker/scripts/filter.pl), over the input and output of its container.
+// A request and its answer are single lines that begin with the same number. Any other line is an error message.
 import { createInterface } from "node:readline";
 import { PassThrough, type Duplex } from "node:stream";
 import type Docker from "dockerode";
@@ -7,16 +8,16 @@ import { ask, packetToolFiles, type Images } from "../../index.js";
 import { isFilterable } from "./filter-program.js";
 
 const answerWithinMs = 10_000;
-const maxComplaintCharacters = 400;
+const maxErrorCharacters = 400;
 
-/** `docker/scripts/filter.pl` lists the requests. */
+/** A connection to one filter. The head of `docker/scripts/filter.pl` lists the requests. */
 export interface Filter {
   /** Resolves with the fields of the answer. Rejects if the filter has ended or stays silent. */
   ask(...fields: readonly (string | number)[]): Promise<readonly string[]>;
   close(): void;
 }
 
-/** Makes the filters' image of this machine's programs. Rejects with ClusterError if it lacks them. */
+/** Builds the filters' image from this machine's Perl and iptables. Rejects with ClusterError if either is missing. */
 export async function filterImage(images: Images): Promise<string> {
   if (!isFilterable) throw new ClusterError("--compose needs Linux on x64 or arm64", "run Minos in a virtual machine");
   const missing = ["perl", "iptables-nft"].filter((name) => findProgram(name) === null);
@@ -30,32 +31,37 @@ export async function attachFilter(docker: Docker, container: Docker.Container, 
   const stream = (await ask(`reach the filter of ${service}`, () => container.attach(options))) as unknown as Duplex;
   const output = new PassThrough();
   docker.modem.demuxStream(stream, output, output);
-  const open = new Map<string, (answer: readonly string[] | Error) => void>();
-  let complaint = "";
-  const ended = () => new ClusterError(`the packet filter of ${service} has ended${complaint}`);
+
+  const pending = new Map<string, (answer: readonly string[] | Error) => void>();
+  let errorOutput = "";
+  const endedError = () => new ClusterError(`the packet filter of ${service} has ended${errorOutput}`);
   createInterface({ input: output }).on("line", (line) => {
     const [id = "", ...fields] = line.split(" ");
-    if (!/^\d+$/.test(id)) complaint += `: ${line}`.slice(0, maxComplaintCharacters - complaint.length);
-    open.get(id)?.(fields);
+    if (!/^\d+$/.test(id)) errorOutput += `: ${line}`.slice(0, maxErrorCharacters - errorOutput.length);
+    pending.get(id)?.(fields);
   });
-  stream.on("error", () => undefined).once("close", () => open.forEach((end) => end(ended())));
+  stream.on("error", () => undefined).once("close", () => pending.forEach((settle) => settle(endedError())));
+
   // dockerode writes the options of `attach` to the program's input, without a line end.
   stream.write("\n");
+
   let lastId = 0;
   return {
     ask: (...fields) =>
       new Promise((resolve, reject) => {
-        if (stream.destroyed) return reject(ended());
-        const id = String(++lastId);
-        const end = (answer: readonly string[] | Error): void => {
+        if (stream.destroyed) return reject(endedError());
+        lastId += 1;
+        const id = String(lastId);
+        const settle = (answer: readonly string[] | Error): void => {
           clearTimeout(timer);
-          open.delete(id);
+          pending.delete(id);
           if (answer instanceof Error) reject(answer);
           else resolve(answer);
         };
-        const silent = `the packet filter of ${service} gave no answer within ${answerWithinMs} ms`;
-        const timer = setTimeout(() => end(new ClusterError(silent)), answerWithinMs);
-        open.set(id, end);
+
+        const timeoutMessage = `the packet filter of ${service} gave no answer within ${answerWithinMs} ms`;
+        const timer = setTimeout(() => settle(new ClusterError(timeoutMessage)), answerWithinMs);
+        pending.set(id, settle);
         stream.write(`${id} ${fields.join(" ")}\n`);
       }),
     close: () => stream.destroy(),

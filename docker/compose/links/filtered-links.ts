@@ -1,20 +1,42 @@
-// The links between services. The link a>b is cut, delayed and counted in the filter of b. At the
-// sender, a dropped datagram would make `send` fail, which no real network does.
+// Injects faults into the links between the services of a compose file, through their packet filters.
+//
+// The link a>b is cut, delayed and counted in the filter of b, the receiver. Dropping a datagram at the sender would
+// make its `send` fail, which no real network does.
+//
+// A fault counts only if the byte counts confirm it, and a link may be idle, such as one between two followers. So the
+// sender's filter sends a one-byte "probe" over each idle link. Probes start only after the services themselves have
+// sent something. Otherwise they would confirm faults between services that never talk to each other directly.
 import { allOrFirstError } from "../../../common/index.js";
 import { ClusterError, linkName } from "../../../cluster/index.js";
 import type { CutMode, DirectedLink, LinkObservation, LinkProxies, LinkShape } from "../../../cluster/index.js";
 import type { NodeName, Packets, Recreated } from "../../../cluster/index.js";
 import type { Filter } from "./filter.js";
 
-/** A service with a filter. */
+/** One end of links: a service with its filter. */
 export interface End {
   readonly name: NodeName;
   readonly filter: Filter;
-  /** Its IPv4 address in each of its networks. */
+  /** The service's IPv4 address in each of its networks, by the name of the network. */
   readonly addresses: ReadonlyMap<string, string>;
 }
 
-type Counts = Readonly<ReturnType<typeof countsOf>>;
+/** What the receiver's filter has counted on one link since it started. */
+interface Counts {
+  /** The bytes of payload that reached the filter. */
+  readonly offered: number;
+  /** The bytes that the filter passed on. */
+  readonly delivered: number;
+  /** The bytes that the filter discarded. */
+  readonly lost: number;
+  /** The sender's TCP connections that are open now. */
+  readonly open: number;
+  /** All TCP connections that the sender has established. */
+  readonly accepted: number;
+  /** The packets that reached the filter. */
+  readonly packets: number;
+  /** The packets that the fault `packet-loss` dropped. */
+  readonly dropped: number;
+}
 
 interface LinkState {
   readonly link: DirectedLink;
@@ -28,13 +50,15 @@ interface LinkState {
   offered: number;
 }
 
+/** Whether a link joins two nodes, or has the clients' service at one end. */
 type LinkKind = "of-nodes" | "of-clients";
 
+/** A proxy that hangs must be recreated, but a filter never is. */
 const nothingRecreated: Recreated = { recreated: [] };
 
 export interface FilteredLinksOptions {
   readonly ends: readonly End[];
-  /** The links that show whether the nodes talk to each other at all. */
+  /** The ends that are nodes, as opposed to the clients' service. */
   readonly nodes: readonly NodeName[];
   /** Whether idle links get a datagram at each reading, so that a fault on them can be confirmed. */
   readonly probes: boolean;
@@ -42,8 +66,8 @@ export interface FilteredLinksOptions {
 
 export class FilteredLinks implements LinkProxies {
   readonly #links = new Map<string, LinkState>();
-  /** The kinds of links on which a service has sent a byte. Faults of the others change nothing. */
-  readonly #used = new Set<LinkKind>();
+  /** The kinds of links on which a service has sent a byte. A fault on a link of another kind has no effect. */
+  readonly #kindsInUse = new Set<LinkKind>();
   #hasHadFault = false;
 
   private constructor(private readonly options: FilteredLinksOptions) {
@@ -64,12 +88,12 @@ export class FilteredLinks implements LinkProxies {
 
   /** Whether faults have hit links between nodes that sent each other nothing. */
   get hasHitOnlyUnusedLinks(): boolean {
-    return this.#hasHadFault && !this.#used.has("of-nodes");
+    return this.#hasHadFault && !this.#kindsInUse.has("of-nodes");
   }
 
   async cut(links: readonly DirectedLink[], mode: CutMode): Promise<Recreated> {
-    const twice = links.find((link) => this.#stateOf(link).cut !== null);
-    if (twice !== undefined) throw new ClusterError(`the link ${linkName(twice)} is cut already`);
+    const alreadyCut = links.find((link) => this.#stateOf(link).cut !== null);
+    if (alreadyCut !== undefined) throw new ClusterError(`the link ${linkName(alreadyCut)} is cut already`);
     return this.#change(links, { cut: mode });
   }
 
@@ -99,14 +123,19 @@ export class FilteredLinks implements LinkProxies {
     }));
   }
 
-  /** Rejects if nothing answers, because the packets are held or dropped, or if a refusal would prove nothing. */
+  /**
+   * Tries a connection over the link, from filter to filter. Rejects if nothing answers, because packets are held or
+   * dropped. Also rejects if a refusal would prove nothing, because the services do not use the links that are cut.
+   */
   async attempt(link: DirectedLink): Promise<"accepted" | "refused"> {
     const state = this.#stateOf(link);
     const address = addressFor(state);
     if (state.cut === "reset" && !(await this.#isAnyPathCut(this.#kindOf(link))))
       throw new ClusterError("the services do not talk over the links that are cut");
+
     // Without a common network there is no path that could disagree with the rule.
     if (address === null) return state.cut === "reset" ? "refused" : "accepted";
+
     const [answer] = await state.from.filter.ask("dial", address);
     if (answer === "accepted" || answer === "refused") return answer;
     throw new ClusterError(`${link.to} gave ${link.from} no answer`);
@@ -131,10 +160,11 @@ export class FilteredLinks implements LinkProxies {
       ),
   };
 
+  /** Whether services use this kind of link, and some cut link joins two ends that share a network. */
   async #isAnyPathCut(kind: LinkKind): Promise<boolean> {
-    if (!this.#used.has(kind)) await this.#read();
+    if (!this.#kindsInUse.has(kind)) await this.#read();
     return (
-      this.#used.has(kind) && [...this.#links.values()].some((one) => one.cut !== null && addressFor(one) !== null)
+      this.#kindsInUse.has(kind) && [...this.#links.values()].some((state) => state.cut !== null && addressFor(state) !== null)
     );
   }
 
@@ -147,6 +177,7 @@ export class FilteredLinks implements LinkProxies {
     return nothingRecreated;
   }
 
+  /** Sends the state of a link to the receiver's filter. */
   #apply(state: LinkState): Promise<unknown> {
     const { from, to, cut, shape, loss } = state;
     const acknowledges = this.#reverseOf(state).cut === null ? 1 : 0;
@@ -154,6 +185,7 @@ export class FilteredLinks implements LinkProxies {
     return to.filter.ask("set", this.options.ends.indexOf(from), cut ?? "pass", ...numbers);
   }
 
+  /** Reads the counts of all links, and then probes the idle ones. */
   async #read() {
     const { ends, probes } = this.options;
     const readings = await allOrFirstError(
@@ -161,22 +193,25 @@ export class FilteredLinks implements LinkProxies {
         const startedMs = performance.now();
         const answer = await to.filter.ask("count");
         const read = { startedMs, endedMs: performance.now() };
-        return ends.flatMap((from, index) =>
-          from === to
-            ? []
-            : { state: this.#stateOf({ from: from.name, to: to.name }), counts: countsOf(answer[index]), read },
-        );
+        const senders = [...ends.entries()].filter(([, from]) => from !== to);
+        return senders.map(([index, from]) => ({
+          state: this.#stateOf({ from: from.name, to: to.name }),
+          counts: countsOf(answer[index]),
+          read,
+        }));
       }),
     ).then((all) => all.flat());
+
     this.#hasHadFault ||= readings.some(
       ({ state: { link, cut, shape, loss } }) => this.#kindOf(link) === "of-nodes" && (cut ?? shape ?? loss) !== null,
     );
     // Probes must not confirm faults between services that talk only through something else.
-    for (const { state, counts } of readings) if (counts.offered > 0) this.#used.add(this.#kindOf(state.link));
+    for (const { state, counts } of readings) if (counts.offered > 0) this.#kindsInUse.add(this.#kindOf(state.link));
+
     // A probe is one byte, so a link that has got only the last one is still idle.
     const idle = readings.filter(({ state, counts }) => counts.offered - state.offered <= 1).map(({ state }) => state);
     for (const { state, counts } of readings) state.offered = counts.offered;
-    const probed = idle.filter(({ link }) => probes && this.#used.has(this.#kindOf(link)));
+    const probed = idle.filter(({ link }) => probes && this.#kindsInUse.has(this.#kindOf(link)));
     await allOrFirstError(ends.map((from) => probe(from, probed)));
     return readings;
   }
@@ -197,16 +232,18 @@ export class FilteredLinks implements LinkProxies {
 }
 
 async function probe(sender: End, idle: readonly LinkState[]): Promise<void> {
-  const addresses = idle.flatMap((state) => (state.from === sender ? (addressFor(state) ?? []) : []));
+  const outgoing = idle.filter(({ from }) => from === sender);
+  const addresses = outgoing.map(addressFor).filter((address) => address !== null);
   if (addresses.length > 0) await sender.filter.ask("probe", ...addresses);
 }
 
-/** The receiver's address in a network that both ends share; null if there is none. */
+/** Returns the receiver's address in a network that both ends share, or null if they share none. */
 function addressFor({ from, to }: LinkState): string | null {
   return [...to.addresses].find(([network]) => from.addresses.has(network))?.[1] ?? null;
 }
 
-function countsOf(text = "") {
+/** Parses one field of the filter's answer to `count`. */
+function countsOf(text = ""): Counts {
   const [offered = 0, delivered = 0, lost = 0, open = 0, accepted = 0, packets = 0, dropped = 0] = text
     .split(",")
     .map(Number);

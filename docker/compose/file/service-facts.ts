@@ -1,0 +1,167 @@
+// Collects the evidence from which guess.ts guesses the roles of a compose file's services.
+//
+// Minos knows no particular product here. The evidence is what any compose file shows: which services run the same
+// program, which ones mention each other's names, their ports and volumes, and the common words in their names.
+// `minos init` also boots the project once, and adds what it observes.
+import { servicesOf, type Model, type Service } from "./model.js";
+
+/** What a boot has shown about one service. */
+export interface Observation {
+  /** The TCP ports on which the service listened. */
+  readonly ports: readonly string[];
+  /** The services to which the service opened a connection. */
+  readonly dials: readonly string[];
+  /** The paths of the service's writable volumes. */
+  readonly volumes: readonly string[];
+  /** Whether the service exited with code 0. */
+  readonly hasEnded: boolean;
+  /** Whether the user's client got an answer from the service. */
+  readonly answersClient: boolean;
+}
+
+/** The observations of a boot, by the name of the service. */
+export type Observations = Readonly<Record<string, Observation>>;
+
+/** The evidence about one service, in relation to the other services that are considered. */
+export interface ServiceFacts {
+  readonly name: string;
+  readonly service: Service;
+  /** Undefined if there was no boot. */
+  readonly observed: Observation | undefined;
+  /** A text that is equal for services with the same image or the same build. */
+  readonly image: string;
+  /** Whether no other service has the same image. */
+  readonly hasOwnImage: boolean;
+  readonly publishesPort: boolean;
+  /** The services that run the same program, including this one. */
+  readonly peers: readonly string[];
+  /** The services that this one connects to or depends on. */
+  readonly uses: readonly string[];
+  /** Whether this service uses another program, and no other program uses it. */
+  readonly isInFront: boolean;
+  /** Whether another program that has several replicas uses this service. */
+  readonly isBehindReplicas: boolean;
+  /** Whether any other service connects to this one. */
+  readonly isDialled: boolean;
+  /** Whether the service has a writable mount of its own whose path looks like a data directory. */
+  readonly keepsData: boolean;
+  /** Whether the name of the service or of its image has a word that is typical of one of these kinds. */
+  readonly isNamedLike: (...kinds: readonly ServiceKind[]) => boolean;
+}
+
+/** Makes a pattern that matches any word of a list. In the list, `*` stands for any letters or digits. */
+function anyOf(list: string): RegExp {
+  const alternatives = list.replaceAll(/\s+/g, "|").replaceAll("*", "\\w*");
+  return new RegExp(`\\b(?:${alternatives})\\b`);
+}
+
+/** The words that are typical of the name of each kind of service. */
+const typicalWords = {
+  job: anyOf(`*init initiali[sz]er? setup bootstrap seeder migrat* creat* configur* provision* gen job tests?$
+    client cli shell tools? toolbox bench* workload loadgen producer consumer`),
+  monitor: anyOf(`dashboards? (?:web|g)?ui console *admin adminer *explorer *navigator *insight browser viewer studio
+    monitor* metrics *exporter alert* pushgateway tracing prometheus grafana kibana jaeger zipkin`),
+  balancer: anyOf("lb *balancer routers? *bouncer *pool haproxy nginx traefik envoy caddy"),
+  gateway: anyOf("gateway gw *proxy* api s3* front*"),
+  coordinator: anyOf(`zk zoo (?:zoo)?keeper etcd consul pd controller *coord coordinator manager meta* config*
+    discovery *lookup* sentinel arbiter witness`),
+  // A service with one of these names may also take the requests of clients and pass them on.
+  dispatcher: anyOf("coordinator controller"),
+  storage: anyOf("volume *storage* data datanode shard*"),
+  follower: anyOf("replica slave standby follower worker"),
+};
+type ServiceKind = keyof typeof typicalWords;
+
+const setupCommandWords = anyOf("init initiate create setup configure cli");
+/** The option with which a shell takes a command line, such as `-c` or `-ec`. */
+const shellCommandOption = / -\w*c /;
+/** The rest of a command from its first option, address or assignment on. */
+const optionsAndAddresses = /(?:^| )(?:-|\S*[:=]).*/s;
+/** Marks a variable that may hold an address. Any other, such as `USER=app`, names no service. */
+const addressHint = /:|host|addr|seed|server|node|join|peer|endpoint/i;
+/** The parts around the bare name of an image, as in `quay.io/coreos/etcd:v3.5`. */
+const registryAndTag = /.*\/|[:@].*/g;
+const dataPathHint = /data|^\/var/;
+
+/** Reduces a text to lower-case words with spaces between them. Digits separate words too, except in `s3`. */
+const wordsIn = (text: string): string => (text.toLowerCase().match(/s3[a-z]*|[a-z]+/g) ?? []).join(" ");
+const commandOf = ({ entrypoint, command }: Service): string => [entrypoint ?? [], command ?? []].flat().join(" ");
+const imageOf = ({ image, build }: Service): string => JSON.stringify([image, build]);
+
+export const hasSetupCommand = (service: Service): boolean => setupCommandWords.test(wordsIn(commandOf(service)));
+
+/** Returns a text that is equal for services with the same image, program and networks. */
+function programKeyOf(name: string, service: Service): string {
+  const command = commandOf(service);
+  // The words before `-c` only name a shell, so such a service counts as a program of its own.
+  const program = shellCommandOption.test(command) ? name : command.replace(optionsAndAddresses, "");
+  return [imageOf(service), program, Object.keys(service.networks ?? {})].join();
+}
+
+/** Returns the words that may be host names in the command, in the variables, and in what a boot has shown. */
+function hostsMentionedBy(service: Service, observed: Observation | undefined): readonly string[] {
+  const variables = Object.entries(service.environment ?? {}).map((pair) => pair.join(" "));
+  const addresses = variables.filter((text) => addressHint.test(text));
+  return [commandOf(service), ...addresses, ...(observed?.dials ?? [])].join().split(/[^\w.-]+/);
+}
+
+/** Returns the names and addresses by which other services can reach a service. */
+function hostNamesOf(name: string, service: Service): readonly unknown[] {
+  const networks = Object.values(service.networks ?? {});
+  const inNetworks = networks.flatMap((network) => [network?.aliases, network?.["ipv4_address"]]);
+  return [name, service["hostname"], ...inNetworks.flat()];
+}
+
+function hasDataMount(name: string, service: Service, otherServices: readonly Service[]): boolean {
+  const sourcesOfOthers = otherServices.flatMap(({ volumes }) => volumes ?? []).map(({ source }) => source ?? "");
+  const writable = (service.volumes ?? []).filter((mount) => mount.read_only !== true);
+  return writable.some(({ source = name, target }) => !sourcesOfOthers.includes(source) && dataPathHint.test(target));
+}
+
+/** Collects the evidence about each of the services `names`. Other services of the file are ignored. */
+export function factsOf(model: Model, names: readonly string[], observations: Observations): readonly ServiceFacts[] {
+  const serviceNamed = (name: string): Service => model.services[name] ?? {};
+
+  // All services of a tier count as the same program as the first of them.
+  const tiers = servicesOf(model, names);
+  const programKeys = names.map((name) => {
+    const firstOfTier = names.find((other) => tiers?.[other] === tiers?.[name]) ?? name;
+    return programKeyOf(firstOfTier, serviceNamed(firstOfTier));
+  });
+  const peersOf = (name: string) => names.filter((_, index) => programKeys[index] === programKeys[names.indexOf(name)]);
+
+  const dials = (from: string, to: string): boolean => {
+    const hostNames = hostNamesOf(to, serviceNamed(to));
+    return hostsMentionedBy(serviceNamed(from), observations[from]).some((host) => hostNames.includes(host));
+  };
+  const uses = (from: string, to: string): boolean => dials(from, to) || to in (serviceNamed(from).depends_on ?? {});
+
+  return names.map((name) => {
+    const service = serviceNamed(name);
+    const others = names.filter((other) => other !== name);
+    const peers = peersOf(name);
+    const nonPeers = others.filter((other) => !peers.includes(other));
+    const users = nonPeers.filter((other) => uses(other, name));
+
+    // The name of an image that several services share does not tell them apart.
+    const hasOwnImage = others.every((other) => imageOf(serviceNamed(other)) !== imageOf(service));
+    const imageName = hasOwnImage ? (service.image ?? "").replaceAll(registryAndTag, "") : "";
+    const nameWords = wordsIn(`${imageName} ${name}`);
+
+    return {
+      name,
+      service,
+      observed: observations[name],
+      image: imageOf(service),
+      hasOwnImage,
+      publishesPort: Boolean(service.ports?.length),
+      peers,
+      uses: others.filter((other) => uses(name, other)),
+      isInFront: users.length === 0 && nonPeers.some((other) => uses(name, other)),
+      isBehindReplicas: users.some((user) => peersOf(user).length > 1),
+      isDialled: others.some((other) => dials(other, name)),
+      keepsData: hasDataMount(name, service, others.map(serviceNamed)),
+      isNamedLike: (...kinds) => kinds.some((kind) => typicalWords[kind].test(nameWords)),
+    };
+  });
+}
