@@ -178,7 +178,9 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       this.nodes.map(async (node) => {
         const firstImage = await imageOf(launchOf(node), false);
         // The images of upgrades are fetched now, because a build or a pull must not delay an upgrade under load.
-        const upgradeImages = await allOrFirstError(this.versions.steps.map((step) => imageOf(launchOf(node, step), false)));
+        const upgradeImages = await allOrFirstError(
+          this.versions.steps.map((step) => imageOf(launchOf(node, step), false)),
+        );
         if ([firstImage, ...upgradeImages].some(({ program }) => program.kind === "image")) this.#dialsFromProxy = true;
 
         const volume = this.#disks === null ? (this.loopDisks.get(node) ?? null) : "limited";
@@ -221,7 +223,12 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       api: proxy.api,
       nodes: layout.nodes.map(({ name, nodeAddress: host }) => {
         const addressAt = (port: number): Address => ({ ...addresses.listen(name, port), host });
-        return { name, peerPorts: peerPortsOf(ports).map(addressAt), client: addressAt(ports.client), admin: addressAt(ports.admin) };
+        return {
+          name,
+          peerPorts: peerPortsOf(ports).map(addressAt),
+          client: addressAt(ports.client),
+          admin: addressAt(ports.admin),
+        };
       }),
       counters: image.kind === "builtin" ? builtinCounters(proxy.api) : kernelCounters(() => tools.ss()),
       listen,

@@ -19,12 +19,17 @@ export function withFilesOfCompanions(launch: Launch): Launch {
 
   const isOneImage =
     program.kind === "image" &&
-    companions.every((companion) => companion.program.kind === "image" && companion.program.reference === program.reference);
+    companions.every(
+      (companion) => companion.program.kind === "image" && companion.program.reference === program.reference,
+    );
   if (isOneImage && program.otherwise === undefined) return launch;
 
   // Either the programs come from this machine, or the image has a fallback (`otherwise`) that does.
   const main = asHostExecutable(launch);
-  const needs = [main, ...companions.map(asHostExecutable)].flatMap((part) => [part.program.path, ...(part.program.needs ?? [])]);
+  const needs = [main, ...companions.map(asHostExecutable)].flatMap((part) => [
+    part.program.path,
+    ...(part.program.needs ?? []),
+  ]);
   const withAllFiles = { ...main.program, needs };
   return { ...launch, args: main.args, program: isOneImage ? { ...program, otherwise: withAllFiles } : withAllFiles };
 }

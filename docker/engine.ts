@@ -132,7 +132,11 @@ const busyAfterMs = 5_000;
  * Reads the engine's version and abilities. `tell` gets a line for the user if the engine is busy.
  * Rejects with ClusterError if there is no engine, or no answer within a minute.
  */
-export async function readEngine(docker: Docker, signal: AbortSignal = neverAborted, tell?: (line: string) => void): Promise<EngineInfo> {
+export async function readEngine(
+  docker: Docker,
+  signal: AbortSignal = neverAborted,
+  tell?: (line: string) => void,
+): Promise<EngineInfo> {
   const options = { ...startLimit, signal };
   const beganMs = performance.now();
   const timer = setTimeout(() => tell?.("the Docker engine is busy; waiting for it for up to a minute"), busyAfterMs);

@@ -175,7 +175,10 @@ const textFile = (path: string, content: string) => ({ path, content: Buffer.fro
 const skeleton: readonly ArchiveEntry[] = [
   { path: "tmp", content: null, mode: 0o1777 },
   { path: dataDirectory.slice(1), content: null, mode: 0o755, uid: containerUser, gid: containerUser },
-  textFile("etc/passwd", `root:x:0:0::/:/sbin/nologin\nminos:x:${containerUser}:${containerUser}::/data:/sbin/nologin\n`),
+  textFile(
+    "etc/passwd",
+    `root:x:0:0::/:/sbin/nologin\nminos:x:${containerUser}:${containerUser}::/data:/sbin/nologin\n`,
+  ),
   textFile("etc/group", `root:x:0:\nminos:x:${containerUser}:\n`),
   textFile("etc/nsswitch.conf", "hosts: files dns\n"),
 ];

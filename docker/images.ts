@@ -208,7 +208,11 @@ export class Images {
       if ((await this.#find(reference)) !== null) return reference;
 
       try {
-        const dockerfile = { path: "Dockerfile", content: Buffer.from(`FROM ${base}\n${copyInstruction}\n`), mode: 0o644 };
+        const dockerfile = {
+          path: "Dockerfile",
+          content: Buffer.from(`FROM ${base}\n${copyInstruction}\n`),
+          mode: 0o644,
+        };
         await this.buildContext(reference, await packArchive([dockerfile, ...files]), {}, engineTimeoutMs);
         return reference;
       } catch (error) {
@@ -226,7 +230,14 @@ export class Images {
     buildOptions: Pick<Docker.ImageBuildOptions, "dockerfile" | "buildargs">,
     stepTimeoutMs = importTimeoutMs,
   ): Promise<void> {
-    const options = { ...buildOptions, t: reference, labels: { ...this.labels }, rm: true, forcerm: true, networkmode: "none" };
+    const options = {
+      ...buildOptions,
+      t: reference,
+      labels: { ...this.labels },
+      rm: true,
+      forcerm: true,
+      networkmode: "none",
+    };
     const progress = await this.#ask(
       `build the image ${reference}`,
       (abortSignal) => this.docker.buildImage(asFile(context), { ...options, abortSignal }),
@@ -241,7 +252,10 @@ export class Images {
     let idleTimer: NodeJS.Timeout | undefined;
     const rearm = () => {
       clearTimeout(idleTimer);
-      idleTimer = setTimeout(() => readable.destroy(new Error(`no progress within ${idleTimeoutMs / 1000} s`)), idleTimeoutMs);
+      idleTimer = setTimeout(
+        () => readable.destroy(new Error(`no progress within ${idleTimeoutMs / 1000} s`)),
+        idleTimeoutMs,
+      );
     };
     const stop = () => readable.destroy(new Error("stopped"));
     this.signal.addEventListener("abort", stop, { once: true });

@@ -50,7 +50,8 @@ export function newIdentity(runId: string): RunIdentity {
 }
 
 /** The name of one of this cluster's objects in the engine. */
-export const nameOf = ({ runId, cluster }: RunIdentity, suffix: string): string => `minos-${runId}-${cluster}-${suffix}`;
+export const nameOf = ({ runId, cluster }: RunIdentity, suffix: string): string =>
+  `minos-${runId}-${cluster}-${suffix}`;
 
 export function labelsOf({ runId, cluster, owner }: RunIdentity, role: Role, node?: string): Record<string, string> {
   return {

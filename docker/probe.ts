@@ -45,7 +45,9 @@ export async function probeDocker() {
 
 async function tryLimits(): Promise<string> {
   const { memoryLimit: memory, pidsLimit: processes, cpuLimit: cores } = await readEngine(connectEngine());
-  const missing = Object.entries({ memory, processes, cores }).filter(([, canLimit]) => !canLimit).map(([name]) => name);
+  const missing = Object.entries({ memory, processes, cores })
+    .filter(([, canLimit]) => !canLimit)
+    .map(([name]) => name);
   if (missing.length > 0) throw new ClusterError(`the engine cannot limit ${missing.join(", ")}`);
   return "memory, processes, cores";
 }

@@ -27,7 +27,11 @@ export async function startInside(
 export async function converse(
   docker: Docker,
   container: Docker.Container,
-  { command, action, withErrors }: { readonly command: string[]; readonly action: string; readonly withErrors: boolean },
+  {
+    command,
+    action,
+    withErrors,
+  }: { readonly command: string[]; readonly action: string; readonly withErrors: boolean },
 ) {
   const options = { Cmd: command, AttachStdin: true, AttachStderr: withErrors };
   const { stream: requests } = await startInside(container, options, action);

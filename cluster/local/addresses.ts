@@ -1,32 +1,39 @@
-// Draws all ports of a cluster in advance, because proxies and nodes must know each other's.
+// Assigns all ports of a local cluster in advance, because nodes and proxies must know each other's before they start.
+//
+// All nodes share 127.0.0.1, so each port that a system declares is replaced by a free one for each node. Each directed
+// link gets further ports for its proxies. Every port has a "purpose", a key such as "link n1 n2 2380".
 import { peerPortsOf, sharesAddresses, type Address, type Addresses, type NodeName, type System } from "../index.js";
 import type { ProxyRole } from "../toxiproxy/index.js";
 import { leasePorts } from "./ports.js";
 import type { SharedAddress } from "./router.js";
 
 export interface PortPlan extends Addresses {
+  /** Returns the address at which a proxy listens. */
   readonly proxy: (role: ProxyRole<NodeName>) => Address;
-  /** Empty unless the system's nodes share their addresses. */
+  /** The addresses of the router (router.ts). Empty unless all nodes must dial the same address for a peer. */
   readonly shared: readonly SharedAddress[];
+  /** The port of the proxy server's API. */
   readonly proxyApi: number;
-  /** For a built-in server beside a real Toxiproxy. */
+  /** The port of the API of a built-in server that runs the router beside a real Toxiproxy. */
   readonly routerApi: number;
+  /** Lets other runs use the ports. */
   readonly release: () => void;
 }
 
 export async function planPorts(system: System, nodes: readonly NodeName[]): Promise<PortPlan> {
   const peerPorts = peerPortsOf(system.ports);
-  const targets = nodes.flatMap((node) => peerPorts.map((port) => ({ node, port })));
-  const shared = sharesAddresses(system) ? targets : [];
+  const peerEndpoints = nodes.flatMap((node) => peerPorts.map((port) => ({ node, port })));
+  const shared = sharesAddresses(system) ? peerEndpoints : [];
   const purposes = new Set([
     "proxy-api",
     "router-api",
     ...nodes.flatMap((node) => Object.values(system.ports).map((port) => `listen ${node} ${port}`)),
-    ...targets.flatMap(({ node, port }) =>
-      nodes.flatMap((from) => (from === node ? [] : `link ${from} ${node} ${port}`)),
+    ...peerEndpoints.flatMap(({ node, port }) =>
+      nodes.filter((from) => from !== node).map((from) => `link ${from} ${node} ${port}`),
     ),
     ...shared.map(({ node, port }) => `shared ${node} ${port}`),
   ]);
+
   const lease = await leasePorts(purposes.size);
   const byPurpose = new Map([...purposes].map((purpose, index) => [purpose, lease.ports[index]]));
   const address = (purpose: string): Address => {
@@ -34,6 +41,7 @@ export async function planPorts(system: System, nodes: readonly NodeName[]): Pro
     if (port === undefined) throw new Error(`no port was drawn for "${purpose}"`);
     return { host: "127.0.0.1", port };
   };
+
   const listen: Addresses["listen"] = (node, port) => address(`listen ${node} ${port}`);
   const route: Addresses["dial"] = (from, to, port) =>
     from === to ? listen(to, port) : address(`link ${from} ${to} ${port}`);

@@ -1,4 +1,4 @@
-// The backend `local`. It loads its cluster only when a run needs it.
+// The backend `local`. The code of its cluster is loaded only when a run needs it.
 import { assertUnix, type Backend } from "../index.js";
 import { assertEnoughOpenFiles } from "./open-files.js";
 
@@ -10,6 +10,13 @@ export interface LocalOptions {
 /**
  * Runs each node as a process on 127.0.0.1, with a proxy on every link. It needs Linux or macOS, and
  * nothing but Node.js.
+ *
+ * @example
+ * ```ts
+ * import { local, run, store, workloads } from "minos-suite";
+ *
+ * const { verdict } = await run({ system: await store(), on: local(), workload: workloads.register });
+ * ```
  */
 export function local({ toxiproxy = null }: LocalOptions = {}): Backend {
   return {

@@ -1,4 +1,5 @@
-// Removes the leftovers of runs whose owner died, for example by kill -9 or a power loss.
+// Removes what local runs have left behind, for `minos clean`. A run leaves processes and files if its "owner", the
+// Minos process that ran it, dies without a teardown, as after `kill -9`. registry.ts keeps the records that show them.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { mayLive, operatingSystem, reasonToKeepRun, removeDeadFolders, type CleanReport } from "../index.js";
@@ -6,14 +7,15 @@ import { readOwnerFile, removeDeadClaims, storedRuns, survivorsOf } from "./regi
 import { describeChild, killSurvivors } from "./run-processes.js";
 
 /**
- * Kills the processes of dead owners' runs, and removes their records, port claims and temporary
- * folders. It keeps histories, logs and data directories, and all whose owner may live.
- * `ended`: see `reasonToKeepRun`.
+ * Kills the processes of dead owners' runs, and removes their records, their claims of ports and their temporary
+ * folders. Keeps histories, logs and data directories, and everything whose owner may be alive.
+ * `ended` has the ids of runs that the user declares to be over (see `reasonToKeepRun`).
  */
 export async function cleanLocal(ended: readonly string[] = []): Promise<CleanReport> {
   const removed: string[] = [];
   const kept: string[] = [];
   const failed: string[] = [];
+
   for (const { path, record } of storedRuns()) {
     if (record === null) {
       failed.push(`${path} is not a run's record`);
@@ -25,16 +27,19 @@ export async function cleanLocal(ended: readonly string[] = []): Promise<CleanRe
       kept.push(`${name}: ${reason}`);
       continue;
     }
+
     const { killed, stubborn } = await killSurvivors(record, operatingSystem);
     removed.push(...killed.map((child) => `${name}: ${describeChild(child)}`));
     failed.push(...stubborn.map((child) => `${name}: ${describeChild(child)} did not go`));
     if (stubborn.length > 0) continue;
+
     const ownerFile = join(record.directory, "owner.json");
     // The directory may have been used by another run since.
     if (readOwnerFile(ownerFile)?.token === record.token) rmSync(ownerFile, { force: true });
     rmSync(path, { force: true });
     removed.push(`${name}: its record`);
   }
+
   const claims = removeDeadClaims();
   if (claims > 0) removed.push(`${claims} port ${claims === 1 ? "claim" : "claims"}`);
   const folders = removeDeadFolders();
@@ -47,7 +52,7 @@ export async function cleanLocal(ended: readonly string[] = []): Promise<CleanRe
 
 /** The ids of the runs whose owner is dead while one of their processes lives. */
 export function abandonedRuns(): readonly string[] {
-  return storedRuns().flatMap(({ record }) =>
-    record !== null && !mayLive(record.owner) && survivorsOf(record).length > 0 ? [record.runId] : [],
-  );
+  const records = storedRuns().map(({ record }) => record).filter((record) => record !== null);
+  const abandoned = records.filter((record) => !mayLive(record.owner) && survivorsOf(record).length > 0);
+  return abandoned.map(({ runId }) => runId);
 }

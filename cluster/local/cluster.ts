@@ -1,4 +1,7 @@
-// The local cluster: one process per node on 127.0.0.1, with all links between nodes behind proxies.
+// The cluster of the backend `local`. Each node is a process on 127.0.0.1, and all links between nodes pass proxies.
+//
+// The boot assigns the ports (addresses.ts), starts a proxy server with a proxy for each link, and then starts the nodes
+// (node-process.ts). Each process is recorded on disk, so that it can be found even if Minos is killed (registry.ts).
 import { cp } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import {
@@ -40,9 +43,10 @@ interface LocalClusterOptions extends RealClusterOptions, LocalOptions {
   readonly os?: OperatingSystem;
 }
 
+/** Maps capabilities to the reason why this cluster lacks them. Null means that a capability is supported. */
 function unsupportedReasonsOf(options: LocalClusterOptions): UnsupportedReasons {
   const { toxiproxy = null, noPowerCuts = whyNoPowerCuts() } = options;
-  const withoutGroup = (what: string) => `a process on loopback has no control group of its own, so ${what}`;
+  const withoutGroup = (consequence: string) => `a process on loopback has no control group of its own, so ${consequence}`;
   return {
     ...unsupportedOnRealNodes(options, toxiproxy === null),
     "count-lost-bytes": toxiproxy === null ? null : kernelCountsOnly,
@@ -55,7 +59,7 @@ function unsupportedReasonsOf(options: LocalClusterOptions): UnsupportedReasons 
   };
 }
 
-/** See `SystemTiming`. */
+/** How long a node may take to end after its stop signal, unless its system's `timing` says otherwise. */
 const defaultStopTimeoutMs = 10_000;
 
 export const createLocalCluster = (options: LocalClusterOptions): Cluster => new LocalCluster(options);
@@ -79,8 +83,8 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     this.#os = reportingFailure(options.os ?? operatingSystem, (detail) =>
       this.emit({ type: "error", detail, endsRun: true }),
     );
-    this.#callers = new Callers(this.#os, (how) =>
-      Promise.all([...this.realNodes].map(async ([node, one]) => [node, await one.pids(how)] as const)),
+    this.#callers = new Callers(this.#os, (lookup) =>
+      Promise.all([...this.realNodes].map(async ([node, member]) => [node, await member.pids(lookup)] as const)),
     );
   }
 
@@ -89,24 +93,27 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
       throw new ClusterError("the local cluster needs Linux or macOS", "use --on simulation");
     if (process.platform !== "linux" && typeof this.options.toxiproxy === "string")
       throw new ClusterError("only Linux can count the bytes of a real Toxiproxy", "use the built-in proxy");
-    await this.#prepare();
+
+    await this.#createNodes();
     const server = await this.#startProxies();
     const { shared, routerApi } = made(this.#ports, "ports");
     if (shared.length > 0) {
-      // A real Toxiproxy has no router.
-      const carrier = typeof this.options.toxiproxy === "string" ? await this.#startServer(null, routerApi) : server;
-      await this.#router.open(shared, carrier.router);
+      // A real Toxiproxy has no router, so a built-in server runs beside it for that.
+      const routerServer = typeof this.options.toxiproxy === "string" ? await this.#startServer(null, routerApi) : server;
+      await this.#router.open(shared, routerServer.router);
     }
+
     for (const member of this.realNodes.values()) {
       signal.throwIfAborted();
       if (this.stage === "torn-down") throw new ClusterError("the cluster was torn down while it booted");
       await member.start();
     }
-    const [rights] = [...this.realNodes.values()].flatMap(({ warning }) => warning ?? []);
+
+    const rights = [...this.realNodes.values()].map(({ warning }) => warning).find((warning) => warning !== null);
     return { proxy: server.description, proxy_api: server.api, node: process.version, ...(rights && { rights }) };
   }
 
-  /** A client needs no proxy, because the fault that drops its answers brings a relay. */
+  /** Clients dial a node directly. A fault of their connections brings its own relay (cluster/relay/). */
   clientAddress(node: NodeName): Address {
     return made(this.#ports, "ports").listen(node, this.options.system.ports.client);
   }
@@ -131,6 +138,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     // The nodes are gone, so the proxies can end with their server.
     await Promise.all(this.#servers.splice(0).map((server) => server.stop()));
     await this.proxies?.close();
+
     const leftBehind = (await this.#registration?.end()) ?? [];
     await this.closeLoopDisks();
     if (leftBehind.length === 0) {
@@ -140,11 +148,12 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     return leftBehind;
   }
 
-  async #prepare(): Promise<void> {
+  async #createNodes(): Promise<void> {
     const { system, runId, nodes } = this.options;
     this.#registration = new RunProcesses(runId, resolve(this.options.directory), this.#os);
     const ports = await planPorts(system, nodes);
     this.#ports = ports;
+
     for (const [index, node] of nodes.entries()) {
       const directory = this.directoryOf(node);
       const launch = () => this.launchOf(node, ports, join(directory, "data"));
@@ -153,10 +162,11 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
           `${system.name} is a container image, which the local cluster cannot run`,
           "run it with --on docker",
         );
+
       const process = new NodeProcess({
         node,
         os: this.#os,
-        place: index + 1,
+        position: index + 1,
         ports: Object.values(system.ports).map((port) => ports.listen(node, port).port),
         launch,
         confined: system.confined,
@@ -190,6 +200,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
       onDeath: (detail) => this.emit({ type: "proxy-died", detail }),
     });
     this.#servers.push(server);
+
     const facts = (await this.#os.processes([server.pid])).factsOf(server.pid);
     if (facts === null) throw new ClusterError("the proxy server was gone before it could be recorded");
     registration.add("proxy server", facts);
@@ -201,6 +212,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     const { system, toxiproxy = null } = this.options;
     const server = await this.#startServer(toxiproxy === "PATH" ? "toxiproxy-server" : toxiproxy, ports.proxyApi);
     const counters = toxiproxy === null ? builtinCounters(server.api) : kernelCounters(runSsLocally);
+
     const nodes = this.nodes.map((name) => ({
       name,
       peerPorts: peerPortsOf(system.ports).map((port) => ports.listen(name, port)),

@@ -1,5 +1,7 @@
-// Takes from a node the rights that it does not need. Machines allow different ways, so Minos tries
-// them from the best down. docs/security.md says what each one protects.
+// Takes from a local node the rights that it does not need. At best, the node runs as the user `nobody`, without
+// capabilities, and with mounts and shared memory of its own. Not every machine allows all that. So Minos tries the
+// methods from the strictest down, and takes the first under which the node can still reach its files.
+// docs/security.md says what each method protects.
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { chmod, stat } from "node:fs/promises";
@@ -10,9 +12,9 @@ import { ClusterError, findProgram, hasCapability, type Launch, type System } fr
 import { filesOf, sharedMemory, viewSteps } from "./view.js";
 
 export interface Confinement {
-  /** Put these arguments before a command. Each of their programs becomes the next, so the pid stays. */
+  /** The arguments to put before a command. Each program in them replaces itself by the next, so the pid stays. */
   readonly args: readonly string[];
-  /** The user and the group of the node. Null: those of Minos, who is not root. */
+  /** The id of the node's user and group, or null if Minos is not root, and the node runs as Minos' user. */
   readonly user: number | null;
   /** Replaces the variables that would lead to the folders of Minos' user. */
   readonly environment: Readonly<Record<string, string>>;
@@ -21,90 +23,100 @@ export interface Confinement {
 }
 
 export interface ConfineOptions {
-  readonly how: NonNullable<System["confined"]>;
+  /** What the system asks for. With `never-root`, the node must not run as root, even without capabilities. */
+  readonly level: NonNullable<System["confined"]>;
   readonly launch: Launch;
-  /** `<run>/nodes/<n>`. It holds `data` already. */
+  /** The node's folder, `<run>/nodes/<n>`, in which `data` must exist already. */
   readonly directory: string;
   /** Arguments before the command, which run it in another mount namespace. */
   readonly enter: readonly string[];
 }
 
-interface Way {
-  /** Null: the user of Minos, who is not root. */
+interface Method {
+  /** As in `Confinement`. */
   readonly user: number | null;
-  /** It has its own mounts, and its own System V shared memory. */
+  /** Whether the node gets its own mounts and its own System V shared memory. */
   readonly isIsolated: boolean;
 }
 
-/** The user and the group without rights. PostgreSQL needs a user that /etc/passwd knows. */
-const stranger = 65_534;
-const tryWithinMs = 30_000;
+/** The id of the user and the group without rights. PostgreSQL needs a user that /etc/passwd knows. */
+const nobody = 65_534;
+const checkTimeoutMs = 30_000;
 
 const pathOf = (name: string): string => findProgram(name) ?? name;
 
-/** Throws ClusterError if Minos is root, and the node would keep a capability. */
+/** Finds the strictest method that works. Throws ClusterError if Minos is root, and the node would keep a capability. */
 export async function confine(options: ConfineOptions): Promise<Confinement> {
-  const { how, launch, directory, enter } = options;
+  const { level, launch, directory, enter } = options;
   const data = join(directory, "data");
-  const plain = { args: [], user: null, environment: { HOME: data, TMPDIR: data }, warning: null };
-  if (process.platform !== "linux") return plain;
+  const unconfined = { args: [], user: null, environment: { HOME: data, TMPDIR: data }, warning: null };
+  if (process.platform !== "linux") return unconfined;
+
   const isRoot = process.getuid?.() === 0;
+  // Another user must be able to pass through the node's folder.
   if (isRoot) await chmod(directory, (await stat(directory)).mode | 0o001);
   const files = filesOf(launch);
-  const check = ["/bin/sh", "-c", scriptText("cluster/scripts/check-access.sh"), "sh", data, ...files];
-  // Without this capability, Minos could not see the sockets of another user's processes.
-  const mayChangeUser = how === "never-root" || hasCapability("SYS_PTRACE");
-  const users = isRoot ? [...(mayChangeUser ? [stranger] : []), ...(how === "never-root" ? [] : [0])] : [null];
+  const checkAccess = ["/bin/sh", "-c", scriptText("cluster/scripts/check-access.sh"), "sh", data, ...files];
+
+  // Why the node does not run as `nobody`. This first reason applies if that user is not even tried.
   let obstacle = "this root lacks CAP_SYS_PTRACE, as in most containers";
-  for (const user of users)
+  for (const user of usersToTry(level, isRoot)) {
     for (const isIsolated of existsSync(sharedMemory) ? [true, false] : [false]) {
       const args = argsOf({ user, isIsolated }, directory, files);
-      const complaint = await complaintOf([...enter, ...args, ...check]);
-      if (complaint === null)
-        return {
-          args,
-          user,
-          environment: { HOME: data, TMPDIR: isIsolated ? sharedMemory : data },
-          warning:
-            user === 0 ? `nodes run as root without capabilities, and not as user ${stranger}: ${obstacle}` : null,
-        };
-      if (user === stranger) obstacle = complaint;
+      const failure = await failureOf([...enter, ...args, ...checkAccess]);
+      if (failure === null) {
+        const environment = { HOME: data, TMPDIR: isIsolated ? sharedMemory : data };
+        const warning = user === 0 ? `nodes run as root without capabilities, and not as user ${nobody}: ${obstacle}` : null;
+        return { args, user, environment, warning };
+      }
+      if (user === nobody) obstacle = failure;
     }
-  if (!isRoot) return plain;
+  }
+
+  if (!isRoot) return unconfined;
   throw new ClusterError(
     `a node cannot give up the rights of root: ${obstacle}`,
     "run Minos as an ordinary user; or install util-linux, and choose a --results that all users may reach",
   );
 }
 
-/** The last line of a command that fails; null if it succeeds. */
-async function complaintOf([file = "", ...args]: readonly string[]): Promise<string | null> {
+/** Returns the users as which a node may run, the best first. */
+function usersToTry(level: ConfineOptions["level"], isRoot: boolean): readonly (number | null)[] {
+  if (!isRoot) return [null];
+  if (level === "never-root") return [nobody];
+  // Without this capability, Minos could not see the sockets of another user's processes.
+  return hasCapability("SYS_PTRACE") ? [nobody, 0] : [0];
+}
+
+/** Runs a command. Returns null if it succeeds, and otherwise the last line of its output. */
+async function failureOf([file = "", ...args]: readonly string[]): Promise<string | null> {
   try {
-    await promisify(execFile)(file, args, { timeout: tryWithinMs, killSignal: "SIGKILL" });
+    await promisify(execFile)(file, args, { timeout: checkTimeoutMs, killSignal: "SIGKILL" });
     return null;
   } catch (error) {
     const { stdout = "", stderr = "", signal } = error as { stdout?: string; stderr?: string; signal?: string };
-    // Ctrl-C reaches this child too, and must not choose a weaker way.
+    // Ctrl-C reaches this child too, and must not make Minos choose a weaker method.
     if (typeof signal === "string") throw new ClusterError(`${file} ended by ${signal}`);
     return `${stderr}${stdout}`.trim().split("\n").at(-1) || `${file} could not be started`;
   }
 }
 
-function argsOf({ user, isIsolated }: Way, directory: string, files: readonly string[]): readonly string[] {
+function argsOf({ user, isIsolated }: Method, directory: string, files: readonly string[]): readonly string[] {
   const script = scriptText("cluster/scripts/confine.sh");
-  const steps = isIsolated ? viewSteps([directory, ...files], user === stranger) : [];
-  // An ordinary user may mount only as the root of a user namespace. A second one undoes that role.
-  const [asRoot, asBefore] =
-    user === null && isIsolated
-      ? [
-          ["--map-root-user"],
-          [pathOf("unshare"), `--map-user=${process.getuid?.()}`, `--map-group=${process.getgid?.()}`],
-        ]
-      : [[], []];
-  return [
-    isIsolated ? [pathOf("unshare"), ...asRoot, "--mount", "--propagation=slave", "--ipc"] : [],
-    ["/bin/sh", "-ec", script, "sh", directory, String(user ?? ""), ...steps.flat(), "--", ...asBefore],
-    [pathOf("setpriv"), "--no-new-privs", "--inh-caps=-all", "--ambient-caps=-all"],
-    user === null ? [] : ["--bounding-set=-all", `--reuid=${user}`, `--regid=${user}`, "--clear-groups"],
-  ].flat();
+  const steps = isIsolated ? viewSteps([directory, ...files], user === nobody) : [];
+  // An ordinary user may mount only as the root of a user namespace. A second namespace then restores the user's id.
+  const needsUserNamespace = user === null && isIsolated;
+  const args: string[] = [];
+
+  if (isIsolated) {
+    args.push(pathOf("unshare"));
+    if (needsUserNamespace) args.push("--map-root-user");
+    args.push("--mount", "--propagation=slave", "--ipc");
+  }
+  args.push("/bin/sh", "-ec", script, "sh", directory, String(user ?? ""), ...steps.flat(), "--");
+  if (needsUserNamespace) args.push(pathOf("unshare"), `--map-user=${process.getuid?.()}`, `--map-group=${process.getgid?.()}`);
+
+  args.push(pathOf("setpriv"), "--no-new-privs", "--inh-caps=-all", "--ambient-caps=-all");
+  if (user !== null) args.push("--bounding-set=-all", `--reuid=${user}`, `--regid=${user}`, "--clear-groups");
+  return args;
 }

@@ -1,14 +1,16 @@
-// Minos writes a draft and renames it. A kill between the two steps leaves the draft behind.
+// Removes unfinished files, for `minos clean`. To write a file atomically, Minos writes a "draft" whose name identifies
+// the writing process, and then renames it. A kill between the two steps leaves the draft behind.
 import { lstatSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf, writerOfDraft } from "../../common/index.js";
 import { fateOfProcess, namesIn, startTimeOf, type CleanReport } from "../index.js";
 
-/** Removes the drafts of dead processes below a folder. It enters no link and no node's data. */
+/** Removes the drafts of dead processes below a folder. Follows no link, and skips the data directories of nodes. */
 export function removeDeadDrafts(folder: string): CleanReport {
   const removed: string[] = [];
   const kept: string[] = [];
   const failed: string[] = [];
+
   const visit = (parent: string): void => {
     for (const name of namesIn(parent)) {
       const path = join(parent, name);
@@ -18,6 +20,7 @@ export function removeDeadDrafts(folder: string): CleanReport {
           if (name !== "data" && lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true) visit(path);
           continue;
         }
+
         const fate = fateOfProcess(writer, () => startTimeOf(writer.pid) !== null);
         if (fate.is === "hidden") kept.push(`unfinished file ${path}: ${fate.why}`);
         if (fate.is !== "dead") continue;
@@ -28,6 +31,7 @@ export function removeDeadDrafts(folder: string): CleanReport {
       }
     }
   };
+
   visit(folder);
   return { removed, kept, failed };
 }

@@ -1,10 +1,13 @@
-// One incarnation of a node, from its start to the end of its last process.
+// An incarnation is one life of a local node, from its start to the end of its last process.
+//
+// Usually that is the life of the process that Minos has spawned. But a program may fork a daemon and exit. The spawned
+// process is then "outlived", and the node counts as running for as long as any of its processes does.
 import { setTimeout as elapse } from "node:timers/promises";
 import type { ProcessFacts } from "../index.js";
 import type { ChildRecord } from "./registry.js";
 
 /** Processes that outlive the spawned one by this time count as a daemon. */
-const togetherMs = 1_000;
+const daemonAfterMs = 1_000;
 
 interface Exit {
   readonly code: number | null;
@@ -13,18 +16,22 @@ interface Exit {
 }
 
 export class Incarnation {
-  /** Set before a signal is sent that asks the node to end. */
+  /** The signal with which Minos has asked the node to end. This is set before the signal is sent. */
   endRequested: NodeJS.Signals | null = null;
-  /** The processes that have received this signal. */
+  /** The processes that have been sent `endRequested`, each as `incarnationOf` names it. */
   readonly signalled = new Set<string>();
   /** The exit of the spawned process. */
   exit: Exit | null = null;
-  /** The node became a daemon, so the exit of the spawned process says nothing about it. */
+  /** Whether the node has become a daemon, so that the exit of the spawned process says nothing about it. */
   isOutlived = false;
+  /** Whether Minos has begun to poll for the end of the last process. */
   isAwaited = false;
+  /** Resolves `ended`. */
   reported = (): void => undefined;
   /** Resolves when all processes are gone and that has been reported. */
-  readonly ended = new Promise<void>((resolve) => (this.reported = resolve));
+  readonly ended = new Promise<void>((resolve) => {
+    this.reported = resolve;
+  });
 
   constructor(readonly record: ChildRecord) {}
 }
@@ -32,21 +39,24 @@ export class Incarnation {
 export const endsWithin = ({ ended }: Incarnation, ms: number): Promise<boolean> =>
   Promise.race([ended.then(() => true), elapse(ms, false, { ref: false })]);
 
-/** Whether the remaining processes are a daemon. After a failure they get a moment to exit. */
+/** Whether the processes that remain are a daemon. If the spawned process has failed, they get a moment to exit first. */
 export function isOutlived({ exit }: Incarnation): boolean {
-  return exit !== null && (exit.code === 0 || performance.now() - exit.atMs > togetherMs);
+  return exit !== null && (exit.code === 0 || performance.now() - exit.atMs > daemonAfterMs);
 }
 
 /**
- * Classifies an exit. After the stop signal, any exit is expected.
- * A process that crashed just before SIGKILL shows its own code or signal.
+ * Returns the exit code and signal of the node, and whether Minos has caused its end. After a stop signal, any exit is
+ * expected. After SIGKILL, only that signal is, because a process that crashed just before shows its own code or signal.
  */
-export function howItEnded({ endRequested, exit, isOutlived }: Incarnation) {
-  if (isOutlived)
-    return { code: null, signal: endRequested === "SIGKILL" ? "SIGKILL" : null, expected: endRequested !== null };
+export function classifyExit({ endRequested, exit, isOutlived }: Incarnation) {
+  const wasRequested = endRequested !== null;
+  const wasKilled = endRequested === "SIGKILL";
+  // Minos is not the parent of a daemon, and does not learn its exit status.
+  if (isOutlived) return { code: null, signal: wasKilled ? "SIGKILL" : null, expected: wasRequested };
+
   const { code = null, signal = null } = exit ?? {};
-  return { code, signal, expected: endRequested === "SIGKILL" ? signal === "SIGKILL" : endRequested !== null };
+  return { code, signal, expected: wasKilled ? signal === "SIGKILL" : wasRequested };
 }
 
-/** Includes the pid, because start times have a resolution of 10 ms to 1 s. */
+/** Returns a unique name of a process. Pids are reused, and start times have a resolution of only 10 ms to 1 s. */
 export const incarnationOf = ({ pid, startTime }: ChildRecord | ProcessFacts): string => `${pid}.${startTime}`;

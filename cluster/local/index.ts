@@ -1,6 +1,6 @@
-// A cluster of processes on 127.0.0.1. Links go through proxies; client and admin ports do not. It
-// needs only Node.js and an `OperatingSystem`. It records each process before using it, so that
-// `cleanLocal` finds the leftovers of a killed Minos.
+// The backend `local`: a cluster of processes on 127.0.0.1. The links between nodes pass proxies, while clients dial the
+// nodes directly. The backend needs only Node.js, and /proc or ps and lsof (see `OperatingSystem`). Each process is
+// recorded before it is used, so that `cleanLocal` finds the leftovers of a Minos that was killed.
 export { abandonedRuns, cleanLocal } from "./clean.js";
 export { removeDeadDrafts } from "./drafts.js";
 export { createLocalCluster } from "./cluster.js";

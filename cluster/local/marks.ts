@@ -1,14 +1,15 @@
-// Finds all processes of a run, even daemons with their own session and environment. Every process
-// inherits two marks:
-// - Environment variables. Some programs overwrite them to show a title (PostgreSQL, nginx).
-// - A huge limit of resident memory, different for each node. Kernels ignore this limit, and
-//   programs rarely set it. Only Linux shows it.
+// Finds all processes of a run, even daemons that have left their parent and their session. For that, each process that
+// Minos starts gets a "mark", which names its run and its node, and which all its descendants inherit. The mark is
+// carried in two ways:
+// - In environment variables. Some programs, such as PostgreSQL and nginx, overwrite those to show a title.
+// - In a huge limit of resident memory (`ulimit -m`), whose digits encode the mark. Kernels ignore this limit, and
+//   programs rarely set it. Only Linux shows it for other processes.
 import type { ProcessFacts, ProcessTable } from "../index.js";
 
 export interface Mark {
-  /** The beginning of the run's token. */
+  /** The first hexadecimal digits of the run's random token. */
   readonly run: string;
-  /** The node's position in its cluster, from 1; 0 for other processes. */
+  /** The node's position in its cluster, counted from 1, or 0 for a process that belongs to no node. */
   readonly node: number;
 }
 
@@ -16,30 +17,32 @@ const tokenVariable = "MINOS_RUN_TOKEN";
 const nodeVariable = "MINOS_NODE";
 const runDigits = 10;
 const nodeBits = 12n;
-/** Four million gigabytes. */
+/** Every limit that encodes a mark is at least this large, far beyond any real memory. */
 const minLimitKb = 2n ** 52n;
-const nothingInKb = minLimitKb - 1n;
+const maxEncodedMark = minLimitKb - 1n;
 
 export const markOf = (token: string, node = 0): Mark => ({ run: token.slice(0, runDigits), node });
 
-/** What every process of a run finds in its environment. */
+/** Returns the environment variables that carry a mark. */
 export function markedEnvironment(token: string, node = 0): Readonly<Record<string, string>> {
   return { [tokenVariable]: token, ...(node === 0 ? {} : { [nodeVariable]: String(node) }) };
 }
 
-/** Wraps a command so that it runs with the limit, unless a lower limit is already set. */
+/** Wraps a command so that it runs with the limit that carries the mark, unless a lower limit is already set. */
 export function markedCommand(mark: Mark, command: readonly string[]): readonly [string, readonly string[]] {
   const script = process.platform === "linux" ? 'ulimit -m "$0" 2>/dev/null; exec "$@"' : 'exec "$@"';
   return ["/bin/sh", ["-c", script, String(limitOf(mark)), ...command]];
 }
 
+/** Encodes a mark as a limit in kilobytes. */
 export function limitOf({ run, node }: Mark): bigint {
   return minLimitKb + (BigInt(`0x${run}`) << nodeBits) + BigInt(node);
 }
 
+/** Decodes the mark in a limit of resident memory, or returns null if it is an ordinary limit. */
 export function markOfLimit(limitBytes: bigint | null): Mark | null {
   const value = (limitBytes ?? 0n) / 1024n - minLimitKb;
-  if (value < 0n || value > nothingInKb) return null;
+  if (value < 0n || value > maxEncodedMark) return null;
   const run = (value >> nodeBits).toString(16).padStart(runDigits, "0");
   return { run, node: Number(value % 2n ** nodeBits) };
 }
@@ -55,57 +58,63 @@ export interface MarkedProcess extends ProcessFacts {
   readonly mark: Mark | null;
 }
 
+/** A list of all processes of the machine, each with its mark. */
 export interface Census {
   readonly processes: readonly MarkedProcess[];
-  /** A listed process ended before it was read, so its mark is unknown. */
+  /** Whether a listed process ended before it could be read, so that its mark is unknown. */
   readonly hasMissed: boolean;
 }
 
-type Known = { readonly process: MarkedProcess; readonly readAtMs: number };
+type CachedProcess = { readonly process: MarkedProcess; readonly readAtMs: number };
 
-/** How long an unmarked process stays cached. A pid is reused only after all others. */
-const othersForMs = 5_000;
-/** The table of /proc is always the same object. A table from ps is read already. */
-const known = new WeakMap<ProcessTable, ReadonlyMap<number, Known>>();
+/** How long an unmarked process stays cached. That is safe, because a pid is reused only after all others. */
+const unmarkedCacheMs = 5_000;
+/** The last census of each table. This helps with /proc, whose table is always the same object. One from ps is new. */
+const cache = new WeakMap<ProcessTable, ReadonlyMap<number, CachedProcess>>();
 
 /** Lists all processes. To save time, it rereads unmarked ones only every few seconds. */
 export function takeCensus(table: ProcessTable): Census {
   const nowMs = performance.now();
-  const next = new Map<number, Known>();
+  const next = new Map<number, CachedProcess>();
   let hasMissed = false;
+
   for (const pid of table.pids()) {
-    const earlier = known.get(table)?.get(pid);
-    // Our own child still has our environment until it executes its program.
-    const isOther = earlier?.process.mark === null && earlier.process.parent !== process.pid;
-    if (isOther && nowMs - earlier.readAtMs < othersForMs) {
+    const earlier = cache.get(table)?.get(pid);
+    // A child of Minos may get its mark later, because it has Minos' environment until it executes its program.
+    const isUnrelated = earlier?.process.mark === null && earlier.process.parent !== process.pid;
+    if (isUnrelated && nowMs - earlier.readAtMs < unmarkedCacheMs) {
       next.set(pid, earlier);
       continue;
     }
+
     const facts = table.factsOf(pid);
     if (facts === null) {
-      hasMissed ||= !isOther;
+      hasMissed ||= !isUnrelated;
       continue;
     }
+
     const isSame = earlier?.process.startTime === facts.startTime && facts.parent !== process.pid;
     const mark = isSame
       ? earlier.process.mark
       : (markOfLimit(table.residentLimitOf(pid)) ?? markOfEnvironment(table.environmentOf(pid)));
     next.set(pid, { process: { ...facts, mark }, readAtMs: nowMs });
   }
-  known.set(table, next);
-  return { processes: [...next.values()].map((one) => one.process), hasMissed };
+
+  cache.set(table, next);
+  return { processes: [...next.values()].map((cached) => cached.process), hasMissed };
 }
 
 /** The processes that satisfy `isOurs`, and all their descendants. */
-export function withDescendants<T extends ProcessFacts>(all: readonly T[], isOurs: (one: T) => boolean): readonly T[] {
+export function withDescendants<T extends ProcessFacts>(all: readonly T[], isOurs: (facts: T) => boolean): readonly T[] {
   const children = new Map<number, T[]>();
-  for (const one of all) children.set(one.parent, [...(children.get(one.parent) ?? []), one]);
+  for (const facts of all) children.set(facts.parent, [...(children.get(facts.parent) ?? []), facts]);
+
   const found = new Set<T>();
-  const add = (one: T): void => {
-    if (found.has(one)) return;
-    found.add(one);
-    for (const child of children.get(one.pid) ?? []) add(child);
+  const add = (facts: T): void => {
+    if (found.has(facts)) return;
+    found.add(facts);
+    for (const child of children.get(facts.pid) ?? []) add(child);
   };
-  for (const one of all) if (isOurs(one)) add(one);
-  return all.filter((one) => found.has(one));
+  for (const facts of all) if (isOurs(facts)) add(facts);
+  return all.filter((facts) => found.has(facts));
 }

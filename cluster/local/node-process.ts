@@ -1,4 +1,8 @@
-// One node across its restarts: many processes, one data directory and one log.
+// One node of the local cluster, across all its restarts. It has one data directory and one log.
+//
+// A node may consist of many processes, which node-processes.ts tracks. So a kill or a pause must reach all of them,
+// including any that are forked meanwhile, and the node has exited only when the last of them is gone. Each start
+// begins a new incarnation (incarnation.ts), which records whether Minos has asked for its end.
 import type { ChildProcess } from "node:child_process";
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -21,7 +25,7 @@ import {
 } from "../index.js";
 import { confine, type Confinement } from "./confine.js";
 import { readFiles, writeConfiguration, writeDamage } from "./disk.js";
-import { endsWithin, howItEnded, incarnationOf, isOutlived, Incarnation } from "./incarnation.js";
+import { endsWithin, classifyExit, incarnationOf, isOutlived, Incarnation } from "./incarnation.js";
 import { markOf } from "./marks.js";
 import { NodeProcesses, type NodeObservation } from "./node-processes.js";
 import type { PrivateDisk } from "./private-disk.js";
@@ -32,18 +36,18 @@ import { spawnNode } from "./spawn.js";
 export interface NodeProcessOptions {
   readonly node: NodeName;
   /** The node's position in the cluster, from 1. */
-  readonly place: number;
+  readonly position: number;
   /** The ports on which only this node listens. */
   readonly ports: readonly number[];
   readonly os: OperatingSystem;
-  /** Asked before each start. */
+  /** Returns the node's command and files. This is called before each start, because an upgrade changes them. */
   readonly launch: () => Launch;
   readonly confined: System["confined"];
-  /** `<run>/nodes/<n>`: holds `data` and `log.txt`. */
+  /** The node's folder, `<run>/nodes/<n>`, which holds `data` and `log.txt`. */
   readonly directory: string;
   readonly log: LogFollower;
   readonly registration: RunProcesses;
-  /** Null: its data are on the machine's disk. */
+  /** The node's disk in a run with power cuts, or null if its data is on the machine's disk. */
   readonly disk: PrivateDisk | null;
   readonly interceptor?: NodeInterceptor | undefined;
   /** Longest time from the stop signal to the end of the node. */
@@ -53,8 +57,9 @@ export interface NodeProcessOptions {
 
 /** How long SIGKILL or SIGSTOP may take to have an effect. */
 const signalGraceMs = 5_000;
-/** Poll intervals: fast while a node ends or pauses, slow while it runs as a daemon. */
+/** The interval between polls while a node ends or pauses. */
 const fastPollMs = 10;
+/** The interval between polls while a node runs as a daemon. */
 const slowPollMs = 100;
 
 export class NodeProcess {
@@ -65,20 +70,21 @@ export class NodeProcess {
   #current: Incarnation | null = null;
   #launch: Launch | null = null;
   #confinement: Confinement | null = null;
-  #unmarked: number[] = [];
+  /** The processes without a mark (marks.ts) that have been added to the run's record. */
+  #unmarkedPids: number[] = [];
   #starting = false;
   #destroyed = false;
 
   constructor(private readonly options: NodeProcessOptions) {
-    const { node, directory, registration, place, ports, log } = options;
+    const { node, directory, registration, position, ports, log } = options;
     this.node = node;
     this.log = log;
     this.dataDirectory = options.disk?.dataDirectory ?? join(directory, "data");
     this.#processes = new NodeProcesses({
-      mark: markOf(registration.token, place),
+      mark: markOf(registration.token, position),
       os: options.os,
       ports,
-      onUnmarked: (process) => this.#record(process),
+      onUnmarked: (process) => this.#recordUnmarked(process),
     });
   }
 
@@ -92,26 +98,30 @@ export class NodeProcess {
     return this.#confinement?.warning ?? null;
   }
 
-  async pids(how: "known" | "search"): Promise<readonly number[]> {
-    if (how === "search" && this.#processes.knownPids().length > 0) await this.#processes.search();
+  /** Returns the node's processes: those that are `known` from the last check, or those that a new `search` finds. */
+  async pids(lookup: "known" | "search"): Promise<readonly number[]> {
+    if (lookup === "search" && this.#processes.knownPids().length > 0) await this.#processes.search();
     return this.#processes.knownPids();
   }
 
-  /** Waits for a requested exit, then spawns and records a process. Does not wait until ready. */
+  /** Waits for a requested exit, and then spawns and records a process. Does not wait until the node is ready. */
   async start(): Promise<void> {
     if (this.#destroyed) throw new ClusterError(`${this.node} has been torn down`);
     if (this.#starting) throw new ClusterError(`${this.node} runs already`);
+
     this.#starting = true;
     try {
-      await this.#untilGone();
+      await this.#waitForPreviousEnd();
       await this.options.disk?.check();
       // The files of a confined node may hold passwords.
       await mkdir(this.dataDirectory, { recursive: true, mode: this.options.confined === undefined ? 0o777 : 0o700 });
       const launch = this.options.launch();
       await writeConfiguration(this.dataDirectory, launch.files);
+
       // A confined node sees only the files of its own programs.
       if (!isDeepStrictEqual(launch, this.#launch)) this.#confinement = await this.#confine(launch);
       this.#launch = launch;
+
       await this.options.disk?.beforeStart();
       await this.log.beginLife();
       this.options.interceptor?.beforeStart();
@@ -121,12 +131,13 @@ export class NodeProcess {
     }
   }
 
-  /** Ports and files belong to the old processes until the last of them is gone. */
-  async #untilGone(): Promise<void> {
+  /** Waits until the previous incarnation has ended, because its processes hold the node's ports and files. */
+  async #waitForPreviousEnd(): Promise<void> {
     const current = this.#current;
     if (current === null) return;
     const isAlive = (await this.#processes.observe()).state !== "exited";
     if (isAlive && current.endRequested === null) throw new ClusterError(`${this.node} runs already`);
+
     const graceMs = Math.max(signalGraceMs, current.endRequested === "SIGKILL" ? 0 : this.options.stopTimeoutMs);
     if (!(await endsWithin(current, graceMs)))
       throw new ClusterError(
@@ -135,11 +146,13 @@ export class NodeProcess {
       );
   }
 
+  /** Records a spawned process, and makes it the current incarnation. Kills it if that fails. */
   async #adopt(child: ChildProcess): Promise<void> {
     const { registration, emit, node } = this.options;
     const { pid } = child;
     if (pid === undefined) throw new ClusterError(`${node} could not be started`);
     registration.holdGroup(child);
+
     let record: ChildRecord;
     try {
       if (this.#destroyed) throw new ClusterError(`${node} was torn down while it started`);
@@ -149,7 +162,8 @@ export class NodeProcess {
       if (child.exitCode === null && child.signalCode === null) sendSignal({ pid: -pid }, "SIGKILL");
       throw error;
     }
-    this.#current = this.#watch(child, record);
+
+    this.#current = this.#watchChild(child, record);
     emit({ type: "started", node, pid, incarnation: incarnationOf(record) });
   }
 
@@ -170,7 +184,7 @@ export class NodeProcess {
    */
   async end(signal: NodeJS.Signals): Promise<void> {
     const observation = await this.#processes.search();
-    this.#requestEnd(this.#running(observation), signal, observation.living);
+    this.#requestEnd(this.#requireRunning(observation), signal, observation.living);
   }
 
   #requestEnd(current: Incarnation, signal: NodeJS.Signals, living: readonly ProcessFacts[]): void {
@@ -179,6 +193,7 @@ export class NodeProcess {
     this.options.interceptor?.expectEnd(signal);
     current.endRequested = signal;
     current.signalled.clear();
+
     this.#signalEnd(current, living);
     this.#watchEnd(current);
   }
@@ -186,25 +201,26 @@ export class NodeProcess {
   #signalEnd({ endRequested, signalled }: Incarnation, living: readonly ProcessFacts[]): void {
     if (endRequested === null) return;
     const pids = new Set(living.map(({ pid }) => pid));
-    const isTop = ({ parent }: ProcessFacts): boolean => !pids.has(parent);
-    const due = living.filter(
-      (one) => (endRequested === "SIGKILL" || isTop(one)) && !signalled.has(incarnationOf(one)),
+    const isTopmost = ({ parent }: ProcessFacts): boolean => !pids.has(parent);
+    const recipients = living.filter(
+      (facts) => (endRequested === "SIGKILL" || isTopmost(facts)) && !signalled.has(incarnationOf(facts)),
     );
-    this.#processes.signal(endRequested, due);
-    for (const one of due) signalled.add(incarnationOf(one));
+    this.#processes.signal(endRequested, recipients);
+    for (const facts of recipients) signalled.add(incarnationOf(facts));
   }
 
   /** Resolves when all processes have stopped or the time is up. Check with `observe`. */
   async pause(): Promise<void> {
     let observation = await this.#processes.search();
-    this.#running(observation);
+    this.#requireRunning(observation);
+
     const giveUpMs = performance.now() + signalGraceMs;
     while (observation.state === "running" && performance.now() <= giveUpMs) {
-      const running = observation.living.filter((one) => one.state === "running");
-      const due = this.options.os.withoutTracers(running.map(({ pid }) => pid));
+      const running = observation.living.filter((facts) => facts.state === "running");
+      const recipients = this.options.os.withoutTracers(running.map(({ pid }) => pid));
       this.#processes.signal(
         "SIGSTOP",
-        running.filter(({ pid }) => due.includes(pid)),
+        running.filter(({ pid }) => recipients.includes(pid)),
       );
       await elapse(fastPollMs);
       // A process may have started another before it stopped.
@@ -215,7 +231,7 @@ export class NodeProcess {
   /** Resumes the youngest process first, so that a supervisor finds its children running. */
   async resume(): Promise<void> {
     const observation = await this.#processes.observe();
-    this.#running(observation);
+    this.#requireRunning(observation);
     this.#processes.signal("SIGCONT", observation.living.toReversed());
   }
 
@@ -228,12 +244,14 @@ export class NodeProcess {
     const isGone = state === "exited";
     // The kernel shows a zombie before Node.js has reaped it, and only then is its exit code known.
     if (isGone && observed.exit === null) await endsWithin(observed, signalGraceMs);
+
     const { record, exit } = this.#current;
+    const isSpawnedPidShown = isGone || living.some(({ pid }) => pid === record.pid);
     return {
       node,
       state,
       // A daemon runs under another pid.
-      pid: isGone || living.some(({ pid }) => pid === record.pid) ? record.pid : (living[0]?.pid ?? record.pid),
+      pid: isSpawnedPidShown ? record.pid : (living[0]?.pid ?? record.pid),
       incarnation: incarnationOf(record),
       cpuTimeMs: isGone ? null : cpuTimeMs,
       residentBytes: isGone ? null : residentBytes,
@@ -260,8 +278,9 @@ export class NodeProcess {
   async destroy(): Promise<void> {
     this.#destroyed = true;
     // A start that is under way ends before this search. If the search fails, the cluster kills the node's group.
-    const observation =
-      this.#current === null && !this.#starting ? null : await this.#processes.search().catch(() => null);
+    const isNeverStarted = this.#current === null && !this.#starting;
+    const observation = isNeverStarted ? null : await this.#processes.search().catch(() => null);
+
     const current = this.#current;
     if (current !== null && observation === null) current.endRequested = "SIGKILL";
     if (current !== null && observation !== null && observation.state !== "exited") {
@@ -270,18 +289,18 @@ export class NodeProcess {
     }
   }
 
-  #running({ state }: NodeObservation): Incarnation {
+  #requireRunning({ state }: NodeObservation): Incarnation {
     if (this.#current === null || state === "exited") throw new ClusterError(`${this.node} is not running`);
     return this.#current;
   }
 
   async #confine(launch: Launch): Promise<Confinement | null> {
-    const { confined: how, directory, disk } = this.options;
-    return how === undefined ? null : confine({ how, launch, directory, enter: disk?.enter ?? [] });
+    const { confined: level, directory, disk } = this.options;
+    return level === undefined ? null : confine({ level, launch, directory, enter: disk?.enter ?? [] });
   }
 
   #spawn(launch: Launch): Promise<ChildProcess> {
-    const { node, registration, directory, place } = this.options;
+    const { node, registration, directory, position } = this.options;
     return spawnNode({
       node,
       launch,
@@ -290,12 +309,12 @@ export class NodeProcess {
       enter: this.options.disk?.enter ?? [],
       confinement: this.#confinement,
       interceptor: this.options.interceptor,
-      mark: markOf(registration.token, place),
-      environment: registration.environment(place),
+      mark: markOf(registration.token, position),
+      environment: registration.environment(position),
     });
   }
 
-  #watch(child: ChildProcess, record: ChildRecord): Incarnation {
+  #watchChild(child: ChildProcess, record: ChildRecord): Incarnation {
     const incarnation = new Incarnation(record);
     const onExit = (code: number | null, signal: NodeJS.Signals | null): void => {
       incarnation.exit = { code, signal, atMs: performance.now() };
@@ -322,9 +341,12 @@ export class NodeProcess {
     for (;;) {
       const { state, living } = await this.#processes.observe();
       if (state === "exited" && incarnation.exit !== null) break;
+
       this.#signalEnd(incarnation, living);
-      if (incarnation.exit !== null && companions.length > 0) this.#processes.signal("SIGKILL", living);
-      else if (incarnation.endRequested === null && !incarnation.isOutlived && isOutlived(incarnation)) {
+      if (incarnation.exit !== null && companions.length > 0) {
+        // The programs of a node start and end together.
+        this.#processes.signal("SIGKILL", living);
+      } else if (incarnation.endRequested === null && !incarnation.isOutlived && isOutlived(incarnation)) {
         incarnation.isOutlived = true;
         const others = living.map(({ pid }) => pid).join(", ");
         const detail = `${this.node} lives on in other processes (${others}) than the one that was started`;
@@ -332,16 +354,17 @@ export class NodeProcess {
       }
       await elapse(incarnation.endRequested === null ? slowPollMs : fastPollMs);
     }
-    for (const pid of [incarnation.record.pid, ...this.#unmarked.splice(0)]) this.#forget(pid);
+
+    for (const pid of [incarnation.record.pid, ...this.#unmarkedPids.splice(0)]) this.#forget(pid);
     const { node, emit } = this.options;
-    await this.log.endLife((said) => emit({ type: "exited", node, ...howItEnded(incarnation), ...said }));
+    await this.log.endLife((logFindings) => emit({ type: "exited", node, ...classifyExit(incarnation), ...logFindings }));
   }
 
   /** Records an unmarked process, because a clean-up cannot find it otherwise. */
-  #record({ pid, startTime }: ProcessFacts): void {
+  #recordUnmarked({ pid, startTime }: ProcessFacts): void {
     try {
       this.options.registration.add(`${this.node}, unmarked`, { pid, startTime });
-      this.#unmarked.push(pid);
+      this.#unmarkedPids.push(pid);
     } catch (error) {
       const detail = `process ${pid} of ${this.node} is not on record: ${String(error)}`;
       this.options.emit({ type: "notice", detail });

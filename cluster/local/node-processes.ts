@@ -1,20 +1,23 @@
-// Tracks the spawned process of a node and all its descendants. One running process shows that the
-// node runs. To show that it is paused or gone takes a scan of all processes.
+// Tracks all processes of one local node: the one that Minos has spawned, its descendants, any other with the node's
+// mark (marks.ts), and any that listens on the node's ports.
+//
+// Showing that the node runs is cheap, because one running process is enough. Showing that it is paused or gone takes a
+// scan of all processes of the machine, because a child that Minos has not seen yet may still run.
 import { oneAtATime, sendSignal, type OperatingSystem, type ProcessFacts, type ProcessTable } from "../index.js";
 import { takeCensus, withDescendants, type Mark, type MarkedProcess } from "./marks.js";
 
 /** How often to scan for new processes, to count their CPU time and memory. */
 const refreshMs = 15_000;
 const firstRefreshMs = 5_000;
-/** The limit of scans. On a busy machine, no scan may be complete. */
+/** A search ends after this many scans, because on a busy machine every scan may miss a process. */
 const maxScans = 10;
 
 export interface NodeObservation {
-  /** `paused`: all are stopped. `exited`: all are gone. */
+  /** `paused` means that all processes are stopped, and `exited` that all are gone. */
   readonly state: ProcessFacts["state"];
-  /** The oldest first. */
+  /** The processes that are alive, oldest first. */
   readonly living: readonly ProcessFacts[];
-  /** The total since the node's start, including processes that have ended. */
+  /** The CPU time since the node's start, including that of processes that have ended. */
   readonly cpuTimeMs: number;
   readonly residentBytes: number;
 }
@@ -28,20 +31,20 @@ export interface NodeProcessesOptions {
   readonly onUnmarked: (process: ProcessFacts) => void;
 }
 
-const nameOf = ({ pid, startTime, state }: ProcessFacts): string => `${pid}.${startTime} ${state}`;
+const summaryOf = ({ pid, startTime, state }: ProcessFacts): string => `${pid}.${startTime} ${state}`;
 
 export class NodeProcesses {
   /** The processes that were alive at the last check. */
   readonly #known = new Map<number, ProcessFacts>();
-  /** An older table must not overwrite what a newer one has shown. */
+  /** Lets one check run at a time, so that an older table of processes cannot overwrite what a newer one has shown. */
   readonly #inTurn = oneAtATime();
-  /** Infinity if unknown, so that no stranger is taken for the node. */
+  /** No older process can belong to the node. Infinity if the start time is unknown, so that none is taken for it. */
   #firstStartTime = Infinity;
   #endedCpuMs = 0;
-  /** No process has run since the last full scan, so there can be no new ones. */
-  #isWhole = false;
-  /** A process that we may not inspect listens on the node's ports. */
-  #hasStranger = false;
+  /** Whether no process of the node has run since the last full scan, so that there can be no new ones. */
+  #isListComplete = false;
+  /** Whether a process that Minos cannot identify listens on the node's ports. The node then counts as running. */
+  #hasUnknownListener = false;
   #refreshedAtMs = 0;
 
   constructor(private readonly options: NodeProcessesOptions) {}
@@ -54,8 +57,8 @@ export class NodeProcesses {
       if (first !== null) this.#known.set(pid, first);
       this.#firstStartTime = Number(first?.startTime ?? Infinity);
       this.#endedCpuMs = 0;
-      this.#isWhole = false;
-      this.#hasStranger = false;
+      this.#isListComplete = false;
+      this.#hasUnknownListener = false;
       // Most nodes start their other processes soon.
       this.#refreshedAtMs = performance.now() - refreshMs + firstRefreshMs;
       return first;
@@ -67,14 +70,16 @@ export class NodeProcesses {
     return [...this.#known.keys()];
   }
 
+  /** Returns the state of the node. Scans all processes only if the known ones cannot show it, or a refresh is due. */
   observe(): Promise<NodeObservation> {
     return this.#inTurn(async () => {
-      this.#hasStranger = false;
+      this.#hasUnknownListener = false;
       if (this.#known.size > 0) this.#update(await this.options.os.processes(this.knownPids()));
-      const seen = this.#observation();
-      if (seen.state !== "running") return this.#isWhole ? seen : this.#search();
-      this.#isWhole = false;
-      if (performance.now() - this.#refreshedAtMs < refreshMs) return seen;
+      const observation = this.#observation();
+      if (observation.state !== "running") return this.#isListComplete ? observation : this.#search();
+
+      this.#isListComplete = false;
+      if (performance.now() - this.#refreshedAtMs < refreshMs) return observation;
       this.#refreshedAtMs = performance.now();
       return this.#search();
     });
@@ -89,36 +94,38 @@ export class NodeProcesses {
   }
 
   async #search(): Promise<NodeObservation> {
-    let before: string | null = null;
+    let previousSummary: string | null = null;
     for (let scans = 1; ; scans += 1) {
       const table = await this.options.os.processes();
       const { processes, hasMissed } = takeCensus(table);
-      const now = this.#add(processes).map(nameOf).join();
+      const summary = this.#add(processes).map(summaryOf).join();
       this.#update(table);
-      const seen = this.#observation();
-      if (seen.state === "running") return seen;
-      const isLast = scans === maxScans || (!hasMissed && now === before);
+
+      const observation = this.#observation();
+      if (observation.state === "running") return observation;
+      const isLast = scans === maxScans || (!hasMissed && summary === previousSummary);
       if (isLast && !(await this.#addListeners())) {
-        this.#isWhole = !this.#hasStranger;
+        this.#isListComplete = !this.#hasUnknownListener;
         return this.#observation();
       }
-      before = now;
+      previousSummary = summary;
     }
   }
 
   /** Signals in the given order. Put the oldest first, so that a supervisor sees no child die. */
-  signal(signal: NodeJS.Signals, to: readonly ProcessFacts[]): void {
-    this.#isWhole = false;
-    for (const process of to) sendSignal(process, signal);
+  signal(signal: NodeJS.Signals, processes: readonly ProcessFacts[]): void {
+    this.#isListComplete = false;
+    for (const process of processes) sendSignal(process, signal);
   }
 
+  /** Refreshes the known processes from a table, and forgets those that have ended. */
   #update(table: ProcessTable): void {
     for (const last of this.#known.values()) {
-      const now = table.factsOf(last.pid);
-      if (now?.startTime === last.startTime && now.state !== "exited") this.#known.set(last.pid, now);
+      const current = table.factsOf(last.pid);
+      if (current?.startTime === last.startTime && current.state !== "exited") this.#known.set(last.pid, current);
       else {
         this.#known.delete(last.pid);
-        this.#endedCpuMs += now?.startTime === last.startTime ? now.cpuTimeMs : last.cpuTimeMs;
+        this.#endedCpuMs += current?.startTime === last.startTime ? current.cpuTimeMs : last.cpuTimeMs;
       }
     }
   }
@@ -126,15 +133,16 @@ export class NodeProcesses {
   /** Tracks and returns the node's processes in the list. The result includes dead ones. */
   #add(processes: readonly MarkedProcess[]): readonly ProcessFacts[] {
     const { mark, onUnmarked } = this.options;
-    const isKnown = (one: ProcessFacts): boolean => this.#known.get(one.pid)?.startTime === one.startTime;
+    const isKnown = (facts: ProcessFacts): boolean => this.#known.get(facts.pid)?.startTime === facts.startTime;
     const ours = withDescendants(
       processes.filter(({ pid }) => pid !== process.pid),
-      (one) => isKnown(one) || (one.mark?.run === mark.run && one.mark.node === mark.node),
+      (candidate) => isKnown(candidate) || (candidate.mark?.run === mark.run && candidate.mark.node === mark.node),
     );
-    for (const one of ours) {
-      if (isKnown(one) || one.state === "exited") continue;
-      this.#known.set(one.pid, one);
-      if (one.mark === null) onUnmarked(one);
+
+    for (const facts of ours) {
+      if (isKnown(facts) || facts.state === "exited") continue;
+      this.#known.set(facts.pid, facts);
+      if (facts.mark === null) onUnmarked(facts);
     }
     return ours;
   }
@@ -142,22 +150,24 @@ export class NodeProcesses {
   /** Tracks processes that a service manager or the like started. Returns whether it found any. */
   async #addListeners(): Promise<boolean> {
     const { os, ports, onUnmarked } = this.options;
-    const strange = (await os.listeners(ports)).filter(
+    const unknownSockets = (await os.listeners(ports)).filter(
       (socket) => !this.knownPids().some((pid) => socket.isHeldBy(pid)),
     );
-    this.#hasStranger = strange.length > 0;
-    if (!this.#hasStranger) return false;
+    this.#hasUnknownListener = unknownSockets.length > 0;
+    if (!this.#hasUnknownListener) return false;
+
     const table = await os.processes();
     const found = table.pids().flatMap((pid) => {
       const facts = table.factsOf(pid);
       if (facts === null || pid === process.pid || Number(facts.startTime) < this.#firstStartTime) return [];
-      return strange.some((socket) => socket.isHeldBy(pid)) ? [facts] : [];
+      return unknownSockets.some((socket) => socket.isHeldBy(pid)) ? [facts] : [];
     });
-    for (const one of found) {
-      this.#known.set(one.pid, one);
-      onUnmarked(one);
+
+    for (const facts of found) {
+      this.#known.set(facts.pid, facts);
+      onUnmarked(facts);
     }
-    this.#hasStranger = found.length === 0;
+    this.#hasUnknownListener = found.length === 0;
     return found.length > 0;
   }
 
@@ -165,10 +175,11 @@ export class NodeProcesses {
     const living = [...this.#known.values()].toSorted(
       (one, other) => Number(one.startTime) - Number(other.startTime) || one.pid - other.pid,
     );
-    const runs = this.#hasStranger || living.some(({ state }) => state === "running");
-    const sum = (of: (one: ProcessFacts) => number): number => living.reduce((total, one) => total + of(one), 0);
+    const runs = this.#hasUnknownListener || living.some(({ state }) => state === "running");
+    const stateIfNotRunning = living.length === 0 ? "exited" : "paused";
+    const sum = (valueOf: (facts: ProcessFacts) => number): number => living.reduce((total, facts) => total + valueOf(facts), 0);
     return {
-      state: runs ? "running" : living.length === 0 ? "exited" : "paused",
+      state: runs ? "running" : stateIfNotRunning,
       living,
       cpuTimeMs: this.#endedCpuMs + sum(({ cpuTimeMs }) => cpuTimeMs),
       residentBytes: sum(({ residentBytes }) => residentBytes),

@@ -1,24 +1,28 @@
-// Refuses a run with too few file descriptors: a correct system would look unavailable.
+// Refuses a run if the limit of open files is too low for it. Connections would fail, and a correct system would look
+// unavailable.
 import { spawnSync } from "node:child_process";
 import { ClusterError } from "../index.js";
 
 type Size = { readonly nodes: number; readonly concurrency: number };
 
-/** For files that every run opens, and for connections that are still closing. */
+/** The descriptors for the files that every run opens, and for connections that are still closing. */
 const reserve = 64;
 
-/** The proxy needs the most: a listener and two sockets per directed link and per client. */
+/** Estimates the need of one process: a listener and two sockets for each directed link, and for each client. */
 function openFilesNeeded({ nodes, concurrency }: Size): number {
   return 3 * nodes * (nodes - 1) + 3 * concurrency + reserve;
 }
 
-let limit: string | undefined;
+/** The output of `ulimit -n`. It is cached, because a hunt prepares many tests. */
+let ulimitOutput: string | undefined;
 
-/** The open-file limit of this process and its children; null if unknown. It asks once, because a hunt prepares many tests. */
-export const openFilesAllowed = (): number | null =>
-  Number((limit ??= spawnSync("/bin/sh", ["-c", "ulimit -n"], { encoding: "utf8", timeout: 10_000 }).stdout)) || null;
+/** Returns the limit of open files of this process and its children, or null if it is unknown or unlimited. */
+export function openFilesAllowed(): number | null {
+  ulimitOutput ??= spawnSync("/bin/sh", ["-c", "ulimit -n"], { encoding: "utf8", timeout: 10_000 }).stdout;
+  return Number(ulimitOutput) || null;
+}
 
-/** Throws ClusterError, before anything is started. */
+/** Throws ClusterError if a run of this size needs more open files than are allowed. */
 export function assertEnoughOpenFiles(size: Size, allowed = openFilesAllowed()): void {
   const needed = openFilesNeeded(size);
   if (allowed === null || allowed >= needed) return;

@@ -1,22 +1,22 @@
-// Loopback ports for one cluster. They must stay reserved while a node is killed or a proxy is
-// disabled, so port 0 does not work. The kernel gives ephemeral ports to any outgoing connection,
-// and a dial to an unused one can even connect to itself.
+// Reserves ports on 127.0.0.1 for one cluster. A port must stay reserved while its node is killed or its proxy is
+// disabled, so asking the kernel for port 0 does not work. The kernel would take that port from its ephemeral range,
+// and may give it to any outgoing connection as soon as it is free.
 //
-// So ports come from outside the ephemeral range, in blocks. A claim on disk keeps out this user's
-// other runs, and an attempt to bind detects other programs.
+// So the ports come from outside the ephemeral range, in blocks. A claim on disk (registry.ts) keeps this user's other
+// runs out of a block, and an attempt to bind each port detects other programs.
 import { randomInt } from "node:crypto";
 import { createServer } from "node:net";
 import { ClusterError, operatingSystem, type PortRange } from "../index.js";
 import { claimPortBlock, releasePortBlock } from "./registry.js";
 
 const blockSize = 64;
-/** Fewer blocks than this outside of the ephemeral range are not worth the trouble. */
+/** A range outside the ephemeral one is used only if it has at least this many blocks. */
 const minBlocks = 32;
 /** Many servers have their default port below this. */
 const lowestPort = 12_288;
 const highestPort = 65_535;
 
-/** The larger range below or above the ephemeral one; all ports if neither is large enough. */
+/** Returns the larger of the ranges below and above the ephemeral one, or all ports if neither is large enough. */
 export function rangeOutside(ephemeral: PortRange): PortRange {
   const below = { from: lowestPort, to: Math.min(ephemeral.from - 1, highestPort) };
   const above = { from: Math.max(ephemeral.to + 1, lowestPort), to: highestPort };
@@ -28,20 +28,22 @@ export function rangeOutside(ephemeral: PortRange): PortRange {
 /** Claims `count` currently free ports of 127.0.0.1 against this user's other runs. */
 export async function leasePorts(count: number) {
   const range = rangeOutside(operatingSystem.ephemeralPorts());
-  const length = Math.floor((range.to - range.from + 1) / blockSize);
-  const blocks = Array.from({ length }, (_, index) => range.from + index * blockSize);
-  const held: number[] = [];
+  const blockCount = Math.floor((range.to - range.from + 1) / blockSize);
+  const blocks = Array.from({ length: blockCount }, (_, index) => range.from + index * blockSize);
+  const claimedBlocks: number[] = [];
   const ports: number[] = [];
-  const release = () => held.splice(0).forEach(releasePortBlock);
+  const release = () => claimedBlocks.splice(0).forEach(releasePortBlock);
+
   while (ports.length < count && blocks.length > 0) {
     // A random order keeps concurrent runs apart. No result depends on a port's number.
     const [firstPort] = blocks.splice(randomInt(blocks.length), 1);
     if (firstPort === undefined || !claimPortBlock(firstPort)) continue;
-    held.push(firstPort);
+    claimedBlocks.push(firstPort);
     const block = Array.from({ length: blockSize }, (_, index) => firstPort + index);
     const free = await Promise.all(block.map(isFree));
     ports.push(...block.filter((_, index) => free[index] === true));
   }
+
   if (ports.length < count) {
     release();
     throw new ClusterError(

@@ -1,5 +1,6 @@
-// A node's disk that can lose power, in a mount namespace that only its disk holder and the node share.
-// It is mounted on `<node>/disk`. During the run, `<node>/data` is a link into it.
+// The disk of a local node in a run with power cuts: an ext4 file system on a loop device, which a "disk holder"
+// (cluster/scripts/disk-holder.pl) creates and cuts off. The disk is mounted on `<node>/disk`, in a mount namespace that
+// only the holder and the node share. During the run, `<node>/data` is a link into it.
 import { execFile, spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
 import { rmdir, symlink, unlink } from "node:fs/promises";
@@ -19,10 +20,10 @@ import {
 
 const copyWithinMs = 60_000;
 
-/** Why this process cannot cut the power of local nodes; null if it can. */
+/** Returns why this process cannot cut the power of local nodes, or null if it can. */
 export function whyNoPowerCuts(): string | null {
-  const lack = whyNoDiskHolder(["unshare", "nsenter"]);
-  if (lack !== null) return lack;
+  const reason = whyNoDiskHolder(["unshare", "nsenter"]);
+  if (reason !== null) return reason;
   if (process.getuid?.() !== 0) return "only root can mount a disk for each node; use sudo, or --on docker";
   if (!hasCapability("SYS_ADMIN"))
     return "this root may not mount disks: it lacks CAP_SYS_ADMIN, as in most containers";
@@ -30,12 +31,12 @@ export function whyNoPowerCuts(): string | null {
 }
 
 export class PrivateDisk extends LoopDisk {
-  /** The node's data directory as other processes reach it. */
+  /** The path by which processes outside the mount namespace reach the node's data directory. */
   readonly dataDirectory: string;
   /** Put these arguments before a command to run it where the disk is mounted. */
   readonly enter: readonly string[];
   readonly #directory: string;
-  readonly #notice: (detail: string) => void;
+  readonly #reportLostFiles: (detail: string) => void;
   #isLinked = false;
 
   /** Starts the disk holder. `nodeDirectory` is `<run>/nodes/<n>`. */
@@ -47,11 +48,12 @@ export class PrivateDisk extends LoopDisk {
     for (const output of [holder.stdout, holder.stderr]) output.pipe(answers, { end: false });
     holder.on("error", (error) => answers.write(`${error.message}\n`)).once("close", () => answers.end());
     super({ node, emit, holders: [{ requests: holder.stdin, answers }] });
+
     const inside = `/proc/${holder.pid}/root${directory}`;
     this.dataDirectory = join(inside, "disk", "data");
     this.enter = [findProgram("nsenter") ?? "nsenter", `--mount=/proc/${holder.pid}/ns/mnt`, `--wd=${inside}`, "--"];
     this.#directory = directory;
-    this.#notice = (detail) => emit({ type: "error", detail: `files of ${node} were not kept: ${detail}` });
+    this.#reportLostFiles = (detail) => emit({ type: "error", detail: `files of ${node} were not kept: ${detail}` });
   }
 
   override async create(): Promise<void> {
@@ -62,12 +64,12 @@ export class PrivateDisk extends LoopDisk {
 
   override async cutPower(...args: Parameters<LoopDisk["cutPower"]>): Promise<CutResult> {
     const { marker, files } = await super.cutPower(...args);
-    return { marker, files: files.map((one) => ({ ...one, file: relative("data", one.file) })) };
+    return { marker, files: files.map((change) => ({ ...change, file: relative("data", change.file) })) };
   }
 
-  /** Leaves the node's files where a run without power cuts has them. */
+  /** Copies the node's files to `<node>/data`, where a run without power cuts has them, and removes the disk. */
   override async close(): Promise<void> {
-    if (this.#isLinked) await this.#copyOut().catch((error: unknown) => this.#notice(messageOf(error)));
+    if (this.#isLinked) await this.#copyOut().catch((error: unknown) => this.#reportLostFiles(messageOf(error)));
     await super.close();
     await rmdir(join(this.#directory, "disk")).catch(() => undefined);
   }
@@ -82,8 +84,8 @@ export class PrivateDisk extends LoopDisk {
 }
 
 /**
- * The disk holder is detached and has no mark of the run, so that no clean-up kills it while its disk
- * hangs. It ends by itself when Minos does, because its input closes.
+ * Starts the disk holder. It is detached and lacks the run's mark (marks.ts), so that no clean-up kills it while its
+ * disk hangs. The holder ends by itself when Minos does, because its input closes.
  */
 const spawnDiskHolder = (folder: string): ChildProcessWithoutNullStreams =>
   spawn(findProgram("unshare") ?? "unshare", ["--mount", "--propagation", "slave", ...diskHolderCommand(folder)], {

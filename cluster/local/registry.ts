@@ -1,6 +1,7 @@
-// Records this user's active runs on disk, so that a clean-up finds the leftovers of kill -9.
-// - `<private folder>/runs/<token>.json`: a run's owner and processes (RunRecord)
-// - `<private folder>/ports/<first port>`: the owner of a block of ports (Owner)
+// Records this user's active runs on disk, so that `minos clean` finds their leftovers even after `kill -9`. Each file
+// names its "owner", the Minos process that wrote it. The files are in a folder that only this user can read:
+// - `runs/<token>.json` has a run's owner and processes (`RunRecord`). The token is a random id of the run.
+// - `ports/<first port>` has the owner of a block of ports (`Owner`).
 import { randomBytes } from "node:crypto";
 import { existsSync, linkSync, mkdirSync, readdirSync, renameSync, rmSync, unlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -24,6 +25,7 @@ import { markedEnvironment, markOf, takeCensus, withDescendants } from "./marks.
 export const runIdVariable = "MINOS_RUN_ID";
 
 const childSchema = v.object({
+  /** Describes the process to the user, such as "n1" or "proxy server". */
   what: v.string(),
   pid: v.pipe(v.number(), v.safeInteger(), v.minValue(2)),
   startTime: v.string(),
@@ -111,25 +113,29 @@ export class RunRegistration {
   }
 }
 
-/** The living processes of a run: recorded ones, marked ones, and their descendants. With `node`, only its mark counts. */
+/**
+ * Returns the living processes of a run: those on record, those with its mark (marks.ts), and their descendants.
+ * If `node` is a node's position, only that node's mark counts.
+ */
 export function survivorsOf(
   record: RunRecord,
   table = operatingSystem.processesSync(),
   node?: number,
 ): readonly ChildRecord[] {
-  const known = [
-    ...new Map(record.children.filter((child) => lives(child, table)).map((one) => [one.pid, one])).values(),
-  ];
+  const livingChildren = record.children.filter((child) => lives(child, table));
+  const recorded = [...new Map(livingChildren.map((child) => [child.pid, child])).values()];
+
   const { run } = markOf(record.token);
   const ours = withDescendants(
     takeCensus(table).processes.filter(({ pid }) => pid !== process.pid),
     ({ pid, mark }) =>
-      (mark?.run === run && mark.node === (node ?? mark.node)) || known.some((child) => child.pid === pid),
+      (mark?.run === run && mark.node === (node ?? mark.node)) || recorded.some((child) => child.pid === pid),
   );
+
   const unrecorded = ours
-    .filter(({ pid }) => !known.some((child) => child.pid === pid))
+    .filter(({ pid }) => !recorded.some((child) => child.pid === pid))
     .map(({ pid, startTime }) => ({ what: "unrecorded process", pid, startTime }));
-  return [...known, ...unrecorded.filter((child) => lives(child, table))];
+  return [...recorded, ...unrecorded.filter((child) => lives(child, table))];
 }
 
 function lives(child: ChildRecord, table: ProcessTable): boolean {
@@ -195,18 +201,20 @@ export function removeDeadClaims(): number {
 function removeDeadClaim(path: string): boolean {
   const owner = parseOwner(readText(path) ?? "");
   if (owner === null || mayLive(owner)) return false;
-  const grave = `${path}.dead-${process.pid}-${randomBytes(4).toString("hex")}`;
+
+  const movedPath = `${path}.dead-${process.pid}-${randomBytes(4).toString("hex")}`;
   try {
-    renameSync(path, grave);
+    renameSync(path, movedPath);
   } catch {
     return false;
   }
-  const buried = parseOwner(readText(grave) ?? "");
-  if (buried !== null && mayLive(buried)) {
-    // Another process took the block between our read and our rename. Give it back.
-    renameSync(grave, path);
+
+  const movedOwner = parseOwner(readText(movedPath) ?? "");
+  if (movedOwner !== null && mayLive(movedOwner)) {
+    // Another process claimed the block between the read and the rename above, so its claim is put back.
+    renameSync(movedPath, path);
     return false;
   }
-  unlinkSync(grave);
+  unlinkSync(movedPath);
   return true;
 }

@@ -1,19 +1,28 @@
-// Listens at the addresses that all nodes share, and connects each caller to its own link's proxy.
-// The built-in proxy server carries the bytes. On the runner, its lag would delay heartbeats and cause elections.
+// Gives each link its own proxy even if all nodes must dial the same address for a peer.
+//
+// Some systems spread one address for each node among their members, so Minos cannot hand each caller the address of its
+// own proxy. Then a router listens at the shared address. For each connection, it finds the process that holds the
+// calling socket, and so the calling node, and connects it to the proxy of that link:
+//
+//   n1 --> shared address of n3 --> proxy n1>n3 --> n3
+//   n2 --> shared address of n3 --> proxy n2>n3 --> n3
+//
+// This file only decides the routes. The built-in proxy server carries the bytes (toxiproxy/server/router.ts), because
+// the lag of Minos' own busy process would delay heartbeats and cause elections.
 import { batched, type Address, type NodeName, type OperatingSystem, type TcpConnection } from "../index.js";
-import { Relay, type Ends, type RouterLine } from "../toxiproxy/index.js";
+import { Relay, type Ends, type RouterChannel } from "../toxiproxy/index.js";
 
-/** `client`: this process. `unknown`: another program, or a caller that has closed its socket. */
+/** Who has opened a connection. `client` is Minos itself. `unknown` is another program, or a caller that has hung up. */
 export type Caller = { readonly kind: "node"; readonly node: NodeName } | { readonly kind: "client" | "unknown" };
 
-/** The processes of each node: those that are `known`, or those that a new `search` finds. */
-export type NodePids = (how: "known" | "search") => Promise<readonly (readonly [NodeName, readonly number[]])[]>;
+/** Returns the processes of each node: those that are `known`, or those that a new `search` finds. */
+export type NodePids = (lookup: "known" | "search") => Promise<readonly (readonly [NodeName, readonly number[]])[]>;
 
 const unknown: Caller = { kind: "unknown" };
 
 /** Finds out who opened a connection on loopback: the process that holds the calling socket. */
 export class Callers {
-  readonly #ask = batched((connections: readonly TcpConnection[]) => this.#lookUp(connections));
+  readonly #lookUpBatched = batched((connections: readonly TcpConnection[]) => this.#lookUp(connections));
 
   constructor(
     private readonly os: OperatingSystem,
@@ -25,26 +34,27 @@ export class Callers {
     // A socket that was reset has no addresses.
     if (!remoteAddress || !remotePort || !localAddress || !localPort) return unknown;
     const connection = { from: { host: remoteAddress, port: remotePort }, to: { host: localAddress, port: localPort } };
-    return (await this.#ask(connection)).get(connection) ?? unknown;
+    return (await this.#lookUpBatched(connection)).get(connection) ?? unknown;
   }
 
   async #lookUp(connections: readonly TcpConnection[]): Promise<ReadonlyMap<TcpConnection, Caller>> {
     const sockets = await this.os.diallers(connections);
-    const open = sockets.filter((socket) => socket !== null).length;
+    const openCount = sockets.filter((socket) => socket !== null).length;
     const callers = new Map<TcpConnection, Caller>();
+
     for await (const [pid, caller] of this.#candidates()) {
       for (const [index, connection] of connections.entries())
         if (sockets[index]?.isHeldBy(pid) === true) callers.set(connection, caller);
-      if (callers.size === open) break;
+      if (callers.size === openCount) break;
     }
     return callers;
   }
 
-  /** The search comes last, because it looks at all processes of the machine. */
+  /** Yields the processes that may be the caller. The search comes last, because it looks at all of the machine's. */
   async *#candidates(): AsyncGenerator<readonly [number, Caller]> {
-    for (const how of ["known", "search"] as const) {
-      for (const [node, pids] of await this.pids(how)) for (const pid of pids) yield [pid, { kind: "node", node }];
-      if (how === "known") yield [process.pid, { kind: "client" }];
+    for (const lookup of ["known", "search"] as const) {
+      for (const [node, pids] of await this.pids(lookup)) for (const pid of pids) yield [pid, { kind: "node", node }];
+      if (lookup === "known") yield [process.pid, { kind: "client" }];
     }
   }
 }
@@ -52,7 +62,7 @@ export class Callers {
 export interface SharedAddress {
   readonly node: NodeName;
   readonly address: Address;
-  /** The proxy of the caller's link. For the node itself, the address at which it listens. */
+  /** Returns the proxy of the caller's link, or for the node itself the address at which it listens. */
   readonly routeFrom: (caller: NodeName) => Address;
 }
 
@@ -66,24 +76,26 @@ export interface RouterOptions {
 type Route = (caller: Caller) => Address;
 
 export class Router {
+  /** Carries the connections of unknown callers, but only while their target has no fault on any link. */
   readonly #guards = new Relay();
 
   constructor(private readonly options: RouterOptions) {}
 
-  /** Rejects if an address is taken. The addresses close with the server at the end of `line`. */
-  async open(all: readonly SharedAddress[], line: RouterLine): Promise<void> {
+  /** Makes the proxy server behind `channel` listen at the addresses, until it ends. Rejects if an address is taken. */
+  async open(sharedAddresses: readonly SharedAddress[], channel: RouterChannel): Promise<void> {
     const { identify, onError } = this.options;
-    const routes = await Promise.all(all.map((shared) => this.#routeTo(shared)));
+    const routes = await Promise.all(sharedAddresses.map((shared) => this.#routeTo(shared)));
     const answer = async (id: number, route: Route | undefined, ends: Ends): Promise<void> => {
-      if (route !== undefined) line.send({ type: "route", id, target: route(await identify(ends)) });
+      if (route !== undefined) channel.send({ type: "route", id, target: route(await identify(ends)) });
     };
+
     await new Promise<void>((resolve, reject) => {
-      line.onMessage((message) => {
+      channel.onMessage((message) => {
         if (message?.type === "caller") answer(message.id, routes[message.index], message.ends).catch(onError);
         else if (message?.problem === null) resolve();
         else reject(new Error(message?.problem ?? "the router was closed"));
       });
-      line.send({ type: "listen", addresses: all.map(({ address }) => address) });
+      channel.send({ type: "listen", addresses: sharedAddresses.map(({ address }) => address) });
     });
   }
 
@@ -92,10 +104,15 @@ export class Router {
   }
 
   async #routeTo({ node, address, routeFrom }: SharedAddress): Promise<Route> {
-    // An unknown caller may be any node, such as one that wrote and hung up at once. Its bytes pass
-    // only while those of every node would, and only the runner knows that.
+    // An unknown caller may be any node, such as one that wrote and hung up at once. So its bytes may pass only while
+    // those of every node would. Only this process knows that, so it carries these bytes itself.
     const mayPass = (): boolean => this.options.isUntouched(node);
     const guard = await this.#guards.open({ ...address, port: 0 }, async () => routeFrom(node), mayPass);
-    return (caller) => (caller.kind === "unknown" ? guard : routeFrom(caller.kind === "node" ? caller.node : node));
+
+    return (caller) => {
+      if (caller.kind === "unknown") return guard;
+      // A client takes the direct route, as the node itself does.
+      return routeFrom(caller.kind === "node" ? caller.node : node);
+    };
   }
 }

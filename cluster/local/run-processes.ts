@@ -11,30 +11,34 @@ const pollMs = 10;
 export const describeChild = ({ what, pid }: ChildRecord): string => `${what}, process ${pid}`;
 
 /**
- * Kills until two scans in a row find nothing, because a process may fork during a scan.
- * `node`: only the processes of the node at this position. Throws if it cannot scan.
+ * Kills the processes of a run until two scans in a row find none, because a process may fork during a scan.
+ * Returns those that were `killed`, and the `stubborn` ones that were still alive at the time limit.
+ * If `node` is a node's position, only that node's processes are killed. Rejects if processes cannot be listed.
  */
 export async function killSurvivors(record: RunRecord, os: OperatingSystem, node?: number) {
   const giveUpMs = performance.now() + goneWithinMs;
-  // Remembered, because a process without a mark is known only by its parent.
+  // Each process is remembered, because one without a mark can be recognised only while its parent lives.
   const seen = new Map<number, ChildRecord>();
+
   for (let emptyScans = 0; ;) {
     const children = [...(node === undefined ? record.children : []), ...seen.values()];
     const living = survivorsOf({ ...record, children }, await os.processes(), node);
     const isLate = seen.size > 0 && performance.now() > giveUpMs;
-    for (const one of living) {
-      seen.set(one.pid, one);
-      sendSignal(one, "SIGKILL");
+    for (const child of living) {
+      seen.set(child.pid, child);
+      sendSignal(child, "SIGKILL");
     }
+
     emptyScans = living.length === 0 ? emptyScans + 1 : 0;
     if (emptyScans === 2 || isLate)
-      return { killed: [...seen.values()].filter((one) => !living.includes(one)), stubborn: living };
+      return { killed: [...seen.values()].filter((child) => !living.includes(child)), stubborn: living };
     if (living.length > 0) await elapse(pollMs);
   }
 }
 
 /** The registration of a run that starts processes. If Minos exits before `end`, it kills them. */
 export class RunProcesses extends RunRegistration {
+  /** The process groups that are killed as a last resort. */
   readonly #groups = new Set<number>();
 
   constructor(
@@ -46,7 +50,7 @@ export class RunProcesses extends RunRegistration {
     process.on("exit", this.#killAtExit);
   }
 
-  /** Takes a child that leads a process group. Until its exit, no stranger can have that number. */
+  /** Remembers the process group that a child leads, until the child exits. After that, its number may be reused. */
   holdGroup(child: ChildProcess): void {
     const { pid } = child;
     if (pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
@@ -63,18 +67,19 @@ export class RunProcesses extends RunRegistration {
     await killSurvivors(this.record(), this.os, node);
   }
 
-  /** Kills all processes, and says what may be left. Then the record stays for `minos clean`. */
+  /** Kills all processes, and describes any that may be left. If there are such, the record stays for `minos clean`. */
   async end(): Promise<readonly string[]> {
-    const left = await killSurvivors(this.record(), this.os).then(
+    const leftBehind = await killSurvivors(this.record(), this.os).then(
       ({ stubborn }) => stubborn.map(describeChild),
       (error: unknown) => [
         `any process outside of the nodes' process groups, because ${messageOf(error)}; minos clean removes it`,
       ],
     );
+
     this.#killGroups();
     process.off("exit", this.#killAtExit);
-    if (left.length === 0) this.close();
-    return left;
+    if (leftBehind.length === 0) this.close();
+    return leftBehind;
   }
 
   #killGroups(): void {
@@ -83,7 +88,7 @@ export class RunProcesses extends RunRegistration {
 
   readonly #killAtExit = (): void => {
     try {
-      for (const one of survivorsOf(this.record(), this.os.processesSync())) sendSignal(one, "SIGKILL");
+      for (const child of survivorsOf(this.record(), this.os.processesSync())) sendSignal(child, "SIGKILL");
     } catch {
       // The record stays, so `minos clean` finds the rest.
     }

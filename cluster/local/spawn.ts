@@ -1,4 +1,6 @@
-// Starts a node's program with its marks, its log as output, and a minimal environment.
+// Spawns the process of a local node, with its log as output and a minimal environment. Several wrappers run first, and
+// lead to the node's program: a shell that sets the mark (marks.ts), then as needed `nsenter` for a private disk, the
+// confinement (confine.ts), and the interceptor of system calls.
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
@@ -18,32 +20,36 @@ export interface SpawnOptions {
   readonly logPath: string;
   /** Arguments before the command, which run it in another mount namespace. */
   readonly enter: readonly string[];
-  /** Default: the node has the rights of Minos. */
+  /** Without a confinement, the node has the rights of Minos. */
   readonly confinement?: Confinement | null;
   readonly interceptor?: NodeInterceptor | undefined;
 }
 
-/** The only inherited variables. NODE_OPTIONS and the like must not change the tested system. */
-const inherited = ["PATH", "HOME", "LANG", "TZ", "TMPDIR"];
+/** A node inherits only these variables, because NODE_OPTIONS and the like must not change the system under test. */
+const inheritedVariables = ["PATH", "HOME", "LANG", "TZ", "TMPDIR"];
 
 /** Resolves when the process runs. The system may still fail to start. */
 export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
   const { launch, node, directory, logPath, mark, interceptor, confinement = null } = options;
   const main = commandOf(node, launch);
   const companions = (launch.companions ?? []).map((companion) => commandOf(node, companion));
+
   const environment: NodeJS.ProcessEnv = { ...confinement?.environment, ...launch.environment, ...options.environment };
   environment[assertionsVariable] ??= assertionsFileIn(directory);
-  for (const name of inherited) if (!(name in environment)) environment[name] = process.env[name];
+  for (const name of inheritedVariables) if (!(name in environment)) environment[name] = process.env[name];
+
   // The wrapping shell would report a missing program only in the log.
   for (const [file] of [main, ...companions])
     if (!canRun(file, directory, environment["PATH"] ?? ""))
       throw new ClusterError(`${node}: ${file} could not be started: no such program, or it may not be run`);
-  const before = [...options.enter, ...(confinement?.args ?? [])];
+
+  const wrapperArgs = [...options.enter, ...(confinement?.args ?? [])];
   if (typeof confinement?.user === "number") interceptor?.admit(confinement.user);
-  before.push(...(interceptor?.args(join(directory, "data")) ?? []));
+  wrapperArgs.push(...(interceptor?.args(join(directory, "data")) ?? []));
+
   const log = openSync(logPath, "a");
   try {
-    const [command, args] = markedCommand(mark, [...before, ...withCompanions(main, companions)]);
+    const [command, args] = markedCommand(mark, [...wrapperArgs, ...withCompanions(main, companions)]);
     // Detached, so that Ctrl-C reaches only Minos, which heals and saves before it ends nodes.
     const child = spawn(command, args, {
       cwd: directory,
@@ -53,7 +59,7 @@ export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
     });
     await new Promise<void>((resolve, reject) => {
       child.once("spawn", resolve);
-      // Keep listening: a failed signal also emits "error", which would end this process.
+      // The listener stays, because a failed signal also emits "error", which would end Minos if unhandled.
       child.on("error", reject);
     });
     return child;
@@ -73,6 +79,6 @@ function commandOf(node: NodeName, launch: Pick<Launch, "program" | "args">): re
 }
 
 function canRun(file: string, directory: string, path: string): boolean {
-  const places = file.includes("/") ? [resolve(directory, file)] : path.split(delimiter).map((one) => join(one, file));
-  return places.some(isProgram);
+  const candidates = file.includes("/") ? [resolve(directory, file)] : path.split(delimiter).map((folder) => join(folder, file));
+  return candidates.some(isProgram);
 }

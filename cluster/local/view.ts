@@ -1,46 +1,54 @@
-// The files that a confined node sees, in a mount namespace of its own. An empty file system covers
-// each folder that its user may not enter, such as /root. What the node needs below it is mounted
-// back at the same path, so the permissions of the machine stay as they are.
+// Plans which files a confined node sees, in a mount namespace of its own (see confine.ts).
+//
+// The node's user may not enter a folder such as /root, but its program or its data may lie below one. So an empty file
+// system, a "cover", is mounted over each such folder, and only what the node needs is mounted back at the same path.
+// For example, /root is covered, and /root/project/store is shown again. No permission on the machine changes.
 import { existsSync, lstatSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative } from "node:path";
 import { findProgram, headOf, withoutImage, type Launch } from "../index.js";
 
-/** The node gets its own, so that nothing in it outlives the node. */
+/** This folder is always covered, so that nothing in it outlives the node. */
 export const sharedMemory = "/dev/shm";
 
-/** The programs of a node, with their interpreters and all else that they name. */
+/** Returns the existing paths that a node needs: its programs, the files that they name, and their interpreters. */
 export function filesOf({ program, companions = [] }: Launch): readonly string[] {
-  const named = [program, ...companions.map((one) => one.program)].map(withoutImage).flatMap((one) => {
-    if (one.kind === "image") return [];
-    return one.kind === "node" ? [process.execPath, one.directory] : [one.path, ...(one.needs ?? [])];
+  const programs = [program, ...companions.map((companion) => companion.program)].map(withoutImage);
+  const names = programs.flatMap((part) => {
+    if (part.kind === "image") return [];
+    return part.kind === "node" ? [process.execPath, part.directory] : [part.path, ...(part.needs ?? [])];
   });
-  const paths = named.flatMap((name) => (isAbsolute(name) ? name : (findProgram(name) ?? []))).filter(existsSync);
-  const interpreters = paths.flatMap((path) => (isFile(path) ? (/^#!\s*(\/\S+)/.exec(headOf(path))?.[1] ?? []) : []));
+
+  const resolved = names.map((name) => (isAbsolute(name) ? name : findProgram(name)));
+  const paths = resolved.filter((path) => path !== null).filter(existsSync);
+  const interpreters = paths.filter(isFile).map(interpreterOf).filter((path) => path !== undefined);
   return [...new Set([...paths, ...interpreters.filter(existsSync)])];
 }
 
+/** Returns the path in the `#!` line of a script. */
+const interpreterOf = (file: string): string | undefined => /^#!\s*(\/\S+)/.exec(headOf(file))?.[1];
+
 const isFile = (path: string): boolean => statSync(path).isFile();
-const isClosed = (folder: string): boolean => (statSync(folder).mode & 0o001) === 0;
+const isClosedToOthers = (folder: string): boolean => (statSync(folder).mode & 0o001) === 0;
 
 /** The folders on the way to a path, from the top. */
 const foldersAbove = (path: string): readonly string[] =>
   dirname(path) === "/" ? [] : [...foldersAbove(dirname(path)), dirname(path)];
 
-/** A program finds its other parts beside it, or beside its folder `bin`. */
+/** Returns the folder to show for a program, which may look for its other parts beside it, or beside its folder `bin`. */
 function installationOf(file: string): string {
   const folder = dirname(file);
-  const wider = /^s?bin$/.test(basename(folder)) ? [dirname(folder), folder] : [folder];
-  return wider.find((one) => !isClosed(one)) ?? file;
+  const candidates = /^s?bin$/.test(basename(folder)) ? [dirname(folder), folder] : [folder];
+  return candidates.find((candidate) => !isClosedToOthers(candidate)) ?? file;
 }
 
 /** Records each link on the way to an existing path, and returns where it leads. */
-function follow(path: string, links: Set<string>, from = "/"): string {
+function followLinks(path: string, links: Set<string>, from = "/"): string {
   let real = isAbsolute(path) ? "/" : from;
   for (const name of path.split("/")) {
     real = join(real, name);
     if (!lstatSync(real).isSymbolicLink()) continue;
     links.add(real);
-    real = follow(readlinkSync(real), links, dirname(real));
+    real = followLinks(readlinkSync(real), links, dirname(real));
   }
   return real;
 }
@@ -48,25 +56,32 @@ function follow(path: string, links: Set<string>, from = "/"): string {
 /** What `cluster/scripts/confine.sh` creates at `path`. `from` is a cover's mode, a link's target or a mount's source. */
 type Step = readonly [kind: "cover" | "link" | "file" | "folder", from: string, path: string];
 
-/** The steps that show these paths to a node. `isStranger`: the node's user owns none of the paths. */
-export function viewSteps(paths: readonly string[], isStranger: boolean): readonly Step[] {
+/** Returns the steps that show these paths to a node. `isOtherUser` means that the node's user owns none of them. */
+export function viewSteps(paths: readonly string[], isOtherUser: boolean): readonly Step[] {
   const links = new Set<string>();
   const shown = paths.flatMap((path) => {
-    const real = follow(path, links);
-    return isFile(real) ? [real, join(realpathSync(dirname(path)), basename(path))].map(installationOf) : [real];
+    const real = followLinks(path, links);
+    if (!isFile(real)) return [real];
+    // A program that is called through a link may look for its parts beside either end of the link.
+    const calledAs = join(realpathSync(dirname(path)), basename(path));
+    return [installationOf(real), installationOf(calledAs)];
   });
+
   const memory = realpathSync(sharedMemory);
-  const coverOf = (path: string) => foldersAbove(path).find((one) => one === memory || (isStranger && isClosed(one)));
-  const hidden = [...new Set([...shown, ...links])].filter(
-    (path) => coverOf(path) !== undefined && !foldersAbove(path).some((one) => shown.includes(one) && coverOf(one)),
-  );
-  return [...new Set([memory, ...hidden.flatMap((path) => coverOf(path) ?? [])])].flatMap((cover): Step[] => [
-    ["cover", cover === memory ? "1777" : "755", cover],
-    ...hidden
-      .filter((path) => coverOf(path) === cover)
-      .map((path): Step => {
-        if (links.has(path)) return ["link", readlinkSync(path), path];
-        return [isFile(path) ? "file" : "folder", `./${relative(cover, path)}`, path];
-      }),
-  ]);
+  const needsCover = (folder: string): boolean => folder === memory || (isOtherUser && isClosedToOthers(folder));
+  const coverOf = (path: string): string | undefined => foldersAbove(path).find(needsCover);
+  const isShownWithParent = (path: string): boolean =>
+    foldersAbove(path).some((folder) => shown.includes(folder) && coverOf(folder) !== undefined);
+  const hidden = [...new Set([...shown, ...links])].filter((path) => coverOf(path) !== undefined && !isShownWithParent(path));
+  const covers = new Set([memory, ...hidden.map(coverOf).filter((cover) => cover !== undefined)]);
+
+  const steps: Step[] = [];
+  for (const cover of covers) {
+    steps.push(["cover", cover === memory ? "1777" : "755", cover]);
+    for (const path of hidden.filter((candidate) => coverOf(candidate) === cover)) {
+      if (links.has(path)) steps.push(["link", readlinkSync(path), path]);
+      else steps.push([isFile(path) ? "file" : "folder", `./${relative(cover, path)}`, path]);
+    }
+  }
+  return steps;
 }

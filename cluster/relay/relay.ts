@@ -1,18 +1,25 @@
-// The one mechanism of all faults between a client and its servers: a TCP relay for a single client.
+// A TCP relay between a single client and its servers. It is the one mechanism of all faults of a client's connections.
 //
-// A client gets one only for such a fault. A lasting proxy would slow every operation down. It would also
-// accept connections for a dead node, and so turn certain failures into indeterminate outcomes.
+// The run tells the relay which operation is under way, and where to break it (operation.ts). For example, to lose an
+// answer, the relay forwards the request, discards the server's answer, and closes the connection. The operation has
+// then happened, but the client cannot know that, and a library that retries it may apply it twice.
+//
+// A client gets a relay only for such a fault. A lasting proxy would slow every operation down. It would also accept
+// connections for a dead node, and so turn certain failures into indeterminate outcomes.
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import type { Client } from "../client.js";
 import type { Address } from "../names.js";
 import type { Breakage, HeldRequest, RelayedOperation } from "./operation.js";
 
-/** The first bytes may only acknowledge the request, and a server may cancel it when the connection ends. */
-const answerMs = 50;
-/** A request may come in several parts. */
-const requestMs = 20;
-/** How long a server may think about a late request. */
+/**
+ * The relay waits this long after the first bytes of an answer before it closes a connection. Those bytes may only
+ * acknowledge the request, and a server may cancel a request when its connection ends.
+ */
+const answerGraceMs = 50;
+/** The relay waits this long for the rest of a request that it holds, because a request may come in several parts. */
+const requestGraceMs = 20;
+/** How long a server may take to answer a request that is delivered late. */
 const lateAnswerMs = 1_000;
 
 interface Connection {
@@ -20,11 +27,11 @@ interface Connection {
   readonly server: Socket;
   /** The request that waits for its answer. */
   asked: { readonly operation: RelayedOperation; readonly request: number } | null;
-  /** Once it is broken, nothing passes. This gathers what the client still sends. */
+  /** Null until the connection is broken. From then on nothing passes, and this gathers what the client still sends. */
   kept: Buffer[] | null;
-  /** Its side towards the server outlives the client. */
+  /** Whether a request is held, so that the socket to the server must outlive that of the client. */
   isHeld: boolean;
-  /** The operation in which it went silent, until another one uses it. */
+  /** The operation in which the connection went silent, until another operation uses the connection. */
   silentIn?: RelayedOperation | undefined;
 }
 
@@ -34,40 +41,46 @@ export class Relay {
   readonly #listeners: Server[] = [];
   readonly #connections = new Set<Connection>();
   #operation: RelayedOperation | null = null;
-  /** While the link is silent: what happens when it comes back. */
-  #waiting: (() => void)[] | null = null;
+  /** While the relay is silent, the writes and closes that it carries out when it resumes. Otherwise null. */
+  #withheld: (() => void)[] | null = null;
   #wasClosedIdle = false;
-  /** No operation has succeeded since the start or the last break. */
+  /** Whether the client may still have to connect and log in, as no operation has succeeded since the last break. */
   #mayGreet = true;
 
-  /** Forwards `at` to `target`, and returns the address with its port. Rejects if that is taken. */
-  async listen(target: Address, at: Address = { host: "127.0.0.1", port: 0 }): Promise<Address> {
+  /** Listens at `address` and forwards to `target`. Returns the address with its port, or rejects if that is taken. */
+  async listen(target: Address, address: Address = { host: "127.0.0.1", port: 0 }): Promise<Address> {
     // Some clients end their side of the connection after the request, and then wait for the answer.
     const listener = createServer({ noDelay: true, allowHalfOpen: true }, (client) => this.#accept(client, target));
     this.#listeners.push(listener);
-    await once(listener.listen(at.port, at.host), "listening");
-    return { host: at.host, port: (listener.address() as AddressInfo).port };
+    await once(listener.listen(address.port, address.host), "listening");
+    return { host: address.host, port: (listener.address() as AddressInfo).port };
   }
 
-  /** All requests belong to this operation until its `end`. */
+  /** Attributes all requests to this operation, until its `end` is called. */
   carry(operation: RelayedOperation): void {
     this.#operation = operation;
     if (this.#wasClosedIdle) operation.broken = { how: "closed-while-idle", request: 0 };
     this.#wasClosedIdle = false;
     operation.mayGreet = this.#mayGreet;
     if (this.#mayGreet) operation.planned = null;
-    operation.end = (isOk) => {
-      if (this.#operation === operation) this.#operation = null;
-      // An answer from a cache needs no link, so the silence lasts until it has cost an operation.
-      if (!isOk) this.#resume();
-      if (isOk) this.#mayGreet = false;
-      operation.problem = this.problem;
-      if (operation.broken !== null && !(isOk && operation.newConnections > 0)) this.#mayGreet = true;
-      if (operation.planned?.how !== "closed-while-idle" || operation.faultOver.aborted) return;
-      const open = [...this.#connections].filter(({ kept, client }) => kept === null && client.readable);
-      this.#wasClosedIdle = this.#mayGreet = open.length > 0;
-      for (const connection of open) cut(connection);
-    };
+    operation.end = (isOk) => this.#endOperation(operation, isOk);
+  }
+
+  #endOperation(operation: RelayedOperation, isOk: boolean): void {
+    if (this.#operation === operation) this.#operation = null;
+    operation.problem = this.problem;
+    // A client may answer from its cache without the network, so a silence lasts until it has cost an operation.
+    if (isOk) this.#mayGreet = false;
+    else this.#resume();
+
+    const hasReconnected = isOk && operation.newConnections > 0;
+    if (operation.broken !== null && !hasReconnected) this.#mayGreet = true;
+
+    if (operation.planned?.how !== "closed-while-idle" || operation.faultOver.aborted) return;
+    const open = [...this.#connections].filter(({ kept, client }) => kept === null && client.readable);
+    this.#wasClosedIdle = open.length > 0;
+    this.#mayGreet = open.length > 0;
+    for (const connection of open) cut(connection);
   }
 
   close(): void {
@@ -83,92 +96,111 @@ export class Relay {
     this.problem = null;
     if (this.#operation !== null) this.#operation.connections += 1;
     if (this.#operation?.broken) this.#operation.newConnections += 1;
+
     // `close` follows each error.
     for (const socket of [client, server]) socket.on("error", () => undefined);
-    client.on("data", (bytes) => this.#request(connection, bytes));
-    server.on("data", (bytes) => this.#answer(connection, bytes));
-    client.on("end", () => connection.kept ?? this.#pass(() => server.end()));
-    server.on("close", () => connection.kept ?? this.#pass(() => client.end()));
+    client.on("data", (bytes) => this.#onClientBytes(connection, bytes));
+    server.on("data", (bytes) => this.#onServerBytes(connection, bytes));
+    client.on("end", () => {
+      if (connection.kept === null) this.#passOrWithhold(() => server.end());
+    });
+    server.on("close", () => {
+      if (connection.kept === null) this.#passOrWithhold(() => client.end());
+    });
     client.on("close", () => {
       this.#connections.delete(connection);
-      if (!connection.isHeld) this.#pass(() => server.destroySoon());
+      if (!connection.isHeld) this.#passOrWithhold(() => server.destroySoon());
     });
   }
 
-  #request(connection: Connection, bytes: Buffer): void {
+  #onClientBytes(connection: Connection, bytes: Buffer): void {
     if (connection.kept !== null) return void connection.kept.push(bytes);
+
     const operation = this.#operation;
     if (operation !== null && connection.asked?.operation !== operation) {
       const request = operation.requests.push(bytes);
       connection.asked = { operation, request };
       connection.silentIn?.onReuse();
       connection.silentIn = undefined;
+
       const breaks = breakerOf(operation, request);
       if (breaks("request-lost")) return cut(connection);
-      if (breaks("request-held")) return void (operation.held = hold(connection, bytes));
+      if (breaks("request-held")) {
+        operation.held = hold(connection, bytes);
+        return;
+      }
       if (breaks("request-withheld")) this.#silence(connection, operation);
     }
-    this.#pass(() => connection.server.write(bytes));
+    this.#passOrWithhold(() => connection.server.write(bytes));
   }
 
-  #answer(connection: Connection, bytes: Buffer): void {
+  #onServerBytes(connection: Connection, bytes: Buffer): void {
     const { client, asked, kept } = connection;
     if (kept !== null) return;
     connection.asked = null;
-    if (asked?.operation !== this.#operation) return this.#pass(() => client.write(bytes));
+    if (asked?.operation !== this.#operation) return this.#passOrWithhold(() => client.write(bytes));
+
     const breaks = breakerOf(asked.operation, asked.request);
     if (breaks("answer-lost")) {
       connection.kept = [];
-      return void setTimeout(() => afterRival(asked.operation, () => cut(connection)), answerMs);
+      return void setTimeout(() => afterRival(asked.operation, () => cut(connection)), answerGraceMs);
     }
-    const isLast = breaks("closed-after-answer");
-    if (isLast || breaks("answer-withheld")) this.#silence(connection, asked.operation);
-    this.#pass(() => client.write(bytes));
-    if (!isLast) return;
+
+    const closesAfterAnswer = breaks("closed-after-answer");
+    if (closesAfterAnswer || breaks("answer-withheld")) this.#silence(connection, asked.operation);
+    this.#passOrWithhold(() => client.write(bytes));
+    if (!closesAfterAnswer) return;
     afterRival(asked.operation, () => {
       this.#resume();
       cut(connection);
     });
   }
 
-  #pass(event: () => unknown): void {
-    if (this.#waiting === null) event();
-    else this.#waiting.push(event);
+  #passOrWithhold(action: () => unknown): void {
+    if (this.#withheld === null) action();
+    else this.#withheld.push(action);
   }
 
+  /** Withholds everything on all of the client's connections, until an operation fails or the fault ends. */
   #silence(connection: Connection, operation: RelayedOperation): void {
     connection.silentIn = operation;
-    this.#waiting ??= [];
+    this.#withheld ??= [];
     operation.faultOver.addEventListener("abort", this.#resume, { once: true });
   }
 
-  /** As TCP does after an outage, it delivers everything late, also to a side that has given up. */
+  /** Ends a silence. As TCP does after an outage, this delivers everything late, also to a side that has given up. */
   readonly #resume = (): void => {
-    const waiting = this.#waiting ?? [];
-    this.#waiting = null;
-    for (const event of waiting) event();
+    const waiting = this.#withheld ?? [];
+    this.#withheld = null;
+    for (const action of waiting) action();
   };
 }
 
-/** Says whether the operation is broken in this way now, and notes it. That happens once, so a retry gets through. */
+/**
+ * Returns a function that says whether this request must be broken in a certain way now, and if so records that.
+ * An operation is broken only once, so a retry gets through.
+ */
 const breakerOf =
   (operation: RelayedOperation, request: number) =>
-  (how: Breakage): boolean => {
+  (breakage: Breakage): boolean => {
     const { planned, broken, faultOver } = operation;
-    const isDue = broken === null && planned?.how === how && planned.request === request && !faultOver.aborted;
+    const isDue = broken === null && planned?.how === breakage && planned.request === request && !faultOver.aborted;
     if (isDue) operation.broken = planned;
     return isDue;
   };
 
-/** A retry or a lost lock does harm only if another client has used the key in between. */
-function afterRival(operation: RelayedOperation, then: () => void): void {
-  const goOn = (): void => {
+/**
+ * Runs `action` when another client has written the operation's key, or after `rivalMs`.
+ * A retry or a lost lock does harm only if another client has used the key in between.
+ */
+function afterRival(operation: RelayedOperation, action: () => void): void {
+  const proceed = (): void => {
     clearTimeout(timer);
     operation.onRival = () => undefined;
-    then();
+    action();
   };
-  const timer = setTimeout(goOn, operation.rivalMs);
-  operation.onRival = goOn;
+  const timer = setTimeout(proceed, operation.rivalMs);
+  operation.onRival = proceed;
 }
 
 /** Closes both sides, after what has been written to them. */
@@ -177,24 +209,28 @@ function cut(connection: Connection): void {
   for (const socket of [connection.client, connection.server]) socket.destroySoon();
 }
 
+/** Keeps a request that begins with the bytes `first` from the server, and closes the client's side. */
 function hold(connection: Connection, first: Buffer): HeldRequest {
   const { client, server } = connection;
-  const kept = (connection.kept = [first]);
+  const kept = [first];
+  connection.kept = kept;
   connection.isHeld = true;
-  setTimeout(() => client.destroy(), requestMs);
+  setTimeout(() => client.destroy(), requestGraceMs);
+
   return {
-    deliver(then) {
-      if (!server.writable) return then(false);
+    deliver(onDone) {
+      if (!server.writable) return onDone(false);
       const timer = setTimeout(() => server.removeAllListeners("close").destroy(), lateAnswerMs).unref();
       let isAnswered = false;
       server.once("data", () => {
         isAnswered = true;
-        setTimeout(() => server.destroy(), answerMs);
+        setTimeout(() => server.destroy(), answerGraceMs);
       });
       server.once("close", () => {
         clearTimeout(timer);
-        then(isAnswered);
+        onDone(isAnswered);
       });
+
       server.write(Buffer.concat(kept));
       if (client.readableEnded) server.end();
     },
@@ -202,7 +238,7 @@ function hold(connection: Connection, first: Buffer): HeldRequest {
   };
 }
 
-/** Makes a client behind a relay of its own. Rejects as `connectAt` does. */
+/** Creates a client that reaches `node` through a relay of its own. Rejects as `connectAt` does. */
 export async function relayedClient(node: Address, connectAt: (relay: Address) => Promise<Client>): Promise<Client> {
   const relay = new Relay();
   const client = await relay
@@ -212,6 +248,7 @@ export async function relayedClient(node: Address, connectAt: (relay: Address) =
       relay.close();
       throw error;
     });
+
   return {
     invoke(invocation, hooks) {
       // A client that cannot connect never calls the hook.

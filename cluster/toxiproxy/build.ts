@@ -1,16 +1,16 @@
-// The built-in server as one file, for a container image and for tests that run from sources.
+// Provides the built-in proxy server as a single file, for a container image and for tests that run from the sources.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 
-/** The compiled entry, as seen from dist/chunks; null when Minos runs from its sources. */
+/** Returns the path of the compiled main.js, as seen from dist/chunks, or null when Minos runs from its sources. */
 export function compiledEntry(): string | null {
   const path = join(import.meta.dirname, "../cluster/toxiproxy/main.js");
   return existsSync(path) ? path : null;
 }
 
-/** The server as the text of one ES module for Node 20, with no dependencies left. */
+/** Returns the server as the text of one ES module for Node.js 20, which imports no package. */
 export async function bundleProxyServer(): Promise<string> {
-  // Loaded only here: a campaign with a compiled entry never needs the bundler.
+  // esbuild is loaded only here, because a local run of the compiled Minos never needs it.
   const { build } = await import("esbuild");
   const { outputFiles } = await build({
     // The default is the working folder of the time when esbuild was loaded, which may be gone.
@@ -24,6 +24,7 @@ export async function bundleProxyServer(): Promise<string> {
     legalComments: "none",
     logLevel: "silent",
   });
+
   const [file] = outputFiles;
   if (file === undefined) throw new Error("the bundler wrote nothing");
   return file.text;

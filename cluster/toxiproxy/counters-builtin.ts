@@ -1,4 +1,4 @@
-// Byte counts of the built-in server, which counts them itself.
+// Reads the byte counts of links from the built-in proxy server, which counts every byte itself.
 import { withLimit } from "../../common/index.js";
 import { getJson } from "../index.js";
 import { linksIn, proxiesOf, type CounterSource, type MeshView } from "./counter-source.js";
@@ -7,54 +7,57 @@ import type { Link, LinkCounters } from "./types.js";
 
 const readTimeoutMs = 3000;
 
-/** Reads `GET /minos/counters` of the built-in server at `api`. Exact. */
+/** Returns a source that reads `GET /minos/counters` of the built-in server at `api`. Its counts are exact. */
 export function builtinCounters(api: string): CounterSource {
   const { hostname: host, port } = new URL(api);
-  const { signal: never } = new AbortController();
-  let names: { readonly view: MeshView; readonly links: readonly LinkNames[] } | null = null;
+  const { signal: neverAborted } = new AbortController();
+  let cached: { readonly view: MeshView; readonly links: readonly LinkNames[] } | null = null;
   return {
     sampleEveryMs: null,
     async sample<Node extends string>(view: MeshView<Node>): Promise<readonly LinkCounters<Node>[]> {
-      const ask = (signal: AbortSignal) => getJson({ host, port: Number(port) }, "/minos/counters", signal);
-      const report = (await withLimit(never, readTimeoutMs, ask)) as CountersReport;
+      const getCounters = (signal: AbortSignal) => getJson({ host, port: Number(port) }, "/minos/counters", signal);
+      const report = (await withLimit(neverAborted, readTimeoutMs, getCounters)) as CountersReport;
+
       // The proxies of a mesh never change their names.
-      if (names?.view !== view) names = { view, links: linksIn(view).map((link) => namesOf(view, link)) };
-      return names.links.map((own) => countersOf(own as LinkNames<Node>, report));
+      if (cached?.view !== view) cached = { view, links: linksIn(view).map((link) => namesOf(view, link)) };
+      return cached.links.map((linkNames) => countersOf(linkNames as LinkNames<Node>, report));
     },
   };
 }
 
 interface LinkNames<Node extends string = string> {
   readonly link: Link<Node>;
-  /** The proxies that its sender dials, and those that its receiver dials. */
-  readonly own: readonly string[];
-  readonly back: readonly string[];
+  /** The proxies that the link's sender dials. */
+  readonly forward: readonly string[];
+  /** The proxies that the link's receiver dials. */
+  readonly backward: readonly string[];
 }
 
 const namesOf = (view: MeshView, link: Link): LinkNames => ({
   link,
-  own: proxiesOf(view, link),
-  back: proxiesOf(view, { from: link.to, to: link.from }),
+  forward: proxiesOf(view, link),
+  backward: proxiesOf(view, { from: link.to, to: link.from }),
 });
 
-/** A link's bytes: upstream on its own proxies, and the answers on those of the other way. */
+/** A link's bytes are those that go upstream on the sender's connections, and downstream on the receiver's. */
 function countersOf<Node extends string>(
-  { link, own, back }: LinkNames<Node>,
+  { link, forward, backward }: LinkNames<Node>,
   report: CountersReport,
 ): LinkCounters<Node> {
   const total = (names: readonly string[], count: (counters: ProxyCounters) => number): number =>
     names.reduce((sum, name) => sum + count(report.proxies[name] ?? noCounts()), 0);
-  const bytes = (which: keyof ProxyCounters["upstream"]): number =>
-    total(own, ({ upstream }) => upstream[which]) + total(back, ({ downstream }) => downstream[which]);
-  const openConnections = total(own, (counters) => counters.openConnections);
+  const bytes = (field: keyof ProxyCounters["upstream"]): number =>
+    total(forward, ({ upstream }) => upstream[field]) + total(backward, ({ downstream }) => downstream[field]);
+  const openConnections = total(forward, (counters) => counters.openConnections);
+
   return {
     link,
     offeredBytes: bytes("offeredBytes"),
     deliveredBytes: bytes("deliveredBytes"),
     lostBytes: bytes("lostBytes"),
     openConnections,
-    acceptedConnections: total(own, (counters) => counters.acceptedConnections),
-    // It counts a connection until both sides are gone.
+    acceptedConnections: total(forward, (counters) => counters.acceptedConnections),
+    // The server counts a connection as open until both of its sockets are closed.
     heldConnections: openConnections,
     refusedConnections: null,
     certainty: "exact",

@@ -1,9 +1,10 @@
-// Byte counts of a real Toxiproxy, from the kernel. Its own change only when a connection closes.
+// Reads the byte counts of links from the kernel, for a real Toxiproxy. Toxiproxy's own metrics change only when a
+// connection closes, which is too late to confirm a fault. So Minos samples the counters of its sockets with `ss`.
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { CounterSource, MeshView } from "./counter-source.js";
 import { TrafficTracker } from "./kernel/traffic-tracker.js";
-import { sortSides, parseSs } from "./kernel/ss.js";
+import { classifySockets, parseSs } from "./kernel/ss.js";
 import type { LinkCounters, ReadTime } from "./types.js";
 
 /** The output of `ss`, and when it was read. */
@@ -13,9 +14,10 @@ export interface SsReading {
 }
 
 /**
- * Counts bytes by sampling sockets. A closed socket keeps the counts of its last sample.
- * Only links to the same node may share an upstream address, so clients need their own port.
- * `runSs` runs `ss -4tineHO` in Toxiproxy's network namespace. Pairing needs samples while connections live.
+ * Returns a source that counts bytes by sampling sockets. `runSs` runs `ss -4tineHO` in Toxiproxy's network namespace.
+ *
+ * A closed socket keeps the counts of its last sample, so samples must be frequent. Only links may lead to a node's
+ * peer port, because the bytes of clients on the same port could not be told apart.
  */
 export function kernelCounters(runSs: () => Promise<SsReading>, sampleEveryMs = 400): CounterSource {
   const tracker = new TrafficTracker();
@@ -23,7 +25,7 @@ export function kernelCounters(runSs: () => Promise<SsReading>, sampleEveryMs = 
     sampleEveryMs,
     async sample<Node extends string>(view: MeshView<Node>): Promise<readonly LinkCounters<Node>[]> {
       const { output, read } = await runSs();
-      tracker.enter(view, sortSides(view, parseSs(output)));
+      tracker.enter(view, classifySockets(view, parseSs(output)));
       return tracker.counters(view).map((counters) => ({ ...counters, read }));
     },
   };
@@ -33,7 +35,7 @@ const runFile = promisify(execFile);
 const ssTimeoutMs = 3000;
 const maxSsBytes = 64 << 20;
 
-/** `ss -4tineHO` of this machine. Rejects when `ss` is missing. */
+/** Runs `ss -4tineHO` on this machine. Rejects when `ss` is missing. */
 export async function runSsLocally(): Promise<SsReading> {
   const startedMs = performance.now();
   const { stdout } = await runFile("ss", ["-4tineHO"], { timeout: ssTimeoutMs, maxBuffer: maxSsBytes });

@@ -1,5 +1,10 @@
-// Computes the state of proxies from the state of links. The link a>b uses two proxies: upstream on
-// a's connections to b, and downstream on b's connections to a.
+// Translates the faults of directed links into the state of proxies. A "toxic" is Toxiproxy's name for one fault on one
+// direction of a proxy.
+//
+// The link a>b stands for all bytes from a to b, whoever has opened the connection. So it uses two proxies:
+//
+//   the proxy that a dials to reach b:   upstream is a>b,   downstream is b>a
+//   the proxy that b dials to reach a:   upstream is b>a,   downstream is a>b
 import type { CutMode, LinkShape, Stream } from "./types.js";
 
 /** The desired state of one directed link. */
@@ -19,31 +24,32 @@ export interface DesiredToxic {
 
 export interface DesiredProxy {
   readonly enabled: boolean;
-  /** In the order in which they are to be added. */
+  /** The toxics, in the order in which they must be added. */
   readonly toxics: readonly DesiredToxic[];
 }
 
 /** Toxiproxy's toxics take whole numbers only. */
-const whole = (value: number): number => Math.max(0, Math.round(value));
+const toWholeNumber = (value: number): number => Math.max(0, Math.round(value));
 
 function shapeToxics(shape: LinkShape, stream: Stream): readonly DesiredToxic[] {
   const toxics: DesiredToxic[] = [];
   const add = (name: string, type: DesiredToxic["type"], attributes: DesiredToxic["attributes"]): void => {
     toxics.push({ name: `${name}-${stream}`, type, stream, attributes });
   };
+
   const { latencyMs = 0, jitterMs = 0, bandwidthKbPerS, slicing, limitBytes, resetAfterMs, closeAfterMs } = shape;
-  if (latencyMs > 0 || jitterMs > 0) add("latency", "latency", { latency: whole(latencyMs), jitter: whole(jitterMs) });
+  if (latencyMs > 0 || jitterMs > 0) add("latency", "latency", { latency: toWholeNumber(latencyMs), jitter: toWholeNumber(jitterMs) });
   // Rate 0 would be a stall, which is a cut and not a shape.
-  if (bandwidthKbPerS !== undefined) add("bandwidth", "bandwidth", { rate: Math.max(1, whole(bandwidthKbPerS)) });
-  // A size of 0 ends Toxiproxy's process.
+  if (bandwidthKbPerS !== undefined) add("bandwidth", "bandwidth", { rate: Math.max(1, toWholeNumber(bandwidthKbPerS)) });
+  // A size of 0 would crash Toxiproxy.
   if (slicing !== undefined)
     add("slicer", "slicer", {
-      average_size: Math.max(1, whole(slicing.pieceBytes)),
-      delay: whole(slicing.pauseMs * 1000),
+      average_size: Math.max(1, toWholeNumber(slicing.pieceBytes)),
+      delay: toWholeNumber(slicing.pauseMs * 1000),
     });
-  if (limitBytes !== undefined) add("limit", "limit_data", { bytes: Math.max(1, whole(limitBytes)) });
-  if (resetAfterMs !== undefined) add("reset", "reset_peer", { timeout: whole(resetAfterMs) });
-  if (closeAfterMs !== undefined) add("slow-close", "slow_close", { delay: whole(closeAfterMs) });
+  if (limitBytes !== undefined) add("limit", "limit_data", { bytes: Math.max(1, toWholeNumber(limitBytes)) });
+  if (resetAfterMs !== undefined) add("reset", "reset_peer", { timeout: toWholeNumber(resetAfterMs) });
+  if (closeAfterMs !== undefined) add("slow-close", "slow_close", { delay: toWholeNumber(closeAfterMs) });
   return toxics;
 }
 
@@ -55,7 +61,7 @@ function cutToxics(cut: CutMode | null, stream: Stream): readonly DesiredToxic[]
   return [];
 }
 
-/** The state of the proxy a→b, from the links a>b (`forward`) and b>a (`backward`). */
+/** Returns the state of the proxy that a dials to reach b, given the links a>b (`forward`) and b>a (`backward`). */
 export function desiredProxy(forward: LinkState, backward: LinkState): DesiredProxy {
   return {
     enabled: forward.cut !== "reset",
@@ -68,7 +74,7 @@ export function desiredProxy(forward: LinkState, backward: LinkState): DesiredPr
   };
 }
 
-export function sameAttributes(one: DesiredToxic["attributes"], other: DesiredToxic["attributes"]): boolean {
-  const names = new Set([...Object.keys(one), ...Object.keys(other)]);
-  return [...names].every((name) => (one[name] ?? 0) === (other[name] ?? 0));
+export function sameAttributes(left: DesiredToxic["attributes"], right: DesiredToxic["attributes"]): boolean {
+  const names = new Set([...Object.keys(left), ...Object.keys(right)]);
+  return [...names].every((name) => (left[name] ?? 0) === (right[name] ?? 0));
 }

@@ -1,13 +1,13 @@
-// The proxies between the nodes:
-// - a TCP fault proxy with Toxiproxy's HTTP API (`main.ts` runs it as a process);
-// - functions that start it or a real Toxiproxy;
-// - the mesh, which turns "cut n1>n2" into toxics on either server, through toxiproxy-node-client;
-// - byte counts per directed link, from the built-in server or from the kernel.
+// The proxies between nodes, through which Minos cuts and slows their links. The folder has four parts:
+// - `server/` is the built-in proxy server, which has the HTTP API of Toxiproxy. `main.ts` runs it as a process.
+// - `start.ts` starts that server or a real Toxiproxy.
+// - `mesh.ts` turns a request such as "cut n1>n2" into calls of that API.
+// - The `counters-*.ts` files count the bytes of each directed link, which confirms the faults.
 export { bundleProxyServer } from "./build.js";
 export { builtinCounters } from "./counters-builtin.js";
 export { kernelCounters, runSsLocally, type SsReading } from "./counters-kernel.js";
 export { LinkMesh } from "./mesh.js";
 export { Relay } from "./server/relay.js";
 export type { Ends } from "./server/router.js";
-export { startProxyServer, type RunningProxyServer, type RouterLine } from "./start.js";
+export { startProxyServer, type RunningProxyServer, type RouterChannel } from "./start.js";
 export type * from "./types.js";

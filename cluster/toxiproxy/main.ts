@@ -1,10 +1,9 @@
 // Runs the built-in proxy server as a process:
 //
-// node main.js [--host 127.0.0.1] [--port 0] [--exit-with-parent]
+//   node main.js [--host 127.0.0.1] [--port 0] [--exit-with-parent]
 //
-// It prints {"listening": port} once the API answers, and ends on SIGTERM or SIGINT. With
-// --exit-with-parent it also ends when its standard input closes. Over an IPC channel, its parent can
-// open a router.
+// The process prints {"listening": port} once the API answers, and ends on SIGTERM or SIGINT. With --exit-with-parent,
+// it also ends when its standard input closes. Over an IPC channel, its parent can use the router of server/router.ts.
 import { parseArgs } from "node:util";
 import { messageOf } from "./message-of.js";
 import { ProxyServer } from "./server/api.js";
@@ -18,20 +17,22 @@ async function main(): Promise<void> {
       "exit-with-parent": { type: "boolean", default: false },
     },
   });
-  const wanted = Number(values.port);
-  if (!Number.isInteger(wanted) || wanted < 0 || wanted > 65535) throw new Error(`--port ${values.port} is not a port`);
-  const server = new ProxyServer({ host: values.host, port: wanted });
+  const requestedPort = Number(values.port);
+  if (!Number.isInteger(requestedPort) || requestedPort < 0 || requestedPort > 65535) throw new Error(`--port ${values.port} is not a port`);
+
+  const server = new ProxyServer({ host: values.host, port: requestedPort });
   const handle = router(
-    // The callback takes the error of a parent that is gone.
+    // Without a callback, sending to a parent that is gone would raise an unhandled error.
     (message) => process.send?.(message, () => undefined),
     (socket, target) => server.adopt(socket, target),
   );
   process.on("message", handle);
   const { port } = await server.listen();
-  let stopping = false;
+
+  let isStopping = false;
   const stop = (): void => {
-    if (stopping) return;
-    stopping = true;
+    if (isStopping) return;
+    isStopping = true;
     // Exit even if closing hangs.
     setTimeout(() => process.exit(0), 1000).unref();
     void server.close().finally(() => process.exit(0));
@@ -43,6 +44,7 @@ async function main(): Promise<void> {
     process.stdin.on("close", stop);
     process.stdin.resume();
   }
+
   process.stdout.write(`${JSON.stringify({ listening: port })}\n`);
 }
 

@@ -1,4 +1,8 @@
-// One proxy for each ordered pair of nodes and peer port. Clients get one only where they cannot reach a node.
+// The mesh of proxies through which all nodes talk to each other. Each ordered pair of nodes has a proxy for each peer
+// port. Clients get proxies only where they cannot reach a node directly, as with containers.
+//
+// The mesh remembers the fault of each directed link. After each change, it computes the state that the affected proxies
+// must have (desired.ts), and brings them into that state (remote.ts). It works with Toxiproxy and the built-in server.
 import { once } from "node:events";
 import { connect } from "node:net";
 import { oneAtATime, type Recreated } from "../index.js";
@@ -23,40 +27,44 @@ export interface LinkMeshOptions<Node extends string = string> {
   readonly api: string;
   readonly nodes: readonly MeshNode<Node>[];
   readonly counters: CounterSource;
-  /** Where a proxy shall listen. The port must stay reserved while its proxy is disabled. */
+  /** Chooses the address at which a proxy listens. The port must stay reserved while its proxy is disabled. */
   readonly listen: (role: ProxyRole<Node>) => Address;
   /** Tries a connection, for example inside a container. Default: from this process. */
   readonly attempt?: (link: Link<Node>, listen: Address) => Promise<"accepted" | "refused">;
-  /** How long a link of the built-in proxy waits for a port that refuses. Default 0. */
+  /** How long a link of the built-in proxy keeps dialling a node that refuses connections. Default: 0. */
   readonly redialMs?: number | undefined;
 }
 
-/** One proxy of the mesh: what it is and the way to change it. */
+/** One proxy of the mesh: its description, and the object that changes it on the server. */
 interface Member<Node extends string> {
   readonly proxy: MeshProxy<Node>;
   readonly remote: RemoteProxy;
 }
 
-/** Enough to isolate one of five nodes in one round trip. With more, the last call may time out on a busy machine. */
-const callsAtOnce = 16;
+/** This is enough to isolate one of five nodes in one round trip. With more, a call may time out on a busy machine. */
+const maxConcurrentCalls = 16;
 const attemptTimeoutMs = 2000;
 
-const key = (link: Link): string => `${link.from}>${link.to}`;
+const linkKey = (link: Link): string => `${link.from}>${link.to}`;
 const linkProxyName = ({ from, to }: Link, portIndex: number): string =>
   `link-${from}-${to}${portIndex === 0 ? "" : `_${portIndex}`}`;
 
 export class LinkMesh<Node extends string = string> {
   /** All proxies, as the server created them. */
   readonly proxies: readonly MeshProxy<Node>[];
+  /** The faults of the links, by `linkKey`. A link without an entry has none. */
   private readonly states = new Map<string, LinkState>();
   private readonly byName = new Map<string, Member<Node>>();
-  /** The proxies that are being changed. They do not count as untouched. */
+  /** The names of the proxies that are being changed. Until the change succeeds, they do not count as passing bytes. */
   private readonly changing = new Set<string>();
+  /** Lets only one change run at a time. */
   private readonly changes = oneAtATime();
+  /** Lets only one sample of the counters run at a time. */
   private readonly samples = oneAtATime();
+  /** Takes samples in the background, if the source of the counts needs that. */
   private readonly sampler: NodeJS.Timeout | undefined;
   private readonly view: MeshView<Node>;
-  /** A caller has taken a sample since the sampler's last turn. */
+  /** Whether a caller has taken a sample since the sampler's last turn, which makes the next one unnecessary. */
   private isObserved = false;
   private isSampling = false;
 
@@ -75,14 +83,14 @@ export class LinkMesh<Node extends string = string> {
     if (sampleEveryMs !== null) this.sampler = setInterval(() => void this.sampleIfDue(), sampleEveryMs).unref();
   }
 
-  /** Creates every proxy. They end with the server, also if this rejects. */
+  /** Creates every proxy on the server. Proxies are never deleted, even if this rejects, but end with their server. */
   static async create<Node extends string>(options: LinkMeshOptions<Node>): Promise<LinkMesh<Node>> {
     const server = new RemoteServer(options.api);
     const members: Member<Node>[] = [];
-    await eachAtOnce([...planProxies(options.nodes).entries()], async ([at, { name, role, upstream }]) => {
+    await forEachConcurrently([...planProxies(options.nodes).entries()], async ([index, { name, role, upstream }]) => {
       const redialMs = role.kind === "link" ? options.redialMs : 0;
       const remote = await RemoteProxy.create(server, name, options.listen(role), upstream, redialMs);
-      members[at] = { proxy: { name, role, upstream, listen: remote.listen }, remote };
+      members[index] = { proxy: { name, role, upstream, listen: remote.listen }, remote };
     });
     return new LinkMesh(server, options, members);
   }
@@ -110,7 +118,7 @@ export class LinkMesh<Node extends string = string> {
     return this.named(linkProxyName(link, portIndex));
   }
 
-  /** The proxies of all ports that either end of the link dials. */
+  /** Returns the proxies that carry the link's bytes: those of all ports that either end dials to reach the other. */
   private carriers({ from, to }: Link<Node>): readonly Member<Node>[] {
     const ports = this.options.nodes[0]?.peerPorts ?? [];
     return ports.flatMap((_, index) => [this.member({ from, to }, index), this.member({ from: to, to: from }, index)]);
@@ -124,7 +132,7 @@ export class LinkMesh<Node extends string = string> {
   }
 
   private stateOf(link: Link<Node>): LinkState {
-    return this.states.get(key(link)) ?? untouched;
+    return this.states.get(linkKey(link)) ?? untouched;
   }
 
   /**
@@ -134,7 +142,7 @@ export class LinkMesh<Node extends string = string> {
    */
   async cut(links: readonly Link<Node>[], mode: CutMode): Promise<Recreated> {
     return this.change(links, (state, link) => {
-      if (state.cut !== null) throw new Error(`${key(link)} is cut already (${state.cut})`);
+      if (state.cut !== null) throw new Error(`${linkKey(link)} is cut already (${state.cut})`);
       return { ...state, cut: mode };
     });
   }
@@ -144,12 +152,12 @@ export class LinkMesh<Node extends string = string> {
     return this.change(links, () => untouched);
   }
 
-  /** Replaces the links' shape. */
+  /** Sets the delay, the bandwidth and the like of the links, in place of their earlier shape. */
   async shape(links: readonly Link<Node>[], shape: LinkShape): Promise<Recreated> {
     return this.change(links, (state) => ({ ...state, shape }));
   }
 
-  /** All n(n-1) links. */
+  /** Reads the byte counts of all directed links. */
   observeLinks(): Promise<readonly LinkCounters<Node>[]> {
     this.isObserved = true;
     return this.samples(() => this.options.counters.sample(this.view));
@@ -171,16 +179,17 @@ export class LinkMesh<Node extends string = string> {
     });
   }
 
-  /** Reads the server's state and returns the lost proxies. If the server hangs, all are lost. */
+  /** Reads the server's state, and returns the names of lost proxies with the reason. If the server hangs, all are lost. */
   private async refresh(members: readonly Member<Node>[]): Promise<ReadonlyMap<string, string>> {
     const lost = new Map<string, string>();
-    const seen = await this.server.list().catch((error: unknown) => {
+    const serverProxies = await this.server.list().catch((error: unknown) => {
       if (error instanceof ProxyServerError && error.timedOut) return null;
       throw error;
     });
+
     for (const { remote } of members) {
-      const proxy = seen?.get(remote.name) ?? null;
-      if (proxy === null) lost.set(remote.name, seen === null ? "the server did not answer" : "it was gone");
+      const proxy = serverProxies?.get(remote.name) ?? null;
+      if (proxy === null) lost.set(remote.name, serverProxies === null ? "the server did not answer" : "it was gone");
       else remote.refresh(proxy);
     }
     return lost;
@@ -203,8 +212,9 @@ export class LinkMesh<Node extends string = string> {
       const affected = new Set<Member<Node>>();
       for (const link of links) {
         for (const member of this.carriers(link)) affected.add(member);
-        planned.set(key(link), next(planned.get(key(link)) ?? this.stateOf(link), link));
+        planned.set(linkKey(link), next(planned.get(linkKey(link)) ?? this.stateOf(link), link));
       }
+
       const before = new Map(this.states);
       for (const [name, state] of planned) this.states.set(name, state);
       try {
@@ -218,17 +228,19 @@ export class LinkMesh<Node extends string = string> {
     });
   }
 
+  /** Brings the proxies into the state that their links demand. Those in `lost` are created again. */
   private async reconcile(members: readonly Member<Node>[], lost?: ReadonlyMap<string, string>): Promise<Recreated> {
     const recreated: { proxy: string; reason: string }[] = [];
     for (const { proxy } of members) this.changing.add(proxy.name);
-    await eachAtOnce(members, async ({ proxy, remote }) => {
+
+    await forEachConcurrently(members, async ({ proxy, remote }) => {
       const { role } = proxy;
       const desired =
         role.kind === "link"
           ? desiredProxy(this.stateOf(role), this.stateOf({ from: role.to, to: role.from }))
           : { enabled: true, toxics: [] };
-      const gone = lost?.get(proxy.name);
-      const reason = gone === undefined ? await remote.become(desired) : await remote.recreate(desired, gone);
+      const whyLost = lost?.get(proxy.name);
+      const reason = whyLost === undefined ? await remote.reconcile(desired) : await remote.recreate(desired, whyLost);
       if (reason !== null) recreated.push({ proxy: proxy.name, reason });
       this.changing.delete(proxy.name);
     });
@@ -275,20 +287,21 @@ function planProxies<Node extends string>(nodes: readonly MeshNode<Node>[]): rea
     if (admin !== undefined)
       planned.push({ name: `admin-${name}`, role: { kind: "admin", node: name }, upstream: admin });
   }
+
   const names = new Set(planned.map(({ name }) => name));
   if (names.size !== planned.length) throw new Error("two proxies would have one name: node names must differ");
   return planned;
 }
 
 /** Runs `act` on all items with limited concurrency, then throws the first failure. */
-async function eachAtOnce<T>(all: readonly T[], act: (one: T) => Promise<unknown>): Promise<void> {
-  const waiting = [...all];
+async function forEachConcurrently<T>(items: readonly T[], action: (item: T) => Promise<unknown>): Promise<void> {
+  const waiting = [...items];
   const failures: unknown[] = [];
   const worker = async (): Promise<void> => {
-    for (let one = waiting.shift(); one !== undefined; one = waiting.shift())
-      await act(one).catch((error: unknown) => failures.push(error));
+    for (let item = waiting.shift(); item !== undefined; item = waiting.shift())
+      await action(item).catch((error: unknown) => failures.push(error));
   };
-  await Promise.all(Array.from({ length: Math.min(callsAtOnce, all.length) }, worker));
+  await Promise.all(Array.from({ length: Math.min(maxConcurrentCalls, items.length) }, worker));
   if (failures.length > 0) throw failures[0];
 }
 

@@ -1,6 +1,6 @@
-// Controls a proxy through toxiproxy-node-client. That client has no time-outs, does not encode
-// names, loses error texts and does not track toxics, so this file makes up for it. A request
-// cannot be aborted; after a time-out, its answer is ignored.
+// Controls the proxies on a server through the package toxiproxy-node-client. That client has no time-outs, does not
+// encode names, loses the texts of errors and does not track toxics, so this file makes up for all four. A request
+// cannot be aborted, so after a time-out its answer is ignored.
 import { Proxy, Toxic, Toxiproxy } from "toxiproxy-node-client";
 import { within } from "../../common/index.js";
 import { messageOf } from "./message-of.js";
@@ -15,7 +15,7 @@ export class ProxyServerError extends Error {
     message: string,
     /** The HTTP status, or null without an answer. */
     readonly status: number | null = null,
-    /** No answer in time: the call may have been carried out, or hang. */
+    /** Whether no answer came in time. The call may have been carried out nevertheless, or may still hang. */
     readonly timedOut: boolean = false,
   ) {
     super(message);
@@ -30,24 +30,24 @@ const statusMeaning: ReadonlyMap<number | null, string> = new Map([
   [503, "the server hung"],
 ]);
 
-function explain(what: string, error: unknown): ProxyServerError {
+function toServerError(action: string, error: unknown): ProxyServerError {
   const message = messageOf(error);
   // toxiproxy-node-client gives the status only as text.
   const found = /status code (\d+)/.exec(message)?.[1];
   const status = found === undefined ? null : Number(found);
   const meaning = statusMeaning.get(status) ?? "is the proxy server alive?";
-  return new ProxyServerError(`${what}: ${message} (${meaning})`, status, status === 503);
+  return new ProxyServerError(`${action}: ${message} (${meaning})`, status, status === 503);
 }
 
-/** Proxies as `GET /proxies` lists them; the client's own reading drops the toxics. */
+/** A proxy as `GET /proxies` lists it. Minos reads that list itself, because the client drops the toxics. */
 export interface ServerProxy {
   readonly enabled: boolean;
   readonly toxics: readonly (Pick<DesiredToxic, "name" | "attributes"> & { readonly type: string })[];
 }
 
-/** Short, because a proxy whose change hangs is made again, and the fault waits for that. */
+/** The limit of a call is short, because a proxy whose change hangs is recreated, and the fault waits for that. */
 const callTimeoutMs = 3000;
-/** Long, because a proxy that is missing at boot ends the run, and a busy machine may only be slow. */
+/** The limit at the boot is long, because a missing proxy then ends the run, and a busy machine may only be slow. */
 const bootTimeoutMs = 20_000;
 
 export class RemoteServer {
@@ -57,10 +57,11 @@ export class RemoteServer {
     this.client = new Toxiproxy(api);
   }
 
-  async call<T>(what: string, act: () => Promise<T>, timeoutMs = callTimeoutMs): Promise<T> {
-    const asked = act().catch((error: unknown) => Promise.reject(explain(what, error)));
-    if ((await within(timeoutMs, Promise.allSettled([asked]))) !== null) return asked;
-    throw new ProxyServerError(`${what}: no answer within ${timeoutMs} ms`, null, true);
+  /** Makes a request with a time limit. Rejects with a ProxyServerError whose message begins with `action`. */
+  async call<T>(action: string, request: () => Promise<T>, timeoutMs = callTimeoutMs): Promise<T> {
+    const answer = request().catch((error: unknown) => Promise.reject(toServerError(action, error)));
+    if ((await within(timeoutMs, Promise.allSettled([answer]))) !== null) return answer;
+    throw new ProxyServerError(`${action}: no answer within ${timeoutMs} ms`, null, true);
   }
 
   async list(): Promise<ReadonlyMap<string, ServerProxy>> {
@@ -79,7 +80,7 @@ export class RemoteServer {
     timeoutMs = callTimeoutMs,
   ): Promise<Proxy> {
     if (!/^[A-Za-z0-9._-]+$/.test(name)) throw new ProxyServerError(`"${name}" cannot be a proxy's name in a URL`);
-    // Toxiproxy ignores fields that it does not know.
+    // Only the built-in server knows `redial_ms`. Toxiproxy ignores unknown fields.
     const body = { name, listen, upstream, enabled, redial_ms: redialMs };
     return this.call(`create proxy ${name} on ${listen}`, () => this.client.createProxy(body), timeoutMs);
   }
@@ -122,10 +123,10 @@ export class RemoteProxy {
   }
 
   /** Replaces the known state with the server's. */
-  refresh(seen: ServerProxy): void {
+  refresh(actual: ServerProxy): void {
     this.toxics.clear();
-    this.enabled = seen.enabled;
-    for (const { name, type, attributes } of seen.toxics) {
+    this.enabled = actual.enabled;
+    for (const { name, type, attributes } of actual.toxics) {
       const body = { name, type: type as Toxic<unknown>["type"], stream: "upstream" as const, toxicity: 1, attributes };
       this.toxics.set(name, new Toxic(this.proxy.api, this.proxy.getPath(), body));
     }
@@ -135,9 +136,9 @@ export class RemoteProxy {
    * Brings the proxy into the desired state. Returns why it had to be recreated, or null.
    * Recreating ends all its connections and loses the bytes that it held.
    */
-  async become(desired: DesiredProxy): Promise<string | null> {
+  async reconcile(desired: DesiredProxy): Promise<string | null> {
     try {
-      await this.step(desired);
+      await this.applyChanges(desired);
       return null;
     } catch (error) {
       if (!(error instanceof ProxyServerError && error.timedOut)) throw error;
@@ -145,20 +146,23 @@ export class RemoteProxy {
     }
   }
 
-  /** Stops first and starts last, so that no byte passes a proxy that is only half changed. */
-  private async step(desired: DesiredProxy): Promise<void> {
+  /** Changes the proxy. It is disabled first and enabled last, so that no byte passes while it is half changed. */
+  private async applyChanges(desired: DesiredProxy): Promise<void> {
     if (this.enabled && !desired.enabled) await this.setEnabled(false);
+
     for (const [name, toxic] of this.toxics) {
-      if (desired.toxics.some((other) => other.name === name && sameAttributes(other.attributes, toxic.attributes)))
-        continue;
+      const isDesired = desired.toxics.some((wanted) => wanted.name === name && sameAttributes(wanted.attributes, toxic.attributes));
+      if (isDesired) continue;
       await this.server.call(`remove toxic ${name} of ${this.name}`, () => toxic.remove());
       this.toxics.delete(name);
     }
+
     for (const { name, type, stream, attributes } of desired.toxics) {
       if (this.toxics.has(name)) continue;
       const add = () => this.proxy.addToxic({ name, type, stream, toxicity: 1, attributes });
       this.toxics.set(name, await this.server.call(`set toxic ${name} of ${this.name}`, add));
     }
+
     if (!this.enabled && desired.enabled) await this.enable();
   }
 
@@ -176,8 +180,8 @@ export class RemoteProxy {
       try {
         return await this.setEnabled(true);
       } catch (error) {
-        const worthWaiting = error instanceof ProxyServerError && error.status === 500;
-        if (!worthWaiting || tries >= enableTries) throw error;
+        const mayBePortInUse = error instanceof ProxyServerError && error.status === 500;
+        if (!mayBePortInUse || tries >= enableTries) throw error;
         await new Promise((resolve) => setTimeout(resolve, enableRetryMs));
       }
     }
@@ -188,14 +192,15 @@ export class RemoteProxy {
     await this.server
       .call(`delete ${this.name}`, () => this.proxy.remove())
       .catch((error: unknown) => {
-        // It is already gone.
+        // The proxy may be gone already.
         if (!(error instanceof ProxyServerError && error.status === 404)) throw error;
       });
+
     const { name, listen, upstream } = this.proxy;
     this.proxy = await this.server.create(name, listen, upstream, false, this.redialMs);
     this.toxics.clear();
     this.enabled = false;
-    await this.step(desired);
+    await this.applyChanges(desired);
     return reason;
   }
 }

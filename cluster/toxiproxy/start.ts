@@ -1,4 +1,4 @@
-// Starting a proxy server as a child process: the built-in one, or a real Toxiproxy.
+// Starts a proxy server as a child process, either the built-in one or a real Toxiproxy, and waits until its API answers.
 import { spawn, type ChildProcessWithoutNullStreams, type StdioOptions } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -24,18 +24,19 @@ export interface ProxyServerOptions {
 }
 
 export interface RunningProxyServer {
-  /** For logs and environment.json: which program, which version. */
+  /** Names the program and its version, for logs and environment.json. */
   readonly description: string;
-  /** `http://host:port`. */
+  /** The URL of the API, as `http://host:port`. */
   readonly api: string;
   readonly pid: number;
-  /** Only the built-in server answers. */
-  readonly router: RouterLine;
-  /** SIGTERM, then SIGKILL after 3 s. Safe to call twice. */
+  /** The channel to the server's router. A real Toxiproxy has no router, and never answers. */
+  readonly router: RouterChannel;
+  /** Sends SIGTERM, and SIGKILL after 3 s, and waits for the exit. Calling this twice is safe. */
   stop(): Promise<void>;
 }
 
-export interface RouterLine {
+/** The IPC channel to the router in the built-in server (server/router.ts). */
+export interface RouterChannel {
   /** Does nothing once the server has ended. */
   send(message: ToRouter): void;
   /** The listener gets null when the server ends. */
@@ -45,10 +46,10 @@ export interface RouterLine {
 const stopGraceMs = 3000;
 const keptLogLines = 50;
 
-/** A child process with its end and the last lines it wrote. */
+/** A child process, with the last lines that it wrote. */
 class Child {
   readonly lines: string[] = [];
-  /** Null while it runs. */
+  /** Describes how the process has ended, or is null while it runs. */
   end: string | null = null;
   readonly ended: Promise<string>;
   isStopping = false;
@@ -58,7 +59,11 @@ class Child {
     readonly pid: number,
   ) {
     this.ended = new Promise((resolve) => {
-      child.once("exit", (code, signal) => resolve((this.end = `ended with ${signal ?? `code ${code}`}`)));
+      child.once("exit", (code, signal) => {
+        const cause = signal ?? `code ${code}`;
+        this.end = `ended with ${cause}`;
+        resolve(this.end);
+      });
     });
     for (const output of [child.stdout, child.stderr]) {
       createInterface({ input: output }).on("line", (line) => {
@@ -83,6 +88,7 @@ class Child {
       env: { ...process.env, ...environment },
     }) as ChildProcessWithoutNullStreams;
     child.stdin.on("error", () => undefined);
+
     await once(child, "spawn").catch((error: unknown) => {
       throw new Error(`${command} cannot be started: ${messageOf(error)}`);
     });
@@ -90,8 +96,10 @@ class Child {
     return new Child(child, child.pid);
   }
 
-  readonly line: RouterLine = {
-    send: (message) => void (this.child.connected && this.child.send(message, () => undefined)),
+  readonly channel: RouterChannel = {
+    send: (message) => {
+      if (this.child.connected) this.child.send(message, () => undefined);
+    },
     onMessage: (listener) => {
       this.child.on("message", (message) => listener(message as FromRouter));
       void this.ended.then(() => listener(null));
@@ -102,9 +110,9 @@ class Child {
     this.isStopping = true;
     if (this.end !== null) return;
     this.child.kill("SIGTERM");
-    const killer = setTimeout(() => this.child.kill("SIGKILL"), stopGraceMs);
+    const killTimer = setTimeout(() => this.child.kill("SIGKILL"), stopGraceMs);
     await this.ended;
-    clearTimeout(killer);
+    clearTimeout(killTimer);
   }
 
   tail(): string {
@@ -115,8 +123,8 @@ class Child {
 }
 
 /**
- * Starts the program `toxiproxy`, or the built-in server for null, and waits for its API.
- * On failure, the error holds its last output.
+ * Starts the Toxiproxy program at the path `toxiproxy`, or the built-in server if that is null, and waits for its API.
+ * If the start fails, the error quotes the server's last output.
  */
 export async function startProxyServer(
   toxiproxy: string | null,
@@ -126,18 +134,20 @@ export async function startProxyServer(
   const address = ["--host", "127.0.0.1", "--port", String(port)];
   const args = entry === null ? address : [entry.path, ...address, "--exit-with-parent"];
   const api = `http://127.0.0.1:${port}`;
+
   try {
     const child = await Child.spawn(toxiproxy ?? process.execPath, args, environment, entry !== null);
-    const version = await untilItAnswers(child, port).catch(async (error: unknown) => {
+    const version = await waitForApi(child, port).catch(async (error: unknown) => {
       await child.stop();
       const name = toxiproxy ?? "the built-in proxy server";
       throw new Error(`${name} did not start: ${messageOf(error)}\n${child.tail()}`, { cause: error });
     });
+
     const description = toxiproxy === null ? "built-in" : `${toxiproxy} ${version}`;
-    void child.ended.then((how) => {
-      if (!child.isStopping) onDeath?.([`the proxy server (${description}) ${how}`, child.tail()].join("\n").trim());
+    void child.ended.then((ending) => {
+      if (!child.isStopping) onDeath?.([`the proxy server (${description}) ${ending}`, child.tail()].join("\n").trim());
     });
-    return { description, api, pid: child.pid, router: child.line, stop: () => child.stop() };
+    return { description, api, pid: child.pid, router: child.channel, stop: () => child.stop() };
   } finally {
     if (entry !== null && entry.directory !== null) await rm(entry.directory, { recursive: true, force: true });
   }
@@ -145,10 +155,11 @@ export async function startProxyServer(
 
 let bundle: Promise<string> | null = null;
 
-/** The compiled entry, or a bundle in a temporary directory that the caller must remove. */
+/** Returns the compiled main.js, or else writes a bundle to a temporary `directory` that the caller must remove. */
 async function builtinEntry(): Promise<{ readonly path: string; readonly directory: string | null }> {
   const compiled = compiledEntry();
   if (compiled !== null) return { path: compiled, directory: null };
+
   bundle ??= bundleProxyServer();
   const text = await bundle;
   const directory = await mkdtemp(join(tmpdir(), "minos-proxy-"));
@@ -157,15 +168,17 @@ async function builtinEntry(): Promise<{ readonly path: string; readonly directo
   return { path, directory };
 }
 
-/** Resolves to the version. */
-async function untilItAnswers(child: Child, port: number): Promise<string> {
+/** Waits until the child's API answers, and returns the version that it reports. */
+async function waitForApi(child: Child, port: number): Promise<string> {
   const giveUpMs = performance.now() + readyTimeoutMs;
   while (performance.now() < giveUpMs) {
-    // A Toxiproxy that cannot bind its port stays alive without one: its log says so.
+    // A Toxiproxy that cannot bind its port stays alive, and only its log shows the failure.
     const problem = child.end ?? child.lines.find((line) => line.includes("Server finished with error"));
     if (problem !== undefined) throw new Error(problem);
-    // Another program may answer at this port: what counts is that the child holds the listener.
-    if ((await operatingSystem.listeners([port])).some((socket) => socket.isHeldBy(child.pid))) {
+
+    // Another program may answer at this port, so the child itself must hold the listening socket.
+    const listeners = await operatingSystem.listeners([port]);
+    if (listeners.some((socket) => socket.isHeldBy(child.pid))) {
       const answer = await getText({ host: "127.0.0.1", port }, "/version", AbortSignal.timeout(1000)).catch(
         () => null,
       );

@@ -1,11 +1,13 @@
-// The public types of this folder. The parameter `Node` carries a caller's branded node names.
+// The types that the mesh of proxies shares with its users. The type parameter `Node` is the caller's type of node names.
 
 import type { Address, CutMode, LinkObservation, LinkShape } from "../index.js";
 
 export type { Address, CutMode, LinkShape };
+
+/** A direction of a proxy. `upstream` leads from the side that has opened a connection to the proxy's target. */
 export type Stream = "upstream" | "downstream";
 
-/** The bytes that `from` sends to `to`, on connections opened by either. */
+/** A directed link. It stands for all bytes that `from` sends to `to`, on connections opened by either. */
 export interface Link<Node extends string = string> {
   readonly from: Node;
   readonly to: Node;
@@ -14,14 +16,15 @@ export interface Link<Node extends string = string> {
 /**
  * How reliable a link's count of delivered bytes is.
  * - `exact`: both sockets of every connection are known, as always with the built-in server.
- * - `conservation-bound`: some connections to one target are indistinguishable. The count is what
- *   that target received beyond the offer of its uncut links.
+ * - `conservation-bound`: some connections to one target cannot be told apart. The count is then the bytes that this
+ *   target has received beyond those that its links without a fault were offered.
  */
 export type Certainty = NonNullable<LinkObservation["certainty"]>;
 
 /** The byte counts of one directed link since the mesh was created. They never fall. */
 export interface LinkCounters<Node extends string = string> extends Omit<LinkObservation, "link"> {
   readonly link: Link<Node>;
+  /** The connections for which the proxy still has a socket, including those that are closing. */
   readonly heldConnections: number;
   /** Always null, because the kernel refuses connections to a disabled proxy. Use `attempt`. */
   readonly refusedConnections: null;
@@ -31,10 +34,10 @@ export interface LinkCounters<Node extends string = string> extends Omit<LinkObs
 /** An interval on the reader's monotonic clock. Only differences are meaningful. */
 export type ReadTime = NonNullable<LinkObservation["read"]>;
 
-/** Where the proxy reaches one node. */
+/** The addresses at which the proxy server reaches one node. */
 export interface MeshNode<Node extends string = string> {
   readonly name: Node;
-  /** Where the node listens, as the proxy server must dial it. All nodes have equally many. */
+  /** The addresses at which the node listens for its peers. All nodes have equally many. */
   readonly peerPorts: readonly Address[];
   /** If set, the mesh also creates the proxy `client-<node>`. No fault targets it. */
   readonly client?: Address;
@@ -42,7 +45,7 @@ export interface MeshNode<Node extends string = string> {
   readonly admin?: Address;
 }
 
-/** What a proxy of the mesh is for; `listen` of the options turns it into a listen address. */
+/** What a proxy of the mesh is for. `portIndex` is an index into `MeshNode.peerPorts`. */
 export type ProxyRole<Node extends string = string> =
   | { readonly kind: "link"; readonly from: Node; readonly to: Node; readonly portIndex: number }
   | { readonly kind: "client"; readonly node: Node }

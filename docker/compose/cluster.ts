@@ -202,7 +202,11 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     this.proxies = await FilteredLinks.connect({ ends, nodes: this.nodes, probes });
   }
 
-  async #watchService({ docker, engine }: RunInEngine, name: string, inspection: Docker.ContainerInspectInfo): Promise<void> {
+  async #watchService(
+    { docker, engine }: RunInEngine,
+    name: string,
+    inspection: Docker.ContainerInspectInfo,
+  ): Promise<void> {
     const node = this.nodes.find((candidate) => candidate === name);
     if (node === undefined) return this.#followServiceLog(docker, name, inspection.Id);
 

@@ -62,6 +62,9 @@ export async function withFilledCopies(
     return { type: "bind", source, target, read_only, bind: { create_host_path: true } };
   };
 
-  const services = mapValues(derived.services, (service) => ({ ...service, volumes: (service.volumes ?? []).map(bindSubpath) }));
+  const services = mapValues(derived.services, (service) => ({
+    ...service,
+    volumes: (service.volumes ?? []).map(bindSubpath),
+  }));
   return { ...derived, services };
 }

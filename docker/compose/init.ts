@@ -73,7 +73,9 @@ async function observe(original: Project, client: DescribedClient, signal: Abort
   const timing = { ...baseSystem.timing, bootTimeoutMs: roles.bootTimeoutMs ?? baseSystem.timing.bootTimeoutMs };
   const { clientsAt, ...plain } = { ...baseSystem, timing, servers: nodes, onlyLeaderServes: true };
   const tryClientsAt = hasClient && !client.routes ? clientsAt : undefined;
-  const system: typeof baseSystem = tryClientsAt ? { ...plain, clientsAt: (site) => tryClientsAt({ ...site, nodes }) } : plain;
+  const system: typeof baseSystem = tryClientsAt
+    ? { ...plain, clientsAt: (site) => tryClientsAt({ ...site, nodes }) }
+    : plain;
 
   // The folder stays after a failure, because the error points to a log in it.
   const run = { runId: `init-${process.pid}`, directory: mkdtempSync(join(tmpdir(), "minos-init-")), replication: 0 };
@@ -105,12 +107,16 @@ const hexOf = (address: string): string => Buffer.from(address.split(".").map(Nu
 /** Reads the sockets of each container. The kernel lists a closed connection for a minute, so short ones show too. */
 function observationsOf(states: Record<string, Docker.ContainerInspectInfo>, answeringClient: readonly string[]) {
   const sockets = mapValues(states, ({ State }) => (State.Running ? allTcpSockets(State.Pid) : []));
-  const listening = mapValues(sockets, (all) => all.filter((socket) => socket.state === "listening" && !isOnLoopback(socket)));
+  const listening = mapValues(sockets, (all) =>
+    all.filter((socket) => socket.state === "listening" && !isOnLoopback(socket)),
+  );
 
   const dials = (from: string, to: string): boolean => {
     const hosts = Object.values(states[to]?.NetworkSettings.Networks ?? {}).map(({ IPAddress }) => hexOf(IPAddress));
     const addresses = hosts.flatMap((host) => (listening[to] ?? []).map(({ localPort }) => `${host}:${localPort}`));
-    const remotes = (sockets[from] ?? []).map(({ remoteHex, remotePort }) => `${remoteHex.toLowerCase()}:${remotePort}`);
+    const remotes = (sockets[from] ?? []).map(
+      ({ remoteHex, remotePort }) => `${remoteHex.toLowerCase()}:${remotePort}`,
+    );
     // An IPv6 socket shows an IPv4 address at the end of a longer one.
     return addresses.some((address) => remotes.some((remote) => remote.endsWith(address)));
   };

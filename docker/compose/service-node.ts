@@ -257,7 +257,8 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
       // The archive of a volume includes all that is mounted inside it.
       const mountPaths = this.inspection.Mounts.map(({ Destination }) => Destination);
       const otherMounts = mountPaths.filter((path) => !isWithin(target, path));
-      const isInVolume = (path: string): boolean => !otherMounts.some((mountPath) => isWithin(join(target, path), mountPath));
+      const isInVolume = (path: string): boolean =>
+        !otherMounts.some((mountPath) => isWithin(join(target, path), mountPath));
       const relativeToData = (path: string): string => relative(dataDirectoryOf(data), join(target, path));
 
       const disk = new NodeDisk(this.node, this.container(), target);

@@ -128,7 +128,11 @@ async function containersOf({ docker, identity }: RunInEngine): Promise<readonly
  * Waits until a container is healthy ("ready"), or until a job has ended with code 0 ("done").
  * Such an end also counts as ready, except for servers, filters and the client's service.
  */
-function waitUntil(start: Start, found: ProjectContainer, goal: "ready" | "done"): Promise<Docker.ContainerInspectInfo> {
+function waitUntil(
+  start: Start,
+  found: ProjectContainer,
+  goal: "ready" | "done",
+): Promise<Docker.ContainerInspectInfo> {
   const { docker, project, bootTimeoutMs, signal } = start;
   const { servers, client } = project.roles;
   const { name, container } = found;
@@ -146,7 +150,8 @@ function waitUntil(start: Start, found: ProjectContainer, goal: "ready" | "done"
       if (Status === "restarting") obstacle = `it ends again and again (code ${ExitCode})`;
       else if (Status === "running" && goal === "ready") {
         const command = healthCommandOf(inspection);
-        const unhealthyReason = command && (await whyUnhealthy(docker, container, command, limited).catch(() => obstacle));
+        const unhealthyReason =
+          command && (await whyUnhealthy(docker, container, command, limited).catch(() => obstacle));
         if (unhealthyReason === null) return inspection;
         obstacle = unhealthyReason;
       }
@@ -201,7 +206,10 @@ async function explainFailedStart(start: Start, errors: readonly string[]): Prom
   for (const { found, state } of filtersFirst) {
     const { Status, ExitCode, Error: refusal } = state;
     if (Status === "created" && refusal !== "")
-      return new ClusterError(`the engine could not start ${found.name}: ${refusal}`, `check it in ${start.project.file}`);
+      return new ClusterError(
+        `the engine could not start ${found.name}: ${refusal}`,
+        `check it in ${start.project.file}`,
+      );
     if (Status === "exited" && ExitCode !== 0) return failureOf(start, found, ExitCode);
   }
 

@@ -99,7 +99,10 @@ export async function composed(name: string, options: ComposeOptions): Promise<C
   for (const [variable, [value = 0]] of Object.entries(thresholds)) {
     const [low, high] = await Promise.all([projectWith({ [variable]: value }), projectWith({ [variable]: value + 1 })]);
     if (isDeepStrictEqual(low.model, high.model))
-      throw new UsageError(`${file}: x-minos.thresholds: the file has no variable ${variable}`, `use \${${variable}:-DEFAULT}`);
+      throw new UsageError(
+        `${file}: x-minos.thresholds: the file has no variable ${variable}`,
+        `use \${${variable}:-DEFAULT}`,
+      );
   }
 
   const system = onServices(mayHaveOldData ? withKeyPrefix(base) : base, project, settings);
@@ -127,14 +130,18 @@ export function assertAdminActionsFit(offered: DescribedClient["admin_actions"],
     const tiers = roles.nodes.filter((node) => nodes.includes(node)).map((node) => system.services?.[node]);
     const peers = roles.nodes.filter((node) => tiers.includes(system.services?.[node]));
     if (peers.some((node) => !nodes.includes(node)))
-      throw new UsageError(`${errorPrefix}its nodes must be whole tiers`, `list ${peers.join(", ")}, or set x-minos.tiers`);
+      throw new UsageError(
+        `${errorPrefix}its nodes must be whole tiers`,
+        `list ${peers.join(", ")}, or set x-minos.tiers`,
+      );
     if (needsLeader[on] && system.electsLeaders === false)
       throw new UsageError(`${errorPrefix}Minos cannot find the leader`, "add `status` to the client");
   }
 }
 
 function withOwnClient(userSystem: System | undefined, described: DescribedClient | null, name: string): System {
-  if (described !== null) return userSystem === undefined ? systemOfClient(name, described) : withClient(userSystem, described);
+  if (described !== null)
+    return userSystem === undefined ? systemOfClient(name, described) : withClient(userSystem, described);
   if (userSystem === undefined) throw new UsageError("--compose needs a client");
   return userSystem;
 }

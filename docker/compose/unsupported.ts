@@ -34,7 +34,9 @@ export function unsupportedReasonsOf(
     if (mode !== undefined)
       return `${node} has no network of its own (network_mode: ${mode}); list it in x-minos.exclude`;
     const ipv6Network = Object.keys(joined).find((key) => networks[key]?.["enable_ipv6"] === true);
-    return ipv6Network === undefined ? null : `the network ${ipv6Network} has IPv6, and the packet filters see only IPv4`;
+    return ipv6Network === undefined
+      ? null
+      : `the network ${ipv6Network} has IPv6, and the packet filters see only IPv4`;
   });
   const whyNoData = (node: string): string | null => {
     const mounts = dataMountsOf({ model, roles }, node);
@@ -52,7 +54,10 @@ export function unsupportedReasonsOf(
       ["shape-bandwidth", "shape-slicing", "shape-limit-data", "shape-reset", "shape-slow-close"],
       "it needs a proxy, and the services of a compose file talk directly",
     ),
-    ...sameReasonFor(["wipe-disk", "replace-member", "latent-error", "disk-full", "disk-slow", "simulated-disk"], noFiles),
+    ...sameReasonFor(
+      ["wipe-disk", "replace-member", "latent-error", "disk-full", "disk-slow", "simulated-disk"],
+      noFiles,
+    ),
     "damage-file": firstReason(whyNoData),
     "change-members":
       unsupportedBySystem(system)["change-members"] ??

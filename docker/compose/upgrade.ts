@@ -49,7 +49,8 @@ export class ServiceVersions extends RealVersions {
       await images.pull(image);
       const { Id } = await ask(`inspect the image ${image}`, () => docker.getImage(image).inspect());
       const sameImage = this.#steps.get(Id);
-      if (sameImage !== undefined) throw new UsageError(`--upgrade-to: ${sameImage.image} and ${image} are the same image`);
+      if (sameImage !== undefined)
+        throw new UsageError(`--upgrade-to: ${sameImage.image} and ${image} are the same image`);
 
       // A restart policy would hide a crash.
       const services = mapValues(filled.services, (service, name) =>
@@ -72,8 +73,11 @@ export class ServiceVersions extends RealVersions {
     const { member } = made(this.#context, "images");
 
     // A mount below /dev holds no data. The file for assertions is mounted there.
-    const lastingMountsOf = (node: NodeName) => member(node).inspection.Mounts.filter(({ RW, Type }) => RW && Type !== "tmpfs");
-    const nodeWithoutVolume = this.cluster.nodes.find((node) => lastingMountsOf(node).every((mount) => mount.Destination.startsWith("/dev/")));
+    const lastingMountsOf = (node: NodeName) =>
+      member(node).inspection.Mounts.filter(({ RW, Type }) => RW && Type !== "tmpfs");
+    const nodeWithoutVolume = this.cluster.nodes.find((node) =>
+      lastingMountsOf(node).every((mount) => mount.Destination.startsWith("/dev/")),
+    );
     if (nodeWithoutVolume !== undefined)
       throw new UsageError(
         `--upgrade-to: ${nodeWithoutVolume} has no volume, so a new container would begin without its data`,

@@ -1,9 +1,12 @@
-// Takes "fill", "empty" or "measure", and a directory. Prints the space of its file system afterwards.
+// Takes an action and a directory. "fill" fills the directory's file system with one large file, "empty" removes that
+// file, and "measure" changes nothing. Afterwards, the script prints the free and the total space as JSON.
 const fs = require("node:fs");
-const [what, directory] = process.argv.slice(1);
+const [action, directory] = process.argv.slice(1);
 const filler = directory + "/.minos-filler";
-if (what === "fill") {
+
+if (action === "fill") {
   const file = fs.openSync(filler, "a");
+  // Each write that does not fit halves the size, until not even one byte fits.
   for (let bytes = 1 << 20; bytes >= 1;) {
     try {
       fs.writeSync(file, Buffer.alloc(bytes));
@@ -14,6 +17,7 @@ if (what === "fill") {
   }
   fs.closeSync(file);
 }
-if (what === "empty") fs.rmSync(filler, { force: true });
+if (action === "empty") fs.rmSync(filler, { force: true });
+
 const { bavail, blocks, bsize } = fs.statfsSync(directory);
 console.log(JSON.stringify({ freeBytes: bavail * bsize, totalBytes: blocks * bsize }));

@@ -1,9 +1,14 @@
-// Parses `ss -4tineHO`: one line per socket, with the kernel's byte counts. Then it finds each one's proxy.
+// Parses the output of `ss -4tineHO`, which has one line for each TCP socket, with the kernel's byte counts. Then it
+// sorts Toxiproxy's sockets into the two sides of its connections:
+//
+//   dialling node ---> [ accepted socket | Toxiproxy | dialled socket ] ---> target node
+//
+// "Upstream" is the direction of the arrows, and "downstream" the opposite one.
 import type { MeshView } from "../counter-source.js";
 import type { Address, MeshProxy } from "../types.js";
 
 export interface TcpSocket {
-  /** The kernel's cookie where shown (`-e`), else the four-tuple. */
+  /** The kernel's unique id of the socket (its cookie) if `ss` shows one, and otherwise its two addresses. */
   readonly id: string;
   readonly state: string;
   readonly localHost: string;
@@ -22,8 +27,8 @@ export interface TcpSocket {
 /** States in which the peer's FIN has arrived; the kernel counts it as one received byte. */
 const finReceived: ReadonlySet<string> = new Set(["CLOSE-WAIT", "LAST-ACK", "CLOSING"]);
 
-/** A line has about forty fields, so splitting it would cost more than `ss` itself. */
-const fields = {
+/** The fields are found by patterns, because splitting a line into its forty fields would cost more than `ss` itself. */
+const fieldPatterns = {
   sk: /\ssk:(\S*)/,
   bytes_sent: /\sbytes_sent:(\S*)/,
   bytes_acked: /\sbytes_acked:(\S*)/,
@@ -42,15 +47,19 @@ function splitAddress(text: string): { readonly host: string; readonly port: num
   return { host, port: Number(match[2]) };
 }
 
+/** The first columns are the state, two lengths of queues, the local address and the peer's address. */
+const leadingColumns = /^\s*(\S+)\s+\S+\s+\S+\s+(\S+)\s+(\S+)/;
+
 function parseLine(line: string): TcpSocket | null {
-  const [, state = "", localText = "", peerText = ""] = /^\s*(\S+)\s+\S+\s+\S+\s+(\S+)\s+(\S+)/.exec(line) ?? [];
+  const [, state = "", localText = "", peerText = ""] = leadingColumns.exec(line) ?? [];
   const local = splitAddress(localText);
   const peer = splitAddress(peerText);
   if (local === null || peer === null) return null;
-  const field = (name: keyof typeof fields): string | null => fields[name].exec(line)?.[1] ?? null;
-  const count = (name: keyof typeof fields): number => Number(field(name) ?? 0);
+
+  const field = (name: keyof typeof fieldPatterns): string | null => fieldPatterns[name].exec(line)?.[1] ?? null;
+  const count = (name: keyof typeof fieldPatterns): number => Number(field(name) ?? 0);
   const cookie = field("sk");
-  // Left out by ss when it is 0; then nothing but a SYN can have been acknowledged either.
+  // `ss` omits `bytes_sent` when it is 0. Then at most the SYN has been acknowledged. Otherwise the kernel is too old.
   const sent = field("bytes_sent") ?? (count("bytes_acked") <= 1 ? "0" : null);
   return {
     id: cookie === null ? `${localText}-${peerText}` : `sk:${cookie}`,
@@ -64,27 +73,29 @@ function parseLine(line: string): TcpSocket | null {
   };
 }
 
-/** Skips lines that are not TCP sockets. */
+/** Parses the output of `ss`, and skips lines that are not TCP sockets. */
 export function parseSs(text: string): readonly TcpSocket[] {
-  return text.split("\n").flatMap((line) => parseLine(line) ?? []);
+  return text.split("\n").map(parseLine).filter((socket) => socket !== null);
 }
 
-/** Cumulative bytes of one connection's socket, by the direction in which they travel. */
+/** The bytes that have passed one socket of a connection so far, by the direction in which they travel. */
 export interface SideBytes {
   readonly open: boolean;
-  /** Accepted socket: offered by the dialler. Dialled socket: delivered to the target. */
+  /** On an accepted socket, the bytes offered by the dialling node. On a dialled one, those delivered to the target. */
   readonly upstreamBytes: number;
-  /** Accepted socket: delivered to the dialler. Dialled socket: offered by the target. */
+  /** On an accepted socket, the bytes delivered to the dialling node. On a dialled one, those offered by the target. */
   readonly downstreamBytes: number;
 }
 
 export interface AcceptedSide extends SideBytes {
   readonly id: string;
+  /** The name of the proxy that has accepted the socket. */
   readonly proxy: string;
 }
 
 export interface DialledSide extends SideBytes {
   readonly id: string;
+  /** The node and the port that were dialled, as `targetOf` writes them. */
   readonly target: string;
 }
 
@@ -97,12 +108,12 @@ const wildcards: ReadonlySet<string> = new Set(["0.0.0.0", "::", ""]);
 const looksLikeIp = (host: string): boolean => /^[0-9.]+$/.test(host) || host.includes(":");
 
 /** Whether a socket's end is at an address. A host name matches any host. */
-function isAt(address: Address, host: string, port: number): boolean {
+function matchesAddress(address: Address, host: string, port: number): boolean {
   if (address.port !== port) return false;
   return address.host === host || wildcards.has(address.host) || !looksLikeIp(address.host);
 }
 
-/** Which node and port a link proxy leads to. */
+/** Returns a key for the node and the port to which a link's proxy leads. */
 export function targetOf(proxy: MeshProxy): string {
   return proxy.role.kind === "link" ? `${proxy.role.to} ${proxy.role.portIndex}` : "";
 }
@@ -111,20 +122,22 @@ export function targetOf(proxy: MeshProxy): string {
  * Classifies a real Toxiproxy's sockets. An accepted socket's address identifies its proxy. A
  * dialled one identifies only its target, because all proxies to a node dial the same address.
  */
-export function sortSides(view: MeshView, sockets: readonly TcpSocket[]): Sides {
+export function classifySockets(view: MeshView, sockets: readonly TcpSocket[]): Sides {
   const accepted: AcceptedSide[] = [];
   const dialled: DialledSide[] = [];
+
   for (const socket of sockets) {
     const { id, receivedBytes, sentBytes } = socket;
     const open = socket.state === "ESTAB";
-    const owner = view.links.find(({ listen }) => isAt(listen, socket.localHost, socket.localPort));
+    const owner = view.links.find(({ listen }) => matchesAddress(listen, socket.localHost, socket.localPort));
     if (owner !== undefined) {
       accepted.push({ id, open, proxy: owner.name, upstreamBytes: receivedBytes, downstreamBytes: sentBytes });
       continue;
     }
-    const toward = view.links.find(({ upstream }) => isAt(upstream, socket.peerHost, socket.peerPort));
-    if (toward === undefined || socket.state === "SYN-SENT") continue;
-    dialled.push({ id, open, target: targetOf(toward), upstreamBytes: sentBytes, downstreamBytes: receivedBytes });
+
+    const proxyToTarget = view.links.find(({ upstream }) => matchesAddress(upstream, socket.peerHost, socket.peerPort));
+    if (proxyToTarget === undefined || socket.state === "SYN-SENT") continue;
+    dialled.push({ id, open, target: targetOf(proxyToTarget), upstreamBytes: sentBytes, downstreamBytes: receivedBytes });
   }
   return { accepted, dialled };
 }

@@ -1,30 +1,33 @@
-// Pairs a proxy's accepted sockets with its dialled ones, and derives each link's byte counts from
-// successive samples. It uses three rules:
-// 1. Conservation. A proxy delivers only what it was offered. Samples are not atomic, so earlier
-//    delivered bytes are compared with later offered bytes. A pair that fails is ruled out for
-//    good.
-// 2. Equality. On an untouched, idle stream, offered and delivered bytes are equal. Two sockets are
-//    a pair if they are each other's only match in consecutive samples.
-// 3. Birth. If exactly one socket of each kind is new, and all others are balanced before and
-//    after, the two are a pair.
+// Derives the byte counts of each link from successive samples of a real Toxiproxy's sockets.
 //
-// A pair lasts until it breaks rule 1 or stays unequal for many samples with traffic. An unpaired
-// connection gets a marked estimate: the conservation bound over all unpaired connections to its
-// target, assuming that uncut streams deliver everything.
+// Each connection has two sockets in Toxiproxy (see ss.ts). The accepted one shows which proxy it belongs to. The
+// dialled one shows only its target, because the proxies of all links to a node dial the same address. To know what a
+// link has delivered, the tracker must find each accepted socket's "mate" among the dialled ones. It uses three rules:
+//
+// 1. Conservation. A proxy delivers only what it was offered. Samples are not atomic, so the bytes delivered by the
+//    previous sample are compared with the bytes offered by this one. A pair that fails is ruled out for good.
+// 2. Equality. On an idle stream without a fault, offered and delivered bytes are equal. Two sockets are a pair if
+//    they are each other's only match in consecutive samples.
+// 3. Birth. If exactly one socket of each kind is new, and there are equally many unpaired sockets of both kinds
+//    before and after, the two are a pair.
+//
+// A pair lasts until it breaks rule 1, or stays unequal for many samples with traffic. The counts of a connection
+// without a mate are estimates, marked `conservation-bound`. They come from the sums over all unpaired sockets of the
+// target, on the assumption that streams without a fault deliver everything.
 import { linksIn, proxiesOf, type MeshView } from "../counter-source.js";
 import type { Certainty, LinkCounters, MeshProxy, Stream } from "../types.js";
 import { targetOf, type AcceptedSide, type DialledSide, type Sides, type SideBytes } from "./ss.js";
 
-/** Equal in this many consecutive samples, or in two between which bytes moved. */
+/** Rule 2 needs equal counts in this many consecutive samples, or in one fewer if bytes moved between them. */
 const samplesToPair = 3;
 
 /** A pair is dissolved after this many unequal samples with traffic. */
-const missesToPart = 30;
+const missesToUnpair = 30;
 
+/** One socket, with its counts in the latest sample (`now`) and in the one `before`. */
 class ObservedSide<T extends SideBytes> {
-  before = nothing;
-  /** Was there in the last sample. */
-  present = true;
+  before = noBytes;
+  /** Whether the latest sample had this socket. */
   isNew = true;
 
   constructor(public now: T) {}
@@ -35,10 +38,14 @@ interface Totals {
   delivered: number;
 }
 
+/** A connection, as known by its accepted socket. */
 class Connection extends ObservedSide<AcceptedSide> {
   mate: ObservedSide<DialledSide> | null = null;
+  /** The ids of the dialled sockets that rule 1 has ruled out. */
   readonly impossible = new Set<string>();
-  suspect: { readonly id: string; readonly signature: string; samples: number; moved: boolean } | null = null;
+  /** The likely mate by rule 2: its last counts as text, the samples in which it fitted, and whether bytes moved. */
+  likelyMate: { readonly id: string; readonly signature: string; samples: number; moved: boolean } | null = null;
+  /** The id of the likely mate by rule 3, until the next sample decides. */
   bornWith: string | null = null;
   /** Samples with traffic since the mates were last seen equal. */
   misses = 0;
@@ -53,40 +60,47 @@ class Connection extends ObservedSide<AcceptedSide> {
   }
 }
 
-/** The connections to one target that have no mate, by whether one of their streams is cut. */
-type Unpaired = Readonly<Record<"cut" | "uncut", readonly Connection[]>>;
+/** The connections to one target that have no mate, with regard to one of their two streams. */
+interface Unpaired {
+  /** The connections on which a fault acts on that stream. */
+  readonly cut: readonly Connection[];
+  /** The connections on which that stream passes freely. */
+  readonly uncut: readonly Connection[];
+}
 
-const nothing: SideBytes = { open: false, upstreamBytes: 0, downstreamBytes: 0 };
-const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);
+const noBytes: SideBytes = { open: false, upstreamBytes: 0, downstreamBytes: 0 };
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0);
 
-/** Numbers sockets whose four-tuple was used again. */
-let retired = 0;
+/** Gives a socket a new key when a later socket has got its id, because both had the same addresses. */
+let reusedIdCount = 0;
 
 /** Adds a sample's sockets to the known ones, and marks missing sockets as absent. */
-function enter<T extends AcceptedSide | DialledSide, S extends ObservedSide<T>>(
-  book: Map<string, S>,
+function mergeSample<T extends AcceptedSide | DialledSide, S extends ObservedSide<T>>(
+  sides: Map<string, S>,
   sample: readonly T[],
-  make: (side: T) => S,
+  create: (side: T) => S,
 ): void {
-  for (const seen of book.values()) {
+  for (const seen of sides.values()) {
     seen.present = false;
     seen.isNew = false;
     seen.before = seen.now;
   }
+
   for (const side of sample) {
-    const known = book.get(side.id);
-    const fell =
+    const known = sides.get(side.id);
+    const hasFallen =
       known !== undefined &&
       (side.upstreamBytes < known.now.upstreamBytes || side.downstreamBytes < known.now.downstreamBytes);
-    // A closing socket may lose unacknowledged bytes. If an open one's count falls, it is new.
-    if (known !== undefined && fell && side.open) {
-      book.delete(side.id);
-      book.set(`${side.id} until ${++retired}`, known);
+    // A closing socket may lose unacknowledged bytes. But if the count of an open socket falls, it is a new socket.
+    if (known !== undefined && hasFallen && side.open) {
+      sides.delete(side.id);
+      reusedIdCount += 1;
+      sides.set(`${side.id} until ${reusedIdCount}`, known);
     }
-    if (known === undefined || (fell && side.open)) book.set(side.id, make(side));
+    if (known === undefined || (hasFallen && side.open)) sides.set(side.id, create(side));
     else {
       known.present = true;
-      if (!fell) known.now = side;
+      if (!hasFallen) known.now = side;
     }
   }
 }
@@ -100,20 +114,21 @@ export class TrafficTracker {
   private readonly reported = new Map<string, Totals>();
   private readonly acceptedByProxy = new Map<string, number>();
 
-  /** Takes in one sample. */
+  /** Updates the pairs and the totals with one sample. */
   enter(view: MeshView, sides: Sides): void {
     const balancedBefore = new Map(this.targets(view).map((target) => [target, this.isBalanced(target)]));
     const proxies = new Map(view.links.map((proxy) => [proxy.name, proxy]));
-    enter(this.connections, sides.accepted, (side) => this.newConnection(side, proxies));
-    enter(this.dialled, sides.dialled, (now) => new ObservedSide(now));
+    mergeSample(this.connections, sides.accepted, (side) => this.newConnection(side, proxies));
+    mergeSample(this.dialled, sides.dialled, (now) => new ObservedSide(now));
+
     this.ruleOut();
     this.unpairMismatches(view);
     for (const target of this.targets(view)) {
       this.pairByBirth(target, balancedBefore.get(target) === true);
       this.pairByEquality(view, target);
-      this.book(view, target);
+      this.updateTotals(view, target);
     }
-    this.forget();
+    this.retireClosed();
   }
 
   private newConnection(side: AcceptedSide, proxies: ReadonlyMap<string, MeshProxy>): Connection {
@@ -127,39 +142,41 @@ export class TrafficTracker {
     return [...new Set(view.links.map(targetOf))];
   }
 
+  /** Returns the connections to a target that have no mate. */
   private unpaired(target: string): readonly Connection[] {
     return [...this.connections.values()].filter(({ proxy, mate }) => mate === null && targetOf(proxy) === target);
   }
 
-  private loose(target: string): readonly ObservedSide<DialledSide>[] {
+  /** Returns the dialled sockets to a target that are nobody's mate. */
+  private unpairedDialled(target: string): readonly ObservedSide<DialledSide>[] {
     const taken = new Set([...this.connections.values()].map(({ mate }) => mate));
     return [...this.dialled.values()].filter((side) => side.now.target === target && !taken.has(side));
   }
 
-  /** As many accepted as dialled sockets wait for their mate, all of them present. */
+  /** Whether equally many accepted and dialled sockets lack a mate, and all of them are in the latest sample. */
   private isBalanced(target: string): boolean {
     const accepted = this.unpaired(target);
-    const dialled = this.loose(target);
+    const dialled = this.unpairedDialled(target);
     return accepted.length === dialled.length && [...accepted, ...dialled].every(({ present }) => present);
   }
 
   /** Applies rule 1, also to existing pairs. */
   private ruleOut(): void {
     for (const connection of this.connections.values()) {
-      for (const other of connection.mate === null ? this.loose(targetOf(connection.proxy)) : [connection.mate]) {
-        const keeps =
-          other.before.upstreamBytes <= connection.now.upstreamBytes &&
-          connection.before.downstreamBytes <= other.now.downstreamBytes;
-        if (keeps || !connection.present || !other.present) continue;
-        connection.impossible.add(other.now.id);
-        if (connection.mate === other) connection.mate = null;
+      for (const side of connection.mate === null ? this.unpairedDialled(targetOf(connection.proxy)) : [connection.mate]) {
+        const isConserved =
+          side.before.upstreamBytes <= connection.now.upstreamBytes &&
+          connection.before.downstreamBytes <= side.now.downstreamBytes;
+        if (isConserved || !connection.present || !side.present) continue;
+        connection.impossible.add(side.now.id);
+        if (connection.mate === side) connection.mate = null;
       }
     }
   }
 
   private pair(connection: Connection, side: ObservedSide<DialledSide>): void {
     connection.mate = side;
-    connection.suspect = null;
+    connection.likelyMate = null;
     connection.bornWith = null;
     connection.misses = 0;
   }
@@ -168,82 +185,90 @@ export class TrafficTracker {
   private unpairMismatches(view: MeshView): void {
     for (const connection of this.connections.values()) {
       const { mate, proxy, now, before } = connection;
-      const up = view.passes(proxy.name, "upstream");
-      const down = view.passes(proxy.name, "downstream");
-      if (mate === null || !(up || down) || !connection.present || !mate.present) continue;
+      const passesUpstream = view.passes(proxy.name, "upstream");
+      const passesDownstream = view.passes(proxy.name, "downstream");
+      if (mate === null || !(passesUpstream || passesDownstream) || !connection.present || !mate.present) continue;
+
       const moved =
-        (up && now.upstreamBytes > before.upstreamBytes) || (down && now.downstreamBytes > before.downstreamBytes);
+        (passesUpstream && now.upstreamBytes > before.upstreamBytes) || (passesDownstream && now.downstreamBytes > before.downstreamBytes);
       if (couldBePair(view, connection, mate)) connection.misses = 0;
       else if (moved) connection.misses++;
-      if (connection.misses >= missesToPart) connection.mate = null;
+      if (connection.misses >= missesToUnpair) connection.mate = null;
     }
   }
 
-  /** Rule 3: born together in one sample, and nothing born, lost or out of balance in the next. */
+  /** Applies rule 3. The pair is made one sample after the birth, if no socket has appeared or vanished meanwhile. */
   private pairByBirth(target: string, balancedBefore: boolean): void {
     const waiting = this.unpaired(target);
-    const loose = this.loose(target);
+    const spareSockets = this.unpairedDialled(target);
     const newborn = waiting.filter(({ isNew }) => isNew);
-    const newbornDialled = loose.filter(({ isNew }) => isNew);
+    const newbornDialled = spareSockets.filter(({ isNew }) => isNew);
     const balanced = this.isBalanced(target);
+
     for (const connection of waiting) {
       if (connection.bornWith === null) continue;
-      const mate = loose.find(({ now }) => now.id === connection.bornWith);
+      const mate = spareSockets.find(({ now }) => now.id === connection.bornWith);
       connection.bornWith = null;
       if (mate === undefined || !balanced || newborn.length + newbornDialled.length > 0) continue;
       if (!connection.impossible.has(mate.now.id)) this.pair(connection, mate);
     }
+
     const [first] = newborn;
     const [firstDialled] = newbornDialled;
     if (newborn.length !== 1 || newbornDialled.length !== 1 || !balancedBefore || !balanced) return;
     if (first !== undefined && firstDialled !== undefined) first.bornWith = firstDialled.now.id;
   }
 
-  /** Rule 2. */
+  /** Applies rule 2. */
   private pairByEquality(view: MeshView, target: string): void {
     const waiting = this.unpaired(target);
-    const loose = this.loose(target).filter(({ present }) => present);
-    const fits = new Map(waiting.map((one) => [one, loose.filter((other) => couldBePair(view, one, other))]));
-    const candidates = (side: ObservedSide<DialledSide>): number =>
-      waiting.filter((one) => fits.get(one)?.includes(side)).length;
+    const spareSockets = this.unpairedDialled(target).filter(({ present }) => present);
+    const possibleMates = new Map(waiting.map((connection) => [connection, spareSockets.filter((side) => couldBePair(view, connection, side))]));
+    const countMatchingConnections = (side: ObservedSide<DialledSide>): number =>
+      waiting.filter((connection) => possibleMates.get(connection)?.includes(side)).length;
+
     for (const connection of waiting) {
       const { name } = connection.proxy;
-      const [only, ...others] = fits.get(connection) ?? [];
+      const [only, ...others] = possibleMates.get(connection) ?? [];
       const passes = view.passes(name, "upstream") || view.passes(name, "downstream");
-      if (only === undefined || others.length > 0 || !passes || !connection.present || candidates(only) !== 1) {
-        connection.suspect = null;
+      const isUniqueMatch = only !== undefined && others.length === 0 && countMatchingConnections(only) === 1;
+      if (!isUniqueMatch || !passes || !connection.present) {
+        connection.likelyMate = null;
         continue;
       }
+
       const signature = `${only.now.upstreamBytes}/${only.now.downstreamBytes}`;
-      const { suspect } = connection;
-      if (suspect === null || suspect.id !== only.now.id) {
-        connection.suspect = { id: only.now.id, signature, samples: 1, moved: false };
+      const { likelyMate } = connection;
+      if (likelyMate === null || likelyMate.id !== only.now.id) {
+        connection.likelyMate = { id: only.now.id, signature, samples: 1, moved: false };
         continue;
       }
-      const moved = suspect.moved || suspect.signature !== signature;
-      connection.suspect = { id: suspect.id, signature, samples: suspect.samples + 1, moved };
-      if (connection.suspect.samples >= (moved ? samplesToPair - 1 : samplesToPair)) this.pair(connection, only);
+
+      const moved = likelyMate.moved || likelyMate.signature !== signature;
+      connection.likelyMate = { id: likelyMate.id, signature, samples: likelyMate.samples + 1, moved };
+      if (connection.likelyMate.samples >= (moved ? samplesToPair - 1 : samplesToPair)) this.pair(connection, only);
     }
   }
 
-  /** Brings every connection's totals up to date: exact with a mate, bounded without. */
-  private book(view: MeshView, target: string): void {
+  /** Updates the totals of the connections to a target. They are exact with a mate, and estimates without one. */
+  private updateTotals(view: MeshView, target: string): void {
     for (const connection of this.connections.values()) {
       const { mate, now, upstream, downstream } = connection;
       if (mate === null || targetOf(connection.proxy) !== target) continue;
       // A sample is not atomic: the delivering socket may be read later and show more bytes. Those
       // were offered too.
-      raise(upstream, Math.max(now.upstreamBytes, mate.now.upstreamBytes), mate.now.upstreamBytes);
-      raise(downstream, Math.max(mate.now.downstreamBytes, now.downstreamBytes), now.downstreamBytes);
+      raiseTotals(upstream, Math.max(now.upstreamBytes, mate.now.upstreamBytes), mate.now.upstreamBytes);
+      raiseTotals(downstream, Math.max(mate.now.downstreamBytes, now.downstreamBytes), now.downstreamBytes);
     }
+
     const waiting = this.unpaired(target);
-    const loose = this.loose(target).filter(({ present }) => present);
+    const spareSockets = this.unpairedDialled(target).filter(({ present }) => present);
     const unpairedOn = (stream: Stream): Unpaired => ({
-      cut: waiting.filter((one) => !view.passes(one.proxy.name, stream)),
-      uncut: waiting.filter((one) => view.passes(one.proxy.name, stream)),
+      cut: waiting.filter((connection) => !view.passes(connection.proxy.name, stream)),
+      uncut: waiting.filter((connection) => view.passes(connection.proxy.name, stream)),
     });
-    this.bookUpstream(unpairedOn("upstream"), loose);
-    this.bookDownstream(unpairedOn("downstream"), loose);
+    this.estimateUpstream(unpairedOn("upstream"), spareSockets);
+    this.estimateDownstream(unpairedOn("downstream"), spareSockets);
   }
 
   /**
@@ -251,14 +276,14 @@ export class TrafficTracker {
    * Bytes that reached the target beyond the offer of all uncut streams came through cut ones. We
    * cannot know which, so they count for each.
    */
-  private bookUpstream({ cut, uncut }: Unpaired, loose: readonly ObservedSide<DialledSide>[]): void {
-    for (const { upstream, now } of uncut) raise(upstream, now.upstreamBytes, now.upstreamBytes);
-    const delivered = sum(loose.map(({ before }) => before.upstreamBytes));
+  private estimateUpstream({ cut, uncut }: Unpaired, spareSockets: readonly ObservedSide<DialledSide>[]): void {
+    for (const { upstream, now } of uncut) raiseTotals(upstream, now.upstreamBytes, now.upstreamBytes);
+    const delivered = sum(spareSockets.map(({ before }) => before.upstreamBytes));
     const excess =
-      delivered - sum(uncut.map(({ now }) => now.upstreamBytes)) - sum(cut.map((one) => one.upstream.delivered));
+      delivered - sum(uncut.map(({ now }) => now.upstreamBytes)) - sum(cut.map((connection) => connection.upstream.delivered));
     for (const { upstream, now, present } of cut)
       if (present)
-        raise(upstream, now.upstreamBytes, Math.min(now.upstreamBytes, upstream.delivered + Math.max(0, excess)));
+        raiseTotals(upstream, now.upstreamBytes, Math.min(now.upstreamBytes, upstream.delivered + Math.max(0, excess)));
   }
 
   /**
@@ -266,64 +291,68 @@ export class TrafficTracker {
    * A cut stream was offered at least the minimum over its possible mates. If it is the only cut
    * one, it was also offered all that the target sent and no uncut stream delivered.
    */
-  private bookDownstream({ cut, uncut }: Unpaired, loose: readonly ObservedSide<DialledSide>[]): void {
-    for (const { downstream, now } of uncut) raise(downstream, now.downstreamBytes, now.downstreamBytes);
-    const sent = sum(loose.map(({ before }) => before.downstreamBytes));
+  private estimateDownstream({ cut, uncut }: Unpaired, spareSockets: readonly ObservedSide<DialledSide>[]): void {
+    for (const { downstream, now } of uncut) raiseTotals(downstream, now.downstreamBytes, now.downstreamBytes);
+    const sent = sum(spareSockets.map(({ before }) => before.downstreamBytes));
     const undelivered = sent - sum(uncut.map(({ now }) => now.downstreamBytes));
     for (const { downstream, now, impossible, present } of cut) {
       // A closed socket's mate is gone too, so the remaining sockets say nothing about it.
       if (!present) continue;
-      const possible = loose.filter((other) => !impossible.has(other.now.id));
-      const min = possible.length === 0 ? 0 : Math.min(...possible.map((other) => other.now.downstreamBytes));
+      const possible = spareSockets.filter((side) => !impossible.has(side.now.id));
+      const min = possible.length === 0 ? 0 : Math.min(...possible.map((side) => side.now.downstreamBytes));
       const offered = Math.max(now.downstreamBytes, min, cut.length === 1 ? undelivered : 0);
-      raise(downstream, offered, now.downstreamBytes);
+      raiseTotals(downstream, offered, now.downstreamBytes);
     }
   }
 
   /** Retires connections whose sockets are gone, after they have counted in this sample. */
-  private forget(): void {
+  private retireClosed(): void {
     for (const [id, { present, mate, proxy, upstream, downstream }] of this.connections) {
       if (present || mate?.present === true) continue;
       this.connections.delete(id);
-      add(this.closed, linksOf(proxy).upstream, upstream);
-      add(this.closed, linksOf(proxy).downstream, downstream);
+      addTotals(this.closed, linksOf(proxy).upstream, upstream);
+      addTotals(this.closed, linksOf(proxy).downstream, downstream);
     }
+
     const mates = new Set([...this.connections.values()].map(({ mate }) => mate));
     for (const [id, side] of this.dialled) if (!side.present && !mates.has(side)) this.dialled.delete(id);
   }
 
+  /** Returns the counts of all directed links. */
   counters<Node extends string>(view: MeshView<Node>): readonly LinkCounters<Node>[] {
     const live = new Map<string, Totals>();
     const waiting = new Map<string, number>();
     const uncertain = new Set<string>();
     for (const connection of this.connections.values()) {
       const { upstream, downstream } = linksOf(connection.proxy);
-      add(live, upstream, connection.upstream);
-      add(live, downstream, connection.downstream);
+      addTotals(live, upstream, connection.upstream);
+      addTotals(live, downstream, connection.downstream);
       waiting.set(upstream, (waiting.get(upstream) ?? 0) + waitingIn(view, connection, "upstream"));
       waiting.set(downstream, (waiting.get(downstream) ?? 0) + waitingIn(view, connection, "downstream"));
       if (connection.mate !== null) continue;
       // Without offered bytes, the count is exact for any mate.
       if (connection.now.upstreamBytes > 0) uncertain.add(upstream);
-      const loose = this.loose(targetOf(connection.proxy));
-      if (loose.some(({ now }) => now.downstreamBytes > 0)) uncertain.add(downstream);
+      const spareSockets = this.unpairedDialled(targetOf(connection.proxy));
+      if (spareSockets.some(({ now }) => now.downstreamBytes > 0)) uncertain.add(downstream);
     }
+
     return linksIn(view).map((link) => {
       const names = proxiesOf(view, link);
-      const text = `${link.from}>${link.to}`;
-      const given = this.reported.get(text) ?? { offered: 0, delivered: 0 };
-      const offered = (live.get(text)?.offered ?? 0) + (this.closed.get(text)?.offered ?? 0);
-      const delivered = (live.get(text)?.delivered ?? 0) + (this.closed.get(text)?.delivered ?? 0);
-      raise(given, offered, delivered);
-      this.reported.set(text, given);
-      const held = [...this.connections.values()].filter((one) => names.includes(one.proxy.name) && one.present);
-      const open = held.filter((one) => one.now.open);
-      const certainty: Certainty = uncertain.has(text) ? "conservation-bound" : "exact";
+      const linkName = `${link.from}>${link.to}`;
+      const totals = this.reported.get(linkName) ?? { offered: 0, delivered: 0 };
+      const offered = (live.get(linkName)?.offered ?? 0) + (this.closed.get(linkName)?.offered ?? 0);
+      const delivered = (live.get(linkName)?.delivered ?? 0) + (this.closed.get(linkName)?.delivered ?? 0);
+      raiseTotals(totals, offered, delivered);
+      this.reported.set(linkName, totals);
+
+      const held = [...this.connections.values()].filter((connection) => names.includes(connection.proxy.name) && connection.present);
+      const open = held.filter((connection) => connection.now.open);
+      const certainty: Certainty = uncertain.has(linkName) ? "conservation-bound" : "exact";
       return {
         link,
-        offeredBytes: given.offered,
-        deliveredBytes: given.delivered,
-        waitingBytes: waiting.get(text) ?? 0,
+        offeredBytes: totals.offered,
+        deliveredBytes: totals.delivered,
+        waitingBytes: waiting.get(linkName) ?? 0,
         openConnections: open.length,
         acceptedConnections: sum(names.map((name) => this.acceptedByProxy.get(name) ?? 0)),
         heldConnections: held.length,
@@ -333,21 +362,25 @@ export class TrafficTracker {
     });
   }
 
-  /** For tests: the pairs, accepted to dialled. */
+  /** Maps the id of each accepted socket to that of its mate. Only tests use this. */
   pairs(): ReadonlyMap<string, string> {
-    return new Map([...this.connections].flatMap(([id, { mate }]) => (mate === null ? [] : [[id, mate.now.id]])));
+    const pairs = new Map<string, string>();
+    for (const [id, { mate }] of this.connections) if (mate !== null) pairs.set(id, mate.now.id);
+    return pairs;
   }
 }
 
-/** The bytes of a stream that can still arrive. Totals may keep an estimate that was too high. */
+/** Returns the bytes of a stream that can still arrive. The totals serve only without a mate, as they may be too high. */
 function waitingIn(view: MeshView, connection: Connection, stream: Stream): number {
   const { present, now, mate, proxy, [stream]: totals } = connection;
   if (!present || !now.open || mate?.present === false) return 0;
   if (mate === null) return view.passes(proxy.name, stream) ? 0 : totals.offered - totals.delivered;
-  const [source, sink] = stream === "upstream" ? [now, mate.now] : [mate.now, now];
+  const source = stream === "upstream" ? now : mate.now;
+  const sink = stream === "upstream" ? mate.now : now;
   return Math.max(0, source[`${stream}Bytes`] - sink[`${stream}Bytes`]);
 }
 
+/** Whether the two sockets are not ruled out, and have equal counts on each stream that passes freely. */
 function couldBePair(view: MeshView, connection: Connection, side: ObservedSide<DialledSide>): boolean {
   if (connection.impossible.has(side.now.id)) return false;
   const { name } = connection.proxy;
@@ -362,12 +395,12 @@ function linksOf({ role }: MeshProxy): { readonly upstream: string; readonly dow
   return { upstream: `${role.from}>${role.to}`, downstream: `${role.to}>${role.from}` };
 }
 
-function raise(totals: Totals, offered: number, delivered: number): void {
+function raiseTotals(totals: Totals, offered: number, delivered: number): void {
   totals.offered = Math.max(totals.offered, offered);
   totals.delivered = Math.max(totals.delivered, delivered);
 }
 
-function add(book: Map<string, Totals>, key: string, { offered, delivered }: Totals): void {
-  const known = book.get(key) ?? { offered: 0, delivered: 0 };
-  book.set(key, { offered: known.offered + offered, delivered: known.delivered + delivered });
+function addTotals(totalsByLink: Map<string, Totals>, key: string, { offered, delivered }: Totals): void {
+  const known = totalsByLink.get(key) ?? { offered: 0, delivered: 0 };
+  totalsByLink.set(key, { offered: known.offered + offered, delivered: known.delivered + delivered });
 }

@@ -1,5 +1,6 @@
-// The part of Toxiproxy's HTTP API that Minos calls, with the status codes and bodies of version 2.12, and
-// `GET /minos/counters`.
+// The HTTP API of the built-in proxy server, with which Minos needs no Toxiproxy installed. It is the part of
+// Toxiproxy's API that Minos calls, with the status codes and bodies of version 2.12. In addition,
+// `GET /minos/counters` returns the exact byte counts of all proxies.
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -42,6 +43,7 @@ function showProxy(proxy: Proxy): unknown {
 }
 
 type Handler = (body: string) => Reply | Promise<Reply>;
+/** The handlers of one path, by HTTP method. */
 type Route = Readonly<Partial<Record<string, Handler>>>;
 
 /** The built-in proxy server. */
@@ -58,7 +60,7 @@ export class ProxyServer {
     this.http.keepAliveTimeout = 0;
   }
 
-  /** Binds the API; rejects with the operating system's error. */
+  /** Starts the API, and returns its address. Rejects with the operating system's error. */
   async listen(): Promise<Address> {
     const { host = "127.0.0.1", port = 0 } = this.settings;
     await once(this.http.listen({ host, port }), "listening");
@@ -70,7 +72,7 @@ export class ProxyServer {
   /** Gives an accepted socket to the enabled proxy that listens at `address`. False if there is none. */
   adopt(socket: Socket, { host, port }: Address): boolean {
     const listen = formatAddress(host, port);
-    const proxy = this.collection.all().find((one) => one.enabled && one.listen === listen);
+    const proxy = this.collection.all().find((candidate) => candidate.enabled && candidate.listen === listen);
     proxy?.accept(socket);
     return proxy !== undefined;
   }
@@ -88,6 +90,7 @@ export class ProxyServer {
       const status = error instanceof ApiError ? error.status : 500;
       return plainError(status, JSON.stringify({ error: messageOf(error), status }));
     });
+
     if (reply.contentType !== undefined) response.setHeader("Content-Type", reply.contentType);
     if (reply.contentType?.startsWith("text/plain") === true) response.setHeader("X-Content-Type-Options", "nosniff");
     // Without `writeHead`, the answer gets its Content-Length.
@@ -100,6 +103,8 @@ export class ProxyServer {
     if (route === null) return plainError(404, "404 page not found");
     const handler = route[request.method ?? ""];
     if (handler === undefined) return methodNotAllowed;
+
+    // Like Toxiproxy, the server refuses browsers, so that no web page can change the proxies.
     if (request.headers["user-agent"]?.startsWith("Mozilla/") === true)
       return plainError(403, "User agent not allowed");
     return handler(await readBody(request, this.limits.requestBytes));
@@ -109,7 +114,10 @@ export class ProxyServer {
     const { collection } = this;
     const [, name = "", , toxic = ""] = segments;
     if (segments.includes("")) return null;
-    switch (segments.map((segment, at) => (at % 2 === 0 ? segment : "*")).join("/")) {
+
+    // Every second segment is a name, as in proxies/NAME/toxics/NAME.
+    const pattern = segments.map((segment, index) => (index % 2 === 0 ? segment : "*")).join("/");
+    switch (pattern) {
       case "version": {
         const body = '{"version": "minos"}\n';
         return { GET: () => ({ status: 200, contentType: "application/json;charset=utf-8", body }) };
@@ -146,7 +154,7 @@ export class ProxyServer {
 }
 
 function removeToxic(proxy: Proxy, name: string): Reply {
-  const toxic = proxy.toxics.find((other) => other.name === name);
+  const toxic = proxy.toxics.find((candidate) => candidate.name === name);
   if (toxic === undefined) throw new ApiError("toxic not found", 404);
   proxy.removeToxic(toxic);
   return noContent;

@@ -1,22 +1,33 @@
-// The built-in server's counters. They are kept by name, so recreating a proxy does not reset them.
+// The counts of bytes and connections that the built-in server keeps for each proxy. Minos confirms faults by them.
 
-const noBytes = () => ({
-  /** Read from the source socket. */
-  offeredBytes: 0,
-  /** Handed to the kernel for the destination socket. */
-  deliveredBytes: 0,
-  /** Offered, and never to be delivered: the connection that held them has ended. */
-  lostBytes: 0,
-});
-export type StreamCounters = ReturnType<typeof noBytes>;
+/** The bytes of one direction of a proxy, summed over all of its connections. */
+export interface StreamCounters {
+  /** The bytes that were read from the source socket. */
+  offeredBytes: number;
+  /** The bytes that were handed to the kernel for the destination socket. */
+  deliveredBytes: number;
+  /** The bytes that were offered and will never be delivered, because their connection has ended. */
+  lostBytes: number;
+}
 
-export const noCounts = () => ({
+export interface ProxyCounters {
+  /** The direction from the side that has opened a connection to the proxy's target. */
+  upstream: StreamCounters;
+  /** The opposite direction. */
+  downstream: StreamCounters;
+  openConnections: number;
+  acceptedConnections: number;
+}
+
+const noBytes = (): StreamCounters => ({ offeredBytes: 0, deliveredBytes: 0, lostBytes: 0 });
+
+/** Returns new counters that are all zero. */
+export const noCounts = (): ProxyCounters => ({
   upstream: noBytes(),
   downstream: noBytes(),
   openConnections: 0,
   acceptedConnections: 0,
 });
-export type ProxyCounters = ReturnType<typeof noCounts>;
 
 /** The answer of `GET /minos/counters`. */
 export interface CountersReport {

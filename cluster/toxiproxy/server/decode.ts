@@ -1,4 +1,5 @@
-// Decodes request bodies. Null keeps the default, and unknown fields are ignored.
+// Decodes and checks the JSON bodies of API requests. As in Toxiproxy, a field that is null or missing keeps its
+// default, and unknown fields are ignored.
 import type { JsonValue } from "../../index.js";
 import { messageOf } from "../message-of.js";
 import { toxicTypes } from "./stages.js";
@@ -40,15 +41,26 @@ function integer(name: string, value: number): number {
   return value;
 }
 
-export type ProxyInput = Readonly<ReturnType<typeof decodeNewProxy>>;
+/** The body of a request that creates a proxy. */
+export interface ProxyInput {
+  readonly enabled: boolean;
+  readonly name: string;
+  /** The address at which the proxy listens, as `host:port`. */
+  readonly listen: string;
+  /** The address to which the proxy forwards. */
+  readonly upstream: string;
+  /** How long the proxy keeps dialling an upstream that refuses connections. */
+  readonly redialMs: number;
+}
 
-export function decodeNewProxy(text: string) {
+export function decodeNewProxy(text: string): ProxyInput {
   const field = fieldsOf(parseBody(text));
   const required = (name: string): string => {
     const value = field<string>(name, "");
     if (value === "") throw new ApiError(`missing required field: ${name}`, 400);
     return value;
   };
+
   return {
     enabled: field("enabled", true),
     name: required("name"),
@@ -58,7 +70,7 @@ export function decodeNewProxy(text: string) {
   };
 }
 
-/** Of an existing proxy, only this can change. */
+/** Decodes a request that updates a proxy. This server changes only the field `enabled`. */
 export const decodeEnabled = (text: string): boolean => fieldsOf(parseBody(text))("enabled", true);
 
 export function decodeNewToxic(text: string): Toxic {
@@ -67,9 +79,10 @@ export function decodeNewToxic(text: string): Toxic {
   const stream = field<string>("stream", "downstream");
   if (stream !== "upstream" && stream !== "downstream")
     throw new ApiError("stream was invalid, can be either upstream or downstream", 400);
-  const names = toxicTypes.get(type)?.attributes;
-  if (names === undefined) throw new ApiError("invalid toxic type", 400);
+
+  const attributeNames = toxicTypes.get(type)?.attributes;
+  if (attributeNames === undefined) throw new ApiError("invalid toxic type", 400);
   const attribute = fieldsOf(field("attributes", {}));
-  const attributes = Object.fromEntries(names.map((name) => [name, integer(name, attribute(name, 0))]));
+  const attributes = Object.fromEntries(attributeNames.map((name) => [name, integer(name, attribute(name, 0))]));
   return { attributes, name: field("name", `${type}_${stream}`), type, stream, toxicity: 1 };
 }

@@ -1,4 +1,8 @@
-// One direction of a connection: the source socket, the toxics' stages, the destination socket.
+// A pipe carries one direction of one connection, and counts its bytes:
+//
+//   source socket -> a stage for each toxic (stage.ts) -> destination socket
+//
+// The pipe stops reading from the source while the stages hold too many bytes, or the destination does not keep up.
 import type { Socket } from "node:net";
 import type { Stream } from "../types.js";
 import type { StreamCounters } from "./counters.js";
@@ -12,7 +16,7 @@ export interface Toxic {
   readonly name: string;
   readonly type: string;
   readonly stream: Stream;
-  /** The share of connections that it acts on. Minos always asks for all. */
+  /** The share of connections on which the toxic acts. Minos always asks for all. */
   readonly toxicity: 1;
   readonly attributes: Readonly<Record<string, number>>;
 }
@@ -21,17 +25,22 @@ export interface Toxic {
 const maxDestinationBytes = 256 << 10;
 
 export class Pipe implements StageHost {
-  /** In the order of the chain. */
+  /** The stage of each toxic, in the order in which bytes pass them. */
   private readonly stages = new Map<Toxic, Stage>();
   private readonly source: Socket;
   private readonly destination: Socket;
+  /** The start of the chain: the first stage, or `last` if there is no toxic. */
   private first: Sink;
+  /** The end of the chain, which writes to the destination. */
   private readonly last: Sink;
+  /** The bytes that the stages hold back. */
   private heldBytes = 0;
-  /** Offered and not, or not yet, delivered. */
+  /** The bytes that were offered and have not been delivered. They count as lost when the destination closes. */
   private missingBytes = 0;
+  /** Whether the destination has closed. */
   private abandoned = false;
   private sourcePaused = false;
+  /** Whether nothing more is written to the destination. */
   private ended = false;
 
   /**
@@ -63,8 +72,11 @@ export class Pipe implements StageHost {
     this.counters.offeredBytes += bytes.length;
     if (this.abandoned) this.counters.lostBytes += bytes.length;
     else this.missingBytes += bytes.length;
+
+    // A stage may keep the bytes, so it gets a copy of the shared read buffer.
     if (this.first === this.last) this.write(bytes);
     else this.first.push({ bytes: Buffer.from(bytes), at: performance.now() });
+
     if (this.sourcePaused || this.ended) return;
     if (this.destinationIsFull() || this.budget.isFull(this.heldBytes)) {
       this.sourcePaused = true;
@@ -74,10 +86,11 @@ export class Pipe implements StageHost {
 
   private write(bytes: Buffer): void {
     if (this.ended || this.destination.destroyed) return;
-    const taken = this.to.writeNow(bytes);
-    this.delivered(taken);
-    if (taken === bytes.length) return;
-    const rest = Buffer.from(bytes.subarray(taken));
+    const writtenBytes = this.to.writeNow(bytes);
+    this.delivered(writtenBytes);
+    if (writtenBytes === bytes.length) return;
+
+    const rest = Buffer.from(bytes.subarray(writtenBytes));
     this.destination.write(rest, (error) => {
       if (error === undefined || error === null) this.delivered(rest.length);
     });
@@ -112,7 +125,7 @@ export class Pipe implements StageHost {
     if (bytes < 0) this.maybeResume();
   }
 
-  /** Ignores the socket's own mark (16 KiB): each chunk exceeds it and would pause the source. */
+  /** The socket's own high-water mark of 16 KiB is ignored, because a single chunk may exceed it. */
   private destinationIsFull(): boolean {
     return this.destination.writableLength >= maxDestinationBytes;
   }
@@ -138,7 +151,7 @@ export class Pipe implements StageHost {
   removeToxic(toxic: Toxic): void {
     const stage = this.stages.get(toxic);
     if (!this.stages.delete(toxic)) return;
-    // Release its bytes before relinking, to keep their order.
+    // The stage must pass on its bytes before the chain changes, so that they keep their order.
     stage?.release();
     this.relink();
   }

@@ -1,4 +1,5 @@
-// One proxy: a listener, its connections, its toxics.
+// One proxy of the built-in server. It listens at an address, dials its "upstream" address for each connection that it
+// accepts, and joins the two sockets by a pipe in each direction (pipe.ts). Its toxics act on all of its connections.
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import type { Stream } from "../types.js";
@@ -9,9 +10,11 @@ import { Pipe, type Toxic } from "./pipe.js";
 import { Wire } from "./wire.js";
 
 /** What the proxies of one server share. */
-export interface ProxySurroundings {
+export interface SharedResources {
+  /** The bytes that all toxics of the server hold back. */
   readonly budget: HeldBytes;
   readonly maxConnections: number;
+  /** The number of open connections. */
   connections: number;
 }
 
@@ -20,6 +23,7 @@ const redialEveryMs = 25;
 interface Connection {
   readonly client: Wire;
   upstream: Wire;
+  /** Null until the upstream has accepted the connection. */
   pipes: Readonly<Record<Stream, Pipe>> | null;
 }
 
@@ -36,10 +40,10 @@ export class Proxy {
     public listen: string,
     readonly upstream: string,
     private readonly counters: ProxyCounters,
-    private readonly surroundings: ProxySurroundings,
+    private readonly shared: SharedResources,
   ) {}
 
-  /** Binds the listener; `listen` becomes the address it got. Rejects with the operating system's error. */
+  /** Starts to listen, and sets `listen` to the address that was bound. Rejects with the operating system's error. */
   async start(): Promise<void> {
     if (this.enabled) return;
     const { host, port } = parseAddress(this.listen);
@@ -49,6 +53,7 @@ export class Proxy {
     await once(server.listen({ host: host === "" ? "127.0.0.1" : host, port }), "listening");
     // A failed accept (too many open files) concerns one connection, not the proxy.
     server.on("error", () => undefined);
+
     const bound = server.address();
     if (bound === null || typeof bound === "string") throw new Error("a TCP listener without an address");
     this.server = server;
@@ -62,6 +67,7 @@ export class Proxy {
     if (server === null) return;
     this.server = null;
     this.enabled = false;
+
     const closed = new Promise((resolve) => server.close(resolve));
     for (const { client, upstream } of this.connections) {
       client.socket.destroy();
@@ -70,31 +76,34 @@ export class Proxy {
     await closed;
   }
 
-  /** Takes a paused socket that has read nothing. */
+  /** Takes over an accepted socket, which must be paused and must have read nothing, and dials the upstream for it. */
   accept(accepted: Socket): void {
-    const { surroundings, counters } = this;
-    if (surroundings.connections >= surroundings.maxConnections) return void accepted.destroy();
+    const { shared, counters } = this;
+    if (shared.connections >= shared.maxConnections) return void accepted.destroy();
+
     const connection: Connection = { client: new Wire(accepted), upstream: this.dial(), pipes: null };
     const client = connection.client.socket;
     this.connections.add(connection);
-    surroundings.connections++;
+    shared.connections++;
     counters.acceptedConnections++;
     counters.openConnections++;
+
     let socketsOpen = 0;
-    const watch = (socket: Socket): void => {
+    const trackSocket = (socket: Socket): void => {
       socketsOpen++;
-      // An error is always followed by "close", which is what the pipes go by.
+      // An error is always followed by "close", and only that event matters here.
       socket.on("error", () => undefined);
       socket.on("close", () => {
         socketsOpen--;
         if (socketsOpen > 0) return;
         this.connections.delete(connection);
-        surroundings.connections--;
+        shared.connections--;
         counters.openConnections--;
       });
     };
+
     const giveUpAtMs = performance.now() + this.redialMs;
-    const refused = (): void => {
+    const onRefused = (): void => {
       if (performance.now() >= giveUpAtMs) return void client.destroy();
       setTimeout(() => {
         if (client.destroyed) return;
@@ -103,14 +112,15 @@ export class Proxy {
       }, redialEveryMs);
     };
     const joinOnConnect = (upstream: Socket): void => {
-      watch(upstream);
-      upstream.once("close", refused);
+      trackSocket(upstream);
+      upstream.once("close", onRefused);
       upstream.once("connect", () => {
-        upstream.off("close", refused);
+        upstream.off("close", onRefused);
         this.join(connection);
       });
     };
-    watch(client);
+
+    trackSocket(client);
     joinOnConnect(connection.upstream.socket);
   }
 
@@ -120,21 +130,23 @@ export class Proxy {
 
   private join(connection: Connection): void {
     const { client, upstream } = connection;
-    const { counters, surroundings } = this;
-    // As with Toxiproxy only connections opened under a reset_peer toxic end with an RST.
-    const abortive = this.toxics.some(({ type }) => type === "reset_peer");
+    const { counters, shared } = this;
+    // As with Toxiproxy, only connections that were opened under a reset_peer toxic end with an RST.
+    const endsWithReset = this.toxics.some(({ type }) => type === "reset_peer");
     const close = ({ socket }: Wire): void => {
-      if (abortive) socket.resetAndDestroy();
+      if (endsWithReset) socket.resetAndDestroy();
       else socket.end(() => socket.destroy());
     };
     const pipes = {
-      upstream: new Pipe(client, upstream, counters.upstream, surroundings.budget, () => close(upstream)),
-      downstream: new Pipe(upstream, client, counters.downstream, surroundings.budget, () => close(client)),
+      upstream: new Pipe(client, upstream, counters.upstream, shared.budget, () => close(upstream)),
+      downstream: new Pipe(upstream, client, counters.downstream, shared.budget, () => close(client)),
     };
     connection.pipes = pipes;
+
     for (const toxic of this.toxics) pipes[toxic.stream].addToxic(toxic);
     pipes.upstream.start();
     pipes.downstream.start();
+
     // The client may have died while the upstream was dialled.
     if (client.socket.destroyed) upstream.socket.destroy();
     else client.socket.resume();

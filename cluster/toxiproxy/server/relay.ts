@@ -1,4 +1,5 @@
-// Accepts connections and passes their bytes on. The target may differ for each connection.
+// A plain TCP forwarder without toxics, whose target may differ for each connection. The routers of the local cluster
+// use it (router.ts here, and cluster/local/router.ts).
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import type { Address } from "../types.js";
@@ -11,8 +12,9 @@ export class Relay {
   readonly #sockets = new Set<Socket>();
 
   /**
-   * Listens, and returns the address. `targetOf` must not reject. It gives null if it has taken the socket itself.
-   * A connection is reset if it opens or carries a byte while `mayPass` is false.
+   * Listens at `address`, and returns it with the port that was bound.
+   * `targetOf` chooses the target of each connection, or returns null if it has taken the socket over. It must not reject.
+   * A connection is reset if it opens or carries a byte while `mayPass` returns false.
    */
   async open(
     address: Address,
@@ -25,6 +27,7 @@ export class Relay {
     });
     server.maxConnections = maxConnectionsPerAddress;
     this.#servers.push(server);
+
     await once(server.listen(address), "listening");
     // A failed accept concerns only one connection.
     server.on("error", () => undefined);
@@ -50,7 +53,7 @@ export class Relay {
   }
 }
 
-/** Passes on bytes, their end, and a reset. */
+/** Forwards one direction of a connection: its bytes, its end, and a reset. */
 function forward(from: Socket, to: Socket, mayPass: () => boolean): void {
   from.on("data", (bytes) => {
     if (!mayPass()) [from, to].forEach(reset);
@@ -62,7 +65,7 @@ function forward(from: Socket, to: Socket, mayPass: () => boolean): void {
   from.resume();
 }
 
-/** Node.js cannot reset a socket while it connects or shuts down. */
+/** Resets a socket if possible. Node.js cannot reset one while it connects or shuts down. */
 function reset(socket: Socket): void {
   if (socket.readyState === "open") socket.resetAndDestroy();
   else socket.destroy();

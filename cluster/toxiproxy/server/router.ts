@@ -1,18 +1,23 @@
-// Listens at addresses that several callers share. For each connection, it asks the parent process
-// where that leads. A connection to one of this server's proxies goes there without a further hop.
+// The proxy server's half of the router. cluster/local/router.ts is the other half, and explains why there is one.
+//
+// This half listens at the addresses that all nodes share. For each connection, it asks its parent process, Minos,
+// where the connection must go. If that is one of this server's proxies, the proxy gets the socket without a further hop.
 import type { Socket } from "node:net";
 import { messageOf } from "../message-of.js";
 import type { Address } from "../types.js";
 import { Relay } from "./relay.js";
 
 /** The two ends of an accepted connection. */
-export type Ends = { readonly [Name in `${"remote" | "local"}${"Address" | "Port"}`]: Socket[Name] };
+export type Ends = Readonly<Pick<Socket, "remoteAddress" | "remotePort" | "localAddress" | "localPort">>;
 
+/** A message from Minos: the addresses at which to listen, or the target of the connection with this id. */
 export type ToRouter =
   | { readonly type: "listen"; readonly addresses: readonly Address[] }
   | { readonly type: "route"; readonly id: number; readonly target: Address };
 
+/** A message to Minos. */
 export type FromRouter =
+  /** The answer to `listen`. `problem` is the error, or null if all addresses are bound. */
   | { readonly type: "listening"; readonly problem: string | null }
   /** A new connection to the address with this index. */
   | { readonly type: "caller"; readonly id: number; readonly index: number; readonly ends: Ends };
@@ -27,9 +32,11 @@ export function router(
   let lastId = 0;
 
   async function route(index: number, accepted: Socket): Promise<Address | null> {
-    const id = (lastId += 1);
+    lastId += 1;
+    const id = lastId;
     const { remoteAddress, remotePort, localAddress, localPort } = accepted;
     send({ type: "caller", id, index, ends: { remoteAddress, remotePort, localAddress, localPort } });
+
     const target = await new Promise<Address>((resolve) => waiting.set(id, resolve));
     return !accepted.destroyed && adopt(accepted, target) ? null : target;
   }
@@ -40,9 +47,9 @@ export function router(
       waiting.delete(message.id);
       return;
     }
-    Promise.all(
-      message.addresses.map((address, index) => relay.open(address, (accepted) => route(index, accepted))),
-    ).then(
+
+    const openings = message.addresses.map((address, index) => relay.open(address, (accepted) => route(index, accepted)));
+    Promise.all(openings).then(
       () => send({ type: "listening", problem: null }),
       (error: unknown) => send({ type: "listening", problem: messageOf(error) }),
     );

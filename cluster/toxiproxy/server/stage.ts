@@ -1,6 +1,6 @@
-// A stage applies one toxic to one stream of a connection. Stages form a chain from the source to
-// the destination. Only their timers are asynchronous, so the chain can change between any two
-// chunks without hanging.
+// A stage applies one toxic to one direction of a connection. The stages of a pipe form a chain from the source to the
+// destination, in which each pushes chunks of bytes to the next. Only their timers are asynchronous, so a toxic can be
+// added or removed between any two chunks without waiting. This file has the base classes, and stages.ts the toxics.
 
 export interface Chunk {
   readonly bytes: Buffer;
@@ -8,28 +8,29 @@ export interface Chunk {
   readonly at: number;
 }
 
+/** Something that takes a stream of chunks: a stage, or the destination. */
 export interface Sink {
   push(chunk: Chunk): void;
-  /** No byte follows. */
+  /** Signals that no more bytes follow. */
   end(): void;
 }
 
 /** What a stage may ask of the stream it works on. */
 export interface StageHost {
-  /** The stage holds `bytes` more (or fewer). */
+  /** Reports that the stage holds this many more bytes, or fewer if the number is negative. */
   held(bytes: number): void;
 }
 
-/** Discards everything, until a stage is linked. */
+/** The successor of a stage that is not yet linked into a chain. */
 const nowhere: Sink = { push: () => undefined, end: () => undefined };
 
 /** Passes everything on. Each toxic overrides what it changes. */
 export class Stage implements Sink {
   next: Sink = nowhere;
-  /** The end was handed on, or the stage closed the stream itself. */
+  /** Whether this stage has ended the stream for its successor. */
   protected finished = false;
-  /** The stream has ended, even if the stage that ended it was removed since. */
-  private endCame = false;
+  /** Whether the stream has ended before this stage. That stays true even if the stage that ended it is removed. */
+  private hasInputEnded = false;
   private timer: NodeJS.Timeout | null = null;
 
   constructor(
@@ -37,31 +38,33 @@ export class Stage implements Sink {
     private readonly attributes: Readonly<Record<string, number>>,
   ) {}
 
-  protected value(attribute: string): number {
-    return this.attributes[attribute] ?? 0;
+  /** Returns an attribute of the toxic. */
+  protected attribute(name: string): number {
+    return this.attributes[name] ?? 0;
   }
 
   push(chunk: Chunk): void {
-    if (!this.finished && !this.endCame) this.take(chunk);
+    if (!this.finished && !this.hasInputEnded) this.onChunk(chunk);
   }
 
   end(): void {
     if (this.finished) return;
-    this.endCame = true;
-    this.takeEnd();
+    this.hasInputEnded = true;
+    this.onEnd();
   }
 
-  protected take(chunk: Chunk): void {
+  protected onChunk(chunk: Chunk): void {
     this.next.push(chunk);
   }
 
-  protected takeEnd(): void {
+  protected onEnd(): void {
     this.finish();
   }
 
-  /** The toxic was removed: hand on at once whatever is held. The stage is not used afterwards. */
+  /** Called when the toxic is removed. The stage must pass on all that it holds at once, and is not used afterwards. */
   release(): void {}
-  /** The connection is gone: forget everything. */
+
+  /** Called when the connection is gone. The stage must discard all that it holds. */
   abandon(): void {
     this.finished = true;
     this.cancelTimer();
@@ -94,30 +97,31 @@ export class Stage implements Sink {
   }
 }
 
-/** Longer timers fire at once (a 32-bit limit), so a longer wait needs several. */
+/** Node.js fires a longer timer at once, so a longer wait needs several timers. */
 const timerMaxMs = 2 ** 31 - 1;
 
-/** A stage that hands chunks on at a later time, in order. */
+/** A stage that passes chunks on later, in their order. A chunk may be split into pieces, and the next is the "head". */
 export abstract class DelayingStage extends Stage {
   private readonly queue: Chunk[] = [];
   /** The remaining pieces of the front chunk, in reverse order. */
   private pieces: Chunk[] = [];
+  /** Whether the end of the stream waits behind the queued chunks. */
   private endHeld = false;
 
-  /** When the head may leave, by `performance.now()`. Infinity holds it. */
+  /** Returns the time, by `performance.now()`, at which the head may leave. Infinity holds it until the toxic goes. */
   protected abstract dueAt(head: Chunk, now: number): number;
   /** Called when the head leaves. Returns the chunk for the next stage. */
   protected abstract leaving(head: Chunk, dueAtMs: number): Chunk;
-  /** Cuts up the chunk at the front. */
+  /** Splits a chunk into pieces when it reaches the front of the queue. */
   protected abstract split(chunk: Chunk): readonly Chunk[];
 
-  protected override take(chunk: Chunk): void {
+  protected override onChunk(chunk: Chunk): void {
     this.queue.push(chunk);
     this.host.held(chunk.bytes.length);
     if (!this.timerIsSet) this.run();
   }
 
-  protected override takeEnd(): void {
+  protected override onEnd(): void {
     this.endHeld = true;
     if (this.queue.length === 0 && this.pieces.length === 0) this.finish();
   }
@@ -135,6 +139,7 @@ export abstract class DelayingStage extends Stage {
     for (;;) {
       const head = this.head();
       if (head === undefined) break;
+
       const now = performance.now();
       const dueAtMs = this.dueAt(head, now);
       // Half a millisecond early is nearer than the next tick of a timer.
@@ -142,6 +147,7 @@ export abstract class DelayingStage extends Stage {
         if (dueAtMs !== Infinity) this.setTimer(dueAtMs - now, () => this.run());
         return;
       }
+
       this.pieces.pop();
       this.next.push(this.leaving(head, dueAtMs));
       this.host.held(-head.bytes.length);
@@ -150,13 +156,14 @@ export abstract class DelayingStage extends Stage {
     if (this.endHeld) this.finish();
   }
 
-  private everything(): readonly Chunk[] {
+  /** Empties the stage, and returns all that it held, in order. */
+  private takeAll(): readonly Chunk[] {
     return [...this.pieces.splice(0).reverse(), ...this.queue.splice(0)];
   }
 
   override release(): void {
     this.cancelTimer();
-    for (const chunk of this.everything()) {
+    for (const chunk of this.takeAll()) {
       this.next.push(chunk);
       this.host.held(-chunk.bytes.length);
     }
@@ -165,6 +172,6 @@ export abstract class DelayingStage extends Stage {
 
   override abandon(): void {
     super.abandon();
-    for (const chunk of this.everything()) this.host.held(-chunk.bytes.length);
+    for (const chunk of this.takeAll()) this.host.held(-chunk.bytes.length);
   }
 }

@@ -1,10 +1,11 @@
-// The toxics, as read from and measured on Toxiproxy 2.12. Comments mark the differences.
+// The toxics of the built-in server, each as a stage (stage.ts). They behave as those of Toxiproxy 2.12 do, by its
+// source and by measurement. Comments mark the differences.
 import { DelayingStage, Stage, type Chunk, type StageHost } from "./stage.js";
 
 type Attributes = Readonly<Record<string, number>>;
 
-/** A whole number between -most and most. */
-const vary = (max: number): number => (max > 0 ? Math.floor(Math.random() * 2 * max) - max : 0);
+/** Returns a random whole number from `-max` up to, but not including, `max`. */
+const randomOffset = (max: number): number => (max > 0 ? Math.floor(Math.random() * 2 * max) - max : 0);
 
 /** Delays each chunk by latency ± jitter ms from its arrival, and keeps the order. */
 class LatencyStage extends DelayingStage {
@@ -16,7 +17,7 @@ class LatencyStage extends DelayingStage {
   }
 
   protected dueAt(head: Chunk): number {
-    this.headDelayMs ??= this.value("latency") + vary(this.value("jitter"));
+    this.headDelayMs ??= this.attribute("latency") + randomOffset(this.attribute("jitter"));
     return head.at + this.headDelayMs;
   }
 
@@ -27,26 +28,28 @@ class LatencyStage extends DelayingStage {
 }
 
 /**
- * At most `rate` kilobytes (1000 bytes) a second, in pieces of at most 100 ms; rate 0 holds
- * everything.
+ * Passes at most `rate` kilobytes (of 1000 bytes) a second, in pieces that take at most 100 ms each.
+ * A rate of 0 holds everything.
  */
 class BandwidthStage extends DelayingStage {
-  /** When the line is free again. */
+  /** The time at which the previous piece was due, from which the next one counts. */
   private freeAtMs = 0;
   private headDueAtMs: number | null = null;
 
   protected split(chunk: Chunk): readonly Chunk[] {
-    const max = this.value("rate") * 100;
-    if (max <= 0 || chunk.bytes.length <= max) return [chunk];
+    const maxPieceBytes = this.attribute("rate") * 100;
+    if (maxPieceBytes <= 0 || chunk.bytes.length <= maxPieceBytes) return [chunk];
+
     const parts: Chunk[] = [];
-    for (let from = 0; from < chunk.bytes.length; from += max)
-      parts.push({ bytes: chunk.bytes.subarray(from, from + max), at: chunk.at });
+    for (let from = 0; from < chunk.bytes.length; from += maxPieceBytes)
+      parts.push({ bytes: chunk.bytes.subarray(from, from + maxPieceBytes), at: chunk.at });
     return parts;
   }
 
   protected dueAt(head: Chunk, now: number): number {
-    const rateKbPerS = this.value("rate");
+    const rateKbPerS = this.attribute("rate");
     if (rateKbPerS <= 0) return Infinity;
+    // Kilobytes per second are bytes per millisecond.
     this.headDueAtMs ??= Math.max(this.freeAtMs, now) + head.bytes.length / rateKbPerS;
     return this.headDueAtMs;
   }
@@ -60,16 +63,18 @@ class BandwidthStage extends DelayingStage {
 
 /** Cuts chunks into pieces of about `average_size` bytes with `delay` µs after each. */
 class SlicerStage extends DelayingStage {
+  /** The time at which the next piece may leave. */
   private freeAtMs = 0;
 
   protected split(chunk: Chunk): readonly Chunk[] {
-    const averageBytes = this.value("average_size");
-    const variationBytes = this.value("size_variation");
-    // Toxiproxy recurses without end on a size of 0; here it slices nothing.
+    const averageBytes = this.attribute("average_size");
+    const variationBytes = this.attribute("size_variation");
+    // Toxiproxy recurses without end on a size of 0. This stage then slices nothing.
     if (averageBytes <= 0) return [chunk];
+
     const parts: Chunk[] = [];
     const cut = (from: number, to: number): void => {
-      const middle = from + Math.floor((to - from) / 2) + vary(variationBytes);
+      const middle = from + Math.floor((to - from) / 2) + randomOffset(variationBytes);
       if (to - from - averageBytes <= variationBytes || middle <= from || middle >= to) {
         parts.push({ bytes: chunk.bytes.subarray(from, to), at: chunk.at });
         return;
@@ -88,7 +93,7 @@ class SlicerStage extends DelayingStage {
   protected leaving(head: Chunk): Chunk {
     // Timers have a resolution of 1 ms. For shorter delays, count from when this piece was due.
     const now = performance.now();
-    this.freeAtMs = (now - this.freeAtMs < 2 ? this.freeAtMs : now) + this.value("delay") / 1000;
+    this.freeAtMs = (now - this.freeAtMs < 2 ? this.freeAtMs : now) + this.attribute("delay") / 1000;
     return head;
   }
 }
@@ -97,11 +102,11 @@ class SlicerStage extends DelayingStage {
 class SlowCloseStage extends Stage {
   private endHeldSinceMs: number | null = null;
 
-  protected override takeEnd(): void {
+  protected override onEnd(): void {
     this.endHeldSinceMs ??= performance.now();
-    const left = this.endHeldSinceMs + this.value("delay") - performance.now();
-    if (left <= 0) this.finish();
-    else this.setTimer(left, () => this.takeEnd());
+    const remainingMs = this.endHeldSinceMs + this.attribute("delay") - performance.now();
+    if (remainingMs <= 0) this.finish();
+    else this.setTimer(remainingMs, () => this.onEnd());
   }
 
   override release(): void {
@@ -113,11 +118,11 @@ class SlowCloseStage extends Stage {
 class TimeoutStage extends Stage {
   constructor(host: StageHost, attributes: Attributes) {
     super(host, attributes);
-    this.take();
+    this.onChunk();
   }
 
-  protected override take(): void {
-    if (this.value("timeout") > 0) this.setTimer(this.value("timeout"), () => this.finish());
+  protected override onChunk(): void {
+    if (this.attribute("timeout") > 0) this.setTimer(this.attribute("timeout"), () => this.finish());
   }
 
   override release(): void {
@@ -129,18 +134,18 @@ class TimeoutStage extends Stage {
 class ResetPeerStage extends Stage {
   private triggered = false;
 
-  protected override take(): void {
-    this.takeEnd();
+  protected override onChunk(): void {
+    this.onEnd();
   }
 
-  protected override takeEnd(): void {
+  protected override onEnd(): void {
     if (this.triggered) return;
     this.triggered = true;
-    if (this.value("timeout") <= 0) this.finish();
-    else this.setTimer(this.value("timeout"), () => this.finish());
+    if (this.attribute("timeout") <= 0) this.finish();
+    else this.setTimer(this.attribute("timeout"), () => this.finish());
   }
 
-  /** Ends the stream, because bytes were lost. Toxiproxy's API hangs until the timer ends. */
+  /** Ends the stream if bytes were lost. In this case, Toxiproxy's API hangs until the timer fires. */
   override release(): void {
     if (this.triggered) this.finish();
   }
@@ -150,12 +155,12 @@ class ResetPeerStage extends Stage {
 class LimitDataStage extends Stage {
   private passedBytes = 0;
 
-  protected override take(chunk: Chunk): void {
-    const left = Math.max(0, this.value("bytes") - this.passedBytes);
-    const bytes = left < chunk.bytes.length ? chunk.bytes.subarray(0, left) : chunk.bytes;
+  protected override onChunk(chunk: Chunk): void {
+    const remainingBytes = Math.max(0, this.attribute("bytes") - this.passedBytes);
+    const bytes = remainingBytes < chunk.bytes.length ? chunk.bytes.subarray(0, remainingBytes) : chunk.bytes;
     this.passedBytes += bytes.length;
     if (bytes.length > 0) this.next.push({ bytes, at: chunk.at });
-    if (this.passedBytes >= this.value("bytes")) this.finish();
+    if (this.passedBytes >= this.attribute("bytes")) this.finish();
   }
 }
 

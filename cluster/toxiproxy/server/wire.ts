@@ -1,39 +1,41 @@
-// One socket of a proxied connection. The streams of Node.js cost more than the system calls under
-// them, so bytes pass beside the streams whenever the kernel takes them at once.
+// A wire is one socket of a proxied connection, with a fast path for its bytes. The streams of Node.js cost more than
+// the system calls under them. So a wire reads into one shared buffer, and writes straight to the file descriptor
+// whenever the kernel takes the bytes at once.
 import { writeSync } from "node:fs";
 import { connect, Socket, type SocketConstructorOpts } from "node:net";
 import type { Address } from "../types.js";
 
-/** All sockets read into it, one after another. */
-const buffer = Buffer.allocUnsafe(2 ** 16);
+/** All sockets read into this buffer, one after another. */
+const readBuffer = Buffer.allocUnsafe(2 ** 16);
 
-/** Node.js does not document a socket's handle. Without it, the streams do the work. */
+/** Node.js does not document a socket's handle. If it is missing, the wire falls back to the streams. */
 type WithHandle = Socket & { _handle?: { readonly fd?: number } | null };
 
 export class Wire {
   readonly socket: Socket;
-  /** The bytes are valid only during the call. */
+  /** Called with the bytes that arrive. They lie in the shared buffer, and are valid only during the call. */
   onBytes: (bytes: Buffer) => void = () => undefined;
 
-  /** Dials an address, or takes over an accepted socket that has read nothing. That one stays paused. */
-  constructor(end: Address | Socket) {
+  /** Dials an address, or takes over an accepted socket that has read nothing. An accepted socket stays paused. */
+  constructor(source: Address | Socket) {
     const callback = (length: number): boolean => {
-      this.onBytes(buffer.subarray(0, length));
+      this.onBytes(readBuffer.subarray(0, length));
       return true;
     };
-    const options = { allowHalfOpen: true, noDelay: true, onread: { buffer, callback } };
-    const handle = (end as WithHandle)._handle ?? null;
-    if (!(end instanceof Socket)) this.socket = connect({ ...end, ...options });
-    else if (handle === null) this.socket = end.on("data", (bytes: Buffer) => this.onBytes(bytes)).pause();
+    const options = { allowHalfOpen: true, noDelay: true, onread: { buffer: readBuffer, callback } };
+
+    const handle = (source as WithHandle)._handle ?? null;
+    if (!(source instanceof Socket)) this.socket = connect({ ...source, ...options });
+    else if (handle === null) this.socket = source.on("data", (bytes: Buffer) => this.onBytes(bytes)).pause();
     else {
-      // A server offers no way to give its sockets a buffer.
-      (end as WithHandle)._handle = null;
-      end.destroy();
+      // A server cannot give its sockets a read buffer, so the handle moves to a new socket that has one.
+      (source as WithHandle)._handle = null;
+      source.destroy();
       this.socket = new Socket({ ...options, handle, pauseOnCreate: true } as SocketConstructorOpts);
     }
   }
 
-  /** Hands the kernel what it takes now, and returns how many bytes that were. `socket.write` must take the rest. */
+  /** Writes as many bytes as the kernel takes now, and returns their number. Pass the rest to `socket.write`. */
   writeNow(bytes: Buffer): number {
     const { socket } = this;
     const descriptor = (socket as WithHandle)._handle?.fd ?? -1;

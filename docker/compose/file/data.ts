@@ -68,7 +68,11 @@ export async function withVolumesOfImages(
     const isMounted = (path: string): boolean => targets.some((target) => posix.relative(target, path) === "");
     const unmounted = (imagePaths[nodeIndex] ?? []).filter((path) => !isMounted(path));
 
-    const added = unmounted.map((target, index) => ({ type: "volume", source: `minos-image-${node}-${index}`, target }));
+    const added = unmounted.map((target, index) => ({
+      type: "volume",
+      source: `minos-image-${node}-${index}`,
+      target,
+    }));
     for (const { source } of added) volumes[source] = {};
     services[node] = { ...services[node], volumes: [...mounts, ...added] };
   }

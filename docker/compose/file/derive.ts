@@ -29,7 +29,19 @@ export interface Derivation {
 }
 
 /** The fields of a service that configure its network namespace, and therefore move to its filter. */
-const networkFields = ["networks", "hostname", "domainname", "dns", "dns_opt", "dns_search", "extra_hosts", "mac_address", "expose", "ports", "external_links"];
+const networkFields = [
+  "networks",
+  "hostname",
+  "domainname",
+  "dns",
+  "dns_opt",
+  "dns_search",
+  "extra_hosts",
+  "mac_address",
+  "expose",
+  "ports",
+  "external_links",
+];
 const logging = { driver: engineLog.Type, options: engineLog.Config };
 const filterNameOf = (name: string): string => `${name}-minos-filter`;
 
@@ -46,16 +58,17 @@ export function filteredOf({ model, roles }: Derivation["project"]): readonly No
 }
 
 /** Returns a function that gives a network or a volume the run's name and labels, unless it is external. */
-const privateResource = (identity: RunIdentity, role: "network" | "volume") => (resource: Resource | null, key: string) =>
-  resource?.external === true
-    ? { ...resource }
-    : {
-        ...resource,
-        // A bridge with a fixed name may be one that the host has already.
-        driver_opts: without(resource?.driver_opts ?? {}, "com.docker.network.bridge.name"),
-        name: shortNameOf(identity, `${role}-${key}`),
-        labels: { ...resource?.labels, ...labelsOf(identity, role) },
-      };
+const privateResource =
+  (identity: RunIdentity, role: "network" | "volume") => (resource: Resource | null, key: string) =>
+    resource?.external === true
+      ? { ...resource }
+      : {
+          ...resource,
+          // A bridge with a fixed name may be one that the host has already.
+          driver_opts: without(resource?.driver_opts ?? {}, "com.docker.network.bridge.name"),
+          name: shortNameOf(identity, `${role}-${key}`),
+          labels: { ...resource?.labels, ...labelsOf(identity, role) },
+        };
 
 /** Returns the project that the run starts. */
 export function derive(derivation: Derivation): Model {
@@ -153,7 +166,9 @@ function deriveService(name: string, service: Service, derivation: Derivation): 
     logging,
     // A terminal would merge stdout and stderr. The open input keeps a shell alive, as the terminal would.
     ...(service["tty"] === true ? { tty: false, stdin_open: true } : {}),
-    ...(namespaceOwner !== undefined && isOwnerFiltered ? { network_mode: `service:${filterNameOf(namespaceOwner)}` } : {}),
+    ...(namespaceOwner !== undefined && isOwnerFiltered
+      ? { network_mode: `service:${filterNameOf(namespaceOwner)}` }
+      : {}),
     ...(node === undefined ? {} : nodeFields(node, service, derivation)),
     ...(name === project.roles.client ? clientFields(clientCommand) : {}),
   };

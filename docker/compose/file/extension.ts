@@ -9,7 +9,12 @@ const duration = v.optional(v.string('expected a duration, such as "2s"'));
 const flag = v.optional(v.boolean("expected true or false"));
 const expectedShare = "expected a share from 0 to 0.9, such as 0.1";
 const expectedWholeNumbers = "expected a list of whole numbers, such as [10, 100]";
-const wholeNumber = v.pipe(v.number(expectedWholeNumbers), v.integer(expectedWholeNumbers), v.minValue(0, expectedWholeNumbers), v.maxValue(1e12 - 1, expectedWholeNumbers));
+const wholeNumber = v.pipe(
+  v.number(expectedWholeNumbers),
+  v.integer(expectedWholeNumbers),
+  v.minValue(0, expectedWholeNumbers),
+  v.maxValue(1e12 - 1, expectedWholeNumbers),
+);
 
 const entries = {
   nodes: names,
@@ -26,14 +31,22 @@ const entries = {
   recovery_bound: duration,
   lease: duration,
   clock_offset: v.optional(v.string('expected "any", or a duration such as "250ms"')),
-  clock_drift: v.optional(v.pipe(v.number(expectedShare), v.minValue(0, expectedShare), v.maxValue(0.9, expectedShare))),
+  clock_drift: v.optional(
+    v.pipe(v.number(expectedShare), v.minValue(0, expectedShare), v.maxValue(0.9, expectedShare)),
+  ),
   consistency: v.optional(v.string("expected a model, such as regular")),
   convergence: v.optional(v.picklist(["on", "off"], 'expected "on" or "off"')),
   claims_durability: flag,
   needs_survivor: flag,
   data_files: names,
   tiers: v.optional(v.record(v.string(), names.wrapped, "expected the services of each tier, such as { db: [a, b] }")),
-  thresholds: v.optional(v.record(v.string(), v.tupleWithRest([wholeNumber], wholeNumber, expectedWholeNumbers), "expected { NAME: [1, 9] }")),
+  thresholds: v.optional(
+    v.record(
+      v.string(),
+      v.tupleWithRest([wholeNumber], wholeNumber, expectedWholeNumbers),
+      "expected { NAME: [1, 9] }",
+    ),
+  ),
 };
 const schema = v.strictObject(entries, `expected only the fields ${Object.keys(entries).join(", ")}`);
 

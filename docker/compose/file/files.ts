@@ -17,7 +17,12 @@ export const variablesIn = (folder: string): Readonly<Record<string, string | un
 /** The files that Compose looks for, in its order of preference. */
 const defaultNames = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 /** The files that Compose merges over a default file, in its order of preference. */
-const overrideNames = ["compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml"];
+const overrideNames = [
+  "compose.override.yml",
+  "compose.override.yaml",
+  "docker-compose.override.yml",
+  "docker-compose.override.yaml",
+];
 
 /** Returns the files that the variable `COMPOSE_FILE` lists, relative to the working directory. */
 function filesOfVariable(folder: string): readonly string[] {

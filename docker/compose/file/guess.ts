@@ -150,7 +150,8 @@ function belongsWith(member: ServiceFacts, candidate: ServiceFacts): boolean {
 
   // A single service of another image that only uses others is an add-on or a client.
   const isSingle = candidate.peers.length === 1 && candidate.image !== member.image;
-  const looksLikeBackend = candidate.isNamedLike("coordinator", "storage") || (candidate.keepsData && !candidate.publishesPort);
+  const looksLikeBackend =
+    candidate.isNamedLike("coordinator", "storage") || (candidate.keepsData && !candidate.publishesPort);
   const isAddOn = isSingle && !looksLikeBackend && candidate.uses.length > 0;
   return !isAddOn;
 }

@@ -45,7 +45,8 @@ async function usedAssignments(project: Project, dotenv: string): Promise<string
   const dotenvValues = parseEnv(dotenv);
   const shellNames = Object.keys(process.env).filter((name) => name !== "PWD" && name !== "PATH");
 
-  const isUsedIndirectly = (name: string) => name.startsWith("COMPOSE_") || dotenv.split(variableReference).includes(name);
+  const isUsedIndirectly = (name: string) =>
+    name.startsWith("COMPOSE_") || dotenv.split(variableReference).includes(name);
   const unmentioned = await project.unused([...shellNames, ...Object.keys(dotenvValues)]);
   const unused = unmentioned.filter((name) => !isUsedIndirectly(name));
   for (const name of unused) hideSetting(name, dotenvValues[name] ?? "", false);

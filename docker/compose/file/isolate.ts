@@ -62,7 +62,9 @@ function pathsToCopy(model: Model, projectFolder: string): readonly string[] {
     if (!holdsProject) return changed.some(liesInside);
 
     // The project is mounted for its code. It is copied only if its service mounts a missing folder inside it.
-    const nested = missing.filter((bind) => bind.serviceName === serviceName && isWithin(bind.mount.target, mount.target));
+    const nested = missing.filter(
+      (bind) => bind.serviceName === serviceName && isWithin(bind.mount.target, mount.target),
+    );
     return nested.some(liesInside);
   });
 

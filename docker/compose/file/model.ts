@@ -22,7 +22,10 @@ export interface Service extends UntypedFields {
   readonly command?: readonly string[] | null;
   readonly container_name?: string;
   readonly depends_on?: Readonly<Record<string, UntypedFields & { readonly condition?: string }>>;
-  readonly deploy?: UntypedFields & { readonly replicas?: number; readonly restart_policy?: { readonly condition?: string } };
+  readonly deploy?: UntypedFields & {
+    readonly replicas?: number;
+    readonly restart_policy?: { readonly condition?: string };
+  };
   readonly devices?: readonly (string | { readonly source: string })[];
   readonly scale?: number;
   readonly environment?: UntypedFields;
@@ -122,7 +125,9 @@ export function servicesOf({ services }: Model, names: readonly string[], stated
     return isSingle || isStemAmbiguous ? first : stemOf(first);
   };
 
-  const tiers = Object.fromEntries(names.map((name, index) => [name, stated[name] ?? tierNameOf(representatives[index] ?? name)]));
+  const tiers = Object.fromEntries(
+    names.map((name, index) => [name, stated[name] ?? tierNameOf(representatives[index] ?? name)]),
+  );
   return new Set(Object.values(tiers)).size === 1 ? undefined : tiers;
 }
 
@@ -131,7 +136,8 @@ const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h:
 /** How long `docker stop` waits for a service before it kills it. Compose writes this as `1m30s`. */
 export function graceMsOf({ stop_grace_period: period = "10s" }: Service): number {
   let totalMs = 0;
-  for (const [, count, unit = ""] of period.matchAll(/([\d.]+)(ms|[smh])/g)) totalMs += Number(count) * (unitMs[unit] ?? 0);
+  for (const [, count, unit = ""] of period.matchAll(/([\d.]+)(ms|[smh])/g))
+    totalMs += Number(count) * (unitMs[unit] ?? 0);
   return totalMs;
 }
 

@@ -12,7 +12,8 @@ export interface Awaited {
 function awaitedBy({ services }: Model, dependent: string): readonly Awaited[] {
   const awaited: Awaited[] = [];
   for (const [name, { condition }] of Object.entries(services[dependent]?.depends_on ?? {})) {
-    if (condition === "service_healthy" || condition === "service_completed_successfully") awaited.push({ name, condition });
+    if (condition === "service_healthy" || condition === "service_completed_successfully")
+      awaited.push({ name, condition });
   }
   return awaited;
 }

@@ -21,6 +21,7 @@ export interface Printed {
   /** Whether Compose exited with code 0. */
   readonly isOk: boolean;
   /** The text of standard output. */
+  readonly output: string;
   /** The lines of standard error. */
   readonly errors: readonly string[];
 }

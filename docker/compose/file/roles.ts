@@ -112,7 +112,10 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   // The clients of a server without a network would dial this machine, where the user's own project may listen.
   const unreachable = servers.find((name) => client === null && model.services[name]?.network_mode === "none");
   if (unreachable !== undefined)
-    throw new UsageError(`${file}: no client can reach ${unreachable}, which has no network`, "name others with --serve");
+    throw new UsageError(
+      `${file}: no client can reach ${unreachable}, which has no network`,
+      "name others with --serve",
+    );
 
   const reasonOf = (name: NodeName): string => {
     if (name === client) return "runs the client";
@@ -142,7 +145,8 @@ function clientOf({ client }: Extension, file: string, resolve: ResolveNames): N
   if (client === undefined) return null;
 
   const containers = resolve([client], `${file}: x-minos.client`) ?? [];
-  if (containers.length > 1) throw new UsageError(`${file}: x-minos.client: ${client} has several replicas`, extensionHint);
+  if (containers.length > 1)
+    throw new UsageError(`${file}: x-minos.client: ${client} has several replicas`, extensionHint);
   return containers[0] ?? null;
 }
 
@@ -154,7 +158,9 @@ function settingsOf(
   resolve: ResolveNames,
 ): Omit<Roles, "nodes" | "servers" | "reasons" | "client"> {
   const originOf = (field: string): string => `${file}: x-minos.${field}`;
-  const durationMsOf = (field: "election_timeout" | "boot_timeout" | "recovery_bound" | "lease"): number | undefined => {
+  const durationMsOf = (
+    field: "election_timeout" | "boot_timeout" | "recovery_bound" | "lease",
+  ): number | undefined => {
     const text = extension[field];
     if (text === undefined) return undefined;
     const ms = parseDuration(text, originOf(field));

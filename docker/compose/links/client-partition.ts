@@ -25,7 +25,10 @@ export const clientPartition = (client: NodeName): FaultDefinition =>
           offered_bytes: offered - (baseline[index]?.offered ?? 0),
           delivered_bytes: delivered - (baseline[index]?.delivered ?? 0),
         }));
-        return { confirmed: increases.every((link) => isExpected(link.offered_bytes, link.delivered_bytes)), evidence: increases };
+        return {
+          confirmed: increases.every((link) => isExpected(link.offered_bytes, link.delivered_bytes)),
+          evidence: increases,
+        };
       };
 
       return {
@@ -40,7 +43,9 @@ export const clientPartition = (client: NodeName): FaultDefinition =>
   });
 
 async function countsOf(cluster: Cluster, links: readonly DirectedLink[]) {
-  const observations = new Map((await partOf(cluster, "links").observe()).map((observation) => [linkName(observation.link), observation]));
+  const observations = new Map(
+    (await partOf(cluster, "links").observe()).map((observation) => [linkName(observation.link), observation]),
+  );
   return links.map(linkName).map((name) => ({
     name,
     offered: observations.get(name)?.offeredBytes ?? 0,

@@ -164,7 +164,8 @@ export class FilteredLinks implements LinkProxies {
   async #isAnyPathCut(kind: LinkKind): Promise<boolean> {
     if (!this.#kindsInUse.has(kind)) await this.#read();
     return (
-      this.#kindsInUse.has(kind) && [...this.#links.values()].some((state) => state.cut !== null && addressFor(state) !== null)
+      this.#kindsInUse.has(kind) &&
+      [...this.#links.values()].some((state) => state.cut !== null && addressFor(state) !== null)
     );
   }
 
