@@ -4,7 +4,7 @@
 // (labels.ts). An object is removed only if its owner is known to be dead, and never if it belongs to another user.
 import type Docker from "dockerode";
 import { mayLive, reasonToKeepRun, type CleanReport, type Owner } from "../cluster/index.js";
-import { ask, connectEngine, EngineError, messageOf, readEngine } from "./engine.js";
+import { callEngine, connectEngine, EngineError, messageOf, readEngine } from "./engine.js";
 import { repository } from "./images.js";
 import { isForeign, label, ownerOf, runOf, type Labels } from "./labels.js";
 import { listAll, removeCluster } from "./remove.js";
@@ -84,7 +84,7 @@ async function findClusters(docker: Docker): Promise<readonly FoundCluster[]> {
 /** Removes dead owners' images. Runs share images, but the engine protects those in use. */
 async function removeImages(docker: Docker, removed: string[], failed: string[]): Promise<void> {
   const filters = { label: [`${label.role}=image`] };
-  const images = await ask("list the images", (abortSignal) => docker.listImages({ filters, abortSignal }));
+  const images = await callEngine("list the images", (abortSignal) => docker.listImages({ filters, abortSignal }));
   const dead = images.filter((image) => {
     const owner = ownerOf(image.Labels);
     return owner !== null && !mayLive(owner) && !isForeign(image.Labels);
@@ -98,7 +98,7 @@ async function removeImages(docker: Docker, removed: string[], failed: string[])
     const references = names.length > 0 ? names.filter((tag) => tag.startsWith(`${repository}/`)) : [image.Id];
     for (const name of references) {
       try {
-        await ask(`remove the image ${name}`, (abortSignal) =>
+        await callEngine(`remove the image ${name}`, (abortSignal) =>
           docker.getImage(name).remove({ abortSignal } as Docker.ImageRemoveOptions),
         );
         removed.push(`image ${name}`);

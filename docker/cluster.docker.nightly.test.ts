@@ -189,7 +189,8 @@ await describeWithDocker("the Docker cluster", () => {
         if (options.Image !== own) return create(options);
         taken += 1;
         // All nodes wait for the removal, because the engine keeps an image that a container uses.
-        await (removed ??= docker.getImage(own).remove());
+        removed ??= docker.getImage(own).remove();
+        await removed;
         return create(options);
       });
     onTestFinished(() => spy.mockRestore());

@@ -30,7 +30,7 @@ import { dataDirectory } from "./host-files.js";
 import { connectEngine, messageOf, readEngine } from "./engine.js";
 import { endsContainer, EngineEvents, type ContainerEvent } from "./events.js";
 import type { RunInEngine } from "./helper-container.js";
-import { Images, unlessImageGone, type ToxiproxyImage } from "./images.js";
+import { Images, retryIfImageGone, type ToxiproxyImage } from "./images.js";
 import { imageLabelsOf, newIdentity, type RunIdentity } from "./labels.js";
 import { addressesOf, linkListen, linkTarget, nodeLayout, type ClusterLayout } from "./layout.js";
 import { PacketRules } from "./packet-rules.js";
@@ -123,7 +123,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     }
 
     const startProxy = async () => {
-      const image = await unlessImageGone(async (isRetry) => {
+      const image = await retryIfImageGone(async (isRetry) => {
         const found = isRetry ? await findProxyImage() : foundImage;
         await proxy.create(found);
         return found;
@@ -352,7 +352,8 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
       this.emit({ type: "proxy-died", detail });
     }
 
-    for (const container of this.realNodes.values()) if (container.node === event.node) await container.take(event);
+    for (const container of this.realNodes.values())
+      if (container.node === event.node) await container.handleEvent(event);
   }
 
   /** Whether the engine is shutting down. Waits briefly, because a node may exit before Toxiproxy gets its signal. */

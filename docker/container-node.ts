@@ -17,11 +17,11 @@ import {
   type NodeName,
   type ProcessObservation,
 } from "../cluster/index.js";
-import { ask, EngineError, inspect, startLimit } from "./engine.js";
+import { callEngine, EngineError, inspectContainer, startTimeout } from "./engine.js";
 import { endsContainer, type ContainerEvent } from "./events.js";
 import { ContainerLog } from "./log.js";
 import { NodeLimits, type NodeLimitsOptions } from "./node-limits.js";
-import { cpuTimeOf, diskPathsOf, isFrozen, processesOf, readCgroups, throttledTime } from "./process.js";
+import { cpuTimeMsOf, diskPathsOf, isFrozen, processesOf, readCgroups, throttledMsOf } from "./process.js";
 import { continueProcesses, stopProcesses } from "./signals.js";
 
 export interface ContainerNodeOptions extends Omit<NodeLimitsOptions, "container"> {
@@ -120,7 +120,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
 
     await this.log.follow(docker, container, node);
     this.#incarnation = new Incarnation();
-    await ask(`start ${node}`, (abortSignal) => container.start({ abortSignal }), startLimit);
+    await callEngine(`start ${node}`, (abortSignal) => container.start({ abortSignal }), startTimeout);
     await this.#reportStart();
   }
 
@@ -142,7 +142,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     this.options.interceptor?.expectEnd(signal);
 
     try {
-      await ask(`send ${signal} to ${this.node}`, () => this.container().kill({ signal }));
+      await callEngine(`send ${signal} to ${this.node}`, () => this.container().kill({ signal }));
     } catch (error) {
       // Status 409 means that the container did not run, so this request has not caused its exit.
       if (error instanceof EngineError && error.status === 409) incarnation.asked = earlierRequest;
@@ -173,7 +173,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   async #pauseWithRetries(): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       try {
-        return await ask(`pause ${this.node}`, () => this.container().pause());
+        return await callEngine(`pause ${this.node}`, () => this.container().pause());
       } catch (error) {
         const couldNotFreeze = error instanceof EngineError && /unable to freeze/i.test(error.reason);
         if (!couldNotFreeze || attempt === pauseAttempts) throw error;
@@ -183,7 +183,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   }
 
   async resume(): Promise<void> {
-    await ask(`resume ${this.node}`, () => this.container().unpause());
+    await callEngine(`resume ${this.node}`, () => this.container().unpause());
   }
 
   /** Lowers the memory limit until the kernel kills the node. Null restores the limit. */
@@ -206,7 +206,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
     const asked = request === "out-of-memory" ? null : request;
     if (asked !== null) {
       // The signal may not have had its effect yet.
-      await ask(`wait for the end of ${this.node}`, () => this.container().wait()).catch((error: unknown) => {
+      await callEngine(`wait for the end of ${this.node}`, () => this.container().wait()).catch((error: unknown) => {
         if (!(error instanceof EngineError) || error.status !== null) throw error;
       });
     }
@@ -239,8 +239,8 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
       state,
       pid,
       incarnation: isNeverStarted ? null : `${Id.slice(0, 12)} started ${State.StartedAt}`,
-      cpuTimeMs: cgroups === null ? (engineStats?.cpuTimeMs ?? null) : cpuTimeOf(cgroups),
-      throttledMs: cgroups === null ? (engineStats?.throttledMs ?? null) : throttledTime(cgroups),
+      cpuTimeMs: cgroups === null ? (engineStats?.cpuTimeMs ?? null) : cpuTimeMsOf(cgroups),
+      throttledMs: cgroups === null ? (engineStats?.throttledMs ?? null) : throttledMsOf(cgroups),
       outOfMemory: hasExited && (this.#incarnation?.outOfMemory ?? false),
       exitCode: hasExited && signal === null ? State.ExitCode : null,
       exitSignal: hasExited ? signal : null,
@@ -254,14 +254,14 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   /** Asks the engine for CPU times, for hosts whose own kernel does not run the container. */
   async #stats(): Promise<{ readonly cpuTimeMs: number; readonly throttledMs: number } | null> {
     const options = { stream: false as const, "one-shot": true };
-    const stats = await ask(`measure ${this.node}`, () => this.container().stats(options)).catch(() => null);
+    const stats = await callEngine(`measure ${this.node}`, () => this.container().stats(options)).catch(() => null);
     if (stats === null) return null;
     const { cpu_usage: usage, throttling_data: throttling } = stats.cpu_stats;
     return { cpuTimeMs: usage.total_usage / 1e6, throttledMs: throttling.throttled_time / 1e6 };
   }
 
   /** Handles an engine event for this container. */
-  async take(event: ContainerEvent): Promise<void> {
+  async handleEvent(event: ContainerEvent): Promise<void> {
     const incarnation = this.#incarnation;
     if (incarnation === null || this.#closed || event.containerId !== this.#container?.id) return;
 
@@ -332,7 +332,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   }
 
   protected inspect(): Promise<Docker.ContainerInspectInfo> {
-    return inspect(this.container(), this.node);
+    return inspectContainer(this.container(), this.node);
   }
 }
 

@@ -6,7 +6,7 @@ import type Docker from "dockerode";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { ClusterError, nodeNames, type System } from "../cluster/index.js";
 import { tinySystem } from "../test/tiny-system/description.js";
-import { ask, EngineError, readEngine, remoteHost } from "./engine.js";
+import { callEngine, EngineError, readEngine, remoteHost } from "./engine.js";
 import { cleanDocker, createDockerCluster, probeEngine } from "./index.js";
 
 let directory = "";
@@ -88,9 +88,9 @@ test("invalid options are refused before any call to the engine", async () => {
 });
 
 test("a call has a time limit, and an error quotes the engine", async () => {
-  const late = ask("wait", () => new Promise(() => undefined), { timeoutMs: 20 });
+  const late = callEngine("wait", () => new Promise(() => undefined), { timeoutMs: 20 });
   await expect(late).rejects.toThrow(new EngineError("wait", "no answer within 20 ms", null));
   const answer = Object.assign(new Error("(HTTP code 409) conflict - name is taken "), { statusCode: 409 });
-  const refused: unknown = await ask("create", () => Promise.reject(answer)).catch((reason: unknown) => reason);
+  const refused: unknown = await callEngine("create", () => Promise.reject(answer)).catch((reason: unknown) => reason);
   expect(refused).toMatchObject({ message: "Docker could not create: name is taken", status: 409 });
 });

@@ -7,7 +7,7 @@ import { ClusterError } from "../cluster/index.js";
 /** The default time limit of a call. */
 export const engineTimeoutMs = 10_000;
 /** The time limit for starting a container. All nodes start at once, and the engine sets them up one by one. */
-export const startLimit = { timeoutMs: 60_000 };
+export const startTimeout = { timeoutMs: 60_000 };
 
 /** Describes the engine's address. docker-modem reads DOCKER_HOST and ignores Docker contexts. */
 function engineAddress(): string {
@@ -82,7 +82,7 @@ export class EngineError extends ClusterError {
  * `action`, such as "start n1", completes the message "Docker could not …". Rejects with EngineError if the engine
  * fails or is too slow.
  */
-export async function ask<T>(
+export async function callEngine<T>(
   action: string,
   call: (signal: AbortSignal) => Promise<T>,
   {
@@ -106,8 +106,8 @@ export async function ask<T>(
   }
 }
 
-export const inspect = (container: Docker.Container, name: string): Promise<Docker.ContainerInspectInfo> =>
-  ask(`inspect ${name}`, (abortSignal) => container.inspect({ abortSignal }));
+export const inspectContainer = (container: Docker.Container, name: string): Promise<Docker.ContainerInspectInfo> =>
+  callEngine(`inspect ${name}`, (abortSignal) => container.inspect({ abortSignal }));
 
 const neverAborted = new AbortController().signal;
 
@@ -129,22 +129,25 @@ export interface EngineInfo {
 const busyAfterMs = 5_000;
 
 /**
- * Reads the engine's version and abilities. `tell` gets a line for the user if the engine is busy.
+ * Reads the engine's version and abilities. `onProgress` gets a line for the user if the engine is busy.
  * Rejects with ClusterError if there is no engine, or no answer within a minute.
  */
 export async function readEngine(
   docker: Docker,
   signal: AbortSignal = neverAborted,
-  tell?: (line: string) => void,
+  onProgress?: (line: string) => void,
 ): Promise<EngineInfo> {
-  const options = { ...startLimit, signal };
+  const options = { ...startTimeout, signal };
   const beganMs = performance.now();
-  const timer = setTimeout(() => tell?.("the Docker engine is busy; waiting for it for up to a minute"), busyAfterMs);
+  const timer = setTimeout(
+    () => onProgress?.("the Docker engine is busy; waiting for it for up to a minute"),
+    busyAfterMs,
+  );
 
   try {
     const [version, info] = await Promise.all([
-      ask("report its version", () => docker.version(), options),
-      ask("describe itself", () => docker.info() as Promise<Record<string, unknown>>, options),
+      callEngine("report its version", () => docker.version(), options),
+      callEngine("describe itself", () => docker.info() as Promise<Record<string, unknown>>, options),
     ]);
     return {
       version: version.Version,

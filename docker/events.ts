@@ -3,7 +3,7 @@
 import { constants } from "node:os";
 import type { Readable } from "node:stream";
 import type Docker from "dockerode";
-import { ask, messageOf } from "./engine.js";
+import { callEngine, messageOf } from "./engine.js";
 import { label } from "./labels.js";
 
 export interface ContainerEvent {
@@ -57,7 +57,7 @@ export class EngineEvents {
   async open(): Promise<void> {
     const filters = { type: ["container" as const], label: [`${label.cluster}=${this.cluster}`] };
     const options = { filters, ...(this.#since === null ? {} : { since: this.#since as unknown as number }) };
-    const stream = (await ask("watch events", () => this.docker.getEvents(options))) as Readable;
+    const stream = (await callEngine("watch events", () => this.docker.getEvents(options))) as Readable;
     if (this.#closed) return void stream.destroy();
 
     this.#stream = stream;

@@ -1,7 +1,7 @@
 // Starts helper containers. A helper idles until Minos runs a program in it (run-inside.ts), for work that needs rights
 // or a namespace that Minos' own process lacks, such as mounting a disk or changing a packet filter.
 import type Docker from "dockerode";
-import { ask, type EngineInfo } from "./engine.js";
+import { callEngine, type EngineInfo } from "./engine.js";
 import { containerUser } from "./host-files.js";
 import { labelsOf, nameOf, type Role, type RunIdentity } from "./labels.js";
 import { hostConfig, proxyLimits } from "./limits.js";
@@ -40,7 +40,7 @@ const diskRights: Docker.HostConfig = {
 export async function startHelper(run: RunInEngine, options: HelperOptions): Promise<Docker.Container> {
   const { docker, engine, identity } = run;
   const { role, image, network, memoryMb, changesNetwork = false, mountsDisks = false, mounts = [] } = options;
-  const container = await ask(`create the container for ${role}`, (abortSignal) =>
+  const container = await callEngine(`create the container for ${role}`, (abortSignal) =>
     docker.createContainer({
       name: nameOf(identity, role),
       Image: image,
@@ -57,6 +57,6 @@ export async function startHelper(run: RunInEngine, options: HelperOptions): Pro
       abortSignal,
     }),
   );
-  await ask(`start the container for ${role}`, (abortSignal) => container.start({ abortSignal }));
+  await callEngine(`start the container for ${role}`, (abortSignal) => container.start({ abortSignal }));
   return container;
 }

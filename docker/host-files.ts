@@ -201,7 +201,9 @@ export function parseLdd(text: string): readonly string[] {
   return [...text.matchAll(/(?:=> |^\t)(\/.+) \(0x[0-9a-f]+\)$/gm)].flatMap(([, path]) => path ?? []);
 }
 
-/** Lists the shared libraries of binaries. Skips those that `ldd` cannot find, as a plugin may get them from its host. */
+/**
+ * Lists the shared libraries of binaries. Skips those that `ldd` cannot find, as a plugin may get them from its host.
+ */
 async function librariesOf(binaries: readonly string[]): Promise<readonly string[]> {
   const text = await new Promise<string>((resolve, reject) => {
     execFile("ldd", binaries, { timeout: 120_000, maxBuffer: 64 << 20 }, (error, output) => {

@@ -11,7 +11,7 @@ import type Docker from "dockerode";
 import { findProgram, ClusterError, type Program } from "../cluster/index.js";
 import { bundleProxyServer } from "../cluster/toxiproxy/index.js";
 import { hashEntries, packArchive, readTree, type ArchiveEntry } from "./archive.js";
-import { ask, EngineError, engineTimeoutMs, messageOf, type EngineInfo } from "./engine.js";
+import { callEngine, EngineError, engineTimeoutMs, messageOf, type EngineInfo } from "./engine.js";
 import { FileChanged, HostFiles } from "./host-files.js";
 
 /** The prefix of the images that Minos builds. No such registry exists, so the engine finds them only locally. */
@@ -76,7 +76,9 @@ export class Images {
     }
   }
 
-  /** If a file changes meanwhile, the archive fails and aborts the request, so no image gets a wrong hash as its tag. */
+  /**
+   * If a file changes meanwhile, the archive fails and aborts the request, so no image gets a wrong hash as its tag.
+   */
   async #import(name: string, files: HostFiles): Promise<string> {
     const repo = `${repository}/${name}`;
     const tag = files.hash().slice(0, 16);
@@ -85,7 +87,7 @@ export class Images {
 
     const labels = Object.entries(this.labels).map(([name, value]) => `LABEL ${name}=${JSON.stringify(value)}`);
     const changes = [`ENV PATH=${JSON.stringify(files.searchPath)}`, "WORKDIR /", ...labels].join("\n");
-    const progress = await this.#ask(
+    const progress = await this.#callEngine(
       `import the image ${reference}`,
       (abortSignal) => this.docker.importImage(files.archive(), { repo, tag, changes, abortSignal }),
       importTimeoutMs,
@@ -112,7 +114,9 @@ export class Images {
     return this.#build("node", files, "COPY app /app");
   }
 
-  /** Returns an image of `binary`. For null, tries the official image, this machine's binary, and the built-in proxy. */
+  /**
+   * Returns an image of `binary`. For null, tries the official image, this machine's binary, and the built-in proxy.
+   */
   async toxiproxy(binary: string | null): Promise<ToxiproxyImage> {
     if (binary !== null) return this.#fromBinary(binary);
     const reasons: string[] = [];
@@ -170,7 +174,9 @@ export class Images {
   /** Returns the id of a local image, or null. */
   async #find(reference: string): Promise<string | null> {
     try {
-      return (await this.#ask(`look for the image ${reference}`, () => this.docker.getImage(reference).inspect())).Id;
+      return (
+        await this.#callEngine(`look for the image ${reference}`, () => this.docker.getImage(reference).inspect())
+      ).Id;
     } catch (error) {
       if (error instanceof EngineError && error.status === 404) return null;
       throw error;
@@ -182,7 +188,7 @@ export class Images {
     if ((await this.#find(reference)) !== null) return;
     try {
       const image = this.docker.getImage(reference);
-      await this.#ask(`find ${reference} in its registry`, () => image.distribution(), registryAnswerMs);
+      await this.#callEngine(`find ${reference} in its registry`, () => image.distribution(), registryAnswerMs);
     } catch (error) {
       this.signal.throwIfAborted();
       const reason = error instanceof EngineError ? error.reason : messageOf(error);
@@ -193,7 +199,7 @@ export class Images {
     }
 
     // Once the pull has begun, it may take any time as long as it makes progress.
-    const progress = await this.#ask(`pull ${reference}`, () => this.docker.pull(reference));
+    const progress = await this.#callEngine(`pull ${reference}`, () => this.docker.pull(reference));
     await this.#awaitProgress(progress);
   }
 
@@ -238,7 +244,7 @@ export class Images {
       forcerm: true,
       networkmode: "none",
     };
-    const progress = await this.#ask(
+    const progress = await this.#callEngine(
       `build the image ${reference}`,
       (abortSignal) => this.docker.buildImage(asFile(context), { ...options, abortSignal }),
       stepTimeoutMs,
@@ -246,7 +252,9 @@ export class Images {
     await this.#awaitProgress(progress, stepTimeoutMs);
   }
 
-  /** Reads the progress messages of a build, an import or a pull to their end. Fails if they stall, or hold an error. */
+  /**
+   * Reads the progress messages of a build, an import or a pull to their end. Fails if they stall, or hold an error.
+   */
   async #awaitProgress(stream: NodeJS.ReadableStream, idleTimeoutMs = engineTimeoutMs): Promise<void> {
     const readable = stream as Readable;
     let idleTimer: NodeJS.Timeout | undefined;
@@ -277,8 +285,8 @@ export class Images {
     }
   }
 
-  #ask<T>(action: string, call: (signal: AbortSignal) => Promise<T>, timeoutMs = engineTimeoutMs): Promise<T> {
-    return ask(action, call, { signal: this.signal, timeoutMs });
+  #callEngine<T>(action: string, call: (signal: AbortSignal) => Promise<T>, timeoutMs = engineTimeoutMs): Promise<T> {
+    return callEngine(action, call, { signal: this.signal, timeoutMs });
   }
 }
 
@@ -297,7 +305,7 @@ function withReasons(image: ToxiproxyImage, reasons: readonly string[]): Toxipro
  * Runs `use`, and retries once with `isRetry` set if an image has disappeared. The retry must build the image again.
  * A concurrent clean-up may remove an image that no container uses yet.
  */
-export async function unlessImageGone<T>(use: (isRetry: boolean) => Promise<T>): Promise<T> {
+export async function retryIfImageGone<T>(use: (isRetry: boolean) => Promise<T>): Promise<T> {
   try {
     return await use(false);
   } catch (error) {

@@ -11,9 +11,9 @@ export { findingOf, probeDocker, probeEngine, type Finding } from "./probe.js";
 // What `docker/compose/` builds on.
 export { packArchive, unpackArchive } from "./archive.js";
 export { ContainerNode, type ContainerNodeOptions } from "./container-node.js";
-export { ask, connectEngine, inspect, readEngine } from "./engine.js";
+export { callEngine, connectEngine, inspectContainer, readEngine } from "./engine.js";
 export { endsContainer, EngineEvents, type ContainerEvent } from "./events.js";
-export { wholeCommand } from "./interceptor.js";
+export { effectiveCommand } from "./interceptor.js";
 export type { RunInEngine } from "./helper-container.js";
 export { Images, repository } from "./images.js";
 export { cachedImageLabels, imageLabelsOf, label, labelsOf, nameOf, newIdentity, type RunIdentity } from "./labels.js";

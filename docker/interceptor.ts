@@ -3,7 +3,7 @@
 // folder is mounted into the container, so the image stays unchanged.
 import type Docker from "dockerode";
 import { interceptorInside, type NodeInterceptor } from "../cluster/index.js";
-import { ask } from "./engine.js";
+import { callEngine } from "./engine.js";
 import { dataDirectory } from "./host-files.js";
 
 type Args = string | readonly string[] | null | undefined;
@@ -14,7 +14,7 @@ const listOf = (args: Args): readonly string[] => [args ?? []].flat();
  * Returns the entry point and the command that the engine would run for these options, as one list.
  * `quote` is applied to the arguments that come from the image.
  */
-export async function wholeCommand(
+export async function effectiveCommand(
   docker: Docker,
   { Image = "", Entrypoint = null, Cmd }: { Image?: string | undefined; Entrypoint?: Args; Cmd?: Args },
   quote = (arg: string) => arg,
@@ -26,7 +26,7 @@ export async function wholeCommand(
     return entrypoint.join("") === "" ? command : [...entrypoint, ...command];
   }
 
-  const { Config } = await ask(`inspect the image ${Image}`, () => docker.getImage(Image).inspect());
+  const { Config } = await callEngine(`inspect the image ${Image}`, () => docker.getImage(Image).inspect());
   const args = command.length > 0 ? command : listOf(Config.Cmd).map(quote);
   return [...listOf(Config.Entrypoint).map(quote), ...args];
 }
@@ -41,7 +41,7 @@ export async function behindInterceptor(
   return {
     ...options,
     Entrypoint: [...interceptor.args(dataDirectory, interceptorInside)],
-    Cmd: [...(await wholeCommand(docker, options))],
+    Cmd: [...(await effectiveCommand(docker, options))],
     HostConfig: {
       ...HostConfig,
       Binds: [...(HostConfig.Binds ?? []), `${interceptor.folder}:${interceptorInside}:ro`],

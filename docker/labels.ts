@@ -1,5 +1,6 @@
 // The labels on the containers, networks, volumes and images of a run. They name the run and its "owner", the Minos
-// process that created the object. With them, a teardown finds its objects, and `minos clean` finds those of dead owners.
+// process that created the object. With them, a teardown finds its objects, and `minos clean` finds those of dead
+// owners.
 import { randomBytes } from "node:crypto";
 import { currentOwner, type Owner } from "../cluster/index.js";
 
@@ -69,7 +70,8 @@ export function labelsOf({ runId, cluster, owner }: RunIdentity, role: Role, nod
 
 /**
  * The labels of an image, which name its owner but no cluster.
- * Containers inherit the labels of their image, and a container that a user creates must not look like one of a cluster.
+ * Containers inherit the labels of their image, and a container that a user creates must not look like one of a
+ * cluster.
  */
 export function imageLabelsOf(identity: RunIdentity): Record<string, string> {
   const { [label.cluster]: _cluster, ...rest } = labelsOf(identity, "image");

@@ -4,7 +4,7 @@ import { setTimeout as elapse } from "node:timers/promises";
 import { Writable, type Readable } from "node:stream";
 import type Docker from "dockerode";
 import { LimitedFile, readTail, type LogFollower } from "../cluster/index.js";
-import { ask } from "./engine.js";
+import { callEngine } from "./engine.js";
 
 const maxLineBytes = 1024 * 1024;
 /** How long to wait for the last lines after a container has ended. */
@@ -33,14 +33,14 @@ export class ContainerLog {
   /** Call this before the container starts, so that not one line is missed. */
   async follow(docker: Docker, container: Docker.Container, name: string): Promise<void> {
     const options = { stream: true, stdout: true, stderr: true };
-    const output = await ask(`read the output of ${name}`, () => container.attach(options));
+    const output = await callEngine(`read the output of ${name}`, () => container.attach(options));
     this.attach(docker, output as unknown as Readable);
   }
 
   /** Follows a container that runs already, from the date `since` or from its beginning, until it exits. */
   async followStarted(docker: Docker, container: Docker.Container, name: string, since?: string): Promise<void> {
     const options = { stdout: true, stderr: true, since: since === undefined ? 0 : Date.parse(since) / 1000 };
-    const output = await ask(`read the log of ${name}`, () => container.logs({ ...options, follow: true }));
+    const output = await callEngine(`read the log of ${name}`, () => container.logs({ ...options, follow: true }));
     this.attach(docker, output as Readable);
   }
 

@@ -1,6 +1,6 @@
 // Gives the nodes disks that can lose power. Each is an ext4 file system on a loop device, which a "disk holder"
-// (cluster/scripts/disk-holder.pl) creates and cuts off. A helper container with the right to mount runs the holders, so
-// the user needs only access to the engine. Each node gets its loop device as a volume, and stays unprivileged.
+// (cluster/scripts/disk-holder.pl) creates and cuts off. A helper container with the right to mount runs the holders,
+// so the user needs only access to the engine. Each node gets its loop device as a volume, and stays unprivileged.
 import { allOrFirstError } from "../common/index.js";
 import {
   diskHolderCommand,
@@ -9,10 +9,10 @@ import {
   type LoopDiskOptions,
   type NodeName,
 } from "../cluster/index.js";
-import { inspect } from "./engine.js";
+import { inspectContainer } from "./engine.js";
 import { startHelper, type RunInEngine } from "./helper-container.js";
 import type { Images } from "./images.js";
-import { converse } from "./run-inside.js";
+import { startInteractive } from "./run-inside.js";
 import { createVolume, volumeOf } from "./volumes.js";
 
 /** Creates the volumes that `disksOf` names for each node. Call this before creating the nodes' containers. */
@@ -32,7 +32,7 @@ export async function createLoopDisks(
     memoryMb: 512,
     mountsDisks: true,
   });
-  const { State } = await inspect(helper, "the container for disks");
+  const { State } = await inspectContainer(helper, "the container for disks");
 
   const disks = nodes.map(async (node) => {
     const holders = disksOf(node).map(async (diskName) => {
@@ -40,7 +40,7 @@ export async function createLoopDisks(
       // This path to the device disappears with the helper container. /dev/loopN could later lead to another disk.
       await createVolume(run, diskName, { type: "ext4", device: `/proc/${State.Pid}/root/dev/${name}` });
       const command = diskHolderCommand(`/${name}`, `/dev/${name}`);
-      return converse(docker, helper, { command, action: "start a disk holder", withErrors: true });
+      return startInteractive(docker, helper, { command, action: "start a disk holder", withErrors: true });
     });
     const disk = new LoopDisk({ node, emit, holders: await allOrFirstError(holders) });
     await disk.create();

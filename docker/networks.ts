@@ -4,7 +4,7 @@ import { randomInt } from "node:crypto";
 import type Docker from "dockerode";
 import { allOrFirstError } from "../common/index.js";
 import { ClusterError, type NodeName } from "../cluster/index.js";
-import { ask, EngineError } from "./engine.js";
+import { callEngine, EngineError } from "./engine.js";
 import { labelsOf, nameOf, type RunIdentity } from "./labels.js";
 import { layOut, type ClusterLayout, type NetworkLayout } from "./layout.js";
 import { removeCluster } from "./remove.js";
@@ -29,7 +29,7 @@ export async function createNetworks(
       Labels: labelsOf(identity, "network", node),
     };
     const action = `create the network ${options.Name}`;
-    return ask(action, (abortSignal) => docker.createNetwork({ ...options, abortSignal }), { signal });
+    return callEngine(action, (abortSignal) => docker.createNetwork({ ...options, abortSignal }), { signal });
   };
 
   const blocks = freeBlocks(addressPool, await takenSubnets(docker), randomInt(2 ** 24), maxTries);
@@ -52,7 +52,7 @@ export async function createNetworks(
 }
 
 async function takenSubnets(docker: Docker): Promise<readonly Subnet[]> {
-  const networks = await ask("list the networks", (abortSignal) => docker.listNetworks({ abortSignal }));
+  const networks = await callEngine("list the networks", (abortSignal) => docker.listNetworks({ abortSignal }));
   const ofEngine = networks
     .flatMap((network) => network.IPAM?.Config ?? [])
     .map(({ Subnet }) => (Subnet === undefined ? null : parseSubnet(Subnet)))

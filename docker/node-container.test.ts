@@ -111,7 +111,7 @@ test("a start waits for the previous exit event, so that it is not mistaken for 
   const starting = node.start();
   await vi.advanceTimersByTimeAsync(50);
   expect(engine.calls).toEqual(["start", "SIGKILL"]);
-  await node.take(died(137));
+  await node.handleEvent(died(137));
   await starting;
   expect(engine.calls).toEqual(["start", "SIGKILL", "start"]);
   expect(exits(events)).toMatchObject([{ signal: "SIGKILL", code: null, expected: true }]);
@@ -142,7 +142,7 @@ test("an end is expected only when it was asked for and looks like it", async ()
     if (asked === "kill") await node.end("SIGKILL");
     if (asked === "terminate") await node.end("SIGTERM");
     engine.end();
-    await node.take(died(code));
+    await node.handleEvent(died(code));
     expect([asked, code, exits(events)[0]?.expected]).toEqual([asked, code, expected]);
     node.close();
   }
@@ -159,9 +159,9 @@ test("an exit is expected when the stopping engine caused it, and is a crash oth
     const engine = new Engine();
     engine.stops = stops;
     const { node, events } = await makeNode(engine);
-    for (const signal of signals) await node.take({ ...about, action: "kill", signal });
+    for (const signal of signals) await node.handleEvent({ ...about, action: "kill", signal });
     engine.end();
-    await node.take(died(0));
+    await node.handleEvent(died(0));
     expect([stops, signals, exits(events)[0]?.expected]).toEqual([stops, signals, expected]);
     node.close();
   }
@@ -172,7 +172,7 @@ test("a kill of a dead node does not make its exit expected", async () => {
   const { node, events } = await makeNode(engine);
   engine.end();
   await expect(node.end("SIGKILL")).rejects.toThrow("Docker could not send SIGKILL to n1: is not running");
-  await node.take(died(137));
+  await node.handleEvent(died(137));
   expect(exits(events)).toMatchObject([{ expected: false }]);
 });
 
@@ -181,7 +181,7 @@ test("an out-of-memory kill is noted at the end of the log", async () => {
   engine.outOfMemory = true;
   const { node, events } = await makeNode(engine);
   engine.end();
-  await node.take(died(137));
+  await node.handleEvent(died(137));
   expect(exits(events)).toMatchObject([
     { expected: false, logTail: ["minos: the kernel ended a process of n1: out of memory (limit 64 MB)"] },
   ]);
@@ -190,9 +190,9 @@ test("an out-of-memory kill is noted at the end of the log", async () => {
 test("events of another container, and those after the cluster's own end, are not reported", async () => {
   const engine = new Engine();
   const { node, events } = await makeNode(engine);
-  await node.take({ ...died(1), containerId: "another" });
+  await node.handleEvent({ ...died(1), containerId: "another" });
   node.expectEnd();
-  await node.take(died(137));
+  await node.handleEvent(died(137));
   expect(exits(events)).toEqual([]);
 });
 

@@ -8,10 +8,10 @@ import type Docker from "dockerode";
 import { ClusterError } from "../cluster/index.js";
 import type { DamagedFile, DiskFile, Launch, LoopDisk, RealNode } from "../cluster/index.js";
 import { ContainerNode, type ContainerNodeOptions } from "./container-node.js";
-import { ask } from "./engine.js";
+import { callEngine } from "./engine.js";
 import { behindInterceptor } from "./interceptor.js";
 import { dataDirectory } from "./host-files.js";
-import { unlessImageGone } from "./images.js";
+import { retryIfImageGone } from "./images.js";
 import { NodeDisk } from "./node-disk.js";
 import { NamespaceTools } from "./tools.js";
 
@@ -28,7 +28,9 @@ export interface NodeContainerOptions extends ContainerNodeOptions {
   readonly volume: LoopDisk | "limited" | null;
 }
 
-/** The program that tries connections ends after this idle time, because it is rarely needed once a cut is confirmed. */
+/**
+ * The program that tries connections ends after this idle time, because it is rarely needed once a cut is confirmed.
+ */
 const toolsIdleMs = 20_000;
 
 export class NodeContainer extends ContainerNode<NodeContainerOptions> implements RealNode {
@@ -49,15 +51,15 @@ export class NodeContainer extends ContainerNode<NodeContainerOptions> implement
   async #replaceContainer(): Promise<Launch> {
     const { docker, blueprint, node, interceptor } = this.options;
     if (this.hasContainer)
-      await ask(`remove the container of ${node}`, () => this.container().remove({ force: true, v: true }));
+      await callEngine(`remove the container of ${node}`, () => this.container().remove({ force: true, v: true }));
     this.#tools = null;
 
-    return unlessImageGone(async (isRetry) => {
+    return retryIfImageGone(async (isRetry) => {
       this.#blueprint = await blueprint(isRetry);
       const { launch, container } = this.#blueprint;
       const options = interceptor === undefined ? container : await behindInterceptor(docker, container, interceptor);
       const create = (abortSignal: AbortSignal) => docker.createContainer({ ...options, abortSignal });
-      this.use(await ask(`create the container of ${node}`, create));
+      this.use(await callEngine(`create the container of ${node}`, create));
       return launch;
     });
   }

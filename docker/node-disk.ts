@@ -1,12 +1,12 @@
-// Reads and writes the data directory of a container. The engine exchanges files as tar archives, which works even while
-// the node is down, and needs no program in the container.
+// Reads and writes the data directory of a container. The engine exchanges files as tar archives, which works even
+// while the node is down, and needs no program in the container.
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import type Docker from "dockerode";
 import { ClusterError, type DamagedFile, type DiskFile, type Launch, type NodeName } from "../cluster/index.js";
 import { gather, packArchive, packRemoval, readArchive, unpackArchive } from "./archive.js";
 import type { ArchiveEntry, FileEntry } from "./archive.js";
-import { ask, EngineError } from "./engine.js";
+import { callEngine, EngineError } from "./engine.js";
 import { containerUser, dataDirectory } from "./host-files.js";
 
 export class NodeDisk {
@@ -31,8 +31,8 @@ export class NodeDisk {
   /** Returns the directory as an archive, with owners and empty directories. */
   async pack(path = this.directory): Promise<Buffer> {
     const action = `read the disk of ${this.node}`;
-    const archive = await ask(action, () => this.container.getArchive({ path }));
-    return ask(action, () => gather(archive as Readable));
+    const archive = await callEngine(action, () => this.container.getArchive({ path }));
+    return callEngine(action, () => gather(archive as Readable));
   }
 
   /** Unpacks the result of `pack` into an empty directory. */
@@ -60,8 +60,8 @@ export class NodeDisk {
     for (const path of paths) {
       try {
         const action = `copy ${path} of ${this.node}`;
-        const archive = await ask(action, () => this.container.getArchive({ path: join(dataDirectory, path) }));
-        await ask(action, () => unpackArchive(archive as Readable, join(directory, path, "..")));
+        const archive = await callEngine(action, () => this.container.getArchive({ path: join(dataDirectory, path) }));
+        await callEngine(action, () => unpackArchive(archive as Readable, join(directory, path, "..")));
       } catch (error) {
         if (error instanceof EngineError && error.status === 404) continue;
         throw error;
@@ -70,7 +70,7 @@ export class NodeDisk {
   }
 
   async #put(action: string, archive: Buffer, path: string): Promise<void> {
-    await ask(action, (abortSignal) => this.container.putArchive(archive, { path, abortSignal }));
+    await callEngine(action, (abortSignal) => this.container.putArchive(archive, { path, abortSignal }));
   }
 }
 

@@ -2,7 +2,7 @@
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { ClusterError, type NodeName } from "../cluster/index.js";
-import { ask, EngineError, inspect } from "./engine.js";
+import { callEngine, EngineError, inspectContainer } from "./engine.js";
 import type { ContainerLimits } from "./limits.js";
 import { readCgroups } from "./process.js";
 import { limitWrites } from "./slow-disk.js";
@@ -46,7 +46,7 @@ export class NodeLimits {
   /** Limits the rate of writes, or with null lifts that limit. The limit also ends when the container stops. */
   async slowDisk(bytesPerS: number | null): Promise<void> {
     const { docker, container, node } = this.options;
-    const { Id, State } = await inspect(container(), node);
+    const { Id, State } = await inspectContainer(container(), node);
     if (!State.Running && bytesPerS === null) return;
 
     const cgroups = State.Pid > 0 ? readCgroups(State.Pid, Id) : null;
@@ -68,7 +68,7 @@ export class NodeLimits {
     this.#undo.set("memory", () => this.restoreMemory());
     const giveUpMs = performance.now() + exhaustWithinMs;
     while (performance.now() < giveUpMs) {
-      if (!(await inspect(container(), node)).State.Running) return;
+      if (!(await inspectContainer(container(), node)).State.Running) return;
       await this.#tightenMemory();
       await elapse(exhaustPollMs);
     }
@@ -82,7 +82,7 @@ export class NodeLimits {
 
   async #tightenMemory(): Promise<void> {
     const { container, node } = this.options;
-    const stats = await ask(`measure ${node}`, () => container().stats({ stream: false, "one-shot": true }));
+    const stats = await callEngine(`measure ${node}`, () => container().stats({ stream: false, "one-shot": true }));
     // If the node has ended, the engine reports no usage.
     const inUse = (stats.memory_stats as { readonly usage?: number } | undefined)?.usage ?? 0;
     for (const share of memoryShares) {
@@ -100,6 +100,6 @@ export class NodeLimits {
   }
 
   async #update(action: string, limits: object): Promise<void> {
-    await ask(action, () => this.options.container().update(limits));
+    await callEngine(action, () => this.options.container().update(limits));
   }
 }

@@ -48,7 +48,8 @@ export function containerOptions(plan: NodePlan, image: string): Docker.Containe
       NetworkMode: network,
       Binds: [`${assertionsFile}:${assertionsInside}`],
       ...(disk === null ? {} : { Mounts: [{ Type: "volume" as const, Source: disk, Target: dataDirectory }] }),
-      // Each peer's name leads to Toxiproxy. The engine's DNS knows that too, but blocks for seconds if Toxiproxy is gone.
+      // Each peer's name leads to Toxiproxy. The engine's DNS knows that too, but blocks for seconds if Toxiproxy is
+      // gone.
       ExtraHosts: names.filter((other) => other !== node).map((other) => `${other}:${proxyAddress}`),
     },
     NetworkingConfig: { EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: nodeAddress } } } },

@@ -22,8 +22,8 @@ export interface DockerClusterOptions extends RealClusterOptions, DockerOptions 
 }
 
 /**
- * Whether the links use Minos' built-in proxy in place of Toxiproxy. By default they do if the system needs it: only the
- * built-in proxy can wait for a port that refuses, or count the bytes of a link whose port also serves clients.
+ * Whether the links use Minos' built-in proxy in place of Toxiproxy. By default they do if the system needs it: only
+ * the built-in proxy can wait for a port that refuses, or count the bytes of a link whose port also serves clients.
  */
 export function usesBuiltinProxy({ system, toxiproxy = null, builtinProxy }: DockerClusterOptions): boolean {
   const isNeeded = mixesTraffic(system.ports) || system.timing.redialMs !== undefined;

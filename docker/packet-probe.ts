@@ -1,11 +1,12 @@
-// Finds out for `minos doctor` whether the engine's kernel can drop packets at random, as the fault `packet-loss` needs.
+// Finds out for `minos doctor` whether the engine's kernel can drop packets at random, as the fault `packet-loss`
+// needs.
 // An installed iptables does not prove that, because the kernel may lack the modules for the rule. So the probe adds a
 // real rule in a temporary container with its own network namespace, sends datagrams through it, and counts them.
 import type Docker from "dockerode";
 import { scriptText } from "../common/index.js";
 import { connectEngine, messageOf, readEngine, type EngineInfo } from "./engine.js";
 import { startHelper } from "./helper-container.js";
-import { Images, unlessImageGone } from "./images.js";
+import { Images, retryIfImageGone } from "./images.js";
 import { imageLabelsOf, newIdentity, type RunIdentity } from "./labels.js";
 import { packetToolFiles, silentDropTarget } from "./packet-rules.js";
 import type { Finding } from "./probe.js";
@@ -59,7 +60,7 @@ const oneLine = (text: string): string => text.replaceAll(/\s+/g, " ").slice(0, 
 async function measure(docker: Docker, engine: EngineInfo, identity: RunIdentity): Promise<PacketReading> {
   const files = packetToolFiles();
   const images = new Images(docker, engine, imageLabelsOf(identity), null, AbortSignal.timeout(imageTimeoutMs));
-  const container = await unlessImageGone(async () => {
+  const container = await retryIfImageGone(async () => {
     const image = await images.fromHost("packets", files);
     const options = { role: "packets", image, network: "none", memoryMb: 512, changesNetwork: true } as const;
     return startHelper({ docker, engine, identity }, options);

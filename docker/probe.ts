@@ -1,6 +1,6 @@
 // Finds out what this machine's Docker engine can do, for `minos doctor` and for error messages.
 import { findProgram, ClusterError, nodeNames } from "../cluster/index.js";
-import { ask, connectEngine, EngineError, messageOf, readEngine } from "./engine.js";
+import { callEngine, connectEngine, EngineError, messageOf, readEngine } from "./engine.js";
 import { officialToxiproxy } from "./images.js";
 import { nameOf, newIdentity } from "./labels.js";
 import { createNetworks } from "./networks.js";
@@ -21,10 +21,10 @@ export async function findingOf(attempt: () => Promise<string> | string): Promis
   }
 }
 
-/** Checks that an engine answers. If the engine is busy, waits for it, and gives `tell` a line about that. */
-export const probeEngine = (tell?: (line: string) => void): Promise<Finding> =>
+/** Checks that an engine answers. If the engine is busy, waits for it, and gives `onProgress` a line about that. */
+export const probeEngine = (onProgress?: (line: string) => void): Promise<Finding> =>
   findingOf(async () => {
-    const { version, apiVersion, os, arch, cpus } = await readEngine(connectEngine(), undefined, tell);
+    const { version, apiVersion, os, arch, cpus } = await readEngine(connectEngine(), undefined, onProgress);
     return `Docker ${version}, API ${apiVersion}, ${os}/${arch}, ${cpus} cores`;
   });
 
@@ -59,7 +59,7 @@ async function tryNetworks(): Promise<string> {
   try {
     await createNetworks(docker, identity, nodeNames(1), new AbortController().signal);
     const name = nameOf(identity, "n1");
-    const { Internal } = await ask(`inspect ${name}`, () => docker.getNetwork(name).inspect());
+    const { Internal } = await callEngine(`inspect ${name}`, () => docker.getNetwork(name).inspect());
     if (!Internal) throw new ClusterError("the engine made an open network instead of an internal one");
     return "made one and removed it";
   } finally {
@@ -70,11 +70,11 @@ async function tryNetworks(): Promise<string> {
 async function tryPull(): Promise<string> {
   const image = connectEngine().getImage(officialToxiproxy);
   try {
-    await ask("look for the image", () => image.inspect());
+    await callEngine("look for the image", () => image.inspect());
     return `${officialToxiproxy} is here`;
   } catch (error) {
     if (!(error instanceof EngineError && error.status === 404)) throw error;
   }
-  await ask("ask the registry", () => image.distribution(), { timeoutMs: 5_000 });
+  await callEngine("ask the registry", () => image.distribution(), { timeoutMs: 5_000 });
   return `${officialToxiproxy} can be pulled`;
 }

@@ -60,7 +60,7 @@ export function isFrozen(cgroups: Cgroups): boolean | null {
 }
 
 /** How long the CPU quota has throttled the container, in ms. */
-export function throttledTime(cgroups: Cgroups): number | null {
+export function throttledMsOf(cgroups: Cgroups): number | null {
   for (const folder of foldersOf(cgroups, "cpu")) {
     const throttling = parseThrottling(readText(`${folder}/cpu.stat`) ?? "");
     if (throttling !== null) return throttling.ms;
@@ -69,7 +69,7 @@ export function throttledTime(cgroups: Cgroups): number | null {
 }
 
 /** Returns the user and system time of all processes of a container, in ms. */
-export const cpuTimeOf = (cgroups: Cgroups): number | null =>
+export const cpuTimeMsOf = (cgroups: Cgroups): number | null =>
   processesOf(cgroups)?.reduce((sum, pid) => sum + (readProcess(pid)?.cpuTimeMs ?? 0), 0) ?? null;
 
 /** The processes of a control group and its subgroups; null if none are visible. */

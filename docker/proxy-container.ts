@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type Docker from "dockerode";
 import { withLimit } from "../common/index.js";
 import { ClusterError, getText, made, type Address } from "../cluster/index.js";
-import { ask, inspect, startLimit } from "./engine.js";
+import { callEngine, inspectContainer, startTimeout } from "./engine.js";
 import { startHelper, type RunInEngine } from "./helper-container.js";
 import { containerUser } from "./host-files.js";
 import type { ToxiproxyImage } from "./images.js";
@@ -51,7 +51,7 @@ export class ProxyContainer {
     const network = nameOf(identity, "front");
     const published = [apiPort, ...nodes.flatMap((node) => [node.clientPort, node.adminPort])];
 
-    const container = await ask("create Toxiproxy's container", (abortSignal) =>
+    const container = await callEngine("create Toxiproxy's container", (abortSignal) =>
       docker.createContainer({
         name: nameOf(identity, "toxiproxy"),
         Image: image.reference,
@@ -84,7 +84,7 @@ export class ProxyContainer {
     const { docker, identity } = this.options;
     const network = nameOf(identity, node.name);
     const others = nodes.filter((other) => other.name !== node.name).map((other) => other.name);
-    await ask(`connect Toxiproxy to ${network}`, () =>
+    await callEngine(`connect Toxiproxy to ${network}`, () =>
       docker.getNetwork(network).connect({
         Container: container.id,
         EndpointConfig: { IPAMConfig: { IPv4Address: node.proxyAddress }, Aliases: others },
@@ -97,8 +97,8 @@ export class ProxyContainer {
     const { docker } = this.options;
     const container = this.container();
     await this.#log.follow(docker, container, "Toxiproxy");
-    await ask("start Toxiproxy", (abortSignal) => container.start({ abortSignal }), startLimit);
-    const { NetworkSettings } = await inspect(container, "Toxiproxy");
+    await callEngine("start Toxiproxy", (abortSignal) => container.start({ abortSignal }), startTimeout);
+    const { NetworkSettings } = await inspectContainer(container, "Toxiproxy");
     this.#ports = publishedPorts(NetworkSettings.Ports);
 
     const withTools = this.#hasTools ? container : await this.#startSidecar(container);
@@ -120,7 +120,7 @@ export class ProxyContainer {
       const askVersion = (limited: AbortSignal) => getText(this.published(apiPort), "/version", limited);
       if ((await withLimit(signal, 1_000, askVersion).catch(() => null)) !== null) return;
 
-      const { State } = await inspect(this.container(), "Toxiproxy");
+      const { State } = await inspectContainer(this.container(), "Toxiproxy");
       if (!State.Running || performance.now() > deadline) {
         const problem = State.Running ? `did not answer within ${apiReadyMs} ms` : `ended with code ${State.ExitCode}`;
         const hint = "its log is toxiproxy.log in the run's directory";

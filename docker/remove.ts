@@ -1,13 +1,15 @@
 // Removes the containers, networks and volumes of a cluster, which it finds by their label. A teardown must go on after
 // an error, so failures are returned and not thrown.
 import type Docker from "dockerode";
-import { ask, EngineError, messageOf } from "./engine.js";
+import { callEngine, EngineError, messageOf } from "./engine.js";
 import { label } from "./labels.js";
 
 /** A removal may fail because another object still uses its target, so it is tried in several rounds. */
 const maxRounds = 3;
 
-/** Kills the containers, calls `whenStopped`, and removes everything. Returns a line for each leftover and each error. */
+/**
+ * Kills the containers, calls `whenStopped`, and removes everything. Returns a line for each leftover and each error.
+ */
 export async function removeCluster(
   docker: Docker,
   cluster: string,
@@ -17,7 +19,7 @@ export async function removeCluster(
   const errors = new Set<string>();
   const attempt = async (action: string, call: (signal: AbortSignal) => Promise<unknown>): Promise<void> => {
     try {
-      await ask(action, call);
+      await callEngine(action, call);
     } catch (error) {
       // The object is already gone, stopped or being removed.
       if (error instanceof EngineError && (error.status === 404 || error.status === 409)) return;
@@ -69,7 +71,7 @@ export async function removeCluster(
 
 function listContainers(docker: Docker, labelFilter: string): Promise<Docker.ContainerInfo[]> {
   const filters = { label: [labelFilter] };
-  return ask("list the containers", (abortSignal) => docker.listContainers({ all: true, filters, abortSignal }));
+  return callEngine("list the containers", (abortSignal) => docker.listContainers({ all: true, filters, abortSignal }));
 }
 
 /** Lists the containers, networks and volumes with a label, given as `name` or `name=value`. */
@@ -77,8 +79,8 @@ export function listAll(docker: Docker, labelFilter: string) {
   const filters = { label: [labelFilter] };
   return Promise.all([
     listContainers(docker, labelFilter),
-    ask("list the networks", (abortSignal) => docker.listNetworks({ filters, abortSignal })),
-    ask("list the volumes", (abortSignal) => docker.listVolumes({ filters, abortSignal })).then(
+    callEngine("list the networks", (abortSignal) => docker.listNetworks({ filters, abortSignal })),
+    callEngine("list the volumes", (abortSignal) => docker.listVolumes({ filters, abortSignal })).then(
       ({ Volumes }) => Volumes ?? [],
     ),
   ]);

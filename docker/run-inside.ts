@@ -3,28 +3,35 @@
 import { PassThrough } from "node:stream";
 import type Docker from "dockerode";
 import { ClusterError } from "../cluster/index.js";
-import { ask } from "./engine.js";
+import { callEngine } from "./engine.js";
 
 const callTimeoutMs = 8_000;
 const maxOutputBytes = 1 << 20;
 const maxQuotedCharacters = 400;
 
-/** Starts a command. `stream` takes its input, and carries stdout and stderr together, for `demuxStream` to separate. */
+/**
+ * Starts a command. `stream` takes its input, and carries stdout and stderr together, for `demuxStream` to separate.
+ */
 export async function startInside(
   container: Docker.Container,
   options: Pick<Docker.ExecCreateOptions, "Cmd" | "Env" | "AttachStdin" | "AttachStderr">,
   action: string,
-  limit: Parameters<typeof ask>[2] = {},
+  limit: Parameters<typeof callEngine>[2] = {},
 ) {
   const attached = { AttachStdout: true, AttachStderr: true, ...options };
-  const exec = await ask(action, (abortSignal) => container.exec({ ...attached, abortSignal }), limit);
-  const stream = await ask(action, () => exec.start({ hijack: true, stdin: options.AttachStdin === true }), limit);
-  const exitCode = async () => (await ask(action, (abortSignal) => exec.inspect({ abortSignal }), limit)).ExitCode;
+  const exec = await callEngine(action, (abortSignal) => container.exec({ ...attached, abortSignal }), limit);
+  const stream = await callEngine(
+    action,
+    () => exec.start({ hijack: true, stdin: options.AttachStdin === true }),
+    limit,
+  );
+  const exitCode = async () =>
+    (await callEngine(action, (abortSignal) => exec.inspect({ abortSignal }), limit)).ExitCode;
   return { stream, exitCode };
 }
 
 /** Starts a command that answers requests. `answers` carries its stdout, and also its stderr if `withErrors` is set. */
-export async function converse(
+export async function startInteractive(
   docker: Docker,
   container: Docker.Container,
   {

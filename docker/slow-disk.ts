@@ -4,7 +4,7 @@ import { accessSync, constants, existsSync, readFileSync, statSync, writeFileSyn
 import type Docker from "dockerode";
 import { scriptText } from "../common/index.js";
 import { ClusterError, readText, type Cgroups, type WriteProbe } from "../cluster/index.js";
-import { ask, messageOf } from "./engine.js";
+import { callEngine, messageOf } from "./engine.js";
 import { dataDirectory } from "./host-files.js";
 import { foldersOf } from "./process.js";
 import { runInside } from "./run-inside.js";
@@ -43,7 +43,7 @@ export async function limitWrites(docker: Docker, cgroups: Cgroups, bytesPerS: n
 
 /** The "major:minor" of the engine's whole disk. The kernel cannot throttle a partition. */
 async function deviceOf(docker: Docker): Promise<string> {
-  const { DockerRootDir } = (await ask("ask where containers are stored", () => docker.info())) as {
+  const { DockerRootDir } = (await callEngine("ask where containers are stored", () => docker.info())) as {
     readonly DockerRootDir: string;
   };
   const { dev } = statSync(DockerRootDir);

@@ -1,5 +1,6 @@
-// Chooses the IP addresses of a run: a "block" of 256 addresses that overlaps no network or route of this machine, split
-// into subnets of 8. If two runs choose the same block, the engine refuses the second, which then tries the next block.
+// Chooses the IP addresses of a run: a "block" of 256 addresses that overlaps no network or route of this machine,
+// split into subnets of 8. If two runs choose the same block, the engine refuses the second, which then tries the next
+// block.
 import { networkInterfaces } from "node:os";
 import { readText } from "../cluster/index.js";
 

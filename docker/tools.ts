@@ -1,13 +1,13 @@
 // Reads socket counters and tries connections inside a container's network namespace. The program that does so
-// (scripts/socket-tools.cjs) keeps running and answers JSON lines, because each `docker exec` costs 0.1 s, or seconds on
-// a busy machine.
+// (scripts/socket-tools.cjs) keeps running and answers JSON lines, because each `docker exec` costs 0.1 s, or seconds
+// on a busy machine.
 import type { Readable, Writable } from "node:stream";
 import { createInterface } from "node:readline";
 import type Docker from "dockerode";
 import { scriptText, orElse } from "../common/index.js";
 import { ClusterError } from "../cluster/index.js";
 import type { SsReading } from "../cluster/toxiproxy/index.js";
-import { converse } from "./run-inside.js";
+import { startInteractive } from "./run-inside.js";
 
 const callTimeoutMs = 8_000;
 const maxQuotedCharacters = 200;
@@ -79,7 +79,7 @@ class Session {
   static async open(docker: Docker, container: Docker.Container): Promise<Session> {
     const command = ["node", "-e", scriptText("docker/scripts/socket-tools.cjs")];
     const helper = { command, action: "start the socket counters", withErrors: false };
-    const { requests, answers } = await converse(docker, container, helper);
+    const { requests, answers } = await startInteractive(docker, container, helper);
     return new Session(requests, answers);
   }
 

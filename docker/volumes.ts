@@ -1,5 +1,5 @@
 // Creates the volume that is a node's data directory, in runs whose faults need a special disk.
-import { ask } from "./engine.js";
+import { callEngine } from "./engine.js";
 import type { RunInEngine } from "./helper-container.js";
 import { labelsOf, nameOf, type RunIdentity } from "./labels.js";
 
@@ -15,7 +15,7 @@ export async function createVolume(
   disk: string,
   mount: { readonly type: string; readonly device: string; readonly o?: string },
 ): Promise<void> {
-  await ask(`create the disk of ${disk}`, (abortSignal) =>
+  await callEngine(`create the disk of ${disk}`, (abortSignal) =>
     docker.createVolume({
       Name: volumeOf(identity, disk),
       Driver: "local",

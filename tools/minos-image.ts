@@ -4,7 +4,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { ClusterError, findProgram } from "../cluster/index.js";
 import { packArchive, readTree, type ArchiveEntry } from "../docker/archive.js";
-import { ask, connectEngine, readEngine } from "../docker/engine.js";
+import { callEngine, connectEngine, readEngine } from "../docker/engine.js";
 import { Images } from "../docker/images.js";
 
 const dockerfile = "docker/minos/Dockerfile";
@@ -23,7 +23,7 @@ export async function buildMinosImage(clone: string, tag: string): Promise<void>
     await images.buildContext(tag, context, { dockerfile, buildargs: { BASE: base } });
   } finally {
     // This removes only the name. The base then goes together with the image.
-    await ask(`remove the name ${base}`, () => docker.getImage(base).remove());
+    await callEngine(`remove the name ${base}`, () => docker.getImage(base).remove());
   }
 }
 

@@ -76,7 +76,7 @@ async function performInit(path: string, flags: ComposeFlags, terminal: Terminal
  * a problem of usage or of the machine only becomes such a line, so that the other files are still written.
  */
 function findRoles(options: ComposeOptions, mayFail: boolean, terminal: Terminal): Promise<readonly string[]> {
-  const find = (signal: AbortSignal) => writeRoles(options, { signal, tell: terminal.err });
+  const find = (signal: AbortSignal) => writeRoles(options, { signal, onProgress: terminal.err });
   return interruptible(terminal, "removing the services", find).catch((error: unknown) => {
     const { code, message, hint } = failureOf(error);
     if (!mayFail || (code !== "usage" && code !== "machine")) throw error;

@@ -52,7 +52,9 @@ export async function cleanLocal(ended: readonly string[] = []): Promise<CleanRe
 
 /** The ids of the runs whose owner is dead while one of their processes lives. */
 export function abandonedRuns(): readonly string[] {
-  const records = storedRuns().map(({ record }) => record).filter((record) => record !== null);
+  const records = storedRuns()
+    .map(({ record }) => record)
+    .filter((record) => record !== null);
   const abandoned = records.filter((record) => !mayLive(record.owner) && survivorsOf(record).length > 0);
   return abandoned.map(({ runId }) => runId);
 }

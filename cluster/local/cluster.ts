@@ -1,7 +1,8 @@
 // The cluster of the backend `local`. Each node is a process on 127.0.0.1, and all links between nodes pass proxies.
 //
-// The boot assigns the ports (addresses.ts), starts a proxy server with a proxy for each link, and then starts the nodes
-// (node-process.ts). Each process is recorded on disk, so that it can be found even if Minos is killed (registry.ts).
+// The boot assigns the ports (addresses.ts), starts a proxy server with a proxy for each link, and then starts the
+// nodes (node-process.ts). Each process is recorded on disk, so that it can be found even if Minos is killed
+// (registry.ts).
 import { cp } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import {
@@ -46,7 +47,8 @@ interface LocalClusterOptions extends RealClusterOptions, LocalOptions {
 /** Maps capabilities to the reason why this cluster lacks them. Null means that a capability is supported. */
 function unsupportedReasonsOf(options: LocalClusterOptions): UnsupportedReasons {
   const { toxiproxy = null, noPowerCuts = whyNoPowerCuts() } = options;
-  const withoutGroup = (consequence: string) => `a process on loopback has no control group of its own, so ${consequence}`;
+  const withoutGroup = (consequence: string) =>
+    `a process on loopback has no control group of its own, so ${consequence}`;
   return {
     ...unsupportedOnRealNodes(options, toxiproxy === null),
     "count-lost-bytes": toxiproxy === null ? null : kernelCountsOnly,
@@ -99,7 +101,8 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     const { shared, routerApi } = made(this.#ports, "ports");
     if (shared.length > 0) {
       // A real Toxiproxy has no router, so a built-in server runs beside it for that.
-      const routerServer = typeof this.options.toxiproxy === "string" ? await this.#startServer(null, routerApi) : server;
+      const routerServer =
+        typeof this.options.toxiproxy === "string" ? await this.#startServer(null, routerApi) : server;
       await this.#router.open(shared, routerServer.router);
     }
 

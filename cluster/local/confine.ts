@@ -45,7 +45,9 @@ const checkTimeoutMs = 30_000;
 
 const pathOf = (name: string): string => findProgram(name) ?? name;
 
-/** Finds the strictest method that works. Throws ClusterError if Minos is root, and the node would keep a capability. */
+/**
+ * Finds the strictest method that works. Throws ClusterError if Minos is root, and the node would keep a capability.
+ */
 export async function confine(options: ConfineOptions): Promise<Confinement> {
   const { level, launch, directory, enter } = options;
   const data = join(directory, "data");
@@ -66,7 +68,8 @@ export async function confine(options: ConfineOptions): Promise<Confinement> {
       const failure = await failureOf([...enter, ...args, ...checkAccess]);
       if (failure === null) {
         const environment = { HOME: data, TMPDIR: isIsolated ? sharedMemory : data };
-        const warning = user === 0 ? `nodes run as root without capabilities, and not as user ${nobody}: ${obstacle}` : null;
+        const warning =
+          user === 0 ? `nodes run as root without capabilities, and not as user ${nobody}: ${obstacle}` : null;
         return { args, user, environment, warning };
       }
       if (user === nobody) obstacle = failure;
@@ -114,7 +117,8 @@ function argsOf({ user, isIsolated }: Method, directory: string, files: readonly
     args.push("--mount", "--propagation=slave", "--ipc");
   }
   args.push("/bin/sh", "-ec", script, "sh", directory, String(user ?? ""), ...steps.flat(), "--");
-  if (needsUserNamespace) args.push(pathOf("unshare"), `--map-user=${process.getuid?.()}`, `--map-group=${process.getgid?.()}`);
+  if (needsUserNamespace)
+    args.push(pathOf("unshare"), `--map-user=${process.getuid?.()}`, `--map-group=${process.getgid?.()}`);
 
   args.push(pathOf("setpriv"), "--no-new-privs", "--inh-caps=-all", "--ambient-caps=-all");
   if (user !== null) args.push("--bounding-set=-all", `--reuid=${user}`, `--regid=${user}`, "--clear-groups");

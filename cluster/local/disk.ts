@@ -31,7 +31,9 @@ export async function readFiles(directory: string, isWanted = (_path: string) =>
   return Promise.all(paths.filter(isWanted).map(async (path) => ({ path, ...(await read(join(directory, path))) })));
 }
 
-/** Gives a file the content `after`, or removes it for null. A file that was missing `before` also gets its owner back. */
+/**
+ * Gives a file the content `after`, or removes it for null. A file that was missing `before` also gets its owner back.
+ */
 export async function writeDamage(directory: string, { path, before, after, access }: DamagedFile): Promise<void> {
   const target = join(directory, path);
   if (after === null) await rm(target);

@@ -64,7 +64,8 @@ describeWithPowerCuts("a cut of unsynced data", () => {
       const last = "fill 9000 b >> log; fill 8192 b | dd of=pages bs=4096 seek=1 conv=notrunc status=none";
       const { left, files } = await cut("fill 700 a > log; fill 16384 a > pages", last, { unsynced: "tear", seed });
       const lostFrom = (file: string) => files.find((one) => one.file === file)?.offset;
-      const [log = 9_700, pages = 12_288] = [lostFrom("log"), lostFrom("pages")];
+      const log = lostFrom("log") ?? 9_700;
+      const pages = lostFrom("pages") ?? 12_288;
       expect(files.filter(({ what, offset }) => what !== "torn" || offset % 512 !== 0)).toEqual([]);
       expect(left["log"]?.replace(/\0+$/, "")).toBe("a".repeat(700).padEnd(log, "b"));
       expect(left["pages"]).toBe("a".repeat(4_096).padEnd(pages, "b").padEnd(16_384, "a"));

@@ -39,14 +39,17 @@ export class Incarnation {
 export const endsWithin = ({ ended }: Incarnation, ms: number): Promise<boolean> =>
   Promise.race([ended.then(() => true), elapse(ms, false, { ref: false })]);
 
-/** Whether the processes that remain are a daemon. If the spawned process has failed, they get a moment to exit first. */
+/**
+ * Whether the processes that remain are a daemon. If the spawned process has failed, they get a moment to exit first.
+ */
 export function isOutlived({ exit }: Incarnation): boolean {
   return exit !== null && (exit.code === 0 || performance.now() - exit.atMs > daemonAfterMs);
 }
 
 /**
  * Returns the exit code and signal of the node, and whether Minos has caused its end. After a stop signal, any exit is
- * expected. After SIGKILL, only that signal is, because a process that crashed just before shows its own code or signal.
+ * expected. After SIGKILL, only that signal is, because a process that crashed just before shows its own code or
+ * signal.
  */
 export function classifyExit({ endRequested, exit, isOutlived }: Incarnation) {
   const wasRequested = endRequested !== null;

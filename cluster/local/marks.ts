@@ -105,7 +105,10 @@ export function takeCensus(table: ProcessTable): Census {
 }
 
 /** The processes that satisfy `isOurs`, and all their descendants. */
-export function withDescendants<T extends ProcessFacts>(all: readonly T[], isOurs: (facts: T) => boolean): readonly T[] {
+export function withDescendants<T extends ProcessFacts>(
+  all: readonly T[],
+  isOurs: (facts: T) => boolean,
+): readonly T[] {
   const children = new Map<number, T[]>();
   for (const facts of all) children.set(facts.parent, [...(children.get(facts.parent) ?? []), facts]);
 

@@ -357,7 +357,9 @@ export class NodeProcess {
 
     for (const pid of [incarnation.record.pid, ...this.#unmarkedPids.splice(0)]) this.#forget(pid);
     const { node, emit } = this.options;
-    await this.log.endLife((logFindings) => emit({ type: "exited", node, ...classifyExit(incarnation), ...logFindings }));
+    await this.log.endLife((logFindings) =>
+      emit({ type: "exited", node, ...classifyExit(incarnation), ...logFindings }),
+    );
   }
 
   /** Records an unmarked process, because a clean-up cannot find it otherwise. */

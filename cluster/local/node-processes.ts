@@ -177,7 +177,8 @@ export class NodeProcesses {
     );
     const runs = this.#hasUnknownListener || living.some(({ state }) => state === "running");
     const stateIfNotRunning = living.length === 0 ? "exited" : "paused";
-    const sum = (valueOf: (facts: ProcessFacts) => number): number => living.reduce((total, facts) => total + valueOf(facts), 0);
+    const sum = (valueOf: (facts: ProcessFacts) => number): number =>
+      living.reduce((total, facts) => total + valueOf(facts), 0);
     return {
       state: runs ? "running" : stateIfNotRunning,
       living,

@@ -1,6 +1,6 @@
 // The disk of a local node in a run with power cuts: an ext4 file system on a loop device, which a "disk holder"
-// (cluster/scripts/disk-holder.pl) creates and cuts off. The disk is mounted on `<node>/disk`, in a mount namespace that
-// only the holder and the node share. During the run, `<node>/data` is a link into it.
+// (cluster/scripts/disk-holder.pl) creates and cuts off. The disk is mounted on `<node>/disk`, in a mount namespace
+// that only the holder and the node share. During the run, `<node>/data` is a link into it.
 import { execFile, spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
 import { rmdir, symlink, unlink } from "node:fs/promises";

@@ -1,7 +1,7 @@
 // Gives each link its own proxy even if all nodes must dial the same address for a peer.
 //
-// Some systems spread one address for each node among their members, so Minos cannot hand each caller the address of its
-// own proxy. Then a router listens at the shared address. For each connection, it finds the process that holds the
+// Some systems spread one address for each node among their members, so Minos cannot hand each caller the address of
+// its own proxy. Then a router listens at the shared address. For each connection, it finds the process that holds the
 // calling socket, and so the calling node, and connects it to the proxy of that link:
 //
 //   n1 --> shared address of n3 --> proxy n1>n3 --> n3
@@ -12,7 +12,9 @@
 import { batched, type Address, type NodeName, type OperatingSystem, type TcpConnection } from "../index.js";
 import { Relay, type Ends, type RouterChannel } from "../toxiproxy/index.js";
 
-/** Who has opened a connection. `client` is Minos itself. `unknown` is another program, or a caller that has hung up. */
+/**
+ * Who has opened a connection. `client` is Minos itself. `unknown` is another program, or a caller that has hung up.
+ */
 export type Caller = { readonly kind: "node"; readonly node: NodeName } | { readonly kind: "client" | "unknown" };
 
 /** Returns the processes of each node: those that are `known`, or those that a new `search` finds. */

@@ -79,6 +79,8 @@ function commandOf(node: NodeName, launch: Pick<Launch, "program" | "args">): re
 }
 
 function canRun(file: string, directory: string, path: string): boolean {
-  const candidates = file.includes("/") ? [resolve(directory, file)] : path.split(delimiter).map((folder) => join(folder, file));
+  const candidates = file.includes("/")
+    ? [resolve(directory, file)]
+    : path.split(delimiter).map((folder) => join(folder, file));
   return candidates.some(isProgram);
 }

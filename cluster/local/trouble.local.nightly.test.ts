@@ -31,7 +31,9 @@ let temporary = "";
 const benches: BenchCluster[] = [];
 const owners: ChildProcess[] = [];
 
-beforeEach(() => void (temporary = useOwnRegistry()));
+beforeEach(() => {
+  temporary = useOwnRegistry();
+});
 
 afterEach(async () => {
   for (const owner of owners.splice(0)) owner.kill("SIGKILL");

@@ -20,7 +20,10 @@ export function filesOf({ program, companions = [] }: Launch): readonly string[]
 
   const resolved = names.map((name) => (isAbsolute(name) ? name : findProgram(name)));
   const paths = resolved.filter((path) => path !== null).filter(existsSync);
-  const interpreters = paths.filter(isFile).map(interpreterOf).filter((path) => path !== undefined);
+  const interpreters = paths
+    .filter(isFile)
+    .map(interpreterOf)
+    .filter((path) => path !== undefined);
   return [...new Set([...paths, ...interpreters.filter(existsSync)])];
 }
 
@@ -34,7 +37,9 @@ const isClosedToOthers = (folder: string): boolean => (statSync(folder).mode & 0
 const foldersAbove = (path: string): readonly string[] =>
   dirname(path) === "/" ? [] : [...foldersAbove(dirname(path)), dirname(path)];
 
-/** Returns the folder to show for a program, which may look for its other parts beside it, or beside its folder `bin`. */
+/**
+ * Returns the folder to show for a program, which may look for its other parts beside it, or beside its folder `bin`.
+ */
 function installationOf(file: string): string {
   const folder = dirname(file);
   const candidates = /^s?bin$/.test(basename(folder)) ? [dirname(folder), folder] : [folder];
@@ -53,7 +58,9 @@ function followLinks(path: string, links: Set<string>, from = "/"): string {
   return real;
 }
 
-/** What `cluster/scripts/confine.sh` creates at `path`. `from` is a cover's mode, a link's target or a mount's source. */
+/**
+ * What `cluster/scripts/confine.sh` creates at `path`. `from` is a cover's mode, a link's target or a mount's source.
+ */
 type Step = readonly [kind: "cover" | "link" | "file" | "folder", from: string, path: string];
 
 /** Returns the steps that show these paths to a node. `isOtherUser` means that the node's user owns none of them. */
@@ -72,7 +79,9 @@ export function viewSteps(paths: readonly string[], isOtherUser: boolean): reado
   const coverOf = (path: string): string | undefined => foldersAbove(path).find(needsCover);
   const isShownWithParent = (path: string): boolean =>
     foldersAbove(path).some((folder) => shown.includes(folder) && coverOf(folder) !== undefined);
-  const hidden = [...new Set([...shown, ...links])].filter((path) => coverOf(path) !== undefined && !isShownWithParent(path));
+  const hidden = [...new Set([...shown, ...links])].filter(
+    (path) => coverOf(path) !== undefined && !isShownWithParent(path),
+  );
   const covers = new Set([memory, ...hidden.map(coverOf).filter((cover) => cover !== undefined)]);
 
   const steps: Step[] = [];

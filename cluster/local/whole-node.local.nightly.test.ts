@@ -15,7 +15,9 @@ import { startedBy, startScripts, type StartScript } from "./testing/start-scrip
 import { useOwnRegistry } from "./testing/own-registry.js";
 
 let temporary = "";
-beforeEach(() => void (temporary = useOwnRegistry()));
+beforeEach(() => {
+  temporary = useOwnRegistry();
+});
 
 /** The process that listens there, found without the code under test. */
 function serverAt(port: number): number {

@@ -34,7 +34,9 @@ export interface HeldRequest {
   discard(): void;
 }
 
-/** The run creates one of these for each operation during a fault of connections, and the client's relay fills it in. */
+/**
+ * The run creates one of these for each operation during a fault of connections, and the client's relay fills it in.
+ */
 export class RelayedOperation {
   /** The first bytes of each request. */
   readonly requests: Buffer[] = [];

@@ -38,9 +38,11 @@ function shapeToxics(shape: LinkShape, stream: Stream): readonly DesiredToxic[] 
   };
 
   const { latencyMs = 0, jitterMs = 0, bandwidthKbPerS, slicing, limitBytes, resetAfterMs, closeAfterMs } = shape;
-  if (latencyMs > 0 || jitterMs > 0) add("latency", "latency", { latency: toWholeNumber(latencyMs), jitter: toWholeNumber(jitterMs) });
+  if (latencyMs > 0 || jitterMs > 0)
+    add("latency", "latency", { latency: toWholeNumber(latencyMs), jitter: toWholeNumber(jitterMs) });
   // Rate 0 would be a stall, which is a cut and not a shape.
-  if (bandwidthKbPerS !== undefined) add("bandwidth", "bandwidth", { rate: Math.max(1, toWholeNumber(bandwidthKbPerS)) });
+  if (bandwidthKbPerS !== undefined)
+    add("bandwidth", "bandwidth", { rate: Math.max(1, toWholeNumber(bandwidthKbPerS)) });
   // A size of 0 would crash Toxiproxy.
   if (slicing !== undefined)
     add("slicer", "slicer", {

@@ -18,7 +18,8 @@ async function main(): Promise<void> {
     },
   });
   const requestedPort = Number(values.port);
-  if (!Number.isInteger(requestedPort) || requestedPort < 0 || requestedPort > 65535) throw new Error(`--port ${values.port} is not a port`);
+  if (!Number.isInteger(requestedPort) || requestedPort < 0 || requestedPort > 65535)
+    throw new Error(`--port ${values.port} is not a port`);
 
   const server = new ProxyServer({ host: values.host, port: requestedPort });
   const handle = router(

@@ -1,8 +1,9 @@
 // The mesh of proxies through which all nodes talk to each other. Each ordered pair of nodes has a proxy for each peer
 // port. Clients get proxies only where they cannot reach a node directly, as with containers.
 //
-// The mesh remembers the fault of each directed link. After each change, it computes the state that the affected proxies
-// must have (desired.ts), and brings them into that state (remote.ts). It works with Toxiproxy and the built-in server.
+// The mesh remembers the fault of each directed link. After each change, it computes the state that the affected
+// proxies must have (desired.ts), and brings them into that state (remote.ts). It works with Toxiproxy and the built-in
+// server.
 import { once } from "node:events";
 import { connect } from "node:net";
 import { oneAtATime, type Recreated } from "../index.js";
@@ -179,7 +180,9 @@ export class LinkMesh<Node extends string = string> {
     });
   }
 
-  /** Reads the server's state, and returns the names of lost proxies with the reason. If the server hangs, all are lost. */
+  /**
+   * Reads the server's state, and returns the names of lost proxies with the reason. If the server hangs, all are lost.
+   */
   private async refresh(members: readonly Member<Node>[]): Promise<ReadonlyMap<string, string>> {
     const lost = new Map<string, string>();
     const serverProxies = await this.server.list().catch((error: unknown) => {

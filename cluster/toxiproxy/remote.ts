@@ -151,7 +151,9 @@ export class RemoteProxy {
     if (this.enabled && !desired.enabled) await this.setEnabled(false);
 
     for (const [name, toxic] of this.toxics) {
-      const isDesired = desired.toxics.some((wanted) => wanted.name === name && sameAttributes(wanted.attributes, toxic.attributes));
+      const isDesired = desired.toxics.some(
+        (wanted) => wanted.name === name && sameAttributes(wanted.attributes, toxic.attributes),
+      );
       if (isDesired) continue;
       await this.server.call(`remove toxic ${name} of ${this.name}`, () => toxic.remove());
       this.toxics.delete(name);

@@ -1,4 +1,5 @@
-// Starts a proxy server as a child process, either the built-in one or a real Toxiproxy, and waits until its API answers.
+// Starts a proxy server as a child process, either the built-in one or a real Toxiproxy, and waits until its API
+// answers.
 import { spawn, type ChildProcessWithoutNullStreams, type StdioOptions } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";

@@ -1,4 +1,5 @@
-// The types that the mesh of proxies shares with its users. The type parameter `Node` is the caller's type of node names.
+// The types that the mesh of proxies shares with its users. The type parameter `Node` is the caller's type of node
+// names.
 
 import type { Address, CutMode, LinkObservation, LinkShape } from "../index.js";
 

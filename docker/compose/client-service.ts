@@ -37,7 +37,8 @@ export const startIn =
       return (await exitCode().catch(() => null)) ?? "code unknown";
     });
 
-    // The engine cannot signal a process of `docker exec`. The client ends when its input closes, or with its container.
+    // The engine cannot signal a process of `docker exec`. The client ends when its input closes, or with its
+    // container.
     const kill = (): void => {
       isKilled = true;
       input.destroy();

@@ -18,18 +18,18 @@ import type { ContainerEvent, RunIdentity, RunInEngine } from "../index.js";
 import { startIn, argsOf } from "./client-service.js";
 import { withFilledCopies } from "./copies.js";
 import { dataMountsOf, disksOf } from "./file/data.js";
-import { derive, filteredOf } from "./file/derive.js";
+import { deriveProject, servicesWithFilter } from "./file/derive.js";
 import { firstPortOf, graceMsOf, restartPolicyOf, type Model } from "./file/model.js";
 import type { Project } from "./file/project.js";
 import { healthCommandOf } from "./health.js";
 import { behindInterceptors } from "./interceptors.js";
 import { attachFilter, filterImage } from "./links/filter.js";
 import { filterCommand } from "./links/filter-program.js";
-import { FilteredLinks, type End } from "./links/filtered-links.js";
+import { FilteredLinks, type Endpoint } from "./links/filtered-links.js";
 import { relaysTo } from "./relays.js";
 import { unsupportedReasonsOf, rejectFileAccess } from "./unsupported.js";
 import { ServiceNode } from "./service-node.js";
-import { endedAtBoot, hostOf, serviceLog, startProject, type Started } from "./start.js";
+import { endedAtBoot, hostOf, serviceLog, startProject, type StartedProject } from "./start.js";
 import { ServiceVersions } from "./upgrade.js";
 
 export interface ComposeClusterOptions extends ClusterOptions {
@@ -48,12 +48,12 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   override readonly versions: ServiceVersions;
   readonly #identity: RunIdentity;
   /** Resolves when the services run, and rejects at the teardown. */
-  readonly running: Deferred<{ readonly docker: Docker; readonly started: Started }>;
+  readonly running: Deferred<{ readonly docker: Docker; readonly started: StartedProject }>;
   /** Resolves after the boot, with the function that puts a relay between a client and a service. */
   readonly #relays: Deferred<RelayTo>;
   /** The IP address at which clients reach each service. The map is empty until all services are ready. */
   readonly #hosts = new Map<string, string>();
-  readonly #endpoints: End[] = [];
+  readonly #endpoints: Endpoint[] = [];
   /** The logs of the services that are not nodes. */
   readonly #serviceLogs = new Map<string, ContainerLog>();
   #docker: Docker | null = null;
@@ -65,7 +65,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   constructor(private readonly options: ComposeClusterOptions) {
     const { nodes, client } = options.project.roles;
     const { servers = [] } = options.system;
-    const running = deferred<{ readonly docker: Docker; readonly started: Started }>();
+    const running = deferred<{ readonly docker: Docker; readonly started: StartedProject }>();
     const clientContainer = async () => {
       const { docker, started } = await running.promise;
       return { docker, container: docker.getContainer(made(started.services.get(client ?? ""), "clients").Id) };
@@ -76,7 +76,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       addresses: () => new Map([...nodes, ...servers].map((name) => [name, this.clientAddress(name)])),
       logOf: (name) => this.#logOf(name),
       start: client === null ? undefined : startIn(clientContainer),
-      relayTo: async (...args) => (await relays.promise)(...args),
+      relayTo: async (...args) => {
+        const relayTo = await relays.promise;
+        return relayTo(...args);
+      },
     });
 
     this.versions = new ServiceVersions(this, options, (event) => this.emit(event));
@@ -113,8 +116,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const { project, client, system, prepare = [] } = this.options;
     const identity = this.#identity;
     const docker = connectEngine();
-    const tell = (line: string): void => this.emit({ type: "output", line });
-    const engine = await readEngine(docker, signal, tell);
+    const onProgress = (line: string): void => this.emit({ type: "output", line });
+    const engine = await readEngine(docker, signal, onProgress);
     const run: RunInEngine = { docker, engine, identity };
     this.#docker = docker;
 
@@ -128,13 +131,13 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const [image, disks] = await allOrFirstError([
       filterImage(images),
       hasLoopDisks ? createLoopDisks(run, this.nodes, images, emit, disksOfNode) : Promise.resolve([]),
-      project.build({ signal, tell }),
+      project.build({ signal, onProgress }),
       this.#events.open(),
     ]);
     for (const [node, disk] of disks) this.loopDisks.set(node, disk);
 
     const clientCommand = client === undefined ? null : argsOf(client);
-    const unfilled = derive({
+    const unfilled = deriveProject({
       project,
       identity,
       filter: { image, command: filterCommand() },
@@ -143,9 +146,9 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       // Watching begins before the start, because a node that restarts during the boot may empty this file.
       assertionsFileOf: (node) => this.watchOf(node).assertions.path,
     });
-    const filled = await withFilledCopies(unfilled, project, run, { signal, tell });
+    const filled = await withFilledCopies(unfilled, project, run, { signal, onProgress });
     const withInterceptors = (model: Model) =>
-      behindInterceptors(model, (node) => this.interceptors.of(node), { docker, project, signal, tell });
+      behindInterceptors(model, (node) => this.interceptors.of(node), { docker, project, signal, onProgress });
     const derived = await withInterceptors(filled);
 
     await this.versions.prepare({
@@ -159,7 +162,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
     const directory = resolve(this.options.directory);
     const { bootTimeoutMs } = system.timing;
-    const started = await startProject({ ...run, project, derived, directory, bootTimeoutMs, signal, tell });
+    const started = await startProject({ ...run, project, derived, directory, bootTimeoutMs, signal, onProgress });
     for (const name of started.services.keys()) this.#hosts.set(name, hostOf(name, started, project.roles.client));
     this.running.resolve({ docker, started });
 
@@ -179,10 +182,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     };
   }
 
-  async #connectLinks(docker: Docker, { filters }: Started): Promise<void> {
+  async #connectLinks(docker: Docker, { filters }: StartedProject): Promise<void> {
     const { project, probes = true } = this.options;
     const ends = await allOrFirstError(
-      filteredOf(project).map(async (name) => {
+      servicesWithFilter(project).map(async (name) => {
         const { Id, NetworkSettings } = made(filters.get(name), `a filter for ${name}`);
         const networks = Object.entries(NetworkSettings.Networks);
         const hasIpv6 = networks.some(([, { GlobalIPv6Address }]) => GlobalIPv6Address !== "");
@@ -394,7 +397,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     if (role !== "node") return;
     const member = [...this.realNodes.values()].find((candidate) => candidate.node === node);
     if (member === undefined) return;
-    if (this.stage !== "booting") await member.take(event);
+    if (this.stage !== "booting") await member.handleEvent(event);
     else if (action === "die") await this.#checkBoot(member);
   }
 }

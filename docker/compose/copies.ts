@@ -5,17 +5,17 @@
 import { join } from "node:path";
 import { scriptText } from "../../common/index.js";
 import { ClusterError, made } from "../../cluster/index.js";
-import { ask, imageLabelsOf, Images, labelsOf, readEngine, type RunInEngine } from "../index.js";
+import { callEngine, imageLabelsOf, Images, labelsOf, readEngine, type RunInEngine } from "../index.js";
 import { maxCopy, statsOf } from "./file/host-paths.js";
-import { literal, mapValues, type Model, type Mount } from "./file/model.js";
-import { printedLines, type Project, type Watch } from "./file/project.js";
+import { escapeDollars, mapValues, type Model, type Mount } from "./file/model.js";
+import { maxQuotedLines, type Project, type ProgressOptions } from "./file/project.js";
 
 /** Makes the copies that a derived project mounts, and returns the project to start. Rejects with ClusterError. */
 export async function withFilledCopies(
   derived: Model,
   project: Project,
   { docker, identity }: Pick<RunInEngine, "docker" | "identity">,
-  watch: Watch = {},
+  progress: ProgressOptions = {},
 ): Promise<Model> {
   const mounts = Object.values(derived.services).flatMap(({ volumes = [] }) => volumes);
   const copies = Object.entries(project.copies).filter(([key]) => mounts.some(({ source }) => source === key));
@@ -26,39 +26,39 @@ export async function withFilledCopies(
   const partialMounts = mounts.filter((mount) => subpathOf(mount) !== undefined);
   const parts = partialMounts.map((mount) => `/to/${mount.source}/${subpathOf(mount)}`);
 
-  const { signal = new AbortController().signal } = watch;
+  const { signal = new AbortController().signal } = progress;
   const images = new Images(docker, await readEngine(docker), imageLabelsOf(identity), null, signal);
   const copy = {
     image: await images.withOnly("copy", ["/bin/sh", "cp", "du", "realpath"]),
-    entrypoint: ["/bin/sh", "-c", literal(scriptText("docker/scripts/copy-binds.sh")), "sh"],
+    entrypoint: ["/bin/sh", "-c", escapeDollars(scriptText("docker/scripts/copy-binds.sh")), "sh"],
     command: [String(maxCopy.bytes), ...parts],
     labels: labelsOf(identity, "volume"),
     network_mode: "none",
     volumes: copies.flatMap(([key, path]) => {
       const to = { type: "volume", source: key, target: `/to/${key}` };
-      const from = { type: "bind", source: literal(path), target: `/from/${key}`, read_only: true };
+      const from = { type: "bind", source: escapeDollars(path), target: `/from/${key}`, read_only: true };
       return statsOf(path) === undefined ? to : [from, to];
     }),
   };
 
   const args = ["run", "--rm", "-T", "--interactive=false", "copy"];
-  const { isOk, errors } = await project.call(args, { ...derived, services: { copy } }, watch);
+  const { isOk, errors } = await project.call(args, { ...derived, services: { copy } }, progress);
   const legend = copies.map(([key, path]) => `${key} is ${path}`).join(", ");
   const hint = `stop what changes these files meanwhile, or mount them with :ro; ${legend}`;
-  if (!isOk) throw new ClusterError("the bind mounts could not be copied", hint, errors.slice(-printedLines));
+  if (!isOk) throw new ClusterError("the bind mounts could not be copied", hint, errors.slice(-maxQuotedLines));
 
   // Before version 26, the engine cannot mount a part of a volume. But it can bind that part's path on this machine.
   const mountpoints = new Map<string | undefined, string>();
   for (const [key] of copies) {
     const volume = docker.getVolume(made(derived.volumes?.[key]?.name, key));
-    const { Mountpoint } = await ask(`inspect ${volume.name}`, () => volume.inspect());
+    const { Mountpoint } = await callEngine(`inspect ${volume.name}`, () => volume.inspect());
     mountpoints.set(key, Mountpoint);
   }
   const bindSubpath = (mount: Mount): Mount => {
     const subpath = subpathOf(mount);
     if (subpath === undefined) return mount;
     const { target, read_only = false } = mount;
-    const source = join(literal(mountpoints.get(mount.source) ?? ""), subpath);
+    const source = join(escapeDollars(mountpoints.get(mount.source) ?? ""), subpath);
     return { type: "bind", source, target, read_only, bind: { create_host_path: true } };
   };
 

@@ -25,7 +25,7 @@ export const composeName = "compose";
  * ```
  */
 export const compose = async (options: ComposeOptions): Promise<Composed> =>
-  (await import("./test.js")).composed(composeName, options);
+  (await import("./test.js")).buildComposedTest(composeName, options);
 
 /** Lists the files and variables that the project reads. Starts nothing, and rejects as `compose` does. */
 export const composeInputs = async (options: ComposeOptions) => (await import("./file/inputs.js")).inputsOf(options);

@@ -9,17 +9,17 @@ import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { allTcpSockets, BootInterrupted, ClusterError, hideCommand, nodeName } from "../../cluster/index.js";
 import { systemOfClient, type DescribedClient } from "../../cluster/clients/command/index.js";
-import { ask, connectEngine, inspect } from "../index.js";
+import { callEngine, connectEngine, inspectContainer } from "../index.js";
 import { ComposeCluster } from "./cluster.js";
 import { isOnLoopback } from "./relays.js";
-import { ownFileOf } from "./file/files.js";
+import { minosFileOf } from "./file/files.js";
 import { extensionOf } from "./file/extension.js";
-import type { Observations } from "./file/service-facts.js";
+import type { ObservedServices } from "./file/service-facts.js";
 import { mapValues, without } from "./file/model.js";
-import { readProject, type Project, type Watch } from "./file/project.js";
+import { readProject, type Project, type ProgressOptions } from "./file/project.js";
 import { describeRoles, type Roles } from "./file/roles.js";
 import { hideVariables } from "./file/secrets.js";
-import { describe, type ComposeOptions } from "./test.js";
+import { describeProjectClient, type ComposeOptions } from "./test.js";
 
 /** How long the services are watched after the boot. Jobs end in this time, and slower replicas come up. */
 const watchMs = 10_000;
@@ -28,28 +28,31 @@ const watchMs = 10_000;
  * Writes the roles, unless the user has stated them already, and returns the lines to show to the user.
  * Rejects as `compose` does.
  */
-export async function writeRoles({ file, client, ...choice }: ComposeOptions, watch: Watch & { signal: AbortSignal }) {
+export async function writeRoles(
+  { file, client, ...choice }: ComposeOptions,
+  progress: ProgressOptions & { signal: AbortSignal },
+) {
   const project = await readProject(file, choice);
   hideVariables(project.files, project.model, {});
   hideCommand(client ?? "");
-  for (const note of project.notes) watch.tell?.(note);
+  for (const note of project.notes) progress.onProgress?.(note);
 
-  const path = ownFileOf(project.file);
+  const path = minosFileOf(project.file);
   const { nodes, serve, exclude } = extensionOf(project.model, project.file);
   const hasStatedRoles = (nodes ?? serve ?? exclude) !== undefined;
   if (existsSync(path)) return [...describeRoles(project.roles), `kept     ${path}; delete it to guess again`];
   if (hasStatedRoles) return [...describeRoles(project.roles), "kept     your x-minos"];
 
   const isDryRun = client === undefined;
-  const described = await describe(project, client ?? "", {}, isDryRun);
-  const seen = await observe(project, described, watch.signal, watch).catch((error: unknown) => {
-    if (!(error instanceof ClusterError) || watch.signal.aborted) throw error;
-    watch.tell?.([`the guess rests on the file alone: ${error.message}`, error.hint ?? []].flat().join("; "));
+  const described = await describeProjectClient(project, client ?? "", {}, isDryRun);
+  const seen = await observe(project, described, progress.signal, progress).catch((error: unknown) => {
+    if (!(error instanceof ClusterError) || progress.signal.aborted) throw error;
+    progress.onProgress?.([`the guess rests on the file alone: ${error.message}`, error.hint ?? []].flat().join("; "));
     return {};
   });
 
   const roles = project.rolesAfter(seen);
-  writeFileSync(path, textOf(roles, seen), { flag: "wx" });
+  writeFileSync(path, rolesFileText(roles, seen), { flag: "wx" });
   return [...describeRoles(roles), `wrote    ${path}`];
 }
 
@@ -57,15 +60,20 @@ export async function writeRoles({ file, client, ...choice }: ComposeOptions, wa
  * Boots the project, and observes its services. None of them counts as a node, so that any of them may end.
  * Rejects with ClusterError if the boot fails or an image is missing.
  */
-async function observe(original: Project, client: DescribedClient, signal: AbortSignal, { tell }: Watch) {
+async function observe(
+  original: Project,
+  client: DescribedClient,
+  signal: AbortSignal,
+  { onProgress }: ProgressOptions,
+) {
   const docker = connectEngine();
   const baseSystem = systemOfClient("init", client);
   const hasClient = client.command !== "";
   const services = without(original.model.services, original.roles.client ?? "");
   for (const { image = "" } of Object.values(services).filter(({ build }) => build === undefined))
-    await ask(`find the image ${image}`, () => docker.getImage(image).inspect());
+    await callEngine(`find the image ${image}`, () => docker.getImage(image).inspect());
 
-  tell?.("starting the services once, to see what each of them does");
+  onProgress?.("starting the services once, to see what each of them does");
   const roles = { ...original.roles, nodes: [], servers: [], client: hasClient ? original.roles.client : null };
   const project = { ...original, roles, model: hasClient ? original.model : { ...original.model, services } };
   const nodes = Object.keys(services).map(nodeName);
@@ -80,18 +88,18 @@ async function observe(original: Project, client: DescribedClient, signal: Abort
   // The folder stays after a failure, because the error points to a log in it.
   const run = { runId: `init-${process.pid}`, directory: mkdtempSync(join(tmpdir(), "minos-init-")), replication: 0 };
   const cluster = new ComposeCluster({ ...run, system, project, client: client.command, nodes: [] });
-  cluster.onEvent((event) => event.type === "output" && tell?.(event.line));
+  cluster.onEvent((event) => event.type === "output" && onProgress?.(event.line));
 
-  const bootAndObserve = async (): Promise<Observations> => {
+  const bootAndObserve = async (): Promise<ObservedServices> => {
     await cluster.boot(signal);
     await elapse(watchMs, null, { signal }).catch(() => Promise.reject(new BootInterrupted()));
     const { started } = await cluster.running.promise;
-    const stateOf = (name: string) => inspect(docker.getContainer(started.services.get(name)?.Id ?? ""), name);
+    const stateOf = (name: string) => inspectContainer(docker.getContainer(started.services.get(name)?.Id ?? ""), name);
     const states = await Promise.all(nodes.map(async (name) => [name, await stateOf(name)] as const));
     return observationsOf(Object.fromEntries(states), (await cluster.clients?.serving?.(nodes)) ?? []);
   };
 
-  let observations: Observations;
+  let observations: ObservedServices;
   try {
     observations = await bootAndObserve();
   } finally {
@@ -131,7 +139,7 @@ function observationsOf(states: Record<string, Docker.ContainerInspectInfo>, ans
 }
 
 /** Returns the content of compose.minos.yml for these roles. */
-export function textOf({ nodes, servers, client, reasons }: Roles, seen: Observations): string {
+export function rolesFileText({ nodes, servers, client, reasons }: Roles, seen: ObservedServices): string {
   const entry = (name: string): string => {
     const { ports = [], dials = [], volumes = [] } = seen[name] ?? {};
     const facts = Object.entries({ "listens on": ports, "talks to": dials, "keeps data in": volumes });

@@ -2,17 +2,19 @@
 // a small program that starts the real command and intercepts its system calls, for crash points and faults of clocks.
 // Its folder is mounted into the container, so the image stays unchanged.
 import { ClusterError, interceptorInside, type NodeInterceptor, type NodeName } from "../../cluster/index.js";
-import { wholeCommand } from "../index.js";
+import { effectiveCommand } from "../index.js";
 import { dataDirectoryOf, dataMountsOf } from "./file/data.js";
-import { literal, type Model } from "./file/model.js";
-import { printedLines } from "./file/project.js";
-import type { Start } from "./start.js";
+import { escapeDollars, type Model } from "./file/model.js";
+import { maxQuotedLines } from "./file/project.js";
+import type { StartOptions } from "./start.js";
 
-/** Returns the project with the interceptors of those nodes that have one. Rejects with ClusterError if a pull fails. */
+/**
+ * Returns the project with the interceptors of those nodes that have one. Rejects with ClusterError if a pull fails.
+ */
 export async function behindInterceptors(
   derived: Model,
   interceptorOf: (node: NodeName) => NodeInterceptor | undefined,
-  { docker, project, signal, tell }: Pick<Start, "docker" | "project" | "signal" | "tell">,
+  { docker, project, signal, onProgress }: Pick<StartOptions, "docker" | "project" | "signal" | "onProgress">,
 ): Promise<Model> {
   const services = { ...derived.services };
   for (const node of project.roles.nodes) {
@@ -21,11 +23,12 @@ export async function behindInterceptors(
     if (interceptor === undefined || service === undefined) continue;
 
     const { image, entrypoint, command, volumes = [] } = service;
-    const readCommand = () => wholeCommand(docker, { Image: image, Entrypoint: entrypoint, Cmd: command }, literal);
+    const readCommand = () =>
+      effectiveCommand(docker, { Image: image, Entrypoint: entrypoint, Cmd: command }, escapeDollars);
     // Compose would pull a missing image only at the start.
     const pullAndRead = async () => {
-      const { isOk, errors } = await project.call(["pull", node], derived, { signal, tell });
-      if (!isOk) throw new ClusterError(`Docker Compose could not pull ${image}`, null, errors.slice(-printedLines));
+      const { isOk, errors } = await project.call(["pull", node], derived, { signal, onProgress });
+      if (!isOk) throw new ClusterError(`Docker Compose could not pull ${image}`, null, errors.slice(-maxQuotedLines));
       return readCommand();
     };
 
@@ -43,7 +46,7 @@ export async function behindInterceptors(
       command: await readCommand().catch(pullAndRead),
       volumes: [
         ...volumes,
-        { type: "bind", source: literal(interceptor.folder), target: interceptorInside, read_only: true },
+        { type: "bind", source: escapeDollars(interceptor.folder), target: interceptorInside, read_only: true },
       ],
     };
   }

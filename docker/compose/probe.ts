@@ -1,7 +1,7 @@
 // Checks for `minos doctor` that this machine can test a compose file: Docker Compose is installed, the kernel supports
 // the packet filters, and Minos accepts the user's file.
 import { nodeName } from "../../cluster/index.js";
-import { ask, connectEngine, imageLabelsOf, Images, labelsOf, nameOf, newIdentity } from "../index.js";
+import { callEngine, connectEngine, imageLabelsOf, Images, labelsOf, nameOf, newIdentity } from "../index.js";
 import { findingOf, readEngine, removeCluster, type Finding } from "../index.js";
 import { findCompose } from "./file/program.js";
 import { readProject } from "./file/project.js";
@@ -42,12 +42,12 @@ async function tryFilter(): Promise<string> {
   };
 
   try {
-    const container = await ask("create a filter", (abortSignal) =>
+    const container = await callEngine("create a filter", (abortSignal) =>
       docker.createContainer({ ...options, abortSignal }),
     );
     const filter = await attachFilter(docker, container, nodeName("a-check"));
-    await ask("start a filter", (abortSignal) => container.start({ abortSignal }));
-    await filter.ask("peers", "192.0.2.1").finally(() => filter.close());
+    await callEngine("start a filter", (abortSignal) => container.start({ abortSignal }));
+    await filter.request("peers", "192.0.2.1").finally(() => filter.close());
     return "tried in a container: the kernel queues packets for a filter";
   } finally {
     await removeCluster(docker, identity.cluster);

@@ -18,11 +18,11 @@ test.runIf(process.platform === "linux")("each port that a client can reach lead
   const [main, second, hidden] = await Promise.all([openPort("0.0.0.0"), openPort("0.0.0.0"), openPort("127.0.0.1")]);
   const container = { State: { Pid: process.pid }, NetworkSettings: { Networks: { one: { Gateway: "192.0.2.1" } } } };
   const services = new Map(["n1", "app"].map((name) => [name, container as unknown as Docker.ContainerInspectInfo]));
-  const filter = { ask: vi.fn<Filter["ask"]>(async () => []), close: () => undefined };
+  const filter = { request: vi.fn<Filter["request"]>(async () => []), close: () => undefined };
   const relay = { listen: async ({ port }: Address, { host }: Address) => ({ host, port: port + 1 }) };
   const relayTo = relaysTo({ services, filters: new Map() }, { name: "app", filter });
   const { host, port } = await relayTo(relay as unknown as Relay, nodeName("n1"), { host: "192.0.2.2", port: main });
-  const [request, from, to, ...rules] = filter.ask.mock.lastCall ?? [];
+  const [request, from, to, ...rules] = filter.request.mock.lastCall ?? [];
   expect([request, from, to, port]).toEqual(["redirect", host, "192.0.2.1", main]);
   expect(rules).toEqual(expect.arrayContaining([`${main}:${main + 1}`, `${second}:${second + 1}`]));
   expect(rules).not.toContain(`${hidden}:${hidden + 1}`);

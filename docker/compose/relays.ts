@@ -8,7 +8,7 @@
 import { randomInt } from "node:crypto";
 import { ClusterError, listeningSockets, type RelayTo } from "../../cluster/index.js";
 import type { Filter } from "./links/filter.js";
-import type { Started } from "./start.js";
+import type { StartedProject } from "./start.js";
 
 /**
  * Whether a socket listens on 127.x.x.x, where no other container reaches it, as the engine's name server does in each
@@ -28,7 +28,7 @@ const randomHostIn = (prefix: string): string => `${prefix}.${randomInt(256)}.${
  * serves. `client` is the service in which the clients run, or null if they run on this machine.
  */
 export function relaysTo(
-  { services, filters }: Started,
+  { services, filters }: StartedProject,
   client: { readonly name: string; readonly filter: Filter | undefined } | null,
 ): RelayTo {
   const containerOf = (name: string) => filters.get(name) ?? services.get(name);
@@ -58,7 +58,7 @@ export function relaysTo(
     const virtualHost = randomHostIn(`198.${randomInt(18, 20)}`);
     const relays = await Promise.all(targets.map((target) => relay.listen(target, { host: gateway, port: 0 })));
     const portPairs = targets.map((target, index) => `${target.port}:${relays[index]?.port}`);
-    await client.filter.ask("redirect", virtualHost, gateway, ...portPairs);
+    await client.filter.request("redirect", virtualHost, gateway, ...portPairs);
     return { host: virtualHost, port };
   };
 }

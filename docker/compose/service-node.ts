@@ -16,7 +16,7 @@ import {
   type RealNode,
 } from "../../cluster/index.js";
 import {
-  ask,
+  callEngine,
   ContainerNode,
   NodeDisk,
   unpackArchive,
@@ -51,7 +51,9 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   inspection = this.options.inspection;
   /** During `startIn`, the function that creates the new container. */
   #replace: (() => Promise<Docker.ContainerInspectInfo>) | null = null;
-  /** The state that follows from Minos' own actions. Asking the engine at each poll of the status would cost too much. */
+  /**
+   * The state that follows from Minos' own actions. Asking the engine at each poll of the status would cost too much.
+   */
   #state: "healthy" | "starting" | "paused" | "stopped" = "healthy";
   #stateBeforePause: "healthy" | "starting" = "healthy";
   #runningCheck: Promise<string | null> | null = null;
@@ -83,7 +85,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   async takeOver(mayBeJob: boolean): Promise<boolean> {
     const { docker, inspection, node } = this.options;
     const container = this.container();
-    await ask(`end the restart policy of ${node}`, () => container.update({ RestartPolicy: { Name: "no" } }));
+    await callEngine(`end the restart policy of ${node}`, () => container.update({ RestartPolicy: { Name: "no" } }));
     await this.adopt();
 
     const { Status, ExitCode, StartedAt } = (await this.inspect()).State;
@@ -145,7 +147,9 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     this.#state = "starting";
   }
 
-  /** For any signal but SIGKILL, acts like `docker stop`: sends the service's stop signal, and kills after its grace. */
+  /**
+   * For any signal but SIGKILL, acts like `docker stop`: sends the service's stop signal, and kills after its grace.
+   */
   override async end(signal: string): Promise<void> {
     const { inspection } = this;
     const { graceMs } = this.options;
@@ -162,7 +166,7 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
 
   async #killAfterGrace(): Promise<void> {
     // This bypasses `end`, so that the exit is still attributed to the stop signal.
-    const isKilled = await ask(`kill ${this.node}`, () => this.container().kill()).then(
+    const isKilled = await callEngine(`kill ${this.node}`, () => this.container().kill()).then(
       () => true,
       () => false,
     );
@@ -189,12 +193,12 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     if (this.#state === "paused") this.#state = this.#stateBeforePause;
   }
 
-  override async take(event: ContainerEvent): Promise<void> {
+  override async handleEvent(event: ContainerEvent): Promise<void> {
     if (event.action === "die") {
       clearTimeout(this.#killTimer);
       this.#state = "stopped";
     }
-    await super.take(event);
+    await super.handleEvent(event);
   }
 
   /** Rejects with the reason, unless the node runs and has passed its health check since its last start. */
@@ -239,8 +243,8 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
     for (const { Destination: path } of this.inspection.Mounts.filter(({ RW }) => RW)) {
       if (path === assertionsInside) continue;
       const what = `copy ${path} of ${this.node}`;
-      const archive = await ask(what, () => this.container().getArchive({ path }));
-      await ask(what, () => unpackArchive(archive as Readable, join(directory, path, "..")));
+      const archive = await callEngine(what, () => this.container().getArchive({ path }));
+      await callEngine(what, () => unpackArchive(archive as Readable, join(directory, path, "..")));
     }
   }
 

@@ -8,13 +8,13 @@ import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { allOrFirstError, withLimit } from "../../common/index.js";
 import { ClusterError, made, SystemFailed } from "../../cluster/index.js";
-import { ask, ContainerLog, inspect, label, type RunInEngine } from "../index.js";
+import { callEngine, ContainerLog, inspectContainer, label, type RunInEngine } from "../index.js";
 import type { Model } from "./file/model.js";
 import { allAwaited, keyOf, nextWave } from "./file/order.js";
-import { printedLines, type Project } from "./file/project.js";
+import { maxQuotedLines, type Project } from "./file/project.js";
 import { healthCommandOf, healthEveryMs, whyUnhealthy } from "./health.js";
 
-export interface Start extends RunInEngine {
+export interface StartOptions extends RunInEngine {
   readonly project: Project;
   /** The project of this run, from file/derive.ts. */
   readonly derived: Model;
@@ -23,11 +23,11 @@ export interface Start extends RunInEngine {
   readonly bootTimeoutMs: number;
   readonly signal: AbortSignal;
   /** Shows a line about the progress to the user. */
-  readonly tell: (line: string) => void;
+  readonly onProgress: (line: string) => void;
 }
 
 /** The containers of a project that is ready, by the names of their services. */
-export interface Started {
+export interface StartedProject {
   readonly services: ReadonlyMap<string, Docker.ContainerInspectInfo>;
   readonly filters: ReadonlyMap<string, Docker.ContainerInspectInfo>;
 }
@@ -39,7 +39,7 @@ interface ProjectContainer {
 }
 
 /** Rejects with SystemFailed if a service ends or stays unhealthy, and else with ClusterError. */
-export async function startProject(options: Start): Promise<Started> {
+export async function startProject(options: StartOptions): Promise<StartedProject> {
   const failed = new AbortController();
   const start = { ...options, signal: AbortSignal.any([options.signal, failed.signal]) };
   try {
@@ -59,7 +59,7 @@ export async function startProject(options: Start): Promise<Started> {
   }
 }
 
-async function startInOrder(start: Start): Promise<void> {
+async function startInOrder(start: StartOptions): Promise<void> {
   const { derived } = start;
   const started = new Set<string>();
   const met = new Set<string>();
@@ -89,17 +89,19 @@ async function startInOrder(start: Start): Promise<void> {
   }
 }
 
-async function composeUp(start: Start, services: readonly string[]): Promise<void> {
-  const { project, derived, directory, signal, tell } = start;
+async function composeUp(start: StartOptions, services: readonly string[]): Promise<void> {
+  const { project, derived, directory, signal, onProgress } = start;
   const args = ["up", "--detach", "--no-build", "--no-recreate", "--no-deps", ...services];
-  const { isOk, errors } = await project.call(args, derived, { signal, tell });
+  const { isOk, errors } = await project.call(args, derived, { signal, onProgress });
   appendFileSync(join(directory, "compose.log"), `${errors.join("\n")}\n`);
   signal.throwIfAborted();
   if (!isOk) throw await explainFailedStart(start, errors);
 }
 
-/** Returns the IP address at which clients reach a service. Clients in the service `client` get a network they share. */
-export function hostOf(name: string, { services, filters }: Started, client: string | null): string {
+/**
+ * Returns the IP address at which clients reach a service. Clients in the service `client` get a network they share.
+ */
+export function hostOf(name: string, { services, filters }: StartedProject, client: string | null): string {
   const networksOf = (service: string) => {
     const inspection = filters.get(service) ?? services.get(service);
     const namespaceOwnerId = /^container:(.*)/.exec(inspection?.HostConfig.NetworkMode ?? "")?.[1];
@@ -114,7 +116,7 @@ export function hostOf(name: string, { services, filters }: Started, client: str
 
 async function containersOf({ docker, identity }: RunInEngine): Promise<readonly ProjectContainer[]> {
   const filters = { label: [`${label.cluster}=${identity.cluster}`, label.node] };
-  const listed = await ask("list the containers", (abortSignal) =>
+  const listed = await callEngine("list the containers", (abortSignal) =>
     docker.listContainers({ all: true, filters, abortSignal }),
   );
   return listed.map(({ Id, Labels }) => ({
@@ -129,7 +131,7 @@ async function containersOf({ docker, identity }: RunInEngine): Promise<readonly
  * Such an end also counts as ready, except for servers, filters and the client's service.
  */
 function waitUntil(
-  start: Start,
+  start: StartOptions,
   found: ProjectContainer,
   goal: "ready" | "done",
 ): Promise<Docker.ContainerInspectInfo> {
@@ -142,7 +144,7 @@ function waitUntil(
   return withLimit(signal, bootTimeoutMs, async (limited) => {
     let obstacle = goal === "ready" ? "it does not run" : "other services wait for that";
     for (;;) {
-      const inspection = await inspect(container, name);
+      const inspection = await inspectContainer(container, name);
       const { Status, ExitCode } = inspection.State;
       if (Status === "exited" && ExitCode === 0 && !mustRun) return inspection;
       if (Status === "exited") throw await failureOf(start, found, ExitCode);
@@ -165,7 +167,11 @@ function waitUntil(
 }
 
 /** Saves the container's log, and returns an error that quotes it. `failure` is an exit code or a description. */
-async function failureOf(start: Start, found: ProjectContainer, failure: number | string): Promise<ClusterError> {
+async function failureOf(
+  start: StartOptions,
+  found: ProjectContainer,
+  failure: number | string,
+): Promise<ClusterError> {
   const { name, isFilter, container } = found;
   const path = serviceLog(start.directory, isFilter ? `${name}.filter` : name);
   const log = new ContainerLog(path, () => undefined);
@@ -195,10 +201,10 @@ export function serviceLog(directory: string, name: string): string {
 }
 
 /** Finds the cause of a failed `docker compose up`. Compose's own message names no log, and at times no service. */
-async function explainFailedStart(start: Start, errors: readonly string[]): Promise<ClusterError> {
+async function explainFailedStart(start: StartOptions, errors: readonly string[]): Promise<ClusterError> {
   const containers = await containersOf(start);
   const states = await allOrFirstError(
-    containers.map(async (found) => ({ found, state: (await inspect(found.container, found.name)).State })),
+    containers.map(async (found) => ({ found, state: (await inspectContainer(found.container, found.name)).State })),
   );
 
   // Filters come first, because a dead filter is the cause of its service's failure.
@@ -221,6 +227,6 @@ async function explainFailedStart(start: Start, errors: readonly string[]): Prom
   return new ClusterError(
     `Docker Compose could not start ${start.project.file}: ${last}`,
     hint,
-    notes.slice(-printedLines),
+    notes.slice(-maxQuotedLines),
   );
 }

@@ -1,7 +1,7 @@
 // Builds the system and the backend of a test from a compose file and a client. This is product code, and no test.
 //
 // The client, or a `System` of the user's, says how to talk to the system. The compose file says which nodes there are
-// and how they start. `onServices` merges the two into one `System`.
+// and how they start. `adaptToProject` merges the two into one `System`.
 import { isDeepStrictEqual } from "node:util";
 import { either, unknownName, UsageError } from "../../common/index.js";
 import {
@@ -27,7 +27,7 @@ import {
 import { abandonedRuns } from "../index.js";
 import { withLoneClient } from "./client-service.js";
 import { ComposeCluster } from "./cluster.js";
-import { mapValues, servicesOf, without } from "./file/model.js";
+import { mapValues, tiersOf, without } from "./file/model.js";
 import { readProject, type Project } from "./file/project.js";
 import { describeRoles, type Roles, type ServiceChoice } from "./file/roles.js";
 import { hideVariables } from "./file/secrets.js";
@@ -58,7 +58,7 @@ export interface Composed {
 }
 
 /** Implements `compose` of index.ts. `name` names the backend, and the system if the user describes none. */
-export async function composed(name: string, options: ComposeOptions): Promise<Composed> {
+export async function buildComposedTest(name: string, options: ComposeOptions): Promise<Composed> {
   const { isDryRun = false, client = isDryRun && !options.system ? "" : undefined, settings = {} } = options;
   const file = String(options.file);
   if (client === undefined && options.system === undefined)
@@ -70,22 +70,25 @@ export async function composed(name: string, options: ComposeOptions): Promise<C
   const project = await readProject(options.file, options, settings);
   hideVariables(project.files, project.model, settings);
   hideCommand(client ?? "");
-  const described = client === undefined ? null : await describe(project, client, settings, isDryRun);
+  const described = client === undefined ? null : await describeProjectClient(project, client, settings, isDryRun);
 
   const declared = described?.settings ?? [];
   // The settings that neither the client nor the file knows can only be meant for the user's system.
   const unclaimed = await project.unused(Object.keys(settings).filter((key) => !declared.includes(key)));
   const { system: systemOption } = options;
-  if (unclaimed[0] !== undefined && typeof systemOption !== "function")
+  const [unknownSetting] = unclaimed;
+  if (unknownSetting !== undefined && typeof systemOption !== "function") {
+    const clientSettings = declared.length === 0 ? "no settings" : `only ${either(declared)}`;
     throw new UsageError(
-      `--set ${unclaimed[0]}: ${file} has no such variable, and the client declares ${declared.length === 0 ? "no settings" : `only ${either(declared)}`}`,
-      `write \${${unclaimed[0]}} in the file, or add "${unclaimed[0]}" to the client's \`settings\` (docs/own-system.md#6-make-it-fail-once)`,
+      `--set ${unknownSetting}: ${file} has no such variable, and the client declares ${clientSettings}`,
+      `write \${${unknownSetting}} in the file, or add "${unknownSetting}" to the client's \`settings\` (docs/own-system.md#6-make-it-fail-once)`,
     );
+  }
 
   const systemSettings = Object.fromEntries(Object.entries(settings).filter(([key]) => unclaimed.includes(key)));
   for (const [key, value] of Object.entries(settings)) if (!unclaimed.includes(key)) hideSetting(key, value);
   const userSystem = typeof systemOption === "function" ? await systemOption(systemSettings) : systemOption;
-  const base = withOwnClient(userSystem && completeSystem(userSystem), described, name);
+  const base = systemWithClient(userSystem && completeSystem(userSystem), described, name);
 
   const { nodes, allowed, thresholds } = project.roles;
   // A copied folder or an external volume may hold keys already, so the clients then use keys with a prefix.
@@ -105,7 +108,7 @@ export async function composed(name: string, options: ComposeOptions): Promise<C
       );
   }
 
-  const system = onServices(mayHaveOldData ? withKeyPrefix(base) : base, project, settings);
+  const system = adaptToProject(mayHaveOldData ? withKeyPrefix(base) : base, project, settings);
   assertAdminActionsFit(described?.admin_actions, system, project.roles);
   return {
     system,
@@ -139,15 +142,17 @@ export function assertAdminActionsFit(offered: DescribedClient["admin_actions"],
   }
 }
 
-function withOwnClient(userSystem: System | undefined, described: DescribedClient | null, name: string): System {
+function systemWithClient(userSystem: System | undefined, described: DescribedClient | null, name: string): System {
   if (described !== null)
     return userSystem === undefined ? systemOfClient(name, described) : withClient(userSystem, described);
   if (userSystem === undefined) throw new UsageError("--compose needs a client");
   return userSystem;
 }
 
-/** Asks the client what it can do. The client runs where it will run in the test: in its service, or on this machine. */
-export function describe(project: Project, command: string, environment: Settings, isDryRun = false) {
+/**
+ * Asks the client what it can do. The client runs where it will run in the test: in its service, or on this machine.
+ */
+export function describeProjectClient(project: Project, command: string, environment: Settings, isDryRun = false) {
   if (isDryRun || project.roles.client === null) return describeClient(command, { environment, isDryRun });
   return withLoneClient(project, command, (start) => describeClient(command, { environment, start }));
 }
@@ -173,7 +178,7 @@ function withReplicas(servers: readonly NodeName[], { model: { services }, roles
 }
 
 /** Adapts a system to the project: the compose file decides the nodes, and `x-minos` overrides the timing. */
-function onServices(system: System, project: Project, settings: Settings): System {
+function adaptToProject(system: System, project: Project, settings: Settings): System {
   const { nodes, servers, client, recoveryBoundMs, leaseMs, claimsDurability, needsSurvivor, ...times } = project.roles;
   const { electionTimeoutMs = system.timing.electionTimeoutMs, bootTimeoutMs = system.timing.bootTimeoutMs } = times;
   const text = settingsText(Object.entries(settings));
@@ -186,7 +191,7 @@ function onServices(system: System, project: Project, settings: Settings): Syste
     servers,
     routesTo: withReplicas(servers, project),
     crashPatterns: [...system.crashPatterns, ...project.roles.crashPatterns],
-    services: servicesOf(project.model, [...nodes, ...servers], project.roles.tiers),
+    services: tiersOf(project.model, [...nodes, ...servers], project.roles.tiers),
     // The file decides the settings, so only it can say that they are durable.
     claimsDurability: claimsDurability ?? false,
     ...(needsSurvivor === undefined ? {} : { needsSurvivor }),

@@ -1,4 +1,5 @@
-// Lists the faults that cannot be injected into the services of a compose file, each with the reason that the user sees.
+// Lists the faults that cannot be injected into the services of a compose file, each with the reason that the user
+// sees.
 import {
   capabilityNames,
   ClusterError,

@@ -2,11 +2,11 @@
 // new image. The node keeps its volumes, and also its address, which belongs to its filter.
 import { UsageError } from "../../common/index.js";
 import { ClusterError, made, RealVersions, type NodeName, type System } from "../../cluster/index.js";
-import { ask, inspect, type Images } from "../index.js";
+import { callEngine, inspectContainer, type Images } from "../index.js";
 import { mapValues, without, type Model } from "./file/model.js";
 import type { Project } from "./file/project.js";
 import type { ServiceNode } from "./service-node.js";
-import type { Start } from "./start.js";
+import type { StartOptions } from "./start.js";
 
 /** Returns the `upgradeTo` of a compose file's system, for which each step of an upgrade is the name of an image. */
 export const upgradeToImage =
@@ -25,7 +25,7 @@ export const upgradeToImage =
     };
   };
 
-interface UpgradeContext extends Pick<Start, "docker" | "project"> {
+interface UpgradeContext extends Pick<StartOptions, "docker" | "project"> {
   readonly images: Pick<Images, "pull">;
   /** The project of the run, without interceptors. */
   readonly filled: Model;
@@ -47,7 +47,7 @@ export class ServiceVersions extends RealVersions {
 
     for (const { version: image } of this.steps) {
       await images.pull(image);
-      const { Id } = await ask(`inspect the image ${image}`, () => docker.getImage(image).inspect());
+      const { Id } = await callEngine(`inspect the image ${image}`, () => docker.getImage(image).inspect());
       const sameImage = this.#steps.get(Id);
       if (sameImage !== undefined)
         throw new UsageError(`--upgrade-to: ${sameImage.image} and ${image} are the same image`);
@@ -97,13 +97,19 @@ export class ServiceVersions extends RealVersions {
       const args = ["up", "--no-start", "--no-build", "--no-deps", "--force-recreate", node];
       const { isOk, errors } = await project.call(args, model);
       if (!isOk) throw new ClusterError(`Docker Compose could not replace ${node}: ${errors.at(-1)}`);
-      return inspect(docker.getContainer(made(model.services[node]?.container_name, `a name for ${node}`)), node);
+      return inspectContainer(
+        docker.getContainer(made(model.services[node]?.container_name, `a name for ${node}`)),
+        node,
+      );
     });
   }
 
   /** Returns the image that a node really runs, or a text that equals no step if the upgrade has had no effect. */
   protected override async read(node: NodeName, signal: AbortSignal): Promise<string> {
-    const { Image, Config, State } = await inspect(made(this.#context, "images").member(node).container(), node);
+    const { Image, Config, State } = await inspectContainer(
+      made(this.#context, "images").member(node).container(),
+      node,
+    );
     if (!State.Running) throw new ClusterError(`${node} does not run`);
 
     const hasTagMoved = this.steps.some(({ version }) => version === Config.Image);

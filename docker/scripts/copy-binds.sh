@@ -1,6 +1,7 @@
 #!/bin/sh
 # copy-binds.sh MAX_BYTES PART...
-# Copies each /from/NAME into the volume /to/NAME, with its owners, modes and links. A single file is named `file` there.
+# Copies each /from/NAME into the volume /to/NAME, with its owners, modes and links. A single file is named `file`
+# there.
 # Each PART is a path below /to that a service mounts on its own. docker/compose/copies.ts runs this script as root.
 set -eu
 max_bytes=$1

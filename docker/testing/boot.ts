@@ -8,7 +8,7 @@ import type Docker from "dockerode";
 import { onTestFinished, TestRunner } from "vitest";
 import { nodeNames, type BootReport, type Cluster, type ClusterEvent, type System } from "../../cluster/index.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
-import { ask, connectEngine } from "../engine.js";
+import { callEngine, connectEngine } from "../engine.js";
 import { createDockerCluster, type DockerClusterOptions } from "../index.js";
 import { label } from "../labels.js";
 
@@ -68,12 +68,12 @@ export interface FoundContainer {
 export async function containersOf(runId: string): Promise<ReadonlyMap<string, FoundContainer>> {
   const docker = connectEngine();
   const filters = { label: [`${label.run}=${runId}`] };
-  const list = await ask("list the containers", () => docker.listContainers({ all: true, filters }));
+  const list = await callEngine("list the containers", () => docker.listContainers({ all: true, filters }));
   const found = await Promise.all(
     list.map(async ({ Id, Labels }) => {
       const container = docker.getContainer(Id);
       const what = Labels[label.node] ?? Labels[label.role] ?? "";
-      return [what, { container, inspection: await ask("inspect", () => container.inspect()) }] as const;
+      return [what, { container, inspection: await callEngine("inspect", () => container.inspect()) }] as const;
     }),
   );
   return new Map(found);

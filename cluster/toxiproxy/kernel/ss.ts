@@ -27,7 +27,9 @@ export interface TcpSocket {
 /** States in which the peer's FIN has arrived; the kernel counts it as one received byte. */
 const finReceived: ReadonlySet<string> = new Set(["CLOSE-WAIT", "LAST-ACK", "CLOSING"]);
 
-/** The fields are found by patterns, because splitting a line into its forty fields would cost more than `ss` itself. */
+/**
+ * The fields are found by patterns, because splitting a line into its forty fields would cost more than `ss` itself.
+ */
 const fieldPatterns = {
   sk: /\ssk:(\S*)/,
   bytes_sent: /\sbytes_sent:(\S*)/,
@@ -75,7 +77,10 @@ function parseLine(line: string): TcpSocket | null {
 
 /** Parses the output of `ss`, and skips lines that are not TCP sockets. */
 export function parseSs(text: string): readonly TcpSocket[] {
-  return text.split("\n").map(parseLine).filter((socket) => socket !== null);
+  return text
+    .split("\n")
+    .map(parseLine)
+    .filter((socket) => socket !== null);
 }
 
 /** The bytes that have passed one socket of a connection so far, by the direction in which they travel. */
@@ -137,7 +142,13 @@ export function classifySockets(view: MeshView, sockets: readonly TcpSocket[]): 
 
     const proxyToTarget = view.links.find(({ upstream }) => matchesAddress(upstream, socket.peerHost, socket.peerPort));
     if (proxyToTarget === undefined || socket.state === "SYN-SENT") continue;
-    dialled.push({ id, open, target: targetOf(proxyToTarget), upstreamBytes: sentBytes, downstreamBytes: receivedBytes });
+    dialled.push({
+      id,
+      open,
+      target: targetOf(proxyToTarget),
+      upstreamBytes: sentBytes,
+      downstreamBytes: receivedBytes,
+    });
   }
   return { accepted, dialled };
 }

@@ -28,6 +28,7 @@ const missesToUnpair = 30;
 class ObservedSide<T extends SideBytes> {
   before = noBytes;
   /** Whether the latest sample had this socket. */
+  present = true;
   isNew = true;
 
   constructor(public now: T) {}
@@ -163,7 +164,9 @@ export class TrafficTracker {
   /** Applies rule 1, also to existing pairs. */
   private ruleOut(): void {
     for (const connection of this.connections.values()) {
-      for (const side of connection.mate === null ? this.unpairedDialled(targetOf(connection.proxy)) : [connection.mate]) {
+      for (const side of connection.mate === null
+        ? this.unpairedDialled(targetOf(connection.proxy))
+        : [connection.mate]) {
         const isConserved =
           side.before.upstreamBytes <= connection.now.upstreamBytes &&
           connection.before.downstreamBytes <= side.now.downstreamBytes;
@@ -190,7 +193,8 @@ export class TrafficTracker {
       if (mate === null || !(passesUpstream || passesDownstream) || !connection.present || !mate.present) continue;
 
       const moved =
-        (passesUpstream && now.upstreamBytes > before.upstreamBytes) || (passesDownstream && now.downstreamBytes > before.downstreamBytes);
+        (passesUpstream && now.upstreamBytes > before.upstreamBytes) ||
+        (passesDownstream && now.downstreamBytes > before.downstreamBytes);
       if (couldBePair(view, connection, mate)) connection.misses = 0;
       else if (moved) connection.misses++;
       if (connection.misses >= missesToUnpair) connection.mate = null;
@@ -223,7 +227,9 @@ export class TrafficTracker {
   private pairByEquality(view: MeshView, target: string): void {
     const waiting = this.unpaired(target);
     const spareSockets = this.unpairedDialled(target).filter(({ present }) => present);
-    const possibleMates = new Map(waiting.map((connection) => [connection, spareSockets.filter((side) => couldBePair(view, connection, side))]));
+    const possibleMates = new Map(
+      waiting.map((connection) => [connection, spareSockets.filter((side) => couldBePair(view, connection, side))]),
+    );
     const countMatchingConnections = (side: ObservedSide<DialledSide>): number =>
       waiting.filter((connection) => possibleMates.get(connection)?.includes(side)).length;
 
@@ -280,7 +286,9 @@ export class TrafficTracker {
     for (const { upstream, now } of uncut) raiseTotals(upstream, now.upstreamBytes, now.upstreamBytes);
     const delivered = sum(spareSockets.map(({ before }) => before.upstreamBytes));
     const excess =
-      delivered - sum(uncut.map(({ now }) => now.upstreamBytes)) - sum(cut.map((connection) => connection.upstream.delivered));
+      delivered -
+      sum(uncut.map(({ now }) => now.upstreamBytes)) -
+      sum(cut.map((connection) => connection.upstream.delivered));
     for (const { upstream, now, present } of cut)
       if (present)
         raiseTotals(upstream, now.upstreamBytes, Math.min(now.upstreamBytes, upstream.delivered + Math.max(0, excess)));
@@ -345,7 +353,9 @@ export class TrafficTracker {
       raiseTotals(totals, offered, delivered);
       this.reported.set(linkName, totals);
 
-      const held = [...this.connections.values()].filter((connection) => names.includes(connection.proxy.name) && connection.present);
+      const held = [...this.connections.values()].filter(
+        (connection) => names.includes(connection.proxy.name) && connection.present,
+      );
       const open = held.filter((connection) => connection.now.open);
       const certainty: Certainty = uncertain.has(linkName) ? "conservation-bound" : "exact";
       return {
@@ -370,7 +380,9 @@ export class TrafficTracker {
   }
 }
 
-/** Returns the bytes of a stream that can still arrive. The totals serve only without a mate, as they may be too high. */
+/**
+ * Returns the bytes of a stream that can still arrive. The totals serve only without a mate, as they may be too high.
+ */
 function waitingIn(view: MeshView, connection: Connection, stream: Stream): number {
   const { present, now, mate, proxy, [stream]: totals } = connection;
   if (!present || !now.open || mate?.present === false) return 0;

@@ -24,11 +24,16 @@ export class HeldBytes {
 
   /** Whether a stream that holds this many bytes must stop reading. */
   isFull(streamBytes: number): boolean {
-    return streamBytes >= this.limits.heldBytesPerStream || (streamBytes > 0 && this.total >= this.limits.heldBytesTotal);
+    return (
+      streamBytes >= this.limits.heldBytesPerStream || (streamBytes > 0 && this.total >= this.limits.heldBytesTotal)
+    );
   }
 
   /** Whether a stream may read again. It must drain to half its limit first, so that it does not stop again at once. */
   hasRoom(streamBytes: number): boolean {
-    return streamBytes === 0 || (streamBytes <= this.limits.heldBytesPerStream / 2 && this.total < this.limits.heldBytesTotal);
+    return (
+      streamBytes === 0 ||
+      (streamBytes <= this.limits.heldBytesPerStream / 2 && this.total < this.limits.heldBytesTotal)
+    );
   }
 }

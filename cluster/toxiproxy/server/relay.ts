@@ -13,7 +13,8 @@ export class Relay {
 
   /**
    * Listens at `address`, and returns it with the port that was bound.
-   * `targetOf` chooses the target of each connection, or returns null if it has taken the socket over. It must not reject.
+   * `targetOf` chooses the target of each connection, or returns null if it has taken the socket over. It must not
+   * reject.
    * A connection is reset if it opens or carries a byte while `mayPass` returns false.
    */
   async open(

@@ -1,14 +1,20 @@
 // The proxy server's half of the router. cluster/local/router.ts is the other half, and explains why there is one.
 //
 // This half listens at the addresses that all nodes share. For each connection, it asks its parent process, Minos,
-// where the connection must go. If that is one of this server's proxies, the proxy gets the socket without a further hop.
+// where the connection must go. If that is one of this server's proxies, the proxy gets the socket without a further
+// hop.
 import type { Socket } from "node:net";
 import { messageOf } from "../message-of.js";
 import type { Address } from "../types.js";
 import { Relay } from "./relay.js";
 
 /** The two ends of an accepted connection. */
-export type Ends = Readonly<Pick<Socket, "remoteAddress" | "remotePort" | "localAddress" | "localPort">>;
+export interface Ends {
+  readonly remoteAddress: string | undefined;
+  readonly remotePort: number | undefined;
+  readonly localAddress: string | undefined;
+  readonly localPort: number | undefined;
+}
 
 /** A message from Minos: the addresses at which to listen, or the target of the connection with this id. */
 export type ToRouter =
@@ -48,7 +54,9 @@ export function router(
       return;
     }
 
-    const openings = message.addresses.map((address, index) => relay.open(address, (accepted) => route(index, accepted)));
+    const openings = message.addresses.map((address, index) =>
+      relay.open(address, (accepted) => route(index, accepted)),
+    );
     Promise.all(openings).then(
       () => send({ type: "listening", problem: null }),
       (error: unknown) => send({ type: "listening", problem: messageOf(error) }),

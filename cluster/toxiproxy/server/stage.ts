@@ -100,7 +100,9 @@ export class Stage implements Sink {
 /** Node.js fires a longer timer at once, so a longer wait needs several timers. */
 const timerMaxMs = 2 ** 31 - 1;
 
-/** A stage that passes chunks on later, in their order. A chunk may be split into pieces, and the next is the "head". */
+/**
+ * A stage that passes chunks on later, in their order. A chunk may be split into pieces, and the next is the "head".
+ */
 export abstract class DelayingStage extends Stage {
   private readonly queue: Chunk[] = [];
   /** The remaining pieces of the front chunk, in reverse order. */

@@ -5,7 +5,7 @@
 import { posix } from "node:path";
 import { jobsOf, type Model, type Mount, type Service } from "./model.js";
 import type { Project } from "./project.js";
-import { isOutside } from "./safety.js";
+import { isExternalVolume } from "./safety.js";
 
 type ModelWithRoles = Pick<Project, "model" | "roles">;
 
@@ -29,7 +29,7 @@ function whyNotDataMount(project: ModelWithRoles, node: string, { source = "", t
   if (sharer !== undefined) return `${node} shares its volume with ${sharer}`;
 
   const resource = project.model.volumes?.[source] ?? {};
-  if (isOutside(resource)) return `${node} keeps its data in an external volume, which Minos never damages`;
+  if (isExternalVolume(resource)) return `${node} keeps its data in an external volume, which Minos never damages`;
   return resource.driver_opts?.["type"] === "tmpfs" ? `${node} loses its tmpfs volume when it stops` : null;
 }
 

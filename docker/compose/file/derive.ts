@@ -12,10 +12,10 @@
 import { assertionsInside, assertionsVariable, type NodeName } from "../../../cluster/index.js";
 import { engineLog, labelsOf, volumeOf, type RunIdentity } from "../../index.js";
 import { disksOf } from "./data.js";
-import { literal, mapValues, without, type Model, type Resource, type Service } from "./model.js";
+import { escapeDollars, mapValues, without, type Model, type Resource, type Service } from "./model.js";
 import type { Project } from "./project.js";
 
-export interface Derivation {
+export interface DerivationOptions {
   readonly project: Pick<Project, "model" | "roles">;
   readonly identity: RunIdentity;
   /** The image and the command of the filters. */
@@ -52,7 +52,7 @@ const filterNameOf = (name: string): string => `${name}-minos-filter`;
 export const shortNameOf = ({ cluster }: RunIdentity, suffix: string): string => `minos-${cluster}-${suffix}`;
 
 /** Returns the services that get a filter: the nodes and the client, unless `network_mode` denies them a namespace. */
-export function filteredOf({ model, roles }: Derivation["project"]): readonly NodeName[] {
+export function servicesWithFilter({ model, roles }: DerivationOptions["project"]): readonly NodeName[] {
   const names = roles.client === null ? roles.nodes : [...roles.nodes, roles.client];
   return names.filter((name) => model.services[name]?.network_mode === undefined);
 }
@@ -71,10 +71,10 @@ const privateResource =
         };
 
 /** Returns the project that the run starts. */
-export function derive(derivation: Derivation): Model {
+export function deriveProject(derivation: DerivationOptions): Model {
   const { project, identity, hasLoopDisks } = derivation;
   const { model, roles } = project;
-  const filtered = filteredOf(project);
+  const filtered = servicesWithFilter(project);
 
   const services = Object.entries(model.services).flatMap(([name, original]) => {
     const service = deriveService(name, original, derivation);
@@ -103,7 +103,7 @@ export function deriveLoneClient({
   project,
   identity,
   clientCommand,
-}: Omit<Derivation, "filter" | "hasLoopDisks" | "assertionsFileOf">): Model {
+}: Omit<DerivationOptions, "filter" | "hasLoopDisks" | "assertionsFileOf">): Model {
   const { model, roles } = project;
   const name = roles.client ?? "";
   const original = model.services[name] ?? {};
@@ -128,7 +128,7 @@ const clientFields = (command: readonly string[] | null): Service =>
   command === null
     ? {}
     : {
-        entrypoint: command.map(literal),
+        entrypoint: command.map(escapeDollars),
         command: [],
         stdin_open: true,
         tty: false,
@@ -144,19 +144,23 @@ const withDormantSchedule = (check: Service["healthcheck"] = {}) =>
   check["disable"] === true ? check : { ...without(check, "start_period", "start_interval"), interval: "240h" };
 
 /** The fields that a node gets in addition: the file for its assertions, and the dormant health check. */
-function nodeFields(node: NodeName, service: Service, { assertionsFileOf }: Derivation) {
+function nodeFields(node: NodeName, service: Service, { assertionsFileOf }: DerivationOptions) {
   // With `create_host_path`, an engine that cannot see the file still starts the container.
-  const file = { source: literal(assertionsFileOf(node)), target: assertionsInside, bind: { create_host_path: true } };
+  const file = {
+    source: escapeDollars(assertionsFileOf(node)),
+    target: assertionsInside,
+    bind: { create_host_path: true },
+  };
   const environment = { [assertionsVariable]: assertionsInside, ...service.environment };
   const volumes = [...(service.volumes ?? []), { type: "bind", ...file }];
   return { environment, volumes, healthcheck: withDormantSchedule(service.healthcheck) };
 }
 
-function deriveService(name: string, service: Service, derivation: Derivation): Service {
+function deriveService(name: string, service: Service, derivation: DerivationOptions): Service {
   const { project, identity, clientCommand } = derivation;
   const node = project.roles.nodes.find((candidate) => candidate === name);
   const namespaceOwner = /^service:(.*)/.exec(service.network_mode ?? "")?.[1];
-  const isOwnerFiltered = filteredOf(project).some((candidate) => candidate === namespaceOwner);
+  const isOwnerFiltered = servicesWithFilter(project).some((candidate) => candidate === namespaceOwner);
 
   return {
     // Fixed ports of the host would collide with the user's own project, and with other runs.
@@ -185,12 +189,12 @@ const behindFilter = (name: string, service: Service): Service => ({
   sysctls: sysctlsOf(service, false),
 });
 
-function filterServiceFor(name: string, service: Service, { identity, filter }: Derivation): Service {
+function filterServiceFor(name: string, service: Service, { identity, filter }: DerivationOptions): Service {
   return {
     ...Object.fromEntries(Object.entries(service).filter(([field]) => networkFields.includes(field))),
     image: filter.image,
     pull_policy: "never",
-    entrypoint: filter.command.map(literal),
+    entrypoint: filter.command.map(escapeDollars),
     container_name: shortNameOf(identity, `filter-${name}`),
     labels: labelsOf(identity, "filter", name),
     logging: { ...logging, options: { ...logging.options, "max-size": "1m" } },

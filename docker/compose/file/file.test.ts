@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { label, newIdentity } from "../../index.js";
 import { tinySystem } from "../../../test/tiny-system/description.js";
 import { unsupportedReasonsOf } from "../unsupported.js";
-import { derive } from "./derive.js";
+import { deriveProject } from "./derive.js";
 import { firstPortOf, graceMsOf, withSingleContainers, type Model, type Service } from "./model.js";
 import { allAwaited, keyOf, nextWave } from "./order.js";
 import { rolesOf, type ServiceChoice } from "./roles.js";
@@ -21,7 +21,7 @@ const projectOf = (model: Model, choice: ServiceChoice = {}) => ({
 });
 const identity = newIdentity("run");
 const derived = (model: Model, hasLoopDisks = false) =>
-  derive({
+  deriveProject({
     project: projectOf(model),
     identity,
     filter: { image: "f", command: ["$x"] },

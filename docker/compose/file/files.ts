@@ -6,7 +6,7 @@ import { parseEnv } from "node:util";
 import { readText } from "../../../cluster/index.js";
 
 /** Returns the path of compose.minos.yml beside a compose file. `minos init` writes `x-minos` there. */
-export const ownFileOf = (file: string): string => join(dirname(file), "compose.minos.yml");
+export const minosFileOf = (file: string): string => join(dirname(file), "compose.minos.yml");
 
 /** Returns the variables that Compose sees for a project in this folder. The environment overrides `.env`. */
 export const variablesIn = (folder: string): Readonly<Record<string, string | undefined>> => ({
@@ -41,7 +41,7 @@ export const composeFileIn = (folder: string): string | undefined =>
 export function projectFilesOf([file = "", ...further]: readonly string[]): readonly string[] {
   // With several files, Compose adds no others, as with its option `--file`.
   const files = further.length > 0 ? [file, ...further] : withImpliedFiles(file);
-  if (existsSync(ownFileOf(file))) files.push(ownFileOf(file));
+  if (existsSync(minosFileOf(file))) files.push(minosFileOf(file));
 
   const absolutePaths = files.map((path) => resolve(path));
   return files.filter((path, index) => absolutePaths.indexOf(resolve(path)) === index);

@@ -1,8 +1,8 @@
 // The roles of common shapes of compose files. tools/compose-roles.ts measures the guess on public ones.
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { textOf } from "../init.js";
-import type { Observation, Observations } from "./service-facts.js";
+import { rolesFileText } from "../init.js";
+import type { ObservedService, ObservedServices } from "./service-facts.js";
 import type { Service } from "./model.js";
 import { describeRoles, rolesOf, type ServiceChoice } from "./roles.js";
 
@@ -15,11 +15,19 @@ const three = (stem: string, service: Service = {}): Services =>
 const runs = (line: string, more: Service = {}): Service => ({ image: "one", command: line.split(" "), ...more });
 const data = { volumes: [{ type: "volume", source: "own", target: "/data" }] };
 
-function rolesIn(services: Services, choice: ServiceChoice = {}, seen: Observations = {}, own: unknown = {}) {
+function rolesIn(
+  services: Services,
+  choice: ServiceChoice = {},
+  observations: ObservedServices = {},
+  own: unknown = {},
+) {
   const joined = Object.entries(services).map(
     ([name, one]) => [name, { networks: { default: null }, ...one }] as const,
   );
-  return rolesOf({ name: "p", services: Object.fromEntries(joined), "x-minos": own }, "c.yml", { ...choice, seen });
+  return rolesOf({ name: "p", services: Object.fromEntries(joined), "x-minos": own }, "c.yml", {
+    ...choice,
+    observations,
+  });
 }
 
 const dbs = "db1 db2 db3";
@@ -74,13 +82,13 @@ test("the table names each service once, with its role and the reason", () => {
 });
 
 test("a boot overrules the names, and the written file gives the same roles without it", () => {
-  const quiet: Observation = { hasEnded: false, ports: [], dials: [], volumes: [], answersClient: false };
+  const quiet: ObservedService = { hasEnded: false, ports: [], dials: [], volumes: [], answersClient: false };
   const zk = { ...quiet, answersClient: true, ports: ["1"], dials: ["db1"], volumes: ["/data"] };
-  const seen = { late: { ...quiet, hasEnded: true }, zk };
-  const roles = rolesIn(shop, {}, seen);
+  const observations = { late: { ...quiet, hasEnded: true }, zk };
+  const roles = rolesIn(shop, {}, observations);
   const expected = { servers: ["zk"], nodes: ["db1", "db2", "db3", "zk"] };
   expect(roles).toMatchObject(expected);
-  const text = textOf(roles, seen);
+  const text = rolesFileText(roles, observations);
   expect(text).toContain('- "zk" # answered the client; listens on 1; talks to db1; keeps data in /data\n');
   expect(text).toContain('- "late" # ended with code 0\n');
   expect(rolesIn(shop, {}, {}, (parse(text) as Record<string, unknown>)["x-minos"])).toMatchObject(expected);

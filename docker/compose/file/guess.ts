@@ -11,7 +11,7 @@
 // to their coordinator, and step 3 makes nodes of the brokers and ZooKeeper. A service gets faults unless there is
 // evidence against that. Each decision comes with a reason, which the user sees.
 import type { Model } from "./model.js";
-import { factsOf, hasSetupCommand, type Observations, type ServiceFacts } from "./service-facts.js";
+import { factsOf, hasSetupCommand, type ObservedServices, type ServiceFacts } from "./service-facts.js";
 
 export interface GuessedRoles {
   /** The services that get faults. */
@@ -34,7 +34,7 @@ const namesOf = (services: readonly ServiceFacts[]): readonly string[] => servic
 export function guessRoles(
   model: Model,
   names: readonly string[],
-  observations: Observations,
+  observations: ObservedServices,
   statedServers?: readonly string[],
 ): GuessedRoles {
   const reasons = new Map<string, string>();

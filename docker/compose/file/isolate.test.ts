@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { temporaryFolder } from "../../../test/testing/minos.js";
 import { dataDirectoryOf, dataMountsOf, withVolumesOfImages } from "./data.js";
 import { assertSmall } from "./host-paths.js";
-import { describeCopy, withOwnResources, withPrivateCopies } from "./isolate.js";
+import { describeCopy, withPrivateResources, withPrivateCopies } from "./isolate.js";
 import { mapValues, withSingleContainers, type Model, type Mount, type Service } from "./model.js";
 import { rolesOf } from "./roles.js";
 
@@ -24,11 +24,11 @@ function copied(binds: Readonly<Record<string, string>>, folder = userFolder()) 
     return { volumes: [{ type: "bind", source: join(folder, path), target: "/in", read_only: mode === "ro" }] };
   });
   const { model, copies } = withPrivateCopies({ name: "shop", services }, folder);
-  const textOf = ({ type, source = "", volume, read_only: isReadOnly }: Mount): string =>
+  const rolesFileText = ({ type, source = "", volume, read_only: isReadOnly }: Mount): string =>
     `${type === "bind" ? "original" : join(source, volume?.subpath ?? "")}${isReadOnly === true ? ":ro" : ""}`;
   return {
     of: Object.values(copies).map((path) => relative(folder, path)),
-    ...mapValues(model.services, ({ volumes = [] }) => volumes.map(textOf).join()),
+    ...mapValues(model.services, ({ volumes = [] }) => volumes.map(rolesFileText).join()),
   };
 }
 
@@ -108,10 +108,10 @@ test("new volumes and networks stand in for external ones, unless those are allo
   const volumes = { outer: { external: true }, nfs: { driver: "nfs" } };
   const networks = { proxy: { external: true } };
   const model = { name: "shop", services: {}, volumes, networks };
-  const replaced = withOwnResources(model, []);
+  const replaced = withPrivateResources(model, []);
   expect(replaced.model).toEqual({ ...model, volumes: { outer: {}, nfs: {} }, networks: { proxy: {} } });
   expect(replaced.notes).toHaveLength(3);
-  expect(withOwnResources(model, ["external-volumes", "external-networks"])).toEqual({ model, notes: [] });
+  expect(withPrivateResources(model, ["external-volumes", "external-networks"])).toEqual({ model, notes: [] });
 });
 
 describe("the data of a node", () => {

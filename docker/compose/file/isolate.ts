@@ -5,8 +5,8 @@
 import { realpathSync } from "node:fs";
 import { relative } from "node:path";
 import { assertSmall, hostPathOf, isSocketOrDevice, isWithin, statsOf } from "./host-paths.js";
-import { literal, mapValues, type Model, type Mount, type Resource } from "./model.js";
-import { isOutside, type Allowance } from "./safety.js";
+import { escapeDollars, mapValues, type Model, type Mount, type Resource } from "./model.js";
+import { isExternalVolume, type Allowance } from "./safety.js";
 
 /** Maps the key of each volume that holds a copy to the path on this machine that is copied. */
 export type Copies = Readonly<Record<string, string>>;
@@ -80,10 +80,10 @@ function redirectToCopy(mount: Mount, model: Model, copies: Copies): Mount {
 
   const copy = Object.entries(copies).find(([, root]) => isWithin(path, root));
   if (copy === undefined || isSocketOrDevice(path, mount))
-    return type === "bind" ? mount : { type: "bind", source: literal(path), target, read_only: isReadOnly };
+    return type === "bind" ? mount : { type: "bind", source: escapeDollars(path), target, read_only: isReadOnly };
 
   const [source, root] = copy;
-  const subpath = statsOf(root)?.isFile() === true ? "file" : literal(relative(root, path));
+  const subpath = statsOf(root)?.isFile() === true ? "file" : escapeDollars(relative(root, path));
   // The engine fills an empty volume with the image's files. `nocopy` prevents that for what was a bind mount.
   const volume = { nocopy: type === "bind", ...(subpath === "" ? {} : { subpath }) };
   return { type: "volume", source, target, read_only: isReadOnly, volume };
@@ -96,7 +96,7 @@ export function describeCopy(path: string): string {
 }
 
 /** Puts an empty volume or a new network in place of each external one that is not allowed. `notes` tell the user. */
-export function withOwnResources(model: Model, allowed: readonly Allowance[]) {
+export function withPrivateResources(model: Model, allowed: readonly Allowance[]) {
   const notes: string[] = [];
   const replaceShared = (kind: "volume" | "network", isShared: (resource: Resource) => boolean) =>
     mapValues(model[`${kind}s`], (resource, key): Resource => {
@@ -108,6 +108,6 @@ export function withOwnResources(model: Model, allowed: readonly Allowance[]) {
     });
 
   const networks = replaceShared("network", ({ external, driver }) => external === true || driver === "overlay");
-  const volumes = replaceShared("volume", isOutside);
+  const volumes = replaceShared("volume", isExternalVolume);
   return { model: { ...model, networks, volumes }, notes };
 }

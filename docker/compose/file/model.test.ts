@@ -1,8 +1,8 @@
 // Which containers of a compose file count as one service.
 import { expect, test } from "vitest";
-import { servicesOf, type Model } from "./model.js";
+import { tiersOf, type Model } from "./model.js";
 
-const of = (services: Model["services"]) => servicesOf({ name: "shop", services }, Object.keys(services));
+const of = (services: Model["services"]) => tiersOf({ name: "shop", services }, Object.keys(services));
 const running = (command: string, image = "one") => ({ image, command: [command] });
 
 test("containers of one image are alike if a number tells them apart, or if they start in the same way", () => {
@@ -22,7 +22,7 @@ test("another command under another name, or another image, makes another servic
 
 test("the tiers of x-minos overrule the guess", () => {
   const model = { name: "shop", services: { left: running("a"), right: running("b"), app: running("c") } };
-  const tiersOf = (stated: Record<string, string>) => servicesOf(model, ["left", "right", "app"], stated);
-  expect(tiersOf({ left: "db", right: "db" })).toEqual({ left: "db", right: "db", app: "app" });
-  expect(tiersOf({ left: "db", right: "db", app: "db" })).toBeUndefined();
+  const tiersIn = (stated: Record<string, string>) => tiersOf(model, ["left", "right", "app"], stated);
+  expect(tiersIn({ left: "db", right: "db" })).toEqual({ left: "db", right: "db", app: "app" });
+  expect(tiersIn({ left: "db", right: "db", app: "db" })).toBeUndefined();
 });

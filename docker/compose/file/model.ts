@@ -71,7 +71,7 @@ export const without = <T extends UntypedFields>(record: T, ...fields: readonly 
   Object.fromEntries(Object.entries(record).filter(([field]) => !fields.includes(field))) as T;
 
 /** Doubles each `$`, so that Compose does not take it for the start of a variable. */
-export const literal = (text: string): string => text.replaceAll("$", "$$$$");
+export const escapeDollars = (text: string): string => text.replaceAll("$", "$$$$");
 
 /** Returns the names of a service's containers: the service's name, or `NAME-1`, `NAME-2`, … for several replicas. */
 export function replicasOf(name: string, { deploy, scale }: Service): readonly string[] {
@@ -111,7 +111,7 @@ function startKeyOf(service: Service | undefined): string {
  * named. Other containers share a tier if they have the same image, and if either only a number tells their names
  * apart, as with `etcd-1` and `etcd-2`, or they start in the same way.
  */
-export function servicesOf({ services }: Model, names: readonly string[], stated: Record<string, string> = {}) {
+export function tiersOf({ services }: Model, names: readonly string[], stated: Record<string, string> = {}) {
   const imageOf = (name: string): string => JSON.stringify([services[name]?.["image"], services[name]?.["build"]]);
   const areAlike = (a: string, b: string): boolean =>
     imageOf(a) === imageOf(b) && (stemOf(a) === stemOf(b) || startKeyOf(services[a]) === startKeyOf(services[b]));

@@ -11,13 +11,13 @@ export interface ComposeCall {
   readonly environment?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal | undefined;
   /** Gets a line about the progress of a long call every 15 seconds. */
-  readonly tell?: ((line: string) => void) | undefined;
+  readonly onProgress?: ((line: string) => void) | undefined;
   /** Compose is killed after this time. The default is 30 seconds. */
   readonly timeoutMs?: number;
 }
 
 /** The result of one call of Compose. */
-export interface Printed {
+export interface ComposeResult {
   /** Whether Compose exited with code 0. */
   readonly isOk: boolean;
   /** The text of standard output. */
@@ -29,7 +29,7 @@ export interface Printed {
 export interface ComposeProgram {
   readonly version: string;
   /** Rejects only if the program cannot start. */
-  call(call: ComposeCall): Promise<Printed>;
+  call(call: ComposeCall): Promise<ComposeResult>;
 }
 
 export const installCompose =
@@ -66,8 +66,11 @@ async function search(): Promise<ComposeProgram> {
   );
 }
 
-function runCompose([program, ...leadingArgs]: readonly [string, ...string[]], call: ComposeCall): Promise<Printed> {
-  const { args, model, environment, signal, tell, timeoutMs = 30_000 } = call;
+function runCompose(
+  [program, ...leadingArgs]: readonly [string, ...string[]],
+  call: ComposeCall,
+): Promise<ComposeResult> {
+  const { args, model, environment, signal, onProgress, timeoutMs = 30_000 } = call;
   const projectArgs = model === undefined ? [] : ["--file", "-", "--project-name", model.name];
   // dockerode ignores Docker contexts, and Compose must talk to the same engine as dockerode.
   const contextVariable = process.env["DOCKER_HOST"] === undefined ? { DOCKER_CONTEXT: "default" } : {};
@@ -81,7 +84,7 @@ function runCompose([program, ...leadingArgs]: readonly [string, ...string[]], c
   let latest = "";
   const progress = setInterval(() => {
     const lastLine = linesOf(latest).at(-1)?.trim().slice(0, 200) ?? "";
-    tell?.(`waiting for Docker Compose: ${lastLine}`);
+    onProgress?.(`waiting for Docker Compose: ${lastLine}`);
   }, progressEveryMs);
   for (const name of ["stdout", "stderr"] as const)
     child[name].setEncoding("utf8").on("data", (text: string) => {
@@ -100,7 +103,7 @@ function runCompose([program, ...leadingArgs]: readonly [string, ...string[]], c
   process.once("exit", stop);
   if (signal?.aborted === true) stop();
 
-  return new Promise<Printed>((resolve, reject) => {
+  return new Promise<ComposeResult>((resolve, reject) => {
     child.once("error", (error) => reject(new ClusterError(`${program} did not start: ${error.message}`)));
     child.once("close", (code) =>
       resolve({ isOk: code === 0, output: printed.stdout, errors: linesOf(printed.stderr) }),

@@ -8,19 +8,19 @@ import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { either, unknownName, UsageError } from "../../../common/index.js";
 import { ClusterError } from "../../../cluster/index.js";
-import { ask, cachedImageLabels, connectEngine, repository } from "../../index.js";
+import { callEngine, cachedImageLabels, connectEngine, repository } from "../../index.js";
 import { withVolumesOfImages } from "./data.js";
 import { projectFilesOf } from "./files.js";
-import type { Observations } from "./service-facts.js";
-import { describeCopy, withOwnResources, withPrivateCopies, type Copies } from "./isolate.js";
+import type { ObservedServices } from "./service-facts.js";
+import { describeCopy, withPrivateResources, withPrivateCopies, type Copies } from "./isolate.js";
 import { graceMsOf, mapValues, without, withSingleContainers, type Model, type Service } from "./model.js";
-import { findCompose, linesOf, type ComposeCall, type Printed } from "./program.js";
+import { findCompose, linesOf, type ComposeCall, type ComposeResult } from "./program.js";
 import { extensionOf } from "./extension.js";
 import { rolesOf, type Roles, type ServiceChoice } from "./roles.js";
 import { assertSafe } from "./safety.js";
 
 /** How a caller cancels a long call of Compose, and hears of its progress. */
-export type Watch = Pick<ComposeCall, "signal" | "tell">;
+export type ProgressOptions = Pick<ComposeCall, "signal" | "onProgress">;
 
 export interface Project {
   /** The path of the first file, as the user wrote it. */
@@ -40,7 +40,7 @@ export interface Project {
   readonly copies: Copies;
   readonly roles: Roles;
   /** Guesses the roles again, with what a boot has shown as further evidence. */
-  rolesAfter(observations: Observations): Roles;
+  rolesAfter(observations: ObservedServices): Roles;
   /** A hash of the project. It changes with the files and their variables, but not with the folder that holds them. */
   readonly hash: string;
   /** How long the slowest node may take to end after its stop signal. */
@@ -48,15 +48,15 @@ export interface Project {
   /** Returns those of the variables that the files do not mention. */
   unused(variables: readonly string[]): Promise<readonly string[]>;
   /** Calls Compose on a derived project, with the folder and the variables of this one. */
-  call(args: readonly string[], derived: Model, watch?: Watch): Promise<Printed>;
+  call(args: readonly string[], derived: Model, progress?: ProgressOptions): Promise<ComposeResult>;
   /** Builds the images at the first call, so that no run tests old code. Rejects with ClusterError. */
-  build(watch?: Watch): Promise<void>;
+  build(progress?: ProgressOptions): Promise<void>;
 }
 
 /** The time limit for a call that may build or pull images. */
 const downloadTimeoutMs = 30 * 60_000;
 /** An error quotes this many of Compose's last lines. */
-export const printedLines = 20;
+export const maxQuotedLines = 20;
 /** The time allowed for the kill that follows a grace period. */
 const killMs = 5_000;
 const asJson = "--format=json";
@@ -65,7 +65,7 @@ const asJson = "--format=json";
 const withoutLogFields = (line: string): string => /\bmsg="(.*)"$/.exec(line)?.[1]?.replaceAll(/\\(.)/g, "$1") ?? line;
 
 /** Runs `docker compose config` with these active profiles and further options. */
-type ReadConfig = (profiles: readonly string[], ...options: readonly string[]) => Promise<Printed>;
+type ReadConfig = (profiles: readonly string[], ...options: readonly string[]) => Promise<ComposeResult>;
 
 interface ActiveServices {
   /** The project with the services that start. */
@@ -103,7 +103,7 @@ export async function readProject(
 
   const roles = rolesOf(original, fileOfRoles, choice, inactive);
   const { model: copied, copies } = withPrivateCopies(withSingleContainers(withOwnImages(original)), folder);
-  const { model: isolated, notes: replacementNotes } = withOwnResources(copied, roles.allowed);
+  const { model: isolated, notes: replacementNotes } = withPrivateResources(copied, roles.allowed);
   assertSafe(isolated, file, roles.allowed);
   const model = await withVolumesOfImages({ model: isolated, roles }, volumesOfImage);
 
@@ -114,9 +114,9 @@ export async function readProject(
     ...replacementNotes,
     ...Object.values(copies).map(describeCopy),
   ];
-  const call: Project["call"] = (args, derived, watch) =>
+  const call: Project["call"] = (args, derived, progress) =>
     program.call({
-      ...watch,
+      ...progress,
       args: ["--project-directory", folder, ...args],
       model: derived,
       environment: variables,
@@ -134,7 +134,7 @@ export async function readProject(
     call,
     model,
     roles,
-    rolesAfter: (seen) => rolesOf(original, fileOfRoles, { ...choice, seen }, inactive),
+    rolesAfter: (observations) => rolesOf(original, fileOfRoles, { ...choice, observations }, inactive),
     hash: hashOf(hashedText.replaceAll(folder, ".")),
     stopTimeoutMs: killMs + Math.max(...roles.nodes.map((node) => graceMsOf(model.services[node] ?? {}))),
     unused: async (names) => {
@@ -144,8 +144,8 @@ export async function readProject(
       const { output } = await readConfig(choice.profiles ?? [], "--no-interpolate");
       return absentFrom(output, absent);
     },
-    build: (watch) => {
-      built ??= buildImages(call, model, watch);
+    build: (progress) => {
+      built ??= buildImages(call, model, progress);
       built.catch(() => {
         built = null;
       });
@@ -170,8 +170,8 @@ async function readActiveServices(
   fileOfRoles: string,
   { profiles: chosenProfiles = [] }: ServiceChoice,
 ): Promise<ActiveServices> {
-  const parse = ({ isOk, output, errors }: Printed): Model => {
-    const reason = errors.slice(-printedLines).map(withoutLogFields).join("; ");
+  const parse = ({ isOk, output, errors }: ComposeResult): Model => {
+    const reason = errors.slice(-maxQuotedLines).map(withoutLogFields).join("; ");
     if (!isOk) throw new UsageError(`Docker Compose refuses ${files.join(" with ")}: ${reason}`);
     return { services: {}, ...(JSON.parse(output) as Pick<Model, "name">) };
   };
@@ -245,21 +245,21 @@ function withOwnImages(model: Model): Model {
 
 /** Returns the `VOLUME` paths of an image, or none if the image is not on this machine. */
 async function volumesOfImage(image: string): Promise<string[]> {
-  const found = await ask(`inspect ${image}`, () => connectEngine().getImage(image).inspect()).catch(() => null);
+  const found = await callEngine(`inspect ${image}`, () => connectEngine().getImage(image).inspect()).catch(() => null);
   return Object.keys(found?.Config.Volumes ?? {});
 }
 
-async function buildImages(call: Project["call"], model: Model, watch?: Watch): Promise<void> {
+async function buildImages(call: Project["call"], model: Model, progress?: ProgressOptions): Promise<void> {
   const all = Object.entries(model.services).filter(([, { build }]) => build !== undefined);
   const distinct = new Map(all.map(([name, { image }]) => [image, name]));
   if (distinct.size === 0) return;
 
   const args = ["build", ...distinct.values()];
-  const { isOk, output, errors } = await call(args, model, watch);
+  const { isOk, output, errors } = await call(args, model, progress);
   if (!isOk)
     throw new ClusterError(
       `Docker Compose could not build ${[...distinct.values()].join(", ")}`,
       "`docker compose build` shows the whole output",
-      [...linesOf(output), ...errors].slice(-printedLines),
+      [...linesOf(output), ...errors].slice(-maxQuotedLines),
     );
 }

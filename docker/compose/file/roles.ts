@@ -9,7 +9,7 @@ import { extensionHint, extensionOf, type Extension } from "./extension.js";
 import { guessRoles } from "./guess.js";
 import { jobsOf, replicasOf, withSingleContainers, type Model } from "./model.js";
 import { allowances, type Allowance } from "./safety.js";
-import type { Observations } from "./service-facts.js";
+import type { ObservedServices } from "./service-facts.js";
 
 /** The options that replace the lists of `x-minos`. Each name is that of a service, or of one of its replicas. */
 export interface ServiceChoice {
@@ -52,7 +52,7 @@ export interface Roles {
   readonly claimsDurability: boolean | undefined;
   readonly needsSurvivor: boolean | undefined;
   readonly dataFiles: readonly string[] | undefined;
-  /** The tier of each container that `x-minos.tiers` lists. `servicesOf` guesses the others. */
+  /** The tier of each container that `x-minos.tiers` lists. `tiersOf` guesses the others. */
   readonly tiers: Readonly<Record<string, string>>;
   /** Variables of the file, each with the values that a seed draws from. */
   readonly thresholds: NonNullable<System["thresholds"]>;
@@ -60,8 +60,8 @@ export interface Roles {
 
 /** Maps each service that a profile keeps from starting to the advice that would start it. */
 type Inactive = Readonly<Record<string, string>>;
-/** The user's options, and in `seen` what a boot has shown, which improves the guess. */
-type Choice = ServiceChoice & { readonly seen?: Observations };
+/** The user's options, and in `observations` what a boot has shown, which improves the guess. */
+type Choice = ServiceChoice & { readonly observations?: ObservedServices };
 /** Expands names of services to their containers. `origin` is the option or the field that an error names. */
 type ResolveNames = (names: readonly string[] | undefined, origin: string) => readonly NodeName[] | undefined;
 
@@ -102,7 +102,7 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   const targets = statedNodes?.filter((name) => choice.exclude === undefined || !excluded.includes(name));
   const candidates = targets ?? containers.map(nodeName).filter((name) => !leftAlone.has(name));
   const statedServers = statedList("serve", "serve");
-  const guess = guessRoles(withSingleContainers(model), candidates, choice.seen ?? {}, statedServers);
+  const guess = guessRoles(withSingleContainers(model), candidates, choice.observations ?? {}, statedServers);
   const nodes = [...new Set(targets ?? guess.nodes)].map(nodeName);
   const servers = [...new Set(guess.servers)].map(nodeName);
 

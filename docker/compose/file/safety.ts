@@ -45,7 +45,7 @@ export function assertSafe(model: Model, file: string, allowed: readonly Allowan
 }
 
 /** Whether a volume has its data outside the project: it is external, has another driver, or mounts a device. */
-export function isOutside({ external, driver = "local", driver_opts: options = {} }: Resource): boolean {
+export function isExternalVolume({ external, driver = "local", driver_opts: options = {} }: Resource): boolean {
   const mountsDevice = Object.keys(options).length > 0 && options["type"] !== "tmpfs";
   return external === true || driver !== "local" || mountsDevice;
 }

@@ -3,10 +3,10 @@
 // Minos knows no particular product here. The evidence is what any compose file shows: which services run the same
 // program, which ones mention each other's names, their ports and volumes, and the common words in their names.
 // `minos init` also boots the project once, and adds what it observes.
-import { servicesOf, type Model, type Service } from "./model.js";
+import { tiersOf, type Model, type Service } from "./model.js";
 
 /** What a boot has shown about one service. */
-export interface Observation {
+export interface ObservedService {
   /** The TCP ports on which the service listened. */
   readonly ports: readonly string[];
   /** The services to which the service opened a connection. */
@@ -20,14 +20,14 @@ export interface Observation {
 }
 
 /** The observations of a boot, by the name of the service. */
-export type Observations = Readonly<Record<string, Observation>>;
+export type ObservedServices = Readonly<Record<string, ObservedService>>;
 
 /** The evidence about one service, in relation to the other services that are considered. */
 export interface ServiceFacts {
   readonly name: string;
   readonly service: Service;
   /** Undefined if there was no boot. */
-  readonly observed: Observation | undefined;
+  readonly observed: ObservedService | undefined;
   /** A text that is equal for services with the same image or the same build. */
   readonly image: string;
   /** Whether no other service has the same image. */
@@ -99,7 +99,7 @@ function programKeyOf(name: string, service: Service): string {
 }
 
 /** Returns the words that may be host names in the command, in the variables, and in what a boot has shown. */
-function hostsMentionedBy(service: Service, observed: Observation | undefined): readonly string[] {
+function hostsMentionedBy(service: Service, observed: ObservedService | undefined): readonly string[] {
   const variables = Object.entries(service.environment ?? {}).map((pair) => pair.join(" "));
   const addresses = variables.filter((text) => addressHint.test(text));
   return [commandOf(service), ...addresses, ...(observed?.dials ?? [])].join().split(/[^\w.-]+/);
@@ -119,11 +119,15 @@ function hasDataMount(name: string, service: Service, otherServices: readonly Se
 }
 
 /** Collects the evidence about each of the services `names`. Other services of the file are ignored. */
-export function factsOf(model: Model, names: readonly string[], observations: Observations): readonly ServiceFacts[] {
+export function factsOf(
+  model: Model,
+  names: readonly string[],
+  observations: ObservedServices,
+): readonly ServiceFacts[] {
   const serviceNamed = (name: string): Service => model.services[name] ?? {};
 
   // All services of a tier count as the same program as the first of them.
-  const tiers = servicesOf(model, names);
+  const tiers = tiersOf(model, names);
   const programKeys = names.map((name) => {
     const firstOfTier = names.find((other) => tiers?.[other] === tiers?.[name]) ?? name;
     return programKeyOf(firstOfTier, serviceNamed(firstOfTier));

@@ -4,7 +4,7 @@ import { createInterface } from "node:readline";
 import { PassThrough, type Duplex } from "node:stream";
 import type Docker from "dockerode";
 import { ClusterError, findProgram } from "../../../cluster/index.js";
-import { ask, packetToolFiles, type Images } from "../../index.js";
+import { callEngine, packetToolFiles, type Images } from "../../index.js";
 import { isFilterable } from "./filter-program.js";
 
 const answerWithinMs = 10_000;
@@ -13,7 +13,7 @@ const maxErrorCharacters = 400;
 /** A connection to one filter. The head of `docker/scripts/filter.pl` lists the requests. */
 export interface Filter {
   /** Resolves with the fields of the answer. Rejects if the filter has ended or stays silent. */
-  ask(...fields: readonly (string | number)[]): Promise<readonly string[]>;
+  request(...fields: readonly (string | number)[]): Promise<readonly string[]>;
   close(): void;
 }
 
@@ -28,7 +28,9 @@ export async function filterImage(images: Images): Promise<string> {
 
 export async function attachFilter(docker: Docker, container: Docker.Container, service: string): Promise<Filter> {
   const options = { stream: true, stdin: true, stdout: true, stderr: true, hijack: true };
-  const stream = (await ask(`reach the filter of ${service}`, () => container.attach(options))) as unknown as Duplex;
+  const stream = (await callEngine(`reach the filter of ${service}`, () =>
+    container.attach(options),
+  )) as unknown as Duplex;
   const output = new PassThrough();
   docker.modem.demuxStream(stream, output, output);
 
@@ -47,7 +49,7 @@ export async function attachFilter(docker: Docker, container: Docker.Container, 
 
   let lastId = 0;
   return {
-    ask: (...fields) =>
+    request: (...fields) =>
       new Promise((resolve, reject) => {
         if (stream.destroyed) return reject(endedError());
         lastId += 1;

@@ -16,7 +16,7 @@ async function linksWith(...talking: readonly string[]) {
     addresses: new Map([[name === far ? "other" : "default", name]]),
     filter: {
       close: () => undefined,
-      ask: (request: string | number, ...fields: readonly (string | number)[]) => {
+      request: (request: string | number, ...fields: readonly (string | number)[]) => {
         if (request === "probe") probed.push(...fields.map((to) => `${name}>${to}`));
         const counts = names.map((from) => (talking.includes(`${from}>${name}`) ? "1,1" : "0,0"));
         return Promise.resolve(request === "dial" ? ["refused"] : counts);

@@ -13,7 +13,7 @@ import type { NodeName, Packets, Recreated } from "../../../cluster/index.js";
 import type { Filter } from "./filter.js";
 
 /** One end of links: a service with its filter. */
-export interface End {
+export interface Endpoint {
   readonly name: NodeName;
   readonly filter: Filter;
   /** The service's IPv4 address in each of its networks, by the name of the network. */
@@ -40,8 +40,8 @@ interface Counts {
 
 interface LinkState {
   readonly link: DirectedLink;
-  readonly from: End;
-  readonly to: End;
+  readonly from: Endpoint;
+  readonly to: Endpoint;
   cut: CutMode | null;
   shape: LinkShape | null;
   /** The share of packets to drop, and the counts when that began. */
@@ -57,7 +57,7 @@ type LinkKind = "of-nodes" | "of-clients";
 const nothingRecreated: Recreated = { recreated: [] };
 
 export interface FilteredLinksOptions {
-  readonly ends: readonly End[];
+  readonly ends: readonly Endpoint[];
   /** The ends that are nodes, as opposed to the clients' service. */
   readonly nodes: readonly NodeName[];
   /** Whether idle links get a datagram at each reading, so that a fault on them can be confirmed. */
@@ -81,8 +81,8 @@ export class FilteredLinks implements LinkProxies {
   /** Tells each filter the addresses of its peers. */
   static async connect(options: FilteredLinksOptions): Promise<FilteredLinks> {
     const { ends } = options;
-    const listFor = (to: End) => ends.map((from) => (from === to ? "-" : [...from.addresses.values()].join(",")));
-    await allOrFirstError(ends.map((to) => to.filter.ask("peers", ...listFor(to))));
+    const listFor = (to: Endpoint) => ends.map((from) => (from === to ? "-" : [...from.addresses.values()].join(",")));
+    await allOrFirstError(ends.map((to) => to.filter.request("peers", ...listFor(to))));
     return new FilteredLinks(options);
   }
 
@@ -136,7 +136,7 @@ export class FilteredLinks implements LinkProxies {
     // Without a common network there is no path that could disagree with the rule.
     if (address === null) return state.cut === "reset" ? "refused" : "accepted";
 
-    const [answer] = await state.from.filter.ask("dial", address);
+    const [answer] = await state.from.filter.request("dial", address);
     if (answer === "accepted" || answer === "refused") return answer;
     throw new ClusterError(`${link.to} gave ${link.from} no answer`);
   }
@@ -183,7 +183,7 @@ export class FilteredLinks implements LinkProxies {
     const { from, to, cut, shape, loss } = state;
     const acknowledges = this.#reverseOf(state).cut === null ? 1 : 0;
     const numbers = [acknowledges, shape?.latencyMs ?? 0, shape?.jitterMs ?? 0, loss?.percent ?? 0];
-    return to.filter.ask("set", this.options.ends.indexOf(from), cut ?? "pass", ...numbers);
+    return to.filter.request("set", this.options.ends.indexOf(from), cut ?? "pass", ...numbers);
   }
 
   /** Reads the counts of all links, and then probes the idle ones. */
@@ -192,7 +192,7 @@ export class FilteredLinks implements LinkProxies {
     const readings = await allOrFirstError(
       ends.map(async (to) => {
         const startedMs = performance.now();
-        const answer = await to.filter.ask("count");
+        const answer = await to.filter.request("count");
         const read = { startedMs, endedMs: performance.now() };
         const senders = [...ends.entries()].filter(([, from]) => from !== to);
         return senders.map(([index, from]) => ({
@@ -232,10 +232,10 @@ export class FilteredLinks implements LinkProxies {
   }
 }
 
-async function probe(sender: End, idle: readonly LinkState[]): Promise<void> {
+async function probe(sender: Endpoint, idle: readonly LinkState[]): Promise<void> {
   const outgoing = idle.filter(({ from }) => from === sender);
   const addresses = outgoing.map(addressFor).filter((address) => address !== null);
-  if (addresses.length > 0) await sender.filter.ask("probe", ...addresses);
+  if (addresses.length > 0) await sender.filter.request("probe", ...addresses);
 }
 
 /** Returns the receiver's address in a network that both ends share, or null if they share none. */

@@ -9,7 +9,11 @@ const heard = { datagrams: 0, bytes: 0, sendErrors: 0 };
 const udp = createSocket("udp4").on("message", () => heard.datagrams++);
 udp.bind(5000);
 createServer((socket) =>
-  socket.on("data", (bytes) => (heard.bytes += bytes.length)).on("error", () => undefined),
+  socket
+    .on("data", (bytes) => {
+      heard.bytes += bytes.length;
+    })
+    .on("error", () => undefined),
 ).listen(5001);
 /** On port 5003 both ends send. This counts the ends of such connections that it has accepted. */
 let ends = 0;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { nodeContext, type NodeName, type System } from "../../../cluster/index.js";
 import { connectEngine, imageLabelsOf, Images, newIdentity, readEngine } from "../../index.js";
 import { describeUnless } from "../../testing/require-docker.js";
-import { literal, type Service } from "../file/model.js";
+import { escapeDollars, type Service } from "../file/model.js";
 import { findCompose } from "../file/program.js";
 
 /** Like `describe`, where an engine and Compose are. Await it at the top of a test file. */
@@ -43,7 +43,7 @@ export async function writeProject(
     return {
       image,
       init: true,
-      command: ["node", `/app/${entry}`, ...args].map(literal),
+      command: ["node", `/app/${entry}`, ...args].map(escapeDollars),
       expose: [system.ports.client],
       volumes: [
         { type: "bind", source, target: "/app", read_only: true },
