@@ -87,7 +87,9 @@ const roundedDuration = (ms: number): string => formatDuration(Math.max(1000, Ma
 const redrawEveryMs = 1_000;
 const logEveryMs = 60_000;
 
-/** Shows the progress line until `stop` is called. Call `refresh` after other output, to draw the line again below it. */
+/**
+ * Shows the progress line until `stop` is called. Call `refresh` after other output, to draw the line again below it.
+ */
 export function draw(live: BatchLive, terminal: Terminal): { refresh(): void; stop(): void } {
   let lastMs = performance.now();
   const timer = setInterval(() => {

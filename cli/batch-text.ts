@@ -18,7 +18,9 @@ import type { Terminal } from "./terminal.js";
 /** A hunt can have thousands of violations, so the terminal names only this many runs. The summary's page has more. */
 const maxRowsOfHunt = 10;
 
-/** Whether a simulated hunt names this run. An unknown run is not worth it, because a hunt's harsh faults cause many. */
+/**
+ * Whether a simulated hunt names this run. An unknown run is not worth it, because a hunt's harsh faults cause many.
+ */
 const isNotable = (row: SummaryRow): boolean => labelOf(row) === "violation" || row.error !== undefined;
 
 /** The runs of a hunt that the terminal names. */

@@ -23,7 +23,8 @@ const edn = (...steps: readonly string[]): string =>
 
 const checked = (text: string, ...args: readonly string[]) => folderWith({ h: text }).minos("check", "h", ...args);
 
-// The exit codes for sequential, regular, read-your-writes, monotonic-reads, monotonic-writes, writes-follow-reads and eventual.
+// The exit codes for sequential, regular, read-your-writes, monotonic-reads, monotonic-writes, writes-follow-reads and
+// eventual.
 test.each([
   ["a read goes back behind an indeterminate write", ["0 w 1", "1 w 2 info", "2 r 2", "2 r 1"], "0020220"],
   ["a process misses its own write", ["0 w 1", "0 w 2", "0 r 1", "1 r 1", "1 r 2", "2 r 2 final"], "1110020"],

@@ -100,7 +100,9 @@ const withSubcommands = (command: Command): readonly Command[] => [
   ...command.commands.flatMap(withSubcommands),
 ];
 
-/** The headings and summaries of `minos --help`, in order. They stand here, so that the help loads no command's code. */
+/**
+ * The headings and summaries of `minos --help`, in order. They stand here, so that the help loads no command's code.
+ */
 const summariesByTask: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "Find a bug:": {
     run: "test a system under faults, and judge what clients saw",

@@ -11,7 +11,9 @@ test("all runs of all hunts in one system get the same memory of crash points, a
   const { cwd, minos } = folderWith({ "minos.cjs": recordsItsArguments });
   const { argv } = process;
   process.argv = [process.execPath, join(cwd, "minos.cjs")];
-  onTestFinished(() => void (process.argv = argv));
+  onTestFinished(() => {
+    process.argv = argv;
+  });
   for (const seed of ["1", "2"])
     await minos(..."hunt --on local --nodes 3 --workload set --runs 1 --parallel 1 --seed".split(" "), seed);
   const runs = readFileSync(join(cwd, "runs.jsonl"), "utf8").trim().split("\n");

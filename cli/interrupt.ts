@@ -1,8 +1,8 @@
 // Handles Ctrl-C, SIGTERM and SIGHUP.
 //
-// A run must not just die, because it has nodes to stop and a history worth judging. So the first signal only asks for a
-// clean end, through an AbortSignal (`interruptible`), and a second one ends the process at once. Long synchronous work,
-// such as a check, cannot see an AbortSignal, and has `endedBySignals` instead.
+// A run must not just die, because it has nodes to stop and a history worth judging. So the first signal only asks for
+// a clean end, through an AbortSignal (`interruptible`), and a second one ends the process at once. Long synchronous
+// work, such as a check, cannot see an AbortSignal, and has `endedBySignals` instead.
 import { setMaxListeners } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import { stoppable } from "../checker/index.js";
@@ -63,12 +63,12 @@ export async function interruptible<T>(
 
 /**
  * Calls synchronous work that may take long and has no nodes to stop, such as a check. No signal handler could run
- * before such work ends. So while it runs, Ctrl-C breaks it off and makes this reject with Interrupted, and the handlers
- * of SIGTERM and SIGHUP are removed, so that these signals end the process.
+ * before such work ends. So while it runs, Ctrl-C breaks it off and makes this reject with Interrupted, and the
+ * handlers of SIGTERM and SIGHUP are removed, so that these signals end the process.
  */
 export async function endedBySignals<T>(work: () => T): Promise<T> {
-  // Inside a second `interruptible`, the outer one has more to clean up, so the process must not die. And if no handlers
-  // are installed, signals end the process anyway.
+  // Inside a second `interruptible`, the outer one has more to clean up, so the process must not die. And if no
+  // handlers are installed, signals end the process anyway.
   if (underWay.size > 1 || process.listenerCount("SIGTERM") === 0) return work();
 
   const [current] = underWay;
@@ -93,7 +93,9 @@ export async function endedBySignals<T>(work: () => T): Promise<T> {
   }
 }
 
-/** From now on, a signal outside of `interruptible` throws Interrupted, so that the process ends with a proper error. */
+/**
+ * From now on, a signal outside of `interruptible` throws Interrupted, so that the process ends with a proper error.
+ */
 export function endOnSignals(): void {
   const listener = (): void => {
     if (underWay.size === 0) throw new Interrupted();

@@ -39,7 +39,9 @@ function truncated(lines: readonly string[], noun: string): readonly string[] {
     : [...lines.slice(0, maxLines), `and ${lines.length - maxLines} more ${noun}`];
 }
 
-/** Formats one transaction. Where a read list is shortened, the values of `writes` stay, since they show the anomaly. */
+/**
+ * Formats one transaction. Where a read list is shortened, the values of `writes` stay, since they show the anomaly.
+ */
 function transactionLine(
   { index, process, place, outcome, steps, omittedSteps }: ShownTransaction,
   writes: readonly MicroOperation[],
@@ -55,7 +57,9 @@ function transactionLine(
   return `T${index} of client ${process}${source}${outcomeText}: ${stepTexts.join("; ")}`;
 }
 
-/** Lists the levels that fail, hold, or are undecided. No single strongest level exists, since some are incomparable. */
+/**
+ * Lists the levels that fail, hold, or are undecided. No single strongest level exists, since some are incomparable.
+ */
 export function levelLines({ levels }: CheckerResult): readonly string[] {
   return Object.entries({ fails: false, holds: true, undecided: "unknown" }).flatMap(([label, answer]) => {
     const names = isolationLevels.filter((level) => levels?.[level] === answer);

@@ -15,7 +15,9 @@ import { issueParagraphs, markdownList, writeReport, type ReportInput } from "..
 import { logExcerpt, quoted, throughNpx, type Environment, type Plan } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 
-/** The most characters of configuration files that the Markdown quotes. Files that do not fit are only in the archive. */
+/**
+ * The most characters of configuration files that the Markdown quotes. Files that do not fit are only in the archive.
+ */
 const maxConfigurationLength = 12_000;
 const packTimeoutMs = 300_000;
 
@@ -90,7 +92,8 @@ export async function writeIssue(
   const archive = page.replace(/(?:\.html)?$/, ".tar.gz");
   const isHistory = typeof subject === "string";
 
-  // A run that a simulated hunt has made has no options that `minos run` could repeat, so it is packed as a replay file.
+  // A run that a simulated hunt has made has no options that `minos run` could repeat, so it is packed as a replay
+  // file.
   const environment = input.environment as Environment | null;
   const hasOptions = "seed" in (environment?.options ?? {});
   const needsReplay = input.plan.on === "simulation" && !hasOptions;

@@ -1,7 +1,8 @@
 // Carries out a batch (a campaign or a hunt), and prints its progress, a line for each run, and its summary.
 //
 // A session is the work of one process on a batch, which may be resumed later by another. A worker is a session that
-// runs one shard of a job (see commands/jobs.ts). campaign/ schedules the runs; this file is their face on the terminal.
+// runs one shard of a job (see commands/jobs.ts). campaign/ schedules the runs; this file is their face on the
+// terminal.
 import {
   cellOf,
   cellTitle,
@@ -41,7 +42,9 @@ export interface BatchSession extends Session {
   after?(summary: Summary): Promise<object>;
 }
 
-/** A run can be unknown for dozens of reasons at once, for example if it never had a leader. Its line names this many. */
+/**
+ * A run can be unknown for dozens of reasons at once, for example if it never had a leader. Its line names this many.
+ */
 const maxReasons = 2;
 
 const titleOf = ({ tally }: BatchRecord, run: number): string => cellTitle(tally.cellOf(run));
@@ -110,7 +113,9 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
   return exitCodes.valid;
 }
 
-/** With --on-violation freeze, a run stops and waits for its user. This prints what it says about reaching its nodes. */
+/**
+ * With --on-violation freeze, a run stops and waits for its user. This prints what it says about reaching its nodes.
+ */
 const printFrozen = (terminal: Terminal) => (run: number, text: string) => terminal.err(`run ${run + 1} ${text}`);
 
 /** Writes an event for the start and the end of each run. */
@@ -155,7 +160,8 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
     onEnd(run, result) {
       live.ended(titleOf(record, run));
       observer.onEnd?.(run, result);
-      // A simulated hunt has too many runs to print, so it shows only violations. An error ends it and is in its summary.
+      // A simulated hunt has too many runs to print, so it shows only violations. An error ends it and is in its
+      // summary.
       if (isSimulatedHunt(header) && result.exit_code !== exitCodes.violation) return;
 
       const position = String(tally.runs).padStart(4) + (total === null ? "" : `/${total}`);
@@ -167,8 +173,8 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
 }
 
 /**
- * A run is starved if the machine was too busy for a verdict. If Minos has chosen how many runs share the machine, it may
- * have caused that itself. So each starved run gets one more try, alone.
+ * A run is starved if the machine was too busy for a verdict. If Minos has chosen how many runs share the machine, it
+ * may have caused that itself. So each starved run gets one more try, alone.
  */
 async function repeatAlone(session: Session, observer: SessionObserver, terminal: Terminal): Promise<string | null> {
   if (session.record.isWorker || typeof session.workers === "number") return null;

@@ -1,6 +1,6 @@
 // Formats the closing lines of a run. They begin with the verdict, and end with the report and the command that repeats
-// the run. In between, a valid run says what it has not tested, a violation says how to look into it, and an unknown run
-// says why and what to change.
+// the run. In between, a valid run says what it has not tested, a violation says how to look into it, and an unknown
+// run says why and what to change.
 import { describeKnown, quoted } from "../run/index.js";
 import {
   adviceOf,

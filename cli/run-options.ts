@@ -100,7 +100,9 @@ export function optionsFrom(options: Readonly<Record<string, unknown>>): OptionV
   );
 }
 
-/** Combines the flags with the file of --plan. Throws UsageError, also if a stored plan names code that is not allowed. */
+/**
+ * Combines the flags with the file of --plan. Throws UsageError, also if a stored plan names code that is not allowed.
+ */
 export function requestFrom(options: RunFlags): PlanRequest {
   const flags = optionsFrom(options);
   if (options.plan === undefined) return withSystemIfRequired({ flags, file: null }, options);
@@ -135,7 +137,9 @@ export interface FreezeFlags {
   readonly freezeFor?: string;
 }
 
-/** The default of --freeze-for: long enough to look at the nodes, but not so long that a machine is blocked overnight. */
+/**
+ * The default of --freeze-for: long enough to look at the nodes, but not so long that a machine is blocked overnight.
+ */
 const defaultFreezeMs = 300_000;
 
 export function addFreezeOptions(command: Command): Command {

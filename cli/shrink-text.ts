@@ -1,8 +1,9 @@
 // Formats the output of `minos shrink`.
 //
-// Shrinking tries candidates: plans with some of the run's faults. Real runs differ each time, so its result consists of
-// counts. The best candidate is run again several times with all its faults (`withAll`), and without each single one.
-// These runs are called fresh, because the runs that chose the candidate would overstate how often it fails.
+// Shrinking tries candidates: plans with some of the run's faults. Real runs differ each time, so its result consists
+// of counts. The best candidate is run again several times with all its faults (`withAll`), and without each single
+// one. Only those later runs, called fresh, are counted: the runs that chose the candidate would overstate its
+// failures.
 import {
   classesOf,
   classesOfSignature,

@@ -25,7 +25,9 @@ export interface Terminal {
   out(text: string): void;
   /** Sets the document of --json, which is printed when the command ends. Without --json it is never printed. */
   document(value: object): void;
-  /** Gives the results to the tools of CI, if the command has `addResultOptions`. Throws if a file cannot be written. */
+  /**
+   * Gives the results to the tools of CI, if the command has `addResultOptions`. Throws if a file cannot be written.
+   */
   results(value: Results): void;
   /** Prints a value as one line of JSON. Does nothing without --json. */
   line(value: unknown): void;

@@ -53,7 +53,9 @@ export function printVerdict(verdict: Verdict, terminal: Terminal, advice = verd
   if (isolation !== undefined) for (const line of ["", ...levelLines(isolation)]) terminal.out(line);
 }
 
-/** Names a violation, as in `stale read (key "k4")`. An anomaly of transactions adds its class: `write skew (G2-item)`. */
+/**
+ * Names a violation, as in `stale read (key "k4")`. An anomaly of transactions adds its class: `write skew (G2-item)`.
+ */
 export function violationTitle(violation: Violation, paint: (name: string) => string = String): string {
   const { key, counterexample } = violation;
   const name = violation.name ?? violation.class;
@@ -63,7 +65,7 @@ export function violationTitle(violation: Violation, paint: (name: string) => st
   return key === null ? paint(name) : `${paint(name)} (key ${asWritten(key)})`;
 }
 
-/** These measures are shown even if nothing is required of them, because they say the most about test strength. */
+/** The measures that are shown even if nothing is required of them, because they say the most about test strength. */
 const alwaysShown: readonly MeasureId[] = ["exposing_read_share", "corruptions_caught_share"];
 
 /** Prints the test strength: measures of how much the run could have shown, each with what is required of it. */

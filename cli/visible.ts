@@ -4,7 +4,9 @@
 /** Control characters, except tabs and line ends, and the marks that reorder text. */
 const controls = /(?![\t\n]|\r\n)[\p{Cc}\u202A-\u202E\u2066-\u2069]/gu;
 
-/** The escape sequences for bold, dim, red, green, yellow and cyan, and their resets. None of them hides or moves text. */
+/**
+ * The escape sequences for bold, dim, red, green, yellow and cyan, and their resets. None of them hides or moves text.
+ */
 const ownColors = String.raw`\u001B\[(?:1|2|22|3[12369])m`;
 const controlsBesideColors = new RegExp(`(?!${ownColors})${controls.source}`, "gu");
 

@@ -2,8 +2,8 @@
 //
 // The description is what the user has written so that Minos can test a system: its client, its `status`, and its
 // declared timing. A mistake there makes verdicts unreliable. For example, a client that reports a timed-out write as
-// `fail` will get a correct system accused. So trial-run.ts runs the system once with each basic fault, and each function
-// here compares one part of the description with what that run recorded.
+// `fail` will get a correct system accused. So trial-run.ts runs the system once with each basic fault, and each
+// function here compares one part of the description with what that run recorded.
 import {
   downTimes,
   faultSpans,

@@ -131,7 +131,9 @@ function workloadFor(system: System): string {
   );
 }
 
-/** Judges the description by its trial run. If the description is wrong, the result is unknown, even with a violation. */
+/**
+ * Judges the description by its trial run. If the description is wrong, the result is unknown, even with a violation.
+ */
 export function tryDescription({ system, on, workload, plan }: PreparedTest, result: Run) {
   const { directory, verdict, bootMs } = result;
   const nodes = nodesOn(on, plan.nodes);

@@ -2,7 +2,8 @@
 //
 // A regression is a failed run that is kept, so that its bug stays fixed. It may name a known-bad build, one that still
 // has the bug, to prove that it can detect the bug. `add` turns a failed run into a regression. When the system has
-// changed so much that a regression's schedule no longer triggers the bug on that build, `renew` searches for a new one.
+// changed so much that a regression's schedule no longer triggers the bug on that build, `renew` searches for a new
+// one.
 import { resolve } from "node:path";
 import { Option, type Command } from "commander";
 import {

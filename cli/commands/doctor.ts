@@ -1,8 +1,8 @@
 // minos doctor: says what works on this machine, and what is missing.
 //
-// It first checks what the user's compose file or system needs, and then what only some faults need. Last, it tests
-// Minos itself: that the simulation is deterministic, and that the checker accepts a correct history and rejects one
-// with a falsified answer.
+// The command first checks what the user's compose file or system needs, and then what only some faults need. Last, it
+// tests Minos itself: that the simulation is deterministic, and that the checker accepts a correct history and rejects
+// one with a falsified answer.
 import type { Command } from "commander";
 import { huntPlan } from "../../campaign/index.js";
 import { backendNamed, simulateAndJudge, systemNamed } from "../../plan/index.js";

@@ -75,7 +75,7 @@ const fixedAtStart = [
   "workload", "consistency", "mutant", "keepGoing", "shard", "job",
 ];
 
-/** These options of `minos run` have other defaults in a hunt. */
+/** The help for the options of `minos run` that have other defaults in a hunt. */
 const helpInHunt: Readonly<Record<string, string>> = {
   on: "where the nodes run (default: in simulation if the system allows it, else as for minos run)",
   nodes: "the number of nodes (default: random)",

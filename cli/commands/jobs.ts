@@ -1,9 +1,9 @@
 // minos jobs: prints what Kubernetes, Docker Swarm or GitHub Actions (the engine) needs to spread a campaign or a hunt
 // over many machines.
 //
-// Such a job is split into shards. The engine starts workers, each of which runs `minos campaign` or `minos hunt` on one
-// shard, and `minos merge` joins their results. This command starts nothing. But it checks the workers' arguments, so
-// that a mistake shows here and not on a hundred machines.
+// Such a job is split into shards. The engine starts workers, each of which runs `minos campaign` or `minos hunt` on
+// one shard, and `minos merge` joins their results. This command starts nothing. But it checks the workers' arguments,
+// so that a mistake shows here and not on a hundred machines.
 import { Argument, type Command } from "commander";
 import { UnsupportedFault } from "../../cluster/index.js";
 import {
@@ -130,8 +130,8 @@ async function workOfHunt(command: Command) {
 }
 
 /**
- * Prepares a run, and throws its UsageError if every worker would meet that too. An error is ignored if it may be due to
- * this machine, because the workers can have files and abilities that it lacks.
+ * Prepares a run, and throws its UsageError if every worker would meet that too. An error is ignored if it may be due
+ * to this machine, because the workers can have files and abilities that it lacks.
  */
 async function assertWorkersCanRun(request: PlanRequest, prepare: () => Promise<unknown>): Promise<void> {
   const [prepared] = await Promise.allSettled([prepare()]);

@@ -146,7 +146,9 @@ function documentOf(entry: LogEntry): Readonly<Record<string, unknown>> {
   return { ...time, node: entry.node, text: entry.text, clock: entry.clock };
 }
 
-/** Formats seconds, node and text. An event has `**` in place of a node. The longest of `nodes` sets the column's width. */
+/**
+ * Formats seconds, node and text. An event has `**` in place of a node. The longest of `nodes` sets the column's width.
+ */
 export function logText(entry: LogEntry, colors: Terminal["colors"], nodes: readonly string[] = []): string {
   const nodeColumns = Math.max(4, ...nodes.map((node) => node.length));
   const seconds = (entry.timeNs / 1e9).toFixed(3).padStart(9);

@@ -129,7 +129,8 @@ async function withOptions({ path, replay: stored }: StoredRepro, flags: ReplayF
   if (flags.allowCode !== true && commands.length === 0) assertNoCode(stored.plan, path);
 
   const file = withSource(stored, options);
-  // The file may contain the patch of a mutant. That is unpacked into the results folder, where the stored run finds it.
+  // The file may contain the patch of a mutant. That is unpacked into the results folder, where the stored run finds
+  // it.
   const recorded = { ...unpackPlan(file, resolve(flags.results, "hunt")), seed: flags.seed ?? file.plan.seed };
   const newSettings = optionsFrom({ set: flags.set }).settings;
   const plan =

@@ -1,5 +1,5 @@
-// minos trace: prints what happened inside a simulated run: its messages, requests, writes, changes of state and faults.
-// A simulated run records these in its trace, in place of logs. `minos replay --trace` has the same options.
+// minos trace: prints what happened inside a simulated run: its messages, requests, writes, changes of state and
+// faults. A simulated run records these in its trace, in place of logs. `minos replay --trace` has the same options.
 import type { Command } from "commander";
 import { UsageError, parseDuration } from "../../common/index.js";
 import { runWithHistoryAt, readTrace, type RunDirectory } from "../../run/index.js";

@@ -33,7 +33,9 @@ test("a line cut in two by two writes is seen once and whole, with a pattern tha
 test("all calls during a read share one further read", async () => {
   // A directory cannot be read, so each read reports an error.
   let reads = 0;
-  const follower = new LogFollower(directory, [], untroubled, () => (reads += 1));
+  const follower = new LogFollower(directory, [], untroubled, () => {
+    reads += 1;
+  });
   await Promise.all(Array.from({ length: 50 }, () => follower.catchUp()));
   expect(reads).toBe(2);
   await follower.stop();
@@ -42,7 +44,14 @@ test("all calls during a read share one further read", async () => {
 test("a flood of matches is reported at most twenty times", async () => {
   writeFileSync(log, "panic\n".repeat(100_000));
   let count = 0;
-  await new LogFollower(log, [/panic/], () => (count += 1), untroubled).stop();
+  await new LogFollower(
+    log,
+    [/panic/],
+    () => {
+      count += 1;
+    },
+    untroubled,
+  ).stop();
   expect(count).toBe(20);
 });
 

@@ -113,7 +113,9 @@ export class LogFollower {
     return pieces.map(({ text }) => text).join("");
   }
 
-  /** Reports the rest of the last life and resets the state. Call this before each start, while its exit is expected. */
+  /**
+   * Reports the rest of the last life and resets the state. Call this before each start, while its exit is expected.
+   */
   async beginLife(): Promise<void> {
     await this.finishLine();
     this.reportPanic();

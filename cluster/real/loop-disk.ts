@@ -1,7 +1,8 @@
 // A node's disk that can lose power. docs/durability.md describes it for users.
 //
-// The disk is ext4 on a loop device. A separate program, the disk holder (cluster/scripts/disk-holder.pl), mounts it and
-// does all work on it. This class sends requests to the holder, and puts the steps of a power cut in the right order.
+// The disk is ext4 on a loop device. A separate program, the disk holder (cluster/scripts/disk-holder.pl), mounts it
+// and does all work on it. This class sends requests to the holder, and puts the steps of a power cut in the right
+// order.
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { setTimeout as elapse } from "node:timers/promises";
@@ -14,12 +15,17 @@ import type { CutResult, PowerCut, ProcessObservation } from "../parts.js";
 const answerWithinMs = 20_000;
 const exitWithinMs = 5_000;
 const exitPollMs = 5;
-/** The longest wait for a kill before the disk is thawed. Docker answers only after the exit, which a frozen disk prevents. */
+/**
+ * The longest wait for a kill before the disk is thawed. Docker answers only after the exit, which a frozen disk
+ * prevents.
+ */
 const signalWithinMs = 1_000;
 
 export interface LoopDiskOptions {
   readonly node: NodeName;
-  /** The input and output of the disk holders, one for each of the node's file systems. All lose their power together. */
+  /**
+   * The input and output of the disk holders, one for each of the node's file systems. All lose their power together.
+   */
   readonly holders: readonly { readonly requests: Writable; readonly answers: Readable }[];
   readonly emit: (event: ClusterEvent) => void;
 }
@@ -61,7 +67,9 @@ export class LoopDisk {
     await this.#ask("empty");
   }
 
-  /** Call this when Minos changes files on the disk. They are then synced before the next start, so no cut undoes that. */
+  /**
+   * Call this when Minos changes files on the disk. They are then synced before the next start, so no cut undoes that.
+   */
   touch(): void {
     this.#hasUnsyncedChanges = true;
   }
@@ -80,7 +88,8 @@ export class LoopDisk {
     const { hangMs, flush, unsynced = "drop", seed = 0, watchNamesMs = 0 } = cut;
     if (watchNamesMs > 0 && !flush) await this.#ask("watch-names");
 
-    // During a hang, the node's writes block. A control (`flush`) has none, because its flush could not save such writes.
+    // During a hang, the node's writes block. A control (`flush`) has none, because its flush could not save such
+    // writes.
     if (hangMs > 0 && !flush) await this.#ask("hang");
     await elapse(hangMs + watchNamesMs);
 

@@ -1,4 +1,5 @@
-// Recognizes panics in a node's log: what runtimes, shells and supervisors print when a process dies of its own mistake.
+// Recognizes panics in a node's log: what runtimes, shells and supervisors print when a process dies of its own
+// mistake.
 //
 // An exit code is not enough to find crashes, because a supervisor or a start script may hide the death of a server.
 // But text alone can mislead: a server may log the stack trace of an error that it has handled. So there are two kinds
@@ -54,7 +55,9 @@ const suspiciousLine =
 /** The text that a supervisor such as pm2 puts before each line of an exception. It has the same width in each line. */
 const supervisorPrefix = /^[^+\n]{1,80}(?=Traceback \(most|Exception in thread "|Node\.js v\d)/m;
 
-/** A program that gives up when it loses a connection has made no mistake. A variable named `connection` does not match. */
+/**
+ * A program that gives up when it loses a connection has made no mistake. A variable named `connection` does not match.
+ */
 const lostConnection =
   /(?:connect|timeout|socket|brokenpipe|(?<!sqlite3\.)operational|unknownhost|gai|URL)\w*(?:error|exception)\b|\.(?:timeout|\w*disconnected)(?::|$)|\bE(?:CONN[A-Z]+|PIPE|TIMEDOUT|NOTFOUND|AI_AGAIN|(?:HOST|NET)UNREACH)\b|connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|broken pipe|socket hang up|fetch failed|no route to host/i;
 

@@ -33,7 +33,9 @@ export interface RealNode {
   ending(): Promise<string>;
 }
 
-/** The proxies that had to be recreated to change a link, and why. A recreated proxy has lost the bytes that it held. */
+/**
+ * The proxies that had to be recreated to change a link, and why. A recreated proxy has lost the bytes that it held.
+ */
 export interface Recreated {
   readonly recreated: readonly { readonly proxy: string; readonly reason: string }[];
 }

@@ -1,8 +1,9 @@
 // Carries out rolling upgrades on real nodes.
 //
-// An upgrade (`--upgrade-to`) has one step for each new version. A fault stops a node and calls `replace`, which assigns
-// the step to the node and starts it again. Minos does not trust that this worked: it asks the node which version it
-// runs. A step is complete when all nodes have reported its version, and the system's `completeUpgrade` has agreed.
+// An upgrade (`--upgrade-to`) has one step for each new version. A fault stops a node and calls `replace`, which
+// assigns the step to the node and starts it again. Minos does not trust that this worked: it asks the node which
+// version it runs. A step is complete when all nodes have reported its version, and the system's `completeUpgrade` has
+// agreed.
 import type { Checker } from "../../checker/index.js";
 import { messageOf, allOrFirstError, unlessAborted, withLimit, UsageError } from "../../common/index.js";
 import { made, SystemFailed, type Cluster, type ClusterEvent, type ClusterOptions } from "../cluster.js";

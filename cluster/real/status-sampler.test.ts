@@ -38,7 +38,9 @@ const clusterThat = (status: Cluster["status"]): Cluster =>
   }) as Partial<Cluster> as Cluster;
 
 let directory = "";
-beforeEach(() => (directory = mkdtempSync(join(tmpdir(), "minos-status-"))));
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "minos-status-"));
+});
 afterEach(() => rmSync(directory, { recursive: true }));
 
 const linesOf = (node: NodeName) =>
@@ -76,7 +78,10 @@ test("a sample has the time of its answer, however long it takes to observe the 
   const stop = new AbortController();
   let now = 1;
   const cluster = clusterThat(async (node) => statusOf(node, n1));
-  const observe = (node: NodeName) => cluster.processes.observe(node).finally(() => (now += 5e9));
+  const observe = (node: NodeName) =>
+    cluster.processes.observe(node).finally(() => {
+      now += 5e9;
+    });
   const sampler = sampleStatus({
     cluster: { ...cluster, nodes: [n1], processes: { ...cluster.processes, observe } },
     directory,
@@ -154,7 +159,9 @@ test("a file that cannot be written is reported once and stops nothing", async (
     everyMs: () => 1,
     signal: stop.signal,
     nowNs: () => 0,
-    onSample: ({ node }) => (samples += node === n1 ? 1 : 0),
+    onSample: ({ node }) => {
+      if (node === n1) samples += 1;
+    },
     onTrouble: (detail) => troubles.push(detail),
   });
   await inVirtualTime(eventually(() => samples > 20));

@@ -16,7 +16,9 @@ export interface StatusSample {
   /** Null when the node did not answer; then `error` says why. */
   readonly status: NodeStatus | null;
   readonly error: string | null;
-  /** Identifies the process that answered, and changes with each restart (its incarnation). Null or absent if unknown. */
+  /**
+   * Identifies the process that answered, and changes with each restart (its incarnation). Null or absent if unknown.
+   */
   readonly process?: string | null;
   readonly cpu_time_ms: number | null;
   readonly resident_bytes: number | null;
@@ -150,7 +152,9 @@ const isLeaderWithoutIncarnation = (status: NodeStatus | null): boolean =>
 /** A group as one node sees it. */
 type View = { readonly node: NodeName; readonly view: GroupStatus };
 
-/** Tracks the leader of each group. It trusts only a majority, because a deposed leader may think that it still leads. */
+/**
+ * Tracks the leader of each group. It trusts only a majority, because a deposed leader may think that it still leads.
+ */
 export class LeaderWatch {
   readonly #leaders = new Map<number, NonNullable<LeaderChange["previous"]>>();
 

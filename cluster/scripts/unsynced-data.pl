@@ -8,7 +8,8 @@
 #   tear   their first sectors are written back, as if the power had failed in the middle of the write
 #   zero   they stay lost, but the file keeps its size, so that its end reads as zeros
 #
-# Synced bytes are never changed. A file that is skipped, because the scratch file is full, just loses its unsynced bytes.
+# Synced bytes are never changed. A file that is skipped, because the scratch file is full, just loses its unsynced
+# bytes.
 my $SECTOR_BYTES = 512;
 my $CHUNK_BYTES = 1 << 20;
 my $MAX_SCRATCH_BYTES = 256 << 20;

@@ -269,7 +269,8 @@ sub entries_to_undo {
 
 # Ends the watch, and takes back the names that are not durable: new names vanish, renamed files go back, and replaced
 # files return. What the node has removed stays removed. The node must be dead.
-# Returns whether any name was new, and then [path, kind, offset, bytes] for each undone name; or nothing without a watch.
+# Returns whether any name was new, and then [path, kind, offset, bytes] for each undone name; or nothing without a
+# watch.
 sub undo_names {
   my ($folder) = @_;
   return if !$trace;

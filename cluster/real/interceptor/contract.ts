@@ -30,7 +30,10 @@ export const pointCalls = [
  */
 export type Point = string;
 
-/** How a call can fail. A `short` write stores only its first part. After `short-ENOSPC`, the next write there fails too. */
+/**
+ * How a call can fail. A `short` write stores only its first part. After `short-ENOSPC`, the next write there fails
+ * too.
+ */
 export const callErrors = ["EIO", "ENOSPC", "short", "short-ENOSPC"] as const;
 export type CallError = (typeof callErrors)[number];
 

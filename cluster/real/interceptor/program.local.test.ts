@@ -149,7 +149,8 @@ describe.skipIf(whyNoInterceptors() !== null)("the interceptor", () => {
     expect([said, files]).toEqual(["errno5", []]);
   });
 
-  // Perl's handlers lack SA_RESTART. The interceptor receives nothing while it rests, so the signal meets a waiting call.
+  // Perl's handlers lack SA_RESTART. The interceptor receives nothing while it rests, so the signal meets a waiting
+  // call.
   test.each([
     ["says something else", 'print STDERR "short write"'],
     ["ends without a word", ""],

@@ -61,7 +61,7 @@ static const FileCall file_calls[] = {
 #endif
 };
 
-// These macros append one instruction of classic BPF at `next`. A jump says how many instructions it skips.
+// Each of these macros appends one instruction of classic BPF at `next`. A jump says how many instructions it skips.
 #define LOAD(offset) *next++ = (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset)
 #define SKIP_IF(test, value, steps_if_true, steps_if_false) \
   *next++ = (struct sock_filter)BPF_JUMP(BPF_JMP | test, value, steps_if_true, steps_if_false)

@@ -156,7 +156,7 @@ static void make_clock(const char *details) {
   check_or_exit(attached, "map the clock");
 
   for (int id = 0; id < CLOCK_COUNT; id++) {
-    // These two clocks are variants of others, and get the same base.
+    // A clock that is only a variant of another gets the same base.
     int same_as = id;
     if (id == CLOCK_BOOTTIME_ALARM) same_as = CLOCK_BOOTTIME;
     else if (id == CLOCK_MONOTONIC_COARSE) same_as = CLOCK_MONOTONIC;
