@@ -1,11 +1,21 @@
-// The backend `simulation`.
+// The backend `simulation`, which runs a whole cluster in this process. `index.ts` gives an overview.
 import { ClusterError, type Backend } from "../index.js";
 import { Trace } from "./trace.js";
 import { WorldCluster } from "./world-cluster.js";
 
 /**
- * Runs all nodes in this process, in virtual time. The seed decides the whole history. The system
- * needs `deterministic` nodes (docs/simulation.md).
+ * A backend that runs all nodes in this process, in virtual time. The seed decides the whole history.
+ *
+ * The system must have `deterministic` nodes, which do no I/O (docs/simulation.md). For any other system, creating
+ * the cluster fails with ClusterError.
+ *
+ * @example
+ * ```ts
+ * import { run, simulation, store } from "minos-suite";
+ *
+ * const { verdict } = await run({ system: await store(), on: simulation(), seed: 7 });
+ * console.log(verdict.summary);
+ * ```
  */
 export function simulation(): Backend {
   return {
@@ -16,6 +26,7 @@ export function simulation(): Backend {
       const deterministic = await system.deterministic?.();
       if (deterministic === undefined)
         throw new ClusterError(`${system.name} cannot be simulated`, "its description has no `deterministic` nodes");
+
       return new WorldCluster({ ...options, deterministic, trace: new Trace(deterministic) });
     },
   };

@@ -1,5 +1,9 @@
-// The simulated clients. Each thread connects to one node. As on a real cluster, only that node's
-// death breaks the connection.
+// The clients of a simulation. The system brings the client's logic as a `DeterministicClient`, which answers each
+// event (invoke, response, timer, …) with a list of effects (connect, send, complete, …). `SimulatedClient` carries
+// out these effects in virtual time, and `ClientConnections` carries the requests and answers.
+//
+// Each thread of the load has one client, which talks to one node. Partitions affect only the links between nodes, so
+// a client's connection breaks only when its node dies.
 import {
   errorText,
   SystemFailed,
@@ -20,22 +24,26 @@ import type { EventQueue } from "./queue.js";
 import type { WorldSettings } from "./settings.js";
 import type { Trace } from "./trace.js";
 
-/** One connection between a client and a process. */
+/** One connection between a client and a node's process. Each direction keeps its order, as TCP does. */
 interface Connection {
   readonly id: number;
   readonly client: SimulatedClient;
+  /** The start of the node that accepted the connection. A later start gets none of its requests. */
   readonly incarnation: number;
+  /** When the latest request arrives at the node. No later request may arrive before that. */
   lastToNodeNs: number;
+  /** When the latest answer arrives at the client. No later answer may arrive before that. */
   lastToClientNs: number;
 }
 
+/** The network between all clients and the nodes. */
 export class ClientConnections {
   readonly #open = new Map<number, { readonly connection: Connection; readonly node: SimulatedNode }>();
-  /** All clients share it, and its clock is right. */
+  /** The machine on which all clients run. No fault changes its clock. */
   readonly machine: Machine;
-  /** When each open operation times out. */
-  readonly due = new Map<SimulatedClient, number>();
-  #ids = 0;
+  /** For each client with an open operation, the time at which that operation times out. */
+  readonly deadlinesNs = new Map<SimulatedClient, number>();
+  #lastId = 0;
 
   constructor(
     readonly queue: EventQueue,
@@ -47,9 +55,10 @@ export class ClientConnections {
   }
 
   open(client: SimulatedClient, node: SimulatedNode): Connection {
-    this.#ids += 1;
+    this.#lastId += 1;
     const { incarnation } = node;
-    const connection = { id: this.#ids, client, incarnation, lastToNodeNs: 0, lastToClientNs: 0 };
+    const connection = { id: this.#lastId, client, incarnation, lastToNodeNs: 0, lastToClientNs: 0 };
+
     this.#open.set(connection.id, { connection, node });
     return connection;
   }
@@ -62,9 +71,11 @@ export class ClientConnections {
   answer(connectionId: number, response: unknown): void {
     const open = this.#open.get(connectionId);
     if (open === undefined) return;
+
     const { connection, node } = open;
     const { thread } = connection.client;
     this.trace?.client(this.queue.nowNs, "answer", thread, node, connectionId, response);
+
     connection.lastToClientNs = Math.max(connection.lastToClientNs, this.queue.nowNs + this.delayNs());
     this.queue.at(connection.lastToClientNs, () => {
       this.trace?.client(this.queue.nowNs, "answered", thread, node, connectionId, response);
@@ -75,6 +86,7 @@ export class ClientConnections {
   request(connection: Connection, node: SimulatedNode, request: unknown): void {
     const { thread } = connection.client;
     this.trace?.client(this.queue.nowNs, "ask", thread, node, connection.id, request);
+
     connection.lastToNodeNs = Math.max(connection.lastToNodeNs, this.queue.nowNs + this.delayNs());
     this.queue.at(connection.lastToNodeNs, () => {
       if (node.incarnation !== connection.incarnation) return;
@@ -85,75 +97,85 @@ export class ClientConnections {
     });
   }
 
-  /** A process is gone: its clients learn of it a moment later. */
+  /** Ends the connections of a node whose process is gone. Each client learns of that one network delay later. */
   nodeStopped(node: SimulatedNode): void {
-    for (const { connection, node: other } of this.#open.values()) {
-      if (other !== node) continue;
+    for (const { connection, node: connectedNode } of this.#open.values()) {
+      if (connectedNode !== node) continue;
+
       this.#open.delete(connection.id);
       this.queue.after(this.delayNs(), () => connection.client.onDisconnected(connection, "connection ended"));
     }
   }
 
-  /** Throws SystemFailed if a client has let its time-out pass. */
+  /** Throws SystemFailed if an operation is still open long after its time-out, which is a bug of the client. */
   assertNoOverdueAnswer(): void {
-    for (const dueNs of this.due.values())
-      if (this.queue.nowNs > dueNs + graceNs) throw broken(`${brokenContract.late} within its time-out`);
+    for (const deadlineNs of this.deadlinesNs.values()) {
+      if (this.queue.nowNs > deadlineNs + graceNs)
+        throw brokenClientError(`${brokenContract.late} within its time-out`);
+    }
   }
 
+  /** Draws the time that a request or an answer takes on its way. */
   delayNs(): number {
     return this.settings.clientLatencyNs * (0.5 + this.random.unit());
   }
 }
 
-/** A request that is sent several times. */
-interface Copied {
+/** A request that is sent several times, because a fault tests whether the system applies it only once. */
+interface RepeatedRequest {
+  /** The hooks of the operation that the request belongs to. They also serve as that operation's identity. */
   readonly hooks: InvocationEvents;
-  /** The request itself and its copies. */
+  /** How often the request was sent, the original included. */
   sent: number;
   answers: number;
 }
 
-/** The limit of requests whose extra answers are tracked. */
-const maxCopied = 64;
+/** A client counts the answers of this many repeated requests, and forgets older ones. */
+const maxRepeatedRequests = 64;
 
-const broken = (message: string): SystemFailed =>
+const brokenClientError = (message: string): SystemFailed =>
   new SystemFailed(message, "this says nothing about the system: correct its client (docs/simulation.md)");
 
 /** Runs a client's code. A simulation cannot go on with a client that is in an unknown state. */
-function asClient<T>(machine: Machine, code: () => T): T {
+function runClientCode<T>(machine: Machine, code: () => T): T {
   try {
     return machine.run(code);
   } catch (error) {
-    throw Object.assign(broken(`${brokenContract.threw} \`${errorText(error)}\``), { cause: error });
+    throw Object.assign(brokenClientError(`${brokenContract.threw} \`${errorText(error)}\``), { cause: error });
   }
 }
 
-/** What a client may answer to an event. It may be plain JavaScript. */
+/** Whether a value is a well-formed effect. A user's client may be plain JavaScript, so its types prove nothing. */
 function isEffect(effect: DeterministicClientEffect | undefined): boolean {
   if (effect?.type === "complete")
     return outcomes.includes((effect.reply as ClientReply | undefined)?.outcome as never);
-  // Neither NaN nor a missing time compares.
+  // The comparison is false for NaN and for a missing time, and true for every other number.
   if (effect?.type === "wake") return effect.atMs >= -Infinity;
   return effect?.type === "send" || effect?.type === "connect" || effect?.type === "disconnect";
 }
 
-/** Simulated time beyond its time-out, after which an operation will never end. */
+/** An operation that is still open this long after its time-out is taken to hang for ever. */
 const graceNs = 10e9;
 
+/** Runs the system's client for one thread of the load, one operation at a time. */
 export class SimulatedClient {
   readonly #core: DeterministicClient;
   #connection: Connection | null = null;
   /** Counts connection attempts, so that the result of an earlier one is ignored. */
-  #dials = 0;
+  #connectAttempt = 0;
+  /** The hooks of the open operation, or null between operations. */
   #hooks: InvocationEvents | null = null;
+  /** When the client wants its next `timer` event. Infinity means never. */
   #wakeNs = Number.POSITIVE_INFINITY;
+  /** When the timer in the event queue fires. This may be before `#wakeNs`: see `#scheduleWake`. */
   #timerNs = Number.POSITIVE_INFINITY;
   #closed = false;
+  /** How the requests of the latest operation are to be repeated, or null if each is sent once. */
   #repeat: RequestRepeat | null = null;
-  /** The hooks of the last failed operation. */
-  #failed: InvocationEvents | null = null;
-  /** The latest repeated requests, by id. */
-  readonly #copied = new Map<string, Copied>();
+  /** The hooks of the last operation that failed. No further copy of its requests may be sent. */
+  #failedHooks: InvocationEvents | null = null;
+  /** The latest repeated requests, by the id that the system gives them. */
+  readonly #repeatedRequests = new Map<string, RepeatedRequest>();
 
   constructor(
     private readonly system: DeterministicSystem,
@@ -161,7 +183,7 @@ export class SimulatedClient {
     private readonly node: SimulatedNode,
     readonly thread = 0,
   ) {
-    this.#core = asClient(connections.machine, () => system.createClient());
+    this.#core = runClientCode(connections.machine, () => system.createClient());
   }
 
   invoke(
@@ -171,14 +193,16 @@ export class SimulatedClient {
     repeat: RequestRepeat | null = null,
   ): void {
     if (this.#hooks !== null) throw new Error("an operation is open: a client does one at a time");
+
     this.#hooks = hooks;
     this.#repeat = repeat;
-    this.connections.due.set(this, this.connections.queue.nowNs + timeoutMs * 1e6);
+    this.connections.deadlinesNs.set(this, this.connections.queue.nowNs + timeoutMs * 1e6);
     this.#handle({ type: "invoke", invocation, timeoutMs });
   }
 
   close(): void {
     if (this.#closed) return;
+
     this.#handle({ type: "close" });
     this.#closed = true;
     this.#hangUp();
@@ -186,6 +210,7 @@ export class SimulatedClient {
 
   onResponse(connection: Connection, response: unknown): void {
     if (this.#connection === connection) this.#countAnswer(response);
+    // Check again, because counting calls a hook, which may close this client.
     if (this.#connection === connection) this.#handle({ type: "response", response });
   }
 
@@ -197,16 +222,18 @@ export class SimulatedClient {
 
   #handle(event: DeterministicClientEvent): void {
     if (this.#closed) return;
+
     const { machine } = this.connections;
-    const effects = asClient(machine, () => this.#core.handle(event, machine.monotonicMs));
-    if (!Array.isArray(effects) || !effects.every(isEffect))
-      throw broken(
-        `${brokenContract.answered} \`${errorText(effects).slice(0, 200)}\`, which is not a list of effects`,
-      );
+    const effects = runClientCode(machine, () => this.#core.handle(event, machine.monotonicMs));
+    if (!Array.isArray(effects) || !effects.every(isEffect)) {
+      const excerpt = errorText(effects).slice(0, 200);
+      throw brokenClientError(`${brokenContract.answered} \`${excerpt}\`, which is not a list of effects`);
+    }
+
     for (const effect of effects) this.#carryOut(effect, event.type === "response");
   }
 
-  #carryOut(effect: DeterministicClientEffect, answered: boolean): void {
+  #carryOut(effect: DeterministicClientEffect, isAfterResponse: boolean): void {
     switch (effect.type) {
       case "connect":
         return this.#dial();
@@ -216,67 +243,85 @@ export class SimulatedClient {
         if (effect.call) this.#hooks?.called();
         if (this.#connection === null) return;
         this.connections.request(this.#connection, this.node, effect.request);
-        if (this.#repeat !== null) this.#copy(this.#connection, effect.request, this.#repeat);
+        if (this.#repeat !== null) this.#sendCopies(this.#connection, effect.request, this.#repeat);
         return;
       case "wake":
         // Advance at least 1 ns. Otherwise rounding could reschedule the same timer for ever.
-        return this.#wake(Math.max(Math.ceil(effect.atMs * 1e6), this.connections.queue.nowNs + 1));
+        return this.#scheduleWake(Math.max(Math.ceil(effect.atMs * 1e6), this.connections.queue.nowNs + 1));
       case "complete": {
         const hooks = this.#hooks;
         this.#hooks = null;
-        this.connections.due.delete(this);
+        this.connections.deadlinesNs.delete(this);
         this.#wakeNs = Number.POSITIVE_INFINITY;
-        if (answered) hooks?.returned();
-        hooks?.done(hooks === null ? effect.reply : this.#withCopies(effect.reply, hooks));
+
+        if (isAfterResponse) hooks?.returned();
+        hooks?.done(hooks === null ? effect.reply : this.#accountForCopies(effect.reply, hooks));
       }
     }
   }
 
   /** Sends copies of a request on the same connection, if the system allows that. */
-  #copy(connection: Connection, request: unknown, { copies, everyMs, untilAnswered }: RequestRepeat): void {
+  #sendCopies(connection: Connection, request: unknown, { copies, everyMs, untilAnswered }: RequestRepeat): void {
     const id = this.system.repeatableRequest?.(request) ?? null;
     const hooks = this.#hooks;
     if (id === null || hooks === null) return;
-    const copied: Copied = { hooks, sent: 1, answers: 0 };
-    this.#copied.set(id, copied);
-    const [oldest] = this.#copied.keys();
-    if (this.#copied.size > maxCopied && oldest !== undefined) this.#copied.delete(oldest);
-    const again = (left: number): void => {
-      if (left === 0) return;
+
+    const repeated: RepeatedRequest = { hooks, sent: 1, answers: 0 };
+    this.#repeatedRequests.set(id, repeated);
+    const [oldestId] = this.#repeatedRequests.keys();
+    if (this.#repeatedRequests.size > maxRepeatedRequests && oldestId !== undefined) {
+      this.#repeatedRequests.delete(oldestId);
+    }
+
+    const scheduleCopy = (copiesLeft: number): void => {
+      if (copiesLeft === 0) return;
       this.connections.queue.after(Math.max(1, Math.round(everyMs * 1e6)), () => {
-        const over = untilAnswered && (copied.answers > 0 || this.#hooks !== hooks);
-        if (this.#connection !== connection || this.#closed || over || this.#failed === hooks) return;
-        copied.sent += 1;
+        const isDisconnected = this.#connection !== connection || this.#closed;
+        const isAnsweredOrOver = repeated.answers > 0 || this.#hooks !== hooks;
+        const hasFailed = this.#failedHooks === hooks;
+        if (isDisconnected || hasFailed || (untilAnswered && isAnsweredOrOver)) return;
+
+        repeated.sent += 1;
         hooks.repeated?.("sent");
         this.connections.request(connection, this.node, request);
-        again(left - 1);
+        scheduleCopy(copiesLeft - 1);
       });
     };
-    again(copies);
+    scheduleCopy(copies);
   }
 
-  /** Stops repeating a failed operation, and turns it into `info` if a copy is unanswered. */
-  #withCopies(reply: ClientReply, hooks: InvocationEvents): ClientReply {
+  /**
+   * Stops repeating an operation that failed. If one of its copies is unanswered, that copy may still take effect, so
+   * the outcome becomes `info`.
+   */
+  #accountForCopies(reply: ClientReply, hooks: InvocationEvents): ClientReply {
     if (reply.outcome !== "fail") return reply;
-    this.#failed = hooks;
-    const isOpen = [...this.#copied.values()].some((one) => one.hooks === hooks && one.sent > one.answers);
-    return isOpen ? { ...reply, outcome: "info", error: `${reply.error} (a copy of it has no answer yet)` } : reply;
+    this.#failedHooks = hooks;
+
+    const hasUnansweredCopy = [...this.#repeatedRequests.values()].some(
+      (request) => request.hooks === hooks && request.sent > request.answers,
+    );
+    if (!hasUnansweredCopy) return reply;
+    return { ...reply, outcome: "info", error: `${reply.error} (a copy of it has no answer yet)` };
   }
 
   #countAnswer(response: unknown): void {
     const id = this.system.repeatedAnswer?.(response) ?? null;
-    const copied = id === null ? undefined : this.#copied.get(id);
-    if (copied === undefined) return;
-    copied.answers += 1;
-    if (copied.answers > 1) copied.hooks.repeated?.("answered");
+    const repeated = id === null ? undefined : this.#repeatedRequests.get(id);
+
+    if (repeated === undefined) return;
+    repeated.answers += 1;
+    if (repeated.answers > 1) repeated.hooks.repeated?.("answered");
   }
 
+  /** Opens a connection, which takes one round trip. */
   #dial(): void {
-    this.#dials += 1;
-    const dial = this.#dials;
+    this.#connectAttempt += 1;
+    const attempt = this.#connectAttempt;
+
     const connections = this.connections;
     connections.queue.after(connections.delayNs() * 2, () => {
-      if (dial !== this.#dials || this.#closed) return;
+      if (attempt !== this.#connectAttempt || this.#closed) return;
       if (!this.node.alive) this.#handle({ type: "disconnected", error: "connection refused" });
       else {
         this.#connection = connections.open(this, this.node);
@@ -286,15 +331,19 @@ export class SimulatedClient {
   }
 
   #hangUp(): void {
-    this.#dials += 1;
+    this.#connectAttempt += 1;
     if (this.#connection !== null) this.connections.close(this.#connection);
     this.#connection = null;
   }
 
-  /** Keeps one timer, and reschedules it if it fires too early. */
-  #wake(atNs: number): void {
+  /**
+   * Arranges a `timer` event at `atNs`, in place of any earlier wish. Clients postpone their timer with nearly every
+   * event, so a timer that is already in the queue stays there, and schedules itself again if it fires too early.
+   */
+  #scheduleWake(atNs: number): void {
     this.#wakeNs = atNs;
     if (this.#timerNs <= atNs) return;
+
     this.#timerNs = atNs;
     this.connections.queue.at(atNs, () => {
       if (this.#timerNs !== atNs) return;
@@ -302,7 +351,7 @@ export class SimulatedClient {
       if (this.#wakeNs <= this.connections.queue.nowNs) {
         this.#wakeNs = Number.POSITIVE_INFINITY;
         this.#handle({ type: "timer" });
-      } else if (this.#wakeNs !== Number.POSITIVE_INFINITY) this.#wake(this.#wakeNs);
+      } else if (this.#wakeNs !== Number.POSITIVE_INFINITY) this.#scheduleWake(this.#wakeNs);
     });
   }
 }

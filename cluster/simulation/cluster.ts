@@ -1,5 +1,6 @@
-// Implements `Cluster` on a world. Methods act at once in virtual time, and observations read the
-// world's actual state.
+// The `Cluster` interface on top of a simulated world (`world.ts`), so that the nemesis can kill, pause and partition
+// simulated nodes with the same calls as real ones. A fault takes effect at once, without any virtual time passing, and
+// an observation reads the world's actual state.
 import {
   ClusterError,
   assertCapable,
@@ -32,7 +33,8 @@ import type {
 import { describeSettings } from "./settings.js";
 import type { World } from "./world.js";
 
-const unsupported: UnsupportedReasons = {
+/** The faults that a simulation cannot inject, each with the reason and the advice that the user is shown. */
+const unsupportedFaults: UnsupportedReasons = {
   "pause-program": "a simulated node is one program; use pause",
   "shape-slicing": "a simulated connection carries whole messages, never pieces of them",
   "shape-limit-data": "a simulated connection counts no bytes; use a partition by reset to end it",
@@ -50,6 +52,7 @@ const unsupported: UnsupportedReasons = {
   "crash-points": "a simulated node makes no system calls; hunts crash it around its writes by themselves",
 };
 
+/** All nodes must be ready within this much virtual time after they were started. */
 const bootLimitNs = 60e9;
 /** Marks the requests for membership changes in a trace. No thread of the load has this number. */
 const nemesisThread = -1;
@@ -57,18 +60,18 @@ const nemesisThread = -1;
 export class SimulatedCluster implements Cluster {
   /** The made-up host name in all addresses. */
   host = "simulation";
-  /** Null until a subclass has made it. */
-  protected made: World | null = null;
+  /** A subclass creates the world, in its constructor or when it boots. Until then, this is null. */
+  protected createdWorld: World | null = null;
 
   constructor(
     protected readonly system: System,
     readonly nodes: readonly NodeName[],
   ) {}
 
-  /** Throws ClusterError if there is none yet. */
+  /** The simulated world. Throws ClusterError if it has not been created yet. */
   get world(): World {
-    if (this.made === null) throw new ClusterError("the cluster has not been booted");
-    return this.made;
+    if (this.createdWorld === null) throw new ClusterError("the cluster has not been booted");
+    return this.createdWorld;
   }
 
   async boot(signal: AbortSignal): Promise<BootReport> {
@@ -77,29 +80,36 @@ export class SimulatedCluster implements Cluster {
     const { nodes, replication, systemSettings } = world.options;
     const problem = this.system.refuses(nodes, replication, systemSettings);
     if (problem !== null) throw new ClusterError(problem);
+
     const beganNs = world.queue.nowNs;
     for (const name of this.nodes) world.start(name);
-    const late = (): NodeName | undefined => world.nodes.find(({ node }) => node?.status().ready !== true)?.name;
-    while (late() !== undefined) {
+
+    const firstUnready = (): NodeName | undefined =>
+      world.nodes.find(({ node }) => node?.status().ready !== true)?.name;
+    while (firstUnready() !== undefined) {
       const dead = world.nodes.find((node) => !node.alive);
       if (dead !== undefined) throw new SystemFailed(`${dead.name} ended while it booted`, null, world.log(dead.name));
       if (world.queue.nowNs - beganNs > bootLimitNs)
-        throw new SystemFailed(`${late()} was not ready after ${bootLimitNs / 1e9} simulated seconds`);
+        throw new SystemFailed(`${firstUnready()} was not ready after ${bootLimitNs / 1e9} simulated seconds`);
+
+      // Run one millisecond, and then one more event, so that time also moves on if that millisecond is empty.
       world.runUntil(world.queue.nowNs + 1e6);
       if (!world.queue.step()) throw new SystemFailed("the nodes wait for nothing and are not ready");
     }
+
     const details = { simulation: `seed ${world.options.seed}`, settings: describeSettings(world.settings) };
     return { bootMs: (world.queue.nowNs - beganNs) / 1e6, details };
   }
 
   get exits(): Cluster["exits"] {
-    return this.made?.exits;
+    return this.createdWorld?.exits;
   }
 
   onEvent(listener: (event: ClusterEvent) => void): void {
     this.world.onEvent(listener);
   }
 
+  /** A made-up address, on which nothing listens. The port is the node's number, counted from 1. */
   clientAddress(node: NodeName): Address {
     return { host: this.host, port: this.nodes.indexOf(node) + 1 };
   }
@@ -115,7 +125,7 @@ export class SimulatedCluster implements Cluster {
   }
 
   whyUnsupported(name: CapabilityName): string | null {
-    return unsupportedBySystem(this.system)[name] ?? unsupported[name] ?? null;
+    return unsupportedBySystem(this.system)[name] ?? unsupportedFaults[name] ?? null;
   }
 
   readonly processes: Processes = {
@@ -124,10 +134,10 @@ export class SimulatedCluster implements Cluster {
       if (state === "running" || state === "paused") throw new ClusterError(`${node} runs already`);
       this.world.start(node);
     },
-    kill: async (node) => this.#with(node, ["running", "paused"], "killed").stop(node, "SIGKILL"),
-    terminate: async (node) => this.#with(node, ["running"], "terminated").stop(node, "SIGTERM"),
-    pause: async (node) => this.#with(node, ["running"], "paused").pause(node),
-    resume: async (node) => this.#with(node, ["paused"], "resumed").resume(node),
+    kill: async (node) => this.#worldIfNodeIs(node, ["running", "paused"], "killed").stop(node, "SIGKILL"),
+    terminate: async (node) => this.#worldIfNodeIs(node, ["running"], "terminated").stop(node, "SIGTERM"),
+    pause: async (node) => this.#worldIfNodeIs(node, ["running"], "paused").pause(node),
+    resume: async (node) => this.#worldIfNodeIs(node, ["paused"], "resumed").resume(node),
     observe: async (node) => this.world.observeProcess(node),
   };
 
@@ -157,23 +167,26 @@ export class SimulatedCluster implements Cluster {
   }
 
   readonly disks: Disks = {
-    wipe: async (node, isReplaced = false) => this.#with(node, ["exited"], "wiped").wipeDisk(node, isReplaced),
+    wipe: async (node, isReplaced = false) => this.#worldIfNodeIs(node, ["exited"], "wiped").wipeDisk(node, isReplaced),
     dataFiles: () => this.system.dataFiles,
     read: async (node, isWanted) =>
       this.world
         .nodeNamed(node)
         .disk.read()
         .filter(({ path }) => isWanted(path)),
-    overwrite: async (node, file) => this.#with(node, ["exited"], "damaged").overwrite(node, file),
-    keepCache: (node) => void (this.world.nodeNamed(node).disk.keepsCache = true),
-    breakSector: async (node) => this.#with(node, ["exited"], "damaged").breakSector(node),
+    overwrite: async (node, file) => this.#worldIfNodeIs(node, ["exited"], "damaged").overwrite(node, file),
+    keepCache: (node) => {
+      this.world.nodeNamed(node).disk.keepsCache = true;
+    },
+    breakSector: async (node) => this.#worldIfNodeIs(node, ["exited"], "damaged").breakSector(node),
     setFault: (node, fault) => {
       const { world } = this;
       if (fault !== null) return world.troubleDisk(node, fault);
+
       world.healDisk(node);
-      // Only a crash shows what a node has lost by going on after an error.
+      // A node that went on after a disk error may hold data only in memory. Kill it, so that such a loss shows.
       if (world.nodeNamed(node).disk.hasFailedUnderNode) world.stop(node, "SIGKILL");
-      // This also restarts a node that died of a disk error.
+      // Restart the node, whether it was killed just now or died of the disk error.
       if (!world.nodeNamed(node).alive) world.start(node);
     },
     faultOf: (node) => this.world.nodeNamed(node).disk.troubled,
@@ -182,20 +195,26 @@ export class SimulatedCluster implements Cluster {
   #members: Members | undefined;
 
   get members(): Members {
-    return (this.#members ??= new SystemMembers(this.system, this, new Map(), this.#memberCalls));
+    this.#members ??= new SystemMembers(this.system, this, new Map(), this.#memberCalls);
+    return this.#members;
   }
 
+  /** How a membership change reaches the system: as an operation of a short-lived simulated client. */
   readonly #memberCalls: MemberCalls = {
-    // A simulated client keeps its own time limit.
+    // The work needs no time limit from outside, because a simulated client enforces its own time-out.
     limited: (_, work) => work(new AbortController().signal),
-    invoke: async (through, { timeoutMs, ...request }) => {
+    invoke: async (contactNode, { timeoutMs, ...request }) => {
       const world = this.world;
-      const client = world.createClient(through, nemesisThread);
+      const client = world.createClient(contactNode, nemesisThread);
       const reply = await new Promise<ClientReply>((resolve) => {
-        // After a delay, the world lets promises continue at once.
-        const done = (one: ClientReply) => void world.delay(0, new AbortController().signal).then(() => resolve(one));
+        // Resolve through `delay`, which makes the world stop and let promises run. Otherwise the caller would
+        // continue only hundreds of events later (see `World.drive`).
+        const done = (result: ClientReply): void => {
+          void world.delay(0, new AbortController().signal).then(() => resolve(result));
+        };
         client.invoke(request, timeoutMs, { called() {}, returned() {}, done });
       });
+
       client.close();
       return reply;
     },
@@ -204,6 +223,7 @@ export class SimulatedCluster implements Cluster {
   async healEverything(): Promise<void> {
     for (const { from, to } of this.world.network.links)
       this.world.heal({ from: this.world.node(from).name, to: this.world.node(to).name });
+
     for (const { name, state, machine, lost } of this.world.nodes) {
       machine.setClock(null);
       this.world.healDisk(name);
@@ -217,10 +237,10 @@ export class SimulatedCluster implements Cluster {
     return { teardownMs: 0, leftBehind: [] };
   }
 
-  /** The world, if the node is in one of these states. */
-  #with(node: NodeName, states: readonly ProcessObservation["state"][], what: string): World {
+  /** Returns the world if the node is in one of `states`. Otherwise throws "n1 is paused and cannot be `action`". */
+  #worldIfNodeIs(node: NodeName, states: readonly ProcessObservation["state"][], action: string): World {
     const { state } = this.world.nodeNamed(node);
-    if (!states.includes(state)) throw new ClusterError(`${node} is ${state} and cannot be ${what}`);
+    if (!states.includes(state)) throw new ClusterError(`${node} is ${state} and cannot be ${action}`);
     return this.world;
   }
 }

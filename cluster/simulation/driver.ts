@@ -1,31 +1,40 @@
-// Gives the run loop a world's time and clients.
+// The `Driver` of a simulation. The loop that generates the load needs a clock, timers and clients, and gets all three
+// from a driver. This one takes them from a world, so the same loop runs in virtual time.
 import type { ClientRequest, Driver, InvocationEvents, NodeName, RequestRepeat } from "../index.js";
 import type { EventQueue } from "./queue.js";
 
+/** A simulated client, as far as the driver uses it. */
 export interface DrivenClient {
   invoke(request: ClientRequest, timeoutMs: number, events: InvocationEvents, repeat: RequestRepeat | null): void;
   /** Ends an open operation as indeterminate. */
   close(): void;
 }
 
+/** A world, as far as the driver uses it. The virtual cluster of `maelstrom/` has this shape too. */
 interface DrivenWorld {
   readonly queue: EventQueue;
   createClient(node: NodeName, thread: number): DrivenClient;
 }
 
-/** Creates a driver whose time starts now. Each thread gets a client on demand, until `retire`. */
+/**
+ * Creates a driver whose time starts now. A thread gets a client at its first operation, and keeps it until `retire`.
+ */
 export function createSimulatedDriver(world: DrivenWorld): Driver {
   const originNs = world.queue.nowNs;
   const clients = new Map<number, DrivenClient>();
+
   return {
     now: () => world.queue.nowNs - originNs,
     at(timeNs, callback) {
-      const planned = world.queue.at(originNs + timeNs, callback);
-      return () => world.queue.cancel(planned);
+      const event = world.queue.at(originNs + timeNs, callback);
+      return () => world.queue.cancel(event);
     },
     invoke({ thread, node, function: name, key, input, timeoutMs, repeat = null }, hooks) {
       let client = clients.get(thread);
-      if (client === undefined) clients.set(thread, (client = world.createClient(node, thread)));
+      if (client === undefined) {
+        client = world.createClient(node, thread);
+        clients.set(thread, client);
+      }
       client.invoke({ function: name, key, input }, timeoutMs, hooks, repeat);
     },
     retire(thread) {

@@ -1,14 +1,15 @@
-// A folder of files in virtual time, for a system that brings its real storage code. Writes may be
-// short, syncs take time and may fail, and a crash may come between any two of them.
+// A folder of files in virtual time, on which a system's real storage code runs (see `disk.ts`). `MemoryFiles` keeps
+// the bytes, and knows which of them a power cut would lose. This class adds what else a real disk does: a write may
+// take only some of its bytes, and a sync takes time and may fail.
 import { MemoryFiles, type Files, type SlowCall } from "../index.js";
 import type { Random } from "../../common/index.js";
 import type { WorldSettings } from "./settings.js";
 
-/** What the disk below the files decides. */
+/** The disk below the files, which injects the faults and keeps the time. */
 export interface Device {
   /** Throws if the disk is full. */
   beforeWrite(): void;
-  /** A sync of a file that has grown begins. */
+  /** Tells the disk that a sync of a file that has grown begins. */
   newFile(): void;
   /** Calls `end` after the time of a sync and `extraNs`, unless the node crashes first. */
   sync(extraNs: number, end: (error: Error | null) => void): void;
@@ -29,13 +30,17 @@ export class SimulatedFiles extends MemoryFiles implements Files {
     return super.write(name, isShort ? bytes.subarray(0, this.random.integer(1, bytes.length - 1)) : bytes, position);
   }
 
+  /** Runs a sync or an unlink in the background. A call that changes names or sizes also waits for the journal. */
   later(call: SlowCall, done: (error: Error | null) => void): void {
-    const isOfFile = call.call === "fdatasync" && call.name !== ".";
-    const isInPlace = isOfFile && !this.hasGrown(call.name);
-    if (isOfFile && !isInPlace) this.device.newFile();
-    const end = this.begin(call);
-    this.device.sync(isInPlace ? 0 : this.settings.journalNs * this.random.unit(), (error) => {
-      end(error === null);
+    // The name "." stands for the folder itself.
+    const isFileSync = call.call === "fdatasync" && call.name !== ".";
+    const changesOnlyData = isFileSync && !this.hasGrown(call.name);
+    if (isFileSync && !changesOnlyData) this.device.newFile();
+
+    const finishCall = this.begin(call);
+    const journalNs = changesOnlyData ? 0 : this.settings.journalNs * this.random.unit();
+    this.device.sync(journalNs, (error) => {
+      finishCall(error === null);
       done(error);
     });
   }

@@ -19,8 +19,8 @@ const system = {
 const whole: DiskInspection = { promised: [5, 0, 1], accepted: [5, 0, 1], length: 10 };
 const healthy: NodeInspection = { group: 0, ballot: [5, 0, 1], leads: false, decided: 3, logHash: "a", stateHash: "s" };
 
-function nodeAt(at: number, incarnation = 1, image: DiskInspection = whole): WatchedNode {
-  return { at, name: nodeName(`n${at + 1}`), incarnation, node: null, disk: { image } };
+function nodeAt(index: number, incarnation = 1, image: DiskInspection = whole): WatchedNode {
+  return { index, name: nodeName(`n${index + 1}`), incarnation, node: null, disk: { image } };
 }
 
 function watch(steps: (invariants: Invariants) => void): readonly (readonly [string, string])[] {

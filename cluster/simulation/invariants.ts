@@ -1,13 +1,23 @@
-// Invariants, checked after every turn that writes. They compare nodes' states, messages and disks.
+// Safety invariants of a Paxos-like protocol, checked inside a simulation. A checker sees only what clients saw, and
+// many protocol bugs reach a client only after further bad luck. A simulation can look into the nodes, so it catches
+// such a bug at the moment when a node breaks a rule: for example, when it sends a promise that is not yet on its disk.
 //
-// They assume this fault model: any number of crashes, pauses, cuts and resets may happen. A batch
-// may be lost or torn before its fsync returns, but never afterwards.
+// The system describes its state (`inspect`), its disk (`inspectDisk`) and its messages (`claimOf`) in common terms:
+//
+// - A *ballot* is a leader's term, as a list of numbers that is compared from left to right.
+// - A *claim* is what a message asserts about its sender: that it has *promised* a ballot (it will refuse lower ones),
+//   or that it has *accepted* the first `length` commands of the log under a ballot.
+// - An *epoch* is the time between two changes of a group's members. An *incarnation* is one start of a node.
+//
+// The invariants hold under any number of crashes, pauses, cuts and resets. A batch may be lost or torn before its
+// fsync returns, but never afterwards.
 import type { DeterministicSystem, MessageClaim, NodeInspection, NodeName, DiskInspection } from "../index.js";
 import type { Checker, Result, ViolationClass } from "../../checker/index.js";
 
 /** The part of a `SimulatedNode` that the invariants read. */
 export interface WatchedNode {
-  readonly at: number;
+  /** The node's index in the cluster, from 0. */
+  readonly index: number;
   readonly name: NodeName;
   readonly incarnation: number;
   readonly node: { inspect(): NodeInspection | null } | null;
@@ -23,7 +33,7 @@ export interface InvariantViolation {
 }
 
 /** Each invariant, with the class of its violations. */
-const classes = {
+const violationClasses = {
   "one leader per ballot": "replica divergence",
   "ballots only grow": "replica divergence",
   "promises are kept": "replica divergence",
@@ -37,46 +47,56 @@ const classes = {
   "an epoch has one set of members": "replica divergence",
   "only members vote": "replica divergence",
 } as const satisfies Record<string, ViolationClass>;
-export type InvariantName = keyof typeof classes;
-export const invariantNames = Object.keys(classes) as readonly InvariantName[];
+export type InvariantName = keyof typeof violationClasses;
+export const invariantNames = Object.keys(violationClasses) as readonly InvariantName[];
 
-const none: readonly number[] = [];
+/** Compares as lower than every real ballot. */
+const noBallot: readonly number[] = [];
 
+/** What the invariants remember about one node. */
 class NodeRecord {
+  /** The start of the node to which `decided`, `ballot` and `led` refer. */
   incarnation = 0;
+  /** The length of the decided log when the node was last inspected. */
   decided = 0;
-  ballot = none;
-  /** The greatest ballot of a promise that it has sent. */
-  sentPromise = none;
-  /** The log's accepted ballot and length in that promise. */
+  /** The node's ballot when it was last inspected. */
+  ballot = noBallot;
+  /** The greatest ballot that the node has promised in a message. */
+  sentPromise = noBallot;
+  /** The accepted ballot and the length of the log, as that promise reported them. */
   sentLog: NonNullable<MessageClaim["log"]> | null = null;
-  /** The last acceptance that it has sent. */
+  /** The last acceptance that the node has sent. */
   sentAccepted: MessageClaim | null = null;
-  /** The last ballot that it led since its start. */
+  /** The last ballot under which the node has led since its start. */
   led: readonly number[] | null = null;
-  /** Its group, and the greatest epoch in which it was seen. */
+  /** The node's group, or null until the node has been inspected. */
   group: number | null = null;
+  /** The greatest epoch in which the node was seen. */
   epoch = 0;
-  /** It knows nothing of what it promised and accepted up to this epoch. Null if it was never wiped. */
+  /** The epoch in which the node's disk was last wiped, or null. The node has forgotten its votes up to that epoch. */
   wipedIn: number | null = null;
 }
 
+/** What the first node to get there reported about its group. All later nodes must report the same. */
 interface GroupRecord {
-  /** Log hashes and state hashes, by decided length. */
+  /** The hash of the decided log, by its length. */
   readonly logHashes: Map<number, string>;
+  /** The hash of the state machine, by the number of decided commands. */
   readonly stateHashes: Map<number, string>;
   /** The members, by epoch. */
   readonly members: Map<number, readonly number[]>;
 }
 
-/** A limit, because a broken run would fill the memory. */
+/** Further violations are dropped, because a broken run would fill the memory with them. */
 const maxViolations = 20;
-const keptHashes = 200_000;
+/** A group remembers the hashes of this many lengths of its log. */
+const maxHashesPerGroup = 200_000;
 
+/** Compares two lists lexicographically, with missing elements as 0. The result is negative, zero or positive. */
 export function compareNumbers(left: readonly number[], right: readonly number[]): number {
   const length = Math.max(left.length, right.length);
-  for (let at = 0; at < length; at += 1) {
-    const difference = (left[at] ?? 0) - (right[at] ?? 0);
+  for (let index = 0; index < length; index += 1) {
+    const difference = (left[index] ?? 0) - (right[index] ?? 0);
     if (difference !== 0) return difference;
   }
   return 0;
@@ -87,16 +107,17 @@ export function compareNumbers(left: readonly number[], right: readonly number[]
  * The acceptance may then leave after the greater promise, because the order makes no difference to
  * the receiver. This happens when a node handles both in one turn.
  */
-function covers(sent: NodeRecord["sentLog"], { ballot, length }: MessageClaim): boolean {
-  return sent !== null && compareNumbers(sent.accepted, ballot) === 0 && sent.length >= length;
+function isReportedByPromise(promisedLog: NodeRecord["sentLog"], { ballot, length }: MessageClaim): boolean {
+  return promisedLog !== null && compareNumbers(promisedLog.accepted, ballot) === 0 && promisedLog.length >= length;
 }
 
 export class Invariants {
   readonly #nodes: NodeRecord[];
   readonly #groups = new Map<number, GroupRecord>();
+  /** The node and start that first led each ballot, by "group/ballot". */
   readonly #leaders = new Map<string, string>();
   readonly violations: InvariantViolation[] = [];
-  /** How often each invariant was checked. An unchecked one proves nothing. */
+  /** How often each invariant was checked. An invariant that was never checked proves nothing. */
   readonly checks: { [Name in InvariantName]: number };
 
   constructor(
@@ -114,155 +135,191 @@ export class Invariants {
     return this.#leaders.size;
   }
 
-  /** Checks at a start that the node's sent promises are on its disk. */
+  /** Checks, when a node starts, that its disk still holds every promise that it sent and every durable write. */
   started(node: WatchedNode): void {
-    const record = this.#record(node);
+    const record = this.#nodeRecord(node);
+
     const disk = this.system.inspectDisk?.(node.disk.image);
-    const forgot = () => `${node.name} forgot in a crash that it had promised ${record.sentPromise.join(".")}`;
+    const describeForgottenPromise = () =>
+      `${node.name} forgot in a crash that it had promised ${record.sentPromise.join(".")}`;
     if (disk !== undefined)
-      this.#hold(node, "promises are kept", compareNumbers(disk.promised, record.sentPromise) >= 0, forgot);
+      this.#check(
+        node,
+        "promises are kept",
+        compareNumbers(disk.promised, record.sentPromise) >= 0,
+        describeForgottenPromise,
+      );
+
     const { forgotten = null } = node.disk;
-    this.#hold(node, "durable writes survive", forgotten === null, () => `${node.name} started with ${forgotten}`);
+    this.#check(node, "durable writes survive", forgotten === null, () => `${node.name} started with ${forgotten}`);
+
     record.incarnation = node.incarnation;
     record.decided = 0;
-    record.ballot = none;
+    record.ballot = noBallot;
     record.led = null;
   }
 
   /** Records a wiped disk. The node may promise or accept again only in a later epoch. */
   wiped(node: WatchedNode): void {
-    const record = this.#record(node);
+    const record = this.#nodeRecord(node);
     record.wipedIn = record.epoch;
-    record.sentPromise = none;
+    record.sentPromise = noBallot;
     record.sentLog = null;
   }
 
   /** Checks a node after a turn that writes. Other turns cannot change the checked state. */
   wrote(node: WatchedNode): void {
     // The first turn is part of the start, and may already write a snapshot.
-    if (this.#record(node).incarnation !== node.incarnation) this.started(node);
-    const seen = node.node?.inspect() ?? null;
-    if (seen !== null) this.saw(node, seen);
+    if (this.#nodeRecord(node).incarnation !== node.incarnation) this.started(node);
+    const state = node.node?.inspect() ?? null;
+    if (state !== null) this.saw(node, state);
   }
 
-  saw(node: WatchedNode, seen: NodeInspection): void {
-    const record = this.#record(node);
-    const wentBack = () => `${node.name} went back from ballot ${record.ballot.join(".")} to ${seen.ballot.join(".")}`;
-    this.#hold(node, "ballots only grow", compareNumbers(seen.ballot, record.ballot) >= 0, wentBack);
-    record.ballot = seen.ballot;
-    this.#configure(node, seen);
-    if (seen.leads) this.#lead(node, seen);
-    const forgot = () => `${node.name} had decided ${record.decided} commands and now says ${seen.decided}`;
-    this.#hold(node, "nothing decided is forgotten", seen.decided >= record.decided, forgot);
-    if (seen.decided !== record.decided) this.#decide(node, seen);
-    record.decided = seen.decided;
+  /** Checks a node's state against its own earlier states and against those of the other nodes. */
+  saw(node: WatchedNode, state: NodeInspection): void {
+    const record = this.#nodeRecord(node);
+
+    const describeLowerBallot = () =>
+      `${node.name} went back from ballot ${record.ballot.join(".")} to ${state.ballot.join(".")}`;
+    this.#check(node, "ballots only grow", compareNumbers(state.ballot, record.ballot) >= 0, describeLowerBallot);
+    record.ballot = state.ballot;
+
+    this.#checkMembers(node, state);
+    if (state.leads) this.#checkLeader(node, state);
+
+    const describeForgottenDecision = () =>
+      `${node.name} had decided ${record.decided} commands and now says ${state.decided}`;
+    this.#check(node, "nothing decided is forgotten", state.decided >= record.decided, describeForgottenDecision);
+    if (state.decided !== record.decided) this.#checkDecidedPrefix(node, state);
+    record.decided = state.decided;
   }
 
+  /** Checks a delivery. `isOvertaken` means that the node has already got later messages from the same sender. */
   delivered(node: WatchedNode, from: NodeName, isOvertaken: boolean): void {
     const message = (): string => `${node.name} took data of an old connection from ${from} after that of a newer one`;
-    this.#hold(node, "links keep their order", !isOvertaken, message);
+    this.#check(node, "links keep their order", !isOvertaken, message);
   }
 
   /** Records whether a partitioned group served in time while one node still heard a majority. */
   serves(node: WatchedNode, holds: boolean, message: () => string): void {
-    this.#hold(node, "a connected group serves", holds, message);
+    this.#check(node, "a connected group serves", holds, message);
   }
 
   /** Checks that outgoing messages claim only durable state and break no earlier promise. */
   sending(node: WatchedNode, messages: readonly unknown[]): void {
     const { claimOf, inspectDisk } = this.system;
     if (claimOf === undefined || inspectDisk === undefined) return;
+
     for (const message of messages) {
       const claim = claimOf(message);
       if (claim === null) continue;
-      this.#vote(node, claim);
-      if (claim.type === "promised") this.#promise(node, claim, inspectDisk(node.disk.image));
-      else this.#accept(node, claim, inspectDisk(node.disk.image));
+
+      this.#checkVoter(node, claim);
+      if (claim.type === "promised") this.#checkPromise(node, claim, inspectDisk(node.disk.image));
+      else this.#checkAcceptance(node, claim, inspectDisk(node.disk.image));
     }
   }
 
-  #promise(node: WatchedNode, { ballot, log }: MessageClaim, disk: DiskInspection): void {
-    const record = this.#record(node);
-    const early = () => `${node.name} sent its promise of ${ballot.join(".")} before it was durable`;
-    this.#hold(node, "claims are durable", compareNumbers(disk.promised, ballot) >= 0, early);
-    const { sentAccepted: before } = record;
-    if (before !== null && log !== undefined && compareNumbers(log.accepted, before.ballot) === 0) {
-      const shorter = () =>
-        `${node.name} had accepted ${before.length} commands under ${before.ballot.join(".")} and now reports ${log.length}`;
-      this.#hold(node, "promises are kept", log.length >= before.length, shorter);
+  #checkPromise(node: WatchedNode, { ballot, log }: MessageClaim, disk: DiskInspection): void {
+    const record = this.#nodeRecord(node);
+    const describeEarlyPromise = () => `${node.name} sent its promise of ${ballot.join(".")} before it was durable`;
+    this.#check(node, "claims are durable", compareNumbers(disk.promised, ballot) >= 0, describeEarlyPromise);
+
+    const { sentAccepted: lastAcceptance } = record;
+    if (lastAcceptance !== null && log !== undefined && compareNumbers(log.accepted, lastAcceptance.ballot) === 0) {
+      const describeShorterLog = () =>
+        `${node.name} had accepted ${lastAcceptance.length} commands under ${lastAcceptance.ballot.join(".")} and now reports ${log.length}`;
+      this.#check(node, "promises are kept", log.length >= lastAcceptance.length, describeShorterLog);
     }
+
     if (compareNumbers(ballot, record.sentPromise) <= 0) return;
     record.sentPromise = ballot;
     record.sentLog = log ?? null;
   }
 
-  #accept(node: WatchedNode, claim: MessageClaim, disk: DiskInspection): void {
-    const record = this.#record(node);
+  #checkAcceptance(node: WatchedNode, claim: MessageClaim, disk: DiskInspection): void {
+    const record = this.#nodeRecord(node);
     const { ballot, length } = claim;
     const { sentPromise, sentLog } = record;
-    const late = () => `${node.name} accepted under ${ballot.join(".")} after it had promised ${sentPromise.join(".")}`;
-    this.#hold(node, "promises are kept", compareNumbers(ballot, sentPromise) >= 0 || covers(sentLog, claim), late);
+
+    const keepsPromise = compareNumbers(ballot, sentPromise) >= 0 || isReportedByPromise(sentLog, claim);
+    const describeBrokenPromise = () =>
+      `${node.name} accepted under ${ballot.join(".")} after it had promised ${sentPromise.join(".")}`;
+    this.#check(node, "promises are kept", keepsPromise, describeBrokenPromise);
     record.sentAccepted = claim;
+
     const order = compareNumbers(disk.accepted, ballot);
-    const early = () =>
+    const isDurable = order > 0 || (order === 0 && disk.length >= length);
+    const describeEarlyAcceptance = () =>
       `${node.name} said that ${length} commands were accepted under ${ballot.join(".")} before that was durable ` +
       `(on disk: ${disk.length} under ${disk.accepted.join(".")})`;
-    this.#hold(node, "claims are durable", order > 0 || (order === 0 && disk.length >= length), early);
+    this.#check(node, "claims are durable", isDurable, describeEarlyAcceptance);
   }
 
-  #configure(node: WatchedNode, { group, epoch, members }: NodeInspection): void {
-    const record = this.#record(node);
+  #checkMembers(node: WatchedNode, { group, epoch, members }: NodeInspection): void {
+    const record = this.#nodeRecord(node);
     record.group = group;
     record.epoch = Math.max(record.epoch, epoch ?? 0);
     if (epoch === undefined || members === undefined) return;
-    const epochs = this.#group(group).members;
-    const known = epochs.get(epoch) ?? members;
-    epochs.set(epoch, known);
-    const differ = () =>
+
+    const membersByEpoch = this.#groupRecord(group).members;
+    const known = membersByEpoch.get(epoch) ?? members;
+    membersByEpoch.set(epoch, known);
+    const describeDifference = () =>
       `${node.name} has the members ${members.join(", ")} in epoch ${epoch} of group ${group}, and a node before it had ${known.join(", ")}`;
-    this.#hold(node, "an epoch has one set of members", compareNumbers(known, members) === 0, differ);
+    this.#check(node, "an epoch has one set of members", compareNumbers(known, members) === 0, describeDifference);
   }
 
-  #vote(node: WatchedNode, { type, ballot, epoch = 0 }: MessageClaim): void {
-    const { group, wipedIn } = this.#record(node);
-    const vote = (): string => `${node.name} ${type} under ${ballot.join(".")}`;
-    const wiped = () => `${vote()}, though its disk was emptied and it cannot know what it promised before`;
-    if (wipedIn !== null) this.#hold(node, "promises are kept", epoch > wipedIn, wiped);
-    const members = group === null ? undefined : this.#group(group).members.get(epoch);
-    const outside = () => `${vote()}, though it is no member of group ${group} in epoch ${epoch}`;
-    if (members !== undefined) this.#hold(node, "only members vote", members.includes(node.at + 1), outside);
+  /** Checks that a node which promises or accepts is a member in that epoch, and has not been wiped in it. */
+  #checkVoter(node: WatchedNode, { type, ballot, epoch = 0 }: MessageClaim): void {
+    const { group, wipedIn } = this.#nodeRecord(node);
+    const describeVote = (): string => `${node.name} ${type} under ${ballot.join(".")}`;
+
+    const describeWipedVoter = () =>
+      `${describeVote()}, though its disk was emptied and it cannot know what it promised before`;
+    if (wipedIn !== null) this.#check(node, "promises are kept", epoch > wipedIn, describeWipedVoter);
+
+    const members = group === null ? undefined : this.#groupRecord(group).members.get(epoch);
+    const describeOutsider = () => `${describeVote()}, though it is no member of group ${group} in epoch ${epoch}`;
+    // Members are numbered from 1.
+    if (members !== undefined)
+      this.#check(node, "only members vote", members.includes(node.index + 1), describeOutsider);
   }
 
-  #lead(node: WatchedNode, seen: NodeInspection): void {
-    const record = this.#record(node);
+  /** Checks that no other node, and no earlier start of this node, has led the same ballot. */
+  #checkLeader(node: WatchedNode, state: NodeInspection): void {
+    const record = this.#nodeRecord(node);
     const led = record.incarnation === node.incarnation ? record.led : null;
-    if (led !== null && compareNumbers(led, seen.ballot) === 0) {
+    if (led !== null && compareNumbers(led, state.ballot) === 0) {
       this.checks["one leader per ballot"] += 1;
       return;
     }
+
     record.incarnation = node.incarnation;
-    record.led = seen.ballot;
-    const name = `${seen.group}/${seen.ballot.join(".")}`;
+    record.led = state.ballot;
+
+    const ballotKey = `${state.group}/${state.ballot.join(".")}`;
     const leader = `${node.name} in its start ${node.incarnation}`;
-    const other = this.#leaders.get(name);
-    if (other === undefined) this.#leaders.set(name, leader);
-    const twice = () =>
-      `ballot ${seen.ballot.join(".")} of group ${seen.group} was led by ${other ?? ""} and by ${leader}`;
-    this.#hold(node, "one leader per ballot", other === undefined || other === leader, twice);
+    const firstLeader = this.#leaders.get(ballotKey);
+    if (firstLeader === undefined) this.#leaders.set(ballotKey, leader);
+
+    const describeTwoLeaders = () =>
+      `ballot ${state.ballot.join(".")} of group ${state.group} was led by ${firstLeader ?? ""} and by ${leader}`;
+    this.#check(node, "one leader per ballot", firstLeader === undefined || firstLeader === leader, describeTwoLeaders);
   }
 
-  #decide(node: WatchedNode, seen: NodeInspection): void {
-    const group = this.#group(seen.group);
-    const { decided, logHash, stateHash } = seen;
-    this.#agree(node, group.logHashes, decided, logHash, "decided logs are prefixes of one another", () => {
-      return `${node.name} has decided another log of ${decided} commands in group ${seen.group} than a node before it`;
+  #checkDecidedPrefix(node: WatchedNode, state: NodeInspection): void {
+    const group = this.#groupRecord(state.group);
+    const { decided, logHash, stateHash } = state;
+    this.#checkSameHash(node, group.logHashes, decided, logHash, "decided logs are prefixes of one another", () => {
+      return `${node.name} has decided another log of ${decided} commands in group ${state.group} than a node before it`;
     });
-    this.#agree(node, group.stateHashes, decided, stateHash, "equal logs mean equal state", () => {
-      return `${node.name} has another state after ${decided} commands of group ${seen.group} than a node before it`;
+    this.#checkSameHash(node, group.stateHashes, decided, stateHash, "equal logs mean equal state", () => {
+      return `${node.name} has another state after ${decided} commands of group ${state.group} than a node before it`;
     });
   }
 
-  #agree(
+  #checkSameHash(
     node: WatchedNode,
     hashes: Map<number, string>,
     decided: number,
@@ -271,34 +328,42 @@ export class Invariants {
     message: () => string,
   ): void {
     const known = hashes.get(decided);
-    if (known !== undefined) return this.#hold(node, invariant, known === hash, message);
+    if (known !== undefined) return this.#check(node, invariant, known === hash, message);
+
     hashes.set(decided, hash);
-    // The oldest goes first; replicas that lag further behind are compared when they have caught up.
-    if (hashes.size > keptHashes) for (const oldest of hashes.keys()) return void hashes.delete(oldest);
+    if (hashes.size <= maxHashesPerGroup) return;
+
+    // Forget the oldest hash. A replica that lags further behind is compared when it has caught up.
+    const [oldest] = hashes.keys();
+    if (oldest !== undefined) hashes.delete(oldest);
   }
 
-  #hold(node: WatchedNode, invariant: InvariantName, holds: boolean, message: () => string): void {
+  /**
+   * Counts a check, and records a violation unless `holds`. The message is a function, so that a pass formats nothing.
+   */
+  #check(node: WatchedNode, invariant: InvariantName, holds: boolean, message: () => string): void {
     this.checks[invariant] += 1;
     if (holds || this.violations.length >= maxViolations) return;
+
     const violation = { invariant, message: message(), timeNs: this.nowNs(), node: node.name };
     this.violations.push(violation);
     this.onViolation(violation);
   }
 
-  #group(group: number): GroupRecord {
+  #groupRecord(group: number): GroupRecord {
     const record = this.#groups.get(group) ?? { logHashes: new Map(), stateHashes: new Map(), members: new Map() };
     this.#groups.set(group, record);
     return record;
   }
 
-  #record(node: WatchedNode): NodeRecord {
-    const record = this.#nodes[node.at];
-    if (record === undefined) throw new Error(`there is no node ${node.at}`);
+  #nodeRecord(node: WatchedNode): NodeRecord {
+    const record = this.#nodes[node.index];
+    if (record === undefined) throw new Error(`there is no node ${node.index}`);
     return record;
   }
 }
 
-/** The violations of a world as a checker. */
+/** Wraps the violations that a world has found as a checker, so that they enter the verdict like any other. */
 export function judgeInvariants(
   violations: readonly InvariantViolation[],
   checks: Readonly<Record<InvariantName, number>>,
@@ -306,12 +371,13 @@ export function judgeInvariants(
   const result: Result = {
     valid: violations.length === 0,
     violations: violations.map(({ invariant, message, timeNs }) => ({
-      class: classes[invariant],
+      class: violationClasses[invariant],
       message: `${message} (invariant: ${invariant})`,
       timeNs,
-      fingerprint: `${classes[invariant]}/invariants/${invariant}`,
+      fingerprint: `${violationClasses[invariant]}/invariants/${invariant}`,
     })),
   };
+
   return {
     name: "invariants",
     check: ({ groups = [] }) => ({ ...result, details: { checks: { ...checks }, groups: groups.length } }),

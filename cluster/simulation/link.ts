@@ -1,59 +1,82 @@
-// The state of one direction between two nodes, and which of its connections counts.
+// The state of a *link*: one direction between two simulated nodes. The sender has at most one connection to the
+// receiver at a time, and dials a new one whenever that ends. Frames of older connections may still be on their way.
+// This file holds only the data; `network.ts` moves the frames, and explains the model.
 import type { ConnectionGate, ConnectionRank, CutMode, DeterministicLinks, LinkShape } from "../index.js";
 
-/** The backoff between connection attempts. */
+/** The pause before the first attempt to connect. It doubles after each refused attempt. */
 export const firstPauseNs = 20_000_000;
+/** The pause between attempts to connect never grows beyond this. */
 export const longestPauseNs = 500_000_000;
 
-/** What travels on a connection; without messages it is a Hello. */
+/** The unit of data on a connection: one list of messages that a node has sent. */
 export interface Frame {
-  /** Its place among the connection's frames. */
+  /** The frame's index among the frames of its connection, from 0. */
   readonly position: number;
   readonly bytes: number;
+  /** Null marks the Hello, the first frame of every connection. */
   readonly messages: readonly unknown[] | null;
 }
 
 export interface Connection {
+  /** The start of the sender that opened the connection. */
   readonly senderIncarnation: number;
+  /** The identity of the sender's disk. A wiped disk has a new one. */
   readonly senderIdentity: string;
-  /** The sender's number for it. */
+  /** The number that the sender's own code gave the connection. A buggy system may number wrongly. */
   readonly number: number;
-  /** Its true place among the link's connections. */
-  readonly place: number;
+  /** The true order of the link's connections, from 1, which only the simulator knows. */
+  readonly ordinal: number;
+  /** The start of the receiver that accepted the connection. A later start gets none of its frames. */
   readonly receiverIncarnation: number;
+  /** When the latest frame arrives. No later frame may arrive before that. */
   lastArrivalNs: number;
+  /** The number of frames sent. */
   sent: number;
+  /** The number of frames that have reached the far end. */
   arrived: number;
   /** Frames from this position on are lost. */
   lostFrom: number;
+  /** The frames that a stall holds back, or null if there are none. */
   held: Frame[] | null;
-  /** Bytes were discarded in it, so it dies when the cut is healed. */
+  /** Whether a cut has discarded bytes of this connection. If so, the connection ends when the cut is healed. */
   broken: boolean;
+  /** Whether the sender has got the Welcome that answers its Hello. */
   welcomed: boolean;
 }
 
 /** One direction between two nodes: what `from` sends to `to` over its own connections. */
 export class Link {
+  /** The sender's current connection, or null while it has none. */
   connection: Connection | null = null;
+  /** How a partition cuts the link, or null if none does. */
   cut: CutMode | null = null;
+  /** The latency or the limit of bandwidth that a fault adds, or null. */
   shape: LinkShape | null = null;
+  /** Whether an attempt to connect is scheduled. */
   dialling = false;
+  /** The system's own code that numbers the sender's connections. */
   nextNumber: () => number;
+  /** The pause before the next attempt to connect. */
   pauseNs = firstPauseNs;
-  /** Welcomes for the peer's connections to `from`, held back by a stall. */
+  /** Welcomes for the connections of the opposite link. They travel in this direction, and a stall holds them back. */
   heldWelcomes: (() => void)[] = [];
+  /** The bytes that the sender has put on the link. */
   offeredBytes = 0;
   deliveredBytes = 0;
   /** Offered bytes that will never arrive. */
   lostBytes = 0;
+  /** The number of attempts to connect that succeeded. */
   accepted = 0;
+  /** The number of attempts to connect that were refused. */
   refused = 0;
+  /** The system's own code that decides from which connection the receiver takes messages. */
   gate: ConnectionGate<Connection>;
-  /** The newest connection whose messages the present process of `to` has got. */
+  /** The newest connection from which the running process of `to` has got messages. */
   newestHeard: Connection | null = null;
-  /** When the link's wire is free again. */
+  /** When the link has transmitted all earlier frames, so that the next one can start. */
   freeNs = 0;
-  hoards: Connection[] = [];
+  /** The connections of which a stall holds frames back. */
+  stalledConnections: Connection[] = [];
 
   constructor(
     readonly from: number,
@@ -65,7 +88,10 @@ export class Link {
   }
 }
 
-/** For a system without rules of its own: the greatest (incarnation, number) counts. */
+/**
+ * The rules for a system that brings none. The sender numbers its connections 1, 2, 3, …, and the receiver listens
+ * only to the connection with the greatest pair (incarnation, number).
+ */
 export const defaultRules: DeterministicLinks = {
   numbering: () => {
     let last = 0;
@@ -76,7 +102,9 @@ export const defaultRules: DeterministicLinks = {
     const gate = {
       current: null as Candidate | null,
       admit: (connection: Candidate, rank: ConnectionRank) => {
-        if ((rank.incarnation - greatest.incarnation || rank.connection - greatest.connection) <= 0) return false;
+        const order = rank.incarnation - greatest.incarnation || rank.connection - greatest.connection;
+        if (order <= 0) return false;
+
         greatest = rank;
         gate.current = connection;
         return true;

@@ -1,6 +1,7 @@
-// What simulated code may ask of its machine: the time and random numbers. While the code runs,
-// `Date`, `performance.now`, `process.hrtime.bigint` and `Math.random` are virtual. So a system that
-// uses them sees clock faults, and its runs can be repeated.
+// The clocks and the random numbers of one simulated machine. A system's code may call `Date`, `performance.now`,
+// `process.hrtime.bigint` or `Math.random`, and the real ones would make a run impossible to repeat. So `Machine.run`
+// replaces these globals by virtual ones while the code runs, and puts the real ones back afterwards. The virtual time
+// of day also shows the clock faults that the nemesis injects.
 import type { ClockReading, ClockTrouble } from "../index.js";
 import type { Random } from "../../common/index.js";
 import type { EventQueue } from "./queue.js";
@@ -8,19 +9,20 @@ import type { EventQueue } from "./queue.js";
 /** The true time of day at which each world begins: 2020-01-01. */
 const beginningMs = 1_577_836_800_000;
 
-let running: Machine | null = null;
+/** The machine whose code is running, or null outside of `Machine.run`. */
+let currentMachine: Machine | null = null;
 
 const realDate = Date;
-const wallMs = (): number => Math.floor(running?.wallMs ?? realDate.now());
-const virtual = {
+const wallMs = (): number => Math.floor(currentMachine?.wallMs ?? realDate.now());
+const virtualGlobals = {
   Date: new Proxy(Date, {
     get: (target, name) => (name === "now" ? wallMs : Reflect.get(target, name)),
     apply: (target) => new target(wallMs()).toString(),
-    construct: (target, given, made) => Reflect.construct(target, given.length === 0 ? [wallMs()] : given, made),
+    construct: (target, args, newTarget) => Reflect.construct(target, args.length === 0 ? [wallMs()] : args, newTarget),
   }),
-  now: (): number => running?.monotonicMs ?? 0,
-  bigint: (): bigint => BigInt(Math.round((running?.monotonicMs ?? 0) * 1e6)),
-  random: (): number => running?.random.unit() ?? 0,
+  now: (): number => currentMachine?.monotonicMs ?? 0,
+  bigint: (): bigint => BigInt(Math.round((currentMachine?.monotonicMs ?? 0) * 1e6)),
+  random: (): number => currentMachine?.random.unit() ?? 0,
 };
 
 export class Machine {
@@ -32,6 +34,7 @@ export class Machine {
     readonly random: Random,
   ) {}
 
+  /** The virtual time since the world began. No clock fault changes it. */
   get monotonicMs(): number {
     return this.queue.nowNs / 1e6;
   }
@@ -41,6 +44,7 @@ export class Machine {
     return beginningMs + this.monotonicMs + this.#aheadMs();
   }
 
+  /** The clock's state, from which the nemesis confirms that a clock fault has taken effect. */
   get reading(): ClockReading {
     return { machineMs: this.monotonicMs, wallAheadMs: this.#aheadMs(), monotonicAheadMs: 0, isOwn: true };
   }
@@ -49,7 +53,7 @@ export class Machine {
     return this.#trouble;
   }
 
-  /** Null sets the clock right. A restart of the node does not. */
+  /** Injects a clock fault, or sets the clock right if `trouble` is null. A fault outlasts restarts of the node. */
   setClock(trouble: ClockTrouble | null): void {
     this.#trouble = trouble;
     this.#troubleSinceMs = this.monotonicMs;
@@ -59,21 +63,23 @@ export class Machine {
   run<T>(code: () => T): T {
     const { Date: date, performance: timer } = globalThis;
     const { hrtime } = process;
-    // oxlint-disable-next-line typescript/unbound-method -- they are only put back
-    const outer = running;
+    const outerMachine = currentMachine;
+    // oxlint-disable-next-line typescript/unbound-method -- the real functions are only put back, and never called
     const now = timer.now;
     const bigint = hrtime.bigint;
     const random = Math.random;
+
     // oxlint-disable-next-line typescript/no-this-alias -- the virtual functions are made only once
-    running = this;
-    globalThis.Date = virtual.Date;
-    timer.now = virtual.now;
-    hrtime.bigint = virtual.bigint;
-    Math.random = virtual.random;
+    currentMachine = this;
+    globalThis.Date = virtualGlobals.Date;
+    timer.now = virtualGlobals.now;
+    hrtime.bigint = virtualGlobals.bigint;
+    Math.random = virtualGlobals.random;
+
     try {
       return code();
     } finally {
-      running = outer;
+      currentMachine = outerMachine;
       globalThis.Date = date;
       timer.now = now;
       hrtime.bigint = bigint;
@@ -81,11 +87,17 @@ export class Machine {
     }
   }
 
+  /** How far the fault puts the time of day ahead of the true time. The result is negative if the clock is behind. */
   #aheadMs(): number {
     const trouble = this.#trouble;
     if (trouble === null || trouble.how === "rate") return 0;
+
     const sinceMs = this.monotonicMs - this.#troubleSinceMs;
     if (trouble.how === "drift") return (trouble.msPerS * sinceMs) / 1000;
-    return trouble.how === "jump" || Math.floor(sinceMs / trouble.periodMs) % 2 === 0 ? trouble.offsetMs : 0;
+    if (trouble.how === "jump") return trouble.offsetMs;
+
+    // A strobing clock is wrong for one period, right for the next, and so on.
+    const isInWrongPeriod = Math.floor(sinceMs / trouble.periodMs) % 2 === 0;
+    return isInWrongPeriod ? trouble.offsetMs : 0;
   }
 }

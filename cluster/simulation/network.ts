@@ -1,8 +1,17 @@
-// Simulates TCP through proxies. A connection keeps its order, but a reset loses an unknown suffix.
-// A cut discards or holds bytes, and a new connection can overtake an old one. The system's own
-// rules number the connections, and decide which one counts.
+// The network between simulated nodes. It behaves like the TCP connections through proxies that a real run uses.
 //
-// Nothing is encoded, so each frame and message counts as a fixed number of bytes.
+// Each node dials each peer, and sends only on the connection that it dialled. The first frame is a Hello. If the
+// receiver admits the connection, it answers with a Welcome, and both nodes are told that the link is up:
+//
+//   sender     dial ── Hello ──▶              ┌──▶ link "out" is up
+//   receiver                   link "in" is up ── Welcome
+//
+// A connection keeps its frames in order, but when it ends, an unknown suffix of them is lost. A partition cuts a link
+// in one of three modes: "reset" ends the connection and refuses new ones, "drop" discards frames silently, and
+// "stall" holds them back until the link is healed. So a new connection can overtake the frames of an old one. The
+// system's own rules (`DeterministicLinks`) must prevent that from reordering messages, and an invariant checks it.
+//
+// Nothing is encoded, so each frame and each message counts as a fixed number of bytes.
 import type { CutMode, DeterministicLinks, LinkShape } from "../index.js";
 import type { Random } from "../../common/index.js";
 import { firstPauseNs, longestPauseNs, defaultRules, Link, type Connection, type Frame } from "./link.js";
@@ -17,18 +26,22 @@ const helloBytes = 96;
 export interface NetworkHosts {
   /** The incarnation of the node's process; null while it is down. */
   incarnation(node: number): number | null;
+  /** The identity of the node's disk, which its Hello names. */
   identity(node: number): string;
   /** Runs the action now or when the node resumes. Drops it if the node dies first. */
   whenRunning(node: number, action: () => void): void;
+  /** Tells a node that its connection from ("in") or to ("out") a peer came up or went down. */
   linkChanged(node: number, peer: number, direction: "in" | "out", up: boolean, identity?: string): void;
-  /** `isOvertaken`: `to` has already got later messages of `from`. */
+  /** Hands messages to node `to`. `isOvertaken` means that it has already got later messages of `from`. */
   deliver(to: number, from: number, messages: readonly unknown[], isOvertaken: boolean): void;
 }
 
 export class SimulatedNetwork {
-  /** By from × count + to. */
+  /** The link from → to is at index from × count + to. The entries from a node to itself are null. */
   readonly #links: readonly (Link | null)[];
+  /** The number of frames sent, without Hellos. */
   frames = 0;
+  /** The number of messages in those frames. */
   messages = 0;
 
   constructor(
@@ -39,12 +52,12 @@ export class SimulatedNetwork {
     private readonly hosts: NetworkHosts,
     private readonly rules: DeterministicLinks = defaultRules,
   ) {
-    this.#links = Array.from({ length: count * count }, (_, at) => {
-      const from = Math.floor(at / count);
-      const to = at % count;
+    this.#links = Array.from({ length: count * count }, (_, index) => {
+      const from = Math.floor(index / count);
+      const to = index % count;
       return from === to ? null : new Link(from, to, rules);
     });
-    if (settings.resetEveryMs > 0 && count > 1) this.#planReset();
+    if (settings.resetEveryMs > 0 && count > 1) this.#scheduleRandomReset();
   }
 
   link(from: number, to: number): Link {
@@ -62,12 +75,13 @@ export class SimulatedNetwork {
     const link = this.link(from, to);
     const { connection } = link;
     if (connection === null) return;
+
     this.frames += 1;
     this.messages += messages.length;
-    this.#put(link, connection, frameBytes + messageBytes * messages.length, messages);
+    this.#sendFrame(link, connection, frameBytes + messageBytes * messages.length, messages);
   }
 
-  /** A process has started: it dials all peers, and has seen no connection yet. */
+  /** Lets a process that has just started dial all its peers. As a receiver, it knows of no earlier connection. */
   started(node: number): void {
     for (const link of this.links) {
       if (link.from === node) {
@@ -81,12 +95,12 @@ export class SimulatedNetwork {
     }
   }
 
-  /** A process is gone, and every connection with it. */
+  /** Ends all connections from and to a node whose process is gone. */
   stopped(node: number): void {
     for (const link of this.links) if (link.from === node || link.to === node) this.#close(link);
   }
 
-  /** Ends a link's connection; what was under way arrives up to an unknown place. */
+  /** Ends a link's connection. Of the frames in flight, a random prefix still arrives. */
   reset(from: number, to: number): void {
     this.#close(this.link(from, to));
   }
@@ -102,58 +116,68 @@ export class SimulatedNetwork {
     this.link(from, to).shape = shape;
   }
 
-  /** Undoes cut and shape: what was held arrives late, a connection that lost bytes dies. */
+  /** Ends a link's cut and shape. Frames that were held back arrive late, and a connection that lost bytes ends. */
   heal(from: number, to: number): void {
     const link = this.link(from, to);
     link.shape = null;
     if (link.cut === null) return;
+
     const { cut } = link;
     link.cut = null;
     if (link.connection?.broken === true) this.#close(link);
-    const { hoards, heldWelcomes } = link;
-    link.hoards = [];
+
+    const { stalledConnections, heldWelcomes } = link;
+    link.stalledConnections = [];
     link.heldWelcomes = [];
-    for (const connection of hoards) {
-      for (const frame of connection.held ?? []) this.#travel(link, connection, frame);
+    for (const connection of stalledConnections) {
+      for (const frame of connection.held ?? []) this.#transmit(link, connection, frame);
       connection.held = null;
     }
     for (const welcome of heldWelcomes) welcome();
-    // The peer's connection waits for a greeting that was discarded: it dies too.
-    const back = this.link(to, from);
-    if (cut !== "stall" && back.connection !== null && !back.connection.welcomed) this.#close(back);
+
+    // The connection in the other direction may wait for a Welcome that this cut has discarded. If so, it ends too.
+    const reverse = this.link(to, from);
+    if (cut !== "stall" && reverse.connection !== null && !reverse.connection.welcomed) this.#close(reverse);
+
+    // Shorten the backoff, so that a healed link comes up soon.
     link.pauseNs = Math.min(link.pauseNs, firstPauseNs * 4);
   }
 
-  #put(link: Link, connection: Connection, bytes: number, messages: readonly unknown[] | null): void {
+  #sendFrame(link: Link, connection: Connection, bytes: number, messages: readonly unknown[] | null): void {
     const position = connection.sent;
     connection.sent += 1;
     link.offeredBytes += bytes;
+
     if (link.cut === "drop") {
       connection.broken = true;
       connection.lostFrom = Math.min(connection.lostFrom, position);
       link.lostBytes += bytes;
       return;
     }
+
     const frame = { position, bytes, messages };
-    if (link.cut === "stall") this.#hoard(link, connection, frame);
-    else this.#travel(link, connection, frame);
+    if (link.cut === "stall") this.#holdBack(link, connection, frame);
+    else this.#transmit(link, connection, frame);
   }
 
-  #hoard(link: Link, connection: Connection, frame: Frame): void {
+  #holdBack(link: Link, connection: Connection, frame: Frame): void {
     if (connection.held === null) {
       connection.held = [];
-      link.hoards.push(connection);
+      link.stalledConnections.push(connection);
     }
     connection.held.push(frame);
   }
 
-  #travel(link: Link, connection: Connection, frame: Frame): void {
+  /** Schedules a frame's arrival: after the frames before it, its own time on the wire, and the latency. */
+  #transmit(link: Link, connection: Connection, frame: Frame): void {
     const { shape } = link;
     const { bytes } = frame;
-    let wireNs = (bytes / this.settings.linkBytesPerS) * 1e9;
-    if (shape?.bandwidthKbPerS !== undefined) wireNs = Math.max(wireNs, (bytes / (shape.bandwidthKbPerS * 1000)) * 1e9);
-    link.freeNs = Math.max(link.freeNs, this.queue.nowNs) + wireNs;
-    const arrivalNs = link.freeNs + this.#delayNs(shape);
+    let transmissionNs = (bytes / this.settings.linkBytesPerS) * 1e9;
+    if (shape?.bandwidthKbPerS !== undefined)
+      transmissionNs = Math.max(transmissionNs, (bytes / (shape.bandwidthKbPerS * 1000)) * 1e9);
+    link.freeNs = Math.max(link.freeNs, this.queue.nowNs) + transmissionNs;
+
+    const arrivalNs = link.freeNs + this.#drawDelayNs(shape);
     connection.lastArrivalNs = Math.max(connection.lastArrivalNs, arrivalNs);
     this.queue.at(connection.lastArrivalNs, () => {
       // A cut also holds or discards the frames that were already in flight.
@@ -161,7 +185,7 @@ export class SimulatedNetwork {
         connection.broken = true;
         connection.lostFrom = 0;
         link.lostBytes += bytes;
-      } else if (link.cut === "stall") this.#hoard(link, connection, frame);
+      } else if (link.cut === "stall") this.#holdBack(link, connection, frame);
       else this.#arrive(link, connection, frame);
     });
   }
@@ -172,26 +196,30 @@ export class SimulatedNetwork {
       link.lostBytes += bytes;
       return;
     }
+
     link.deliveredBytes += bytes;
     if (this.hosts.incarnation(link.to) !== connection.receiverIncarnation) return;
     this.hosts.whenRunning(link.to, () => {
-      if (messages === null) this.#hello(link, connection);
+      if (messages === null) this.#receiveHello(link, connection);
       else if (link.gate.counts(connection)) this.#deliver(link, connection, messages);
     });
   }
 
   #deliver(link: Link, connection: Connection, messages: readonly unknown[]): void {
     const newest = link.newestHeard ?? connection;
-    if (connection.place >= newest.place) link.newestHeard = connection;
-    // No receiver can order the connections of two disks.
-    const isOvertaken = connection.place < newest.place && connection.senderIdentity === newest.senderIdentity;
+    if (connection.ordinal >= newest.ordinal) link.newestHeard = connection;
+
+    // A wiped disk counts its starts anew, so a receiver cannot be expected to order the connections of two disks.
+    const isOvertaken = connection.ordinal < newest.ordinal && connection.senderIdentity === newest.senderIdentity;
     this.hosts.deliver(link.to, link.from, messages, isOvertaken);
   }
 
-  #delayNs(shape: LinkShape | null): number {
+  /** Draws a one-way latency: the world's usual one, now and then a much longer one, and what a fault adds. */
+  #drawDelayNs(shape: LinkShape | null): number {
     const { latencyNs, tailChance, tailFactor } = this.settings;
     const random = this.random;
     let delayNs = latencyNs * (0.5 + random.unit());
+
     if (tailChance > 0 && random.chance(tailChance)) delayNs *= 1 + random.unit() * (tailFactor - 1);
     if (shape?.latencyMs !== undefined) {
       const jitterMs = (shape.jitterMs ?? 0) * (2 * random.unit() - 1);
@@ -200,12 +228,14 @@ export class SimulatedNetwork {
     return delayNs;
   }
 
+  /** Tries to connect after the link's backoff, and again and again until that succeeds or the sender is down. */
   #dial(link: Link): void {
     if (link.dialling || link.connection !== null) return;
     const incarnation = this.hosts.incarnation(link.from);
     if (incarnation === null) return;
+
     link.dialling = true;
-    this.queue.after(link.pauseNs * (0.9 + 0.2 * this.random.unit()) + this.#delayNs(null), () => {
+    this.queue.after(link.pauseNs * (0.9 + 0.2 * this.random.unit()) + this.#drawDelayNs(null), () => {
       link.dialling = false;
       const receiverIncarnation = this.hosts.incarnation(link.to);
       if (this.hosts.incarnation(link.from) !== incarnation) this.#dial(link);
@@ -223,7 +253,7 @@ export class SimulatedNetwork {
       senderIncarnation,
       senderIdentity: this.hosts.identity(link.from),
       number: link.nextNumber(),
-      place: link.accepted,
+      ordinal: link.accepted,
       receiverIncarnation,
       lastArrivalNs: 0,
       sent: 0,
@@ -233,33 +263,38 @@ export class SimulatedNetwork {
       broken: false,
       welcomed: false,
     };
+
     link.connection = connection;
-    this.#put(link, connection, helloBytes, null);
+    this.#sendFrame(link, connection, helloBytes, null);
   }
 
-  #hello(link: Link, connection: Connection): void {
+  #receiveHello(link: Link, connection: Connection): void {
     const { senderIdentity: identity, senderIncarnation: incarnation, number } = connection;
     const superseded = link.gate.current;
     if (!link.gate.admit(connection, { identity, incarnation, connection: number })) {
       if (link.connection === connection) this.#close(link);
       return;
     }
-    // A late Hello of the sender's earlier disk ends its present connection.
+
+    // If the Hello came late from the sender's earlier, wiped disk, it displaces the sender's current connection.
     if (superseded !== null && superseded === link.connection) this.#close(link);
     if (superseded !== null) this.hosts.linkChanged(link.to, link.from, "in", false);
     this.hosts.linkChanged(link.to, link.from, "in", true, connection.senderIdentity);
-    this.#welcome(link, connection);
+    this.#sendWelcome(link, connection);
   }
 
-  /** The answer to a Hello goes the other way, and shares that direction's fate. */
-  #welcome(link: Link, connection: Connection): void {
-    const back = this.link(link.to, link.from);
-    back.offeredBytes += helloBytes;
-    const lose = (): void => void (back.lostBytes += helloBytes);
+  /** Answers a Hello. The Welcome travels in the opposite direction, so it suffers the faults of the reverse link. */
+  #sendWelcome(link: Link, connection: Connection): void {
+    const reverse = this.link(link.to, link.from);
+    reverse.offeredBytes += helloBytes;
+
+    const lose = (): void => {
+      reverse.lostBytes += helloBytes;
+    };
     const arrive = (): void => {
       if (link.connection !== connection || connection.welcomed) return lose();
       if (this.hosts.incarnation(link.from) !== connection.senderIncarnation) return lose();
-      back.deliveredBytes += helloBytes;
+      reverse.deliveredBytes += helloBytes;
       this.hosts.whenRunning(link.from, () => {
         if (link.connection !== connection || connection.welcomed) return;
         connection.welcomed = true;
@@ -267,26 +302,31 @@ export class SimulatedNetwork {
         this.hosts.linkChanged(link.from, link.to, "out", true);
       });
     };
-    if (back.cut === "drop" || back.cut === "reset") return lose();
-    if (back.cut === "stall") back.heldWelcomes.push(arrive);
-    else
-      this.queue.after(this.#delayNs(back.shape), () => {
-        if (back.cut === "stall") back.heldWelcomes.push(arrive);
-        else if (back.cut === null) arrive();
-        else lose();
-      });
+
+    if (reverse.cut === "drop" || reverse.cut === "reset") return lose();
+    if (reverse.cut === "stall") {
+      reverse.heldWelcomes.push(arrive);
+      return;
+    }
+    this.queue.after(this.#drawDelayNs(reverse.shape), () => {
+      if (reverse.cut === "stall") reverse.heldWelcomes.push(arrive);
+      else if (reverse.cut === null) arrive();
+      else lose();
+    });
   }
 
+  /** Ends the link's connection, and dials again. The sender learns of the end at once, and the receiver later. */
   #close(link: Link): void {
     const { connection } = link;
     if (connection !== null) {
       link.connection = null;
       // A prefix of the frames in flight may still arrive, perhaps much later. The rest is lost.
-      const kept = this.random.integer(connection.arrived, connection.sent);
-      connection.lostFrom = Math.min(connection.lostFrom, kept);
+      const firstLostPosition = this.random.integer(connection.arrived, connection.sent);
+      connection.lostFrom = Math.min(connection.lostFrom, firstLostPosition);
       if (connection.welcomed && this.hosts.incarnation(link.from) === connection.senderIncarnation)
         this.hosts.linkChanged(link.from, link.to, "out", false);
-      this.queue.after(this.#delayNs(null) * 4 * this.random.unit(), () => {
+
+      this.queue.after(this.#drawDelayNs(null) * 4 * this.random.unit(), () => {
         if (this.hosts.incarnation(link.to) !== connection.receiverIncarnation) return;
         this.hosts.whenRunning(link.to, () => {
           if (link.gate.close(connection)) this.hosts.linkChanged(link.to, link.from, "in", false);
@@ -296,11 +336,12 @@ export class SimulatedNetwork {
     this.#dial(link);
   }
 
-  #planReset(): void {
+  /** Resets a random connection now and then, even without any fault, as a real network may. */
+  #scheduleRandomReset(): void {
     const meanNs = this.settings.resetEveryMs * 1e6;
     this.queue.after(this.random.exponential(meanNs), () => {
       this.#close(this.random.pick(this.links));
-      this.#planReset();
+      this.#scheduleRandomReset();
     });
   }
 }

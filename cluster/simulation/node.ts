@@ -1,5 +1,9 @@
-// One node's process and disk, with its turns, ticks, pauses and crashes. Inputs that arrive during
-// a turn are handled in the next one.
+// One simulated node: a process that runs the system's `DeterministicNode`, with its disk and its clock.
+//
+// The process works in *turns*, like an event loop. A turn hands the node all inputs that have arrived (messages,
+// requests, timer ticks, finished fsyncs), and gets back messages to send, answers, and at most one batch to write.
+// After a turn the process is busy for a short virtual time. Inputs that arrive meanwhile wait for the next turn, so
+// they are batched under load, as they are in a real process.
 import type { DeterministicNode, DeterministicSystem, NodeInput, NodeName, NodeOutput } from "../index.js";
 import type { Random } from "../../common/index.js";
 import { SimulatedDisk, type CrashOutcome } from "./disk.js";
@@ -7,49 +11,60 @@ import { Machine } from "./machine.js";
 import type { EventQueue } from "./queue.js";
 import type { WorldSettings } from "./settings.js";
 
+/** How a node acts on the world around it. */
 export interface NodeHooks {
+  /** Sends messages to a peer. Both nodes are given by their index, from 0. */
   send(from: number, to: number, messages: readonly unknown[]): void;
+  /** Sends a response on a client's connection. */
   answer(connection: number, response: unknown): void;
   /** Called after each turn, before its output is sent. */
   turned(node: SimulatedNode, output: NodeOutput): void;
-  /** An fsync returned. */
+  /** Called when the fsync of a write has returned. */
   durable(node: SimulatedNode, write: number): void;
-  /** It died by itself. */
+  /** Called when the process has ended by itself, because its code threw or its disk failed. */
   died(node: SimulatedNode, error: Error): void;
 }
 
+/** What a node is told about itself and its cluster. */
 export interface NodeIdentity {
-  /** Place among the nodes, from 0. */
-  readonly at: number;
+  /** The node's index in `nodes`. */
+  readonly index: number;
   readonly nodes: readonly NodeName[];
   readonly replication: number;
   readonly clusterId: string;
+  /** The system's own settings, as `NAME=VALUE,…`. */
   readonly settings?: string | undefined;
 }
 
-/** The limit of actions that wait for a paused process. */
+/** If more actions than this wait for a paused process, the simulation fails instead of filling the memory. */
 const maxWaiting = 1_000_000;
 
 export class SimulatedNode {
-  readonly at: number;
+  /** The node's index in the cluster, from 0. The system's own code numbers nodes from 1. */
+  readonly index: number;
   readonly name: NodeName;
   readonly disk: SimulatedDisk;
   readonly machine: Machine;
   state: "never-started" | "running" | "paused" | "exited" = "never-started";
+  /** How often the node has been started. */
   incarnation = 0;
   /** Processor time of the present process, as its turns add up. */
   cpuNs = 0;
   turns = 0;
+  /** How the last process ended. Null while a process runs, and before the first start. */
   exit: { readonly code: number | null; readonly signal: string | null } | null = null;
+  /** The system's own code in the running process, or null while the node is down. */
   node: DeterministicNode | null = null;
-  /** Its last wipe was part of a membership change, so it must serve again. */
+  /** Whether the last wipe of the disk was part of a membership change. If so, the node is expected to serve again. */
   isReplaced = false;
   readonly #identity: NodeIdentity;
+  /** The time between two timer ticks, which includes this node's drift. */
   readonly #tickNs: number;
   #inbox: NodeInput[] = [];
+  /** Actions that wait until the paused process resumes. */
   #waiting: (() => void)[] = [];
   #busyUntilNs = 0;
-  #turnPlanned = false;
+  #isTurnScheduled = false;
 
   constructor(
     identity: NodeIdentity,
@@ -60,13 +75,15 @@ export class SimulatedNode {
     private readonly hooks: NodeHooks,
   ) {
     this.#identity = identity;
-    this.at = identity.at;
-    const name = identity.nodes[identity.at];
-    if (name === undefined) throw new Error(`there is no node ${identity.at}`);
+    this.index = identity.index;
+    const name = identity.nodes[identity.index];
+    if (name === undefined) throw new Error(`there is no node ${identity.index}`);
     this.name = name;
+
     this.machine = new Machine(queue, random.fork("machine"));
     const drift = (2 * random.unit() - 1) * settings.driftPpm * 1e-6;
     this.#tickNs = Math.round(system.tickMs * 1e6 * (1 + drift));
+
     this.disk = new SimulatedDisk(
       system,
       queue,
@@ -84,13 +101,15 @@ export class SimulatedNode {
     return this.node !== null;
   }
 
-  /** Drawn by the system when it finds a disk empty. */
+  /**
+   * The identity that the node is given for its disk. A real node would draw a new one when it finds its disk empty.
+   */
   get #diskIdentity(): string {
     const { wipes } = this.disk;
     return wipes === 0 ? `disk of ${this.name}` : `disk of ${this.name}, emptied ${wipes} times`;
   }
 
-  /** The identity that it presents to its peers. */
+  /** The identity that the node presents to its peers. */
   get identity(): string {
     return this.node?.identity ?? this.#diskIdentity;
   }
@@ -99,14 +118,15 @@ export class SimulatedNode {
   get lost(): string | null {
     const { refusal, wipes } = this.disk;
     if (refusal !== null) return refusal;
-    return wipes > 0 && !this.isReplaced && this.node?.status().ready !== true
-      ? "it is on an empty disk and not part of the cluster"
-      : null;
+
+    const isLeftOut = wipes > 0 && !this.isReplaced && this.node?.status().ready !== true;
+    return isLeftOut ? "it is on an empty disk and not part of the cluster" : null;
   }
 
   start(): void {
     if (this.node !== null) throw new Error(`${this.name} runs already`);
-    const { at, settings = "", ...cluster } = this.#identity;
+    const { index, settings = "", ...cluster } = this.#identity;
+
     this.incarnation += 1;
     this.state = "running";
     this.exit = null;
@@ -114,18 +134,20 @@ export class SimulatedNode {
     this.#inbox = [];
     this.#waiting = [];
     this.#busyUntilNs = this.queue.nowNs;
+
     const { incarnation } = this;
-    const options = { ...cluster, node: at + 1, identity: this.#diskIdentity, incarnation, settings };
+    const options = { ...cluster, node: index + 1, identity: this.#diskIdentity, incarnation, settings };
     try {
       this.node = this.machine.run(() => this.system.createNode(options, this.disk.open()));
     } catch (error) {
       return this.#die(error);
     }
-    this.#turn();
-    this.#planTick(incarnation, this.#tickNs * this.random.unit());
+
+    this.#runTurn();
+    this.#startTicking(incarnation, this.#tickNs * this.random.unit());
   }
 
-  /** The process ends at once; says what became of the batch under way. */
+  /** Ends the process at once. Returns what became of the batch whose fsync was pending. */
   crash(exit: { readonly code: number | null; readonly signal: string | null }): CrashOutcome {
     this.node = null;
     this.state = "exited";
@@ -144,7 +166,7 @@ export class SimulatedNode {
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const action of waiting) action();
-    this.#wake();
+    this.#turnWhenFree();
   }
 
   /** Runs the action now or when the node resumes. Drops it if the node dies first. */
@@ -155,37 +177,42 @@ export class SimulatedNode {
     this.#waiting.push(action);
   }
 
+  /** Queues an input for the node's next turn. A node that is down loses it. */
   post(input: NodeInput): void {
     if (this.node === null) return;
     this.#inbox.push(input);
-    this.#wake();
+    this.#turnWhenFree();
   }
 
-  #wake(): void {
-    if (this.#turnPlanned || this.state !== "running" || this.#inbox.length === 0) return;
-    if (this.queue.nowNs >= this.#busyUntilNs) return this.#turn();
-    this.#turnPlanned = true;
-    this.queue.at(this.#busyUntilNs, this.#plannedTurn);
+  /** Runs a turn for the waiting inputs: at once if the process is idle, and otherwise when its last turn is over. */
+  #turnWhenFree(): void {
+    if (this.#isTurnScheduled || this.state !== "running" || this.#inbox.length === 0) return;
+    if (this.queue.nowNs >= this.#busyUntilNs) return this.#runTurn();
+
+    this.#isTurnScheduled = true;
+    this.queue.at(this.#busyUntilNs, this.#onScheduledTurn);
   }
 
-  readonly #plannedTurn = (): void => {
-    this.#turnPlanned = false;
-    this.#wake();
+  readonly #onScheduledTurn = (): void => {
+    this.#isTurnScheduled = false;
+    this.#turnWhenFree();
   };
 
-  #turn(): void {
+  #runTurn(): void {
     const { node } = this;
     if (node === null) return;
+
     const inputs = this.#inbox;
     this.#inbox = [];
     const costNs = this.settings.turnNs + this.settings.inputNs * inputs.length;
     this.#busyUntilNs = this.queue.nowNs + costNs;
     this.cpuNs += costNs;
     this.turns += 1;
+
     try {
       const output = this.machine.run(() => node.turn(inputs, this.machine.wallMs));
       this.hooks.turned(this, output);
-      for (const { to, messages } of output.sends) this.hooks.send(this.at, to - 1, messages);
+      for (const { to, messages } of output.sends) this.hooks.send(this.index, to - 1, messages);
       if (output.write !== null) this.disk.write(output.write);
       for (const { connection, response } of output.answers) this.hooks.answer(connection, response);
     } catch (error) {
@@ -198,11 +225,11 @@ export class SimulatedNode {
     this.hooks.died(this, error instanceof Error ? error : new Error(String(error)));
   }
 
-  #planTick(incarnation: number, delayNs: number): void {
+  #startTicking(incarnation: number, delayNs: number): void {
     const tick = (): void => {
       if (this.incarnation !== incarnation || this.node === null) return;
       this.queue.after(this.#tickNs, tick);
-      // A timer that fires while the process is stopped, or again within one turn, fires once.
+      // Ticks do not pile up: a process that is paused or busy finds only one when it goes on.
       if (!this.#inbox.some((input) => input.type === "tick")) this.post({ type: "tick" });
     };
     this.queue.after(delayNs, tick);

@@ -1,110 +1,124 @@
-// Virtual time: a queue of events, ordered by time and then by insertion. It uses no real clock.
+// Virtual time, as in any discrete-event simulation. Everything that will happen is an event in one queue, and time
+// jumps from each event to the next without waiting for a real clock. Events of the same time run in the order in which
+// they were scheduled, so the order never depends on the machine. The queue is a binary min-heap.
 
-/** A scheduled event. `run` is null if it was cancelled. */
-export interface Planned {
+/** An event in the queue. */
+export interface ScheduledEvent {
   readonly timeNs: number;
+  /** Counts the events as they are scheduled, and orders those of the same time. */
   readonly order: number;
+  /** Null once the event is cancelled. A cancelled event stays in the queue, and does nothing when its time comes. */
   run: (() => void) | null;
 }
 
 /** More pending events than this indicate a runaway loop. */
-const maxPlanned = 5_000_000;
+const maxPendingEvents = 5_000_000;
 
 export class EventQueue {
-  readonly #heap: Planned[] = [];
+  readonly #heap: ScheduledEvent[] = [];
   #nowNs = 0;
-  #order = 0;
-  #done = 0;
+  #lastOrder = 0;
+  #doneCount = 0;
 
   /** Nanoseconds since the world began; only grows. */
   get nowNs(): number {
     return this.#nowNs;
   }
 
-  /** Events that have happened. */
+  /** The number of events that have happened. */
   get done(): number {
-    return this.#done;
+    return this.#doneCount;
   }
 
-  /** When the next event happens; null when nothing is planned. */
+  /** When the next event happens; null when nothing is event. */
   get nextNs(): number | null {
     return this.#heap[0]?.timeNs ?? null;
   }
 
-  after(delayNs: number, run: () => void): Planned {
+  after(delayNs: number, run: () => void): ScheduledEvent {
     return this.at(this.#nowNs + delayNs, run);
   }
 
   /** Schedules an event, at the earliest now. Times are whole nanoseconds. */
-  at(timeNs: number, run: () => void): Planned {
+  at(timeNs: number, run: () => void): ScheduledEvent {
     const heap = this.#heap;
-    if (heap.length >= maxPlanned) throw new Error(`more than ${maxPlanned} events are planned`);
-    const planned: Planned = { timeNs: Math.max(Math.ceil(timeNs), this.#nowNs), order: (this.#order += 1), run };
+    if (heap.length >= maxPendingEvents) throw new Error(`more than ${maxPendingEvents} events are planned`);
+    this.#lastOrder += 1;
+    const event: ScheduledEvent = { timeNs: Math.max(Math.ceil(timeNs), this.#nowNs), order: this.#lastOrder, run };
+
+    // Sift up. Comparing times is enough, because the new event has the greatest `order`.
     let index = heap.length;
-    heap.push(planned);
+    heap.push(event);
     while (index > 0) {
-      const parent = (index - 1) >> 1;
-      const above = heap[parent];
-      if (above === undefined || above.timeNs <= planned.timeNs) break;
-      heap[index] = above;
-      index = parent;
+      const parentIndex = (index - 1) >> 1;
+      const parentEvent = heap[parentIndex];
+      if (parentEvent === undefined || parentEvent.timeNs <= event.timeNs) break;
+      heap[index] = parentEvent;
+      index = parentIndex;
     }
-    heap[index] = planned;
-    return planned;
+    heap[index] = event;
+    return event;
   }
 
-  cancel(planned: Planned): void {
-    planned.run = null;
+  cancel(event: ScheduledEvent): void {
+    event.run = null;
   }
 
-  /** Resolves after `ms`, or when `signal` aborts. `onEnd` is called at that moment, if it had to wait. */
+  /**
+   * Resolves after `ms` of virtual time, or when `signal` aborts. `onEnd` is called synchronously at that moment,
+   * unless the signal had aborted before this call.
+   */
   delay(ms: number, signal: AbortSignal, onEnd?: () => void): Promise<void> {
     return new Promise((resolve) => {
       if (signal.aborted) return resolve();
+
       const finish = (): void => {
-        this.cancel(planned);
+        this.cancel(event);
         signal.removeEventListener("abort", finish);
         onEnd?.();
         resolve();
       };
-      const planned = this.after(ms > 0 ? Math.max(1, ms * 1e6) : 0, finish);
+      const event = this.after(ms > 0 ? Math.max(1, ms * 1e6) : 0, finish);
       signal.addEventListener("abort", finish, { once: true });
     });
   }
 
-  /** Does what comes next; false when nothing is planned. */
+  /** Advances the time to the next event, and runs it. Returns false if the queue is empty. */
   step(): boolean {
     const next = this.#heap[0];
     if (next === undefined) return false;
-    this.#pop();
+
+    this.#removeFirst();
     this.#nowNs = next.timeNs;
-    this.#done += 1;
+    this.#doneCount += 1;
     next.run?.();
     return true;
   }
 
-  #pop(): void {
+  #removeFirst(): void {
     const heap = this.#heap;
     const last = heap.pop();
     if (last === undefined || heap.length === 0) return;
+
+    // Sift the last event down from the root.
     let index = 0;
     for (;;) {
-      let child = 2 * index + 1;
-      let smallest = heap[child];
-      if (smallest === undefined) break;
-      const right = heap[child + 1];
-      if (right !== undefined && isBefore(right, smallest)) {
-        child += 1;
-        smallest = right;
+      let childIndex = 2 * index + 1;
+      let earlierChild = heap[childIndex];
+      if (earlierChild === undefined) break;
+      const right = heap[childIndex + 1];
+      if (right !== undefined && isBefore(right, earlierChild)) {
+        childIndex += 1;
+        earlierChild = right;
       }
-      if (isBefore(last, smallest)) break;
-      heap[index] = smallest;
-      index = child;
+      if (isBefore(last, earlierChild)) break;
+      heap[index] = earlierChild;
+      index = childIndex;
     }
     heap[index] = last;
   }
 }
 
-function isBefore(left: Planned, right: Planned): boolean {
+function isBefore(left: ScheduledEvent, right: ScheduledEvent): boolean {
   return left.timeNs < right.timeNs || (left.timeNs === right.timeNs && left.order < right.order);
 }

@@ -1,4 +1,5 @@
-// Builds a `System` for a system that exists only in simulation.
+// Builds a `System` for a protocol that has no real processes, and exists only as deterministic nodes. The user gives
+// what a simulation needs, and this file fills in the rest of the description.
 import { completeSystem, type DeterministicSystem, type System } from "../index.js";
 import type { JsonValue } from "../../history/index.js";
 
@@ -8,26 +9,42 @@ export interface SimulatedSystemDescription {
   readonly initialValue: JsonValue;
   /** The functions from docs/workloads.md that its clients support. */
   readonly functions: readonly string[];
+  /** The nodes and the client, as code without I/O. */
   readonly deterministic: DeterministicSystem;
-  /** Its nodes' `decisions` return their decided logs, which Minos then checks. */
+  /** Set this to true if the nodes' `decisions` return their decided logs. Minos then checks those logs. */
   readonly hasLog?: boolean;
-  /** As in `SystemTiming`; by default one election timeout. */
+  /** How long the load should go on after a node has returned from a fault. Default: one election timeout. */
   readonly loadAfterReturnMs?: number;
-  /** Why it cannot run in this size, or null; by default any whole number of groups will do. */
+  /** Returns why the system cannot run in a given size, or null. By default, any whole number of groups will do. */
   readonly refuses?: System["refuses"];
   /** The group that serves a key; by default the first one. */
   readonly groupOfKey?: System["groupOfKey"];
 }
 
-function onlySimulated(name: string): never {
+function throwOnlySimulated(name: string): never {
   throw new Error(`${name} exists in simulation only`);
 }
 
-/** Makes a system that exists only in simulation, from nodes without I/O (docs/simulation.md). */
+const requireWholeGroups: System["refuses"] = (nodes, replication) =>
+  replication >= 1 && nodes % replication === 0 ? null : `${nodes} nodes do not divide into whole groups`;
+
+/**
+ * Describes a system that exists only in simulation, given its nodes and its client as code without I/O
+ * (docs/simulation.md). Running the result on real processes or in containers throws.
+ *
+ * @example
+ * ```ts
+ * import { simulatedSystem } from "minos-suite";
+ * import { deterministic } from "./my-protocol.js";
+ *
+ * const system = simulatedSystem({ name: "my-protocol", initialValue: null, functions: ["get", "put"], deterministic });
+ * ```
+ */
 export function simulatedSystem(description: SimulatedSystemDescription): System {
   const { name, initialValue, functions, deterministic, hasLog, refuses, groupOfKey } = description;
   const { electionTimeoutMs } = deterministic;
   const { loadAfterReturnMs = electionTimeoutMs } = description;
+
   return completeSystem({
     name,
     version: "0",
@@ -36,14 +53,11 @@ export function simulatedSystem(description: SimulatedSystemDescription): System
     peerAddressing: "per-observer",
     ports: { client: 7000, peer: 7001, admin: 7002 },
     timing: { electionTimeoutMs, bootTimeoutMs: 15_000, loadAfterReturnMs },
-    refuses:
-      refuses ??
-      ((nodes, replication) =>
-        replication >= 1 && nodes % replication === 0 ? null : `${nodes} nodes do not divide into whole groups`),
-    launch: () => onlySimulated(name),
-    status: () => onlySimulated(name),
-    connect: () => onlySimulated(name),
-    ...(hasLog === true ? { decisions: () => onlySimulated(name) } : {}),
+    refuses: refuses ?? requireWholeGroups,
+    launch: () => throwOnlySimulated(name),
+    status: () => throwOnlySimulated(name),
+    connect: () => throwOnlySimulated(name),
+    ...(hasLog === true ? { decisions: () => throwOnlySimulated(name) } : {}),
     groupOfKey: groupOfKey ?? ((_, groups) => groups[0]?.group ?? 0),
     deterministic: () => Promise.resolve(deterministic),
   });

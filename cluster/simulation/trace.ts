@@ -1,5 +1,6 @@
-// Records the latest events of a world, as defined in `cluster/trace.ts`. A run without a trace
-// pays nothing for this.
+// Records what happens inside a simulated world: every message, write, client request, change of state and fault. The
+// report shows this *trace* to explain a violation, and `cluster/trace.ts` defines its events. Only the latest events
+// are kept. A world without a trace calls nothing in this file, and so pays nothing for it.
 import type {
   DeterministicSystem,
   NodeOutput,
@@ -13,12 +14,15 @@ import type { CrashOutcome } from "./disk.js";
 import type { SimulatedNode } from "./node.js";
 import type { Link } from "./link.js";
 
+/** When a trace grows beyond this many events, it drops the older half. */
 const maxEvents = 100_000;
 
 /** The state of a link that decides the fate of a message. */
 type SendingLink = Pick<Link, "connection" | "cut">;
 
-interface Sent {
+/** A message in flight. */
+interface SentMessage {
+  /** Connects the message's "send" event with its "receive" event. */
   readonly id: number;
   readonly message: TracedMessage;
 }
@@ -27,17 +31,17 @@ export class Trace {
   #events: TraceEvent[] = [];
   #originNs = 0;
   #dropped = 0;
-  #ids = 0;
-  /** Messages in flight, by their array and their receiver. */
-  readonly #underWay = new WeakMap<readonly unknown[], Map<string, readonly Sent[]>>();
+  #lastMessageId = 0;
+  /** Messages in flight, by the array in which they were sent, and then by the name of their receiver. */
+  readonly #inFlight = new WeakMap<readonly unknown[], Map<string, readonly SentMessage[]>>();
   /** Each node's last traced state, as JSON. */
   readonly #states = new Map<string, string>();
   /** The write of each node whose fsync has not returned. */
-  readonly #writing = new Map<string, number>();
+  readonly #pendingWrites = new Map<string, number>();
 
   constructor(private readonly system: DeterministicSystem) {}
 
-  /** Times count from here on. */
+  /** Sets the virtual time that counts as 0, so that the trace and the history have the same clock. */
   begin(originNs: number): void {
     this.#originNs = originNs;
   }
@@ -46,32 +50,38 @@ export class Trace {
     return { format: "minos-trace", version: 1, dropped: this.#dropped };
   }
 
-  /** In order of time, counted from `begin`. */
+  /** The recorded events in order of time, with times counted from the origin that `begin` has set. */
   events(): readonly TraceEvent[] {
     return this.#events.map((event) => ({ ...event, time_ns: Math.round(event.time_ns - this.#originNs) }));
   }
 
-  /** One JSON object a line, the header first. */
+  /** The trace as JSON Lines, with the header first. */
   text(): string {
     return [this.header, ...this.events()].map((line) => `${JSON.stringify(line)}\n`).join("");
   }
 
   sent(timeNs: number, node: string, to: string, messages: readonly unknown[], link: SendingLink): void {
     const fate = fateOf(link);
-    const sent = messages.map((message): Sent => ({ id: (this.#ids += 1), message: this.#describe(message) }));
-    const receivers = this.#underWay.get(messages) ?? new Map<string, readonly Sent[]>();
-    this.#underWay.set(messages, receivers.set(to, sent));
+    const sent = messages.map((message): SentMessage => {
+      this.#lastMessageId += 1;
+      return { id: this.#lastMessageId, message: this.#describe(message) };
+    });
+
+    const receivers = this.#inFlight.get(messages) ?? new Map<string, readonly SentMessage[]>();
+    receivers.set(to, sent);
+    this.#inFlight.set(messages, receivers);
+
     for (const { id, message } of sent) this.#add({ time_ns: timeNs, node, what: "send", id, to, fate, message });
   }
 
   received(timeNs: number, from: string, node: string, messages: readonly unknown[]): void {
-    for (const { id, message } of this.#underWay.get(messages)?.get(node) ?? []) {
+    for (const { id, message } of this.#inFlight.get(messages)?.get(node) ?? []) {
       const { kind, topic, text } = message;
       this.#add({ time_ns: timeNs, node, what: "receive", id, from, message: { kind, topic, text } });
     }
   }
 
-  /** Records a turn, before its output is sent. */
+  /** Records a node's state if its turn has changed it, and the batch that the turn writes. */
   turned(timeNs: number, { name, node }: SimulatedNode, { write }: NodeOutput): void {
     const state = node?.traceState?.() ?? null;
     const text = JSON.stringify(state);
@@ -79,57 +89,64 @@ export class Trace {
       this.#states.set(name, text);
       this.#add({ time_ns: timeNs, node: name, what: "state", state });
     }
+
     if (write === null) return;
-    this.#writing.set(name, write.number);
+    this.#pendingWrites.set(name, write.number);
     const { number, batch } = write;
     const changes = this.system.describe?.changes(batch) ?? [{ type: "other" as const, text: asJson(batch) }];
     this.#add({ time_ns: timeNs, node: name, what: "write", write: number, changes });
   }
 
   durable(timeNs: number, node: string, write: number): void {
-    this.#writing.delete(node);
+    this.#pendingWrites.delete(node);
     this.#add({ time_ns: timeNs, node, what: "durable", write });
   }
 
+  /**
+   * Records a step of a client's request: it leaves the client ("ask") and reaches the node ("asked"), and then the
+   * answer leaves the node ("answer") and reaches the client ("answered").
+   */
   client(
     timeNs: number,
-    what: "ask" | "asked" | "answer" | "answered",
+    step: "ask" | "asked" | "answer" | "answered",
     thread: number,
     { name, incarnation }: SimulatedNode,
     connection: number,
     content: unknown,
   ): void {
-    const at = { node: name, incarnation, connection };
     const { describe } = this.system;
-    const plain: TracedCommand = { id: null, request: null, key: null, text: asJson(content) };
-    const asking = what === "ask" || what === "asked";
-    const command =
-      describe === undefined ? plain : asking ? describe.request(content, at) : describe.answer(content, at);
-    if (command !== null) this.#add({ time_ns: timeNs, node: name, what, thread, command });
+    const tracedConnection = { node: name, incarnation, connection };
+    let command: TracedCommand | null;
+    if (describe === undefined) command = { id: null, request: null, key: null, text: asJson(content) };
+    else if (step === "ask" || step === "asked") command = describe.request(content, tracedConnection);
+    else command = describe.answer(content, tracedConnection);
+
+    if (command !== null) this.#add({ time_ns: timeNs, node: name, what: step, thread, command });
   }
 
   started(timeNs: number, node: string, incarnation: number): void {
     this.#states.delete(node);
-    this.#writing.delete(node);
+    this.#pendingWrites.delete(node);
     this.#add({ time_ns: timeNs, node, what: "start", text: `start ${incarnation}` });
   }
 
-  /** `outcome`: what became of the pending write. */
+  /** Records the end of a process. `outcome` says what became of the write whose fsync was pending. */
   crashed(timeNs: number, node: string, text: string, outcome: CrashOutcome): void {
-    const write = this.#writing.get(node);
-    this.#writing.delete(node);
+    const write = this.#pendingWrites.get(node);
+    this.#pendingWrites.delete(node);
     const batch = write === undefined || outcome === "nothing under way" ? {} : { write, batch: outcome };
     this.#add({ time_ns: timeNs, node, what: "crash", text, ...batch });
   }
 
+  /** Records a fault. For a fault of a link, `node` is the sender and `to` the receiver. */
   fault(
     timeNs: number,
-    what: "pause" | "resume" | "cut" | "heal" | "shape" | "disk",
+    kind: "pause" | "resume" | "cut" | "heal" | "shape" | "disk",
     node: string,
     text: string,
     to?: string,
   ): void {
-    this.#add({ time_ns: timeNs, node, what, text, ...(to === undefined ? {} : { to }) });
+    this.#add({ time_ns: timeNs, node, what: kind, text, ...(to === undefined ? {} : { to }) });
   }
 
   violation(timeNs: number, invariant: string, text: string, node: string | null): void {
@@ -143,6 +160,7 @@ export class Trace {
   #add(event: TraceEvent): void {
     this.#events.push(event);
     if (this.#events.length <= maxEvents) return;
+
     this.#dropped += maxEvents / 2;
     this.#events = this.#events.slice(maxEvents / 2);
   }
@@ -154,6 +172,6 @@ function fateOf({ connection, cut }: SendingLink): SendFate {
   return cut === null ? "sent" : "discarded by a cut";
 }
 
-const maxJson = 400;
+const maxJsonLength = 400;
 
-const asJson = (value: unknown): string => (JSON.stringify(value) ?? "nothing").slice(0, maxJson);
+const asJson = (value: unknown): string => (JSON.stringify(value) ?? "nothing").slice(0, maxJsonLength);

@@ -1,5 +1,7 @@
-// The cluster of a simulated run: a world, which is also the run's clock and a checker of invariants.
-// It reads no real clock, so equal plan, build and seed give the same history, byte for byte.
+// The cluster of a simulated run. `SimulatedCluster` (`cluster.ts`) provides the faults; this subclass builds the world
+// from the run's plan, and also gives the run its clock and timers (`runtime`), a view into the nodes (`inside`), and a
+// checker for the invariants. It reads no real clock, so equal plan, build and seed give the same history, byte for
+// byte.
 import type { Checker } from "../../checker/index.js";
 import type {
   CapabilityName,
@@ -19,7 +21,7 @@ import { World } from "./world.js";
 
 export interface WorldClusterOptions extends Pick<ClusterOptions, "system" | "nodes" | "replication" | "plan"> {
   readonly deterministic: DeterministicSystem;
-  /** Default true. */
+  /** Whether to check the invariants of `invariants.ts` while the world runs. Default: true. */
   readonly invariants?: boolean;
   readonly trace?: Trace | undefined;
 }
@@ -27,44 +29,53 @@ export interface WorldClusterOptions extends Pick<ClusterOptions, "system" | "no
 /** The option of a plan's nemesis that pins settings of the world. */
 export const settingsOption = "settings";
 
+/** The status of every node is sampled this often. */
 const sampleEveryNs = 100e6;
-/** A run that takes longer than its load by this much hangs. */
+/** A run that lasts this much longer than its time limit is taken to hang. */
 const graceNs = 600e9;
 
 export class WorldCluster extends SimulatedCluster {
-  readonly #snapshots = new Map<NodeName, number>();
+  /** The log index of the last snapshot that each node was seen to have. */
+  readonly #snapshotIndexes = new Map<NodeName, number>();
   #onSnapshot: Parameters<Required<Inside>["onSnapshot"]>[0] | null = null;
   #onViolation: Parameters<Required<Inside>["onViolation"]>[0] | null = null;
+  /** The world's time at which the history's clock reads 0. Null until the load begins. */
   #originNs: number | null = null;
 
   constructor(private readonly options: WorldClusterOptions) {
     const { system, nodes, replication, plan, deterministic, invariants = true, trace } = options;
     super(system, nodes);
+
+    // Only a disk with files has files to damage (see `disk.ts`).
     const needsFiles = plan?.nemesis.faults.some(({ kind }) => kind === "damage-file") === true;
-    this.made = new World({
+    const pinnedByPlan = parseSettings(plan?.nemesis.options[settingsOption]);
+    const pinned = needsFiles ? { ...pinnedByPlan, usesFiles: 1 } : pinnedByPlan;
+
+    this.createdWorld = new World({
       seed: plan?.seed ?? 0,
       nodes: nodes.length,
       replication,
       system: deterministic,
       systemSettings: plan?.settings,
-      pinned: { ...parseSettings(plan?.nemesis.options[settingsOption]), ...(needsFiles ? { usesFiles: 1 } : {}) },
+      pinned,
       invariants,
       trace,
       onViolation: (violation) => this.#onViolation?.(violation),
       onWrite: ({ name, node }) => {
         if (this.#onSnapshot === null) return;
         const { group = 0, snapshotIndex = 0 } = node?.inspect() ?? {};
-        if (snapshotIndex === (this.#snapshots.get(name) ?? 0)) return;
-        this.#snapshots.set(name, snapshotIndex);
+        if (snapshotIndex === (this.#snapshotIndexes.get(name) ?? 0)) return;
+        this.#snapshotIndexes.set(name, snapshotIndex);
         this.#onSnapshot(name, group);
       },
     });
   }
 
   override whyUnsupported(name: CapabilityName): string | null {
-    return name === "damage-file" && this.options.deterministic.storage === undefined
-      ? `the simulated nodes of ${this.system.name} have no files (storage)`
-      : super.whyUnsupported(name);
+    if (name === "damage-file" && this.options.deterministic.storage === undefined) {
+      return `the simulated nodes of ${this.system.name} have no files (storage)`;
+    }
+    return super.whyUnsupported(name);
   }
 
   /** The time on the history's clock. */
@@ -74,10 +85,11 @@ export class WorldCluster extends SimulatedCluster {
 
   /** The broken invariants, with their times on the history's clock. */
   get violations(): readonly InvariantViolation[] {
-    const seen = this.world.invariants?.violations ?? [];
-    return seen.map((one) => ({ ...one, timeNs: one.timeNs - (this.#originNs ?? 0) }));
+    const violations = this.world.invariants?.violations ?? [];
+    return violations.map((violation) => ({ ...violation, timeNs: violation.timeNs - (this.#originNs ?? 0) }));
   }
 
+  /** A checker that reports the broken invariants, or undefined if invariants are not checked. */
   get checker(): Checker | undefined {
     const { invariants } = this.world;
     return invariants === null ? undefined : judgeInvariants(this.violations, invariants.checks);
@@ -89,7 +101,11 @@ export class WorldCluster extends SimulatedCluster {
       return node !== null && state === "running" ? node.status() : null;
     },
     incarnationOf: (name) => this.world.nodeNamed(name).incarnation,
-    refused: () => this.world.nodes.flatMap(({ name, lost }) => (lost === null ? [] : { node: name, reason: lost })),
+    refused: () => {
+      const lostNodes = [];
+      for (const { name, lost } of this.world.nodes) if (lost !== null) lostNodes.push({ node: name, reason: lost });
+      return lostNodes;
+    },
     leaderless: ({ group, members: [member] }) => {
       const { invariants } = this.world;
       const message = `group ${group} had no leader that its members agree on ${this.system.timing.bootTimeoutMs} ms after boot, before any fault`;
@@ -99,8 +115,12 @@ export class WorldCluster extends SimulatedCluster {
     logOf: (name) => this.world.log(name),
     trace: () => this.options.trace?.text() ?? "",
     counts: () => this.world.counts,
-    onSnapshot: (listener) => void (this.#onSnapshot = listener),
-    onViolation: (listener) => void (this.#onViolation = listener),
+    onSnapshot: (listener) => {
+      this.#onSnapshot = listener;
+    },
+    onViolation: (listener) => {
+      this.#onViolation = listener;
+    },
   };
 
   readonly runtime: Runtime = {
@@ -123,7 +143,7 @@ export class WorldCluster extends SimulatedCluster {
     },
     decisions: (name, group, from) => {
       const { node } = this.world.nodeNamed(name);
-      if (node?.status().groups.some((one) => one.group === group) === true) return node.decisions(from);
+      if (node?.status().groups.some((status) => status.group === group) === true) return node.decisions(from);
       throw new Error(`it does not serve group ${group}`);
     },
   };

@@ -1,5 +1,10 @@
-// A world: nodes, disks, links and clients in virtual time, all drawn from one seed. It is
-// synchronous, except that `drive` lets promises continue between events.
+// A *world* is one simulated cluster: nodes with their disks and clocks, the links between them, and clients, all on
+// one event queue in virtual time. This class creates these parts, connects them to each other, to the invariants and
+// to the trace, and offers a method for each fault.
+//
+// Each part draws from its own random stream, which is derived from the seed. So one more draw in the network, say,
+// does not shift the draws of a disk. A world is synchronous. Only `drive` lets asynchronous code, such as the
+// nemesis, run between its events.
 import {
   ExpectedExits,
   nodeNames,
@@ -13,7 +18,6 @@ import {
   type LinkObservation,
   type LinkShape,
   type NodeName,
-  type NodeOutput,
   type ProcessObservation,
 } from "../index.js";
 import { createRandom, type Random } from "../../common/index.js";
@@ -22,18 +26,21 @@ import { DiskFailed, DiskRefused } from "./disk.js";
 import { Invariants, type InvariantViolation } from "./invariants.js";
 import type { Link } from "./link.js";
 import { SimulatedNetwork, type NetworkHosts } from "./network.js";
-import { SimulatedNode } from "./node.js";
+import { SimulatedNode, type NodeHooks } from "./node.js";
 import { EventQueue } from "./queue.js";
 import { drawSettings, type PinnedSettings, type WorldSettings } from "./settings.js";
 import type { Trace } from "./trace.js";
 
 export interface WorldOptions {
   readonly seed: number;
+  /** The number of nodes. */
   readonly nodes: number;
+  /** The number of nodes in each group. */
   readonly replication: number;
   readonly system: DeterministicSystem;
   /** The system's own settings, for each node. */
   readonly systemSettings?: string | undefined;
+  /** Settings of the world that are fixed, and not drawn from the seed. */
   readonly pinned?: PinnedSettings;
   /** Check invariants while it runs; default true. */
   readonly invariants?: boolean;
@@ -43,19 +50,26 @@ export interface WorldOptions {
   readonly trace?: Trace | undefined;
 }
 
-/** Sees each message when it is sent and when it arrives. It must schedule any reaction. */
+/**
+ * Sees each message when it is sent and when it arrives. A watcher is called in the middle of a node's turn or of a
+ * delivery, so it must not inject a fault at once, but schedule it on the queue.
+ */
 export type MessageWatcher = (
-  what: "sent" | "received",
+  stage: "sent" | "received",
   from: SimulatedNode,
   to: SimulatedNode,
   messages: readonly unknown[],
 ) => void;
 
+/** The event for a node's exit quotes this many of the last lines of its log. */
 const logTailLength = 40;
-/** The number of events after which promises may continue. */
-const sliceLength = 512;
+/** When a node's log grows beyond this many lines, the older half is dropped. */
+const maxLogLines = 10_000;
+/** `drive` lets promises continue after at most this many events. */
+const eventsPerSlice = 512;
 
 export class World {
+  /** Tells the exits of nodes that a fault explains from those that are crashes of the system. */
   readonly exits = new ExpectedExits();
   readonly queue = new EventQueue();
   readonly settings: WorldSettings;
@@ -65,9 +79,11 @@ export class World {
   readonly invariants: Invariants | null;
   readonly #connections: ClientConnections;
   readonly #listeners: ((event: ClusterEvent) => void)[] = [];
+  /** For each node, the lines that stand in for the log of a real process: its starts, exits and faults. */
   readonly #logs: string[][];
   readonly #trace: Trace | null;
-  #pauseAsked = false;
+  /** Set when a `delay` has ended, so that `drive` stops and lets the waiting promise continue at that very time. */
+  #mustYield = false;
   #watcher: MessageWatcher | null = null;
 
   constructor(readonly options: WorldOptions) {
@@ -76,46 +92,64 @@ export class World {
     this.names = nodeNames(count);
     this.#logs = this.names.map(() => []);
     this.#trace = options.trace ?? null;
-    const stream = (label: string): Random => createRandom(seed, label);
-    const hooks = {
-      send: (from: number, to: number, messages: readonly unknown[]) => {
-        const node = this.node(from);
-        this.invariants?.sending(node, messages);
-        this.#trace?.sent(this.queue.nowNs, node.name, this.node(to).name, messages, this.network.link(from, to));
-        this.#watcher?.("sent", node, this.node(to), messages);
-        this.network.send(from, to, messages);
-      },
-      answer: (connection: number, response: unknown) => this.#connections.answer(connection, response),
-      turned: (node: SimulatedNode, output: NodeOutput) => {
-        this.#trace?.turned(this.queue.nowNs, node, output);
-        if (output.write === null) return;
-        this.invariants?.wrote(node);
-        options.onWrite?.(node);
-      },
-      durable: (node: SimulatedNode, write: number) => this.#trace?.durable(this.queue.nowNs, node.name, write),
-      died: (node: SimulatedNode, error: Error) => this.#died(node, error),
-    };
+
+    const randomFor = (label: string): Random => createRandom(seed, label);
+    const hooks = this.#createNodeHooks();
     const cluster = {
       nodes: this.names,
       replication,
       clusterId: `simulation ${seed}`,
       settings: options.systemSettings,
     };
-    this.nodes = this.names.map(
-      (name, at) =>
-        new SimulatedNode({ at, ...cluster }, system, this.queue, stream(`node ${name}`), this.settings, hooks),
-    );
-    const hosts: NetworkHosts = {
-      incarnation: (at) => {
-        const node = this.node(at);
+    this.nodes = this.names.map((name, index) => {
+      const identity = { index, ...cluster };
+      return new SimulatedNode(identity, system, this.queue, randomFor(`node ${name}`), this.settings, hooks);
+    });
+
+    const hosts = this.#createNetworkHosts();
+    this.network = new SimulatedNetwork(count, this.queue, randomFor("network"), this.settings, hosts, system.links);
+    this.#connections = new ClientConnections(this.queue, randomFor("clients"), this.settings, this.#trace);
+
+    const nowNs = (): number => this.queue.nowNs;
+    const onViolation = (violation: InvariantViolation): void => this.#onViolation(violation);
+    this.invariants = options.invariants === false ? null : new Invariants(count, system, nowNs, onViolation);
+  }
+
+  /** Connects the output of the nodes to the network, the clients, the invariants and the trace. */
+  #createNodeHooks(): NodeHooks {
+    return {
+      send: (from, to, messages) => {
+        const node = this.node(from);
+        this.invariants?.sending(node, messages);
+        this.#trace?.sent(this.queue.nowNs, node.name, this.node(to).name, messages, this.network.link(from, to));
+        this.#watcher?.("sent", node, this.node(to), messages);
+        this.network.send(from, to, messages);
+      },
+      answer: (connection, response) => this.#connections.answer(connection, response),
+      turned: (node, output) => {
+        this.#trace?.turned(this.queue.nowNs, node, output);
+        if (output.write === null) return;
+        this.invariants?.wrote(node);
+        this.options.onWrite?.(node);
+      },
+      durable: (node, write) => this.#trace?.durable(this.queue.nowNs, node.name, write),
+      died: (node, error) => this.#onNodeDied(node, error),
+    };
+  }
+
+  /** Connects the network to the nodes. The network numbers nodes from 0, and the system's own code from 1. */
+  #createNetworkHosts(): NetworkHosts {
+    return {
+      incarnation: (index) => {
+        const node = this.node(index);
         return node.alive ? node.incarnation : null;
       },
-      identity: (at) => this.node(at).identity,
-      whenRunning: (at, action) => this.node(at).whenRunning(action),
-      linkChanged: (at, peer, direction, up, identity) => {
+      identity: (index) => this.node(index).identity,
+      whenRunning: (index, action) => this.node(index).whenRunning(action),
+      linkChanged: (index, peer, direction, up, identity) => {
         const hello = identity === undefined ? {} : { identity };
         const input = { type: "link", peer: peer + 1, direction, up, ...hello } as const;
-        this.node(at).whenRunning(() => this.node(at).post(input));
+        this.node(index).whenRunning(() => this.node(index).post(input));
       },
       deliver: (to, from, messages, isOvertaken) => {
         this.invariants?.delivered(this.node(to), this.node(from).name, isOvertaken);
@@ -124,16 +158,12 @@ export class World {
         this.node(to).post({ type: "messages", from: from + 1, messages });
       },
     };
-    this.network = new SimulatedNetwork(count, this.queue, stream("network"), this.settings, hosts, system.links);
-    this.#connections = new ClientConnections(this.queue, stream("clients"), this.settings, this.#trace);
-    const now = (): number => this.queue.nowNs;
-    this.invariants =
-      options.invariants === false ? null : new Invariants(count, system, now, (seen) => this.#violated(seen));
   }
 
+  /** How much work the world has simulated so far. */
   get counts() {
-    const sum = (of: (node: SimulatedNode) => number): number =>
-      this.nodes.reduce((total, node) => total + of(node), 0);
+    const sum = (countOf: (node: SimulatedNode) => number): number =>
+      this.nodes.reduce((total, node) => total + countOf(node), 0);
     return {
       events: this.queue.done,
       turns: sum((node) => node.turns),
@@ -143,9 +173,9 @@ export class World {
     };
   }
 
-  node(at: number): SimulatedNode {
-    const node = this.nodes[at];
-    if (node === undefined) throw new Error(`there is no node ${at}`);
+  node(index: number): SimulatedNode {
+    const node = this.nodes[index];
+    if (node === undefined) throw new Error(`there is no node ${index}`);
     return node;
   }
 
@@ -153,12 +183,12 @@ export class World {
     return this.node(this.names.indexOf(name));
   }
 
-  /** `thread` identifies the client in the trace. */
+  /** Creates a client that talks to this node. `thread` identifies the client in the trace. */
   createClient(node: NodeName, thread = 0): SimulatedClient {
     return new SimulatedClient(this.options.system, this.#connections, this.nodeNamed(node), thread);
   }
 
-  /** Sets the only watcher. Null removes it. */
+  /** Sets the watcher of all messages, in place of any earlier one. Null removes the watcher. */
   watchMessages(watcher: MessageWatcher | null): void {
     this.#watcher = watcher;
   }
@@ -173,20 +203,22 @@ export class World {
 
   start(name: NodeName): void {
     const node = this.nodeNamed(name);
-    this.#note(node, `start ${node.incarnation + 1}`);
+    this.#appendToLog(node, `start ${node.incarnation + 1}`);
     this.#trace?.started(this.queue.nowNs, name, node.incarnation + 1);
     node.start();
     if (!node.alive) return;
+
     this.invariants?.started(node);
-    this.network.started(node.at);
+    this.network.started(node.index);
     this.#emit({ type: "started", node: name, pid: pidOf(node), incarnation: String(node.incarnation) });
   }
 
   stop(name: NodeName, signal: "SIGKILL" | "SIGTERM"): void {
     const node = this.nodeNamed(name);
     const outcome = node.crash(signal === "SIGKILL" ? { code: null, signal } : { code: 0, signal: null });
-    this.#gone(node);
-    this.#note(node, `${signal}; its batch under way: ${outcome}`);
+    this.#disconnect(node);
+
+    this.#appendToLog(node, `${signal}; its batch under way: ${outcome}`);
     this.#trace?.crashed(this.queue.nowNs, name, signal, outcome);
     const exit = node.exit ?? { code: null, signal };
     this.#emit({ type: "exited", node: name, ...exit, expected: true, logTail: this.log(name).slice(-logTailLength) });
@@ -194,54 +226,55 @@ export class World {
 
   pause(name: NodeName): void {
     this.nodeNamed(name).pause();
-    this.#note(this.nodeNamed(name), "paused");
+    this.#appendToLog(this.nodeNamed(name), "paused");
     this.#trace?.fault(this.queue.nowNs, "pause", name, "paused");
   }
 
   resume(name: NodeName): void {
-    this.#note(this.nodeNamed(name), "resumed");
+    this.#appendToLog(this.nodeNamed(name), "resumed");
     this.#trace?.fault(this.queue.nowNs, "resume", name, "resumed");
     this.nodeNamed(name).resume();
   }
 
-  /** Null sets the node's time of day right. */
+  /** Injects a fault into a node's time of day, or sets the clock right if `trouble` is null. */
   setClock(name: NodeName, trouble: ClockTrouble | null): void {
     const text = trouble === null ? "right again" : JSON.stringify(trouble);
-    this.#note(this.nodeNamed(name), `clock: ${text}`);
+    this.#appendToLog(this.nodeNamed(name), `clock: ${text}`);
     this.nodeNamed(name).machine.setClock(trouble);
   }
 
-  troubleDisk(name: NodeName, how: DiskFault): void {
-    this.#noteDisk(this.nodeNamed(name), how);
-    this.nodeNamed(name).disk.troubled = how;
+  /** Injects a fault into a node's disk, until `healDisk` is called. */
+  troubleDisk(name: NodeName, fault: DiskFault): void {
+    this.#logDiskEvent(this.nodeNamed(name), fault);
+    this.nodeNamed(name).disk.troubled = fault;
   }
 
   /** Changes a file of a node that is down. */
   overwrite(name: NodeName, file: DamagedFile): void {
     this.nodeNamed(name).disk.overwrite(file);
-    this.#noteDisk(this.nodeNamed(name), `${file.path} overwritten`);
+    this.#logDiskEvent(this.nodeNamed(name), `${file.path} overwritten`);
   }
 
-  /** A sector of a node's log cannot be read any more; its next start sees it. */
+  /** Makes a sector of a node's disk unreadable. The node notices that at its next start. */
   breakSector(name: NodeName): void {
     const node = this.nodeNamed(name);
     node.disk.hasUnreadableSector = true;
-    this.#noteDisk(node, "a sector cannot be read any more");
+    this.#logDiskEvent(node, "a sector cannot be read any more");
   }
 
-  /** Empties the disk of a node that is down. A replaced node must serve again. */
+  /** Empties the disk of a node that is down. `isReplaced` means that a membership change will bring the node back. */
   wipeDisk(name: NodeName, isReplaced = false): void {
     const node = this.nodeNamed(name);
     if (node.alive) throw new Error(`${name} runs on its disk`);
     node.disk.wipe();
     node.isReplaced = isReplaced;
     this.invariants?.wiped(node);
-    this.#noteDisk(node, "wiped");
+    this.#logDiskEvent(node, "wiped");
   }
 
-  #noteDisk(node: SimulatedNode, what: string): void {
-    this.#note(node, `disk: ${what}`);
-    this.#trace?.fault(this.queue.nowNs, "disk", node.name, what);
+  #logDiskEvent(node: SimulatedNode, text: string): void {
+    this.#appendToLog(node, `disk: ${text}`);
+    this.#trace?.fault(this.queue.nowNs, "disk", node.name, text);
   }
 
   healDisk(name: NodeName): void {
@@ -273,13 +306,13 @@ export class World {
   observeProcess(name: NodeName): ProcessObservation {
     const node = this.nodeNamed(name);
     const { state, exit } = node;
-    const there = state === "running" || state === "paused";
+    const hasProcess = state === "running" || state === "paused";
     return {
       node: name,
       state,
-      pid: there ? pidOf(node) : null,
+      pid: hasProcess ? pidOf(node) : null,
       incarnation: state === "never-started" ? null : String(node.incarnation),
-      cpuTimeMs: there ? node.cpuNs / 1e6 : null,
+      cpuTimeMs: hasProcess ? node.cpuNs / 1e6 : null,
       exitCode: exit?.code ?? null,
       exitSignal: exit?.signal ?? null,
     };
@@ -304,71 +337,83 @@ export class World {
    * A positive delay takes at least 1 ns, so that a caller cannot loop on a rounding error.
    */
   delay(ms: number, signal: AbortSignal): Promise<void> {
-    return this.queue.delay(ms, signal, () => void (this.#pauseAsked = true));
+    return this.queue.delay(ms, signal, () => {
+      this.#mustYield = true;
+    });
   }
 
   /** Runs all events up to this time. */
   runUntil(timeNs: number): void {
-    for (let next = this.queue.nextNs; next !== null && next <= timeNs; next = this.queue.nextNs) this.queue.step();
+    const { queue } = this;
+    while (queue.nextNs !== null && queue.nextNs <= timeNs) queue.step();
   }
 
   /**
-   * Runs virtual time until the promise settles.
-   * Promises continue after each slice of events and after each `delay`. Slices have a fixed
-   * length, so the result does not depend on the machine.
+   * Runs events until the promise settles, and returns its result. Throws if the time passes `limitNs` before that.
+   *
+   * Events run synchronously, in slices. Promises continue between two slices, while virtual time stands still. A slice
+   * ends after a fixed number of events or when a `delay` ends, so the result does not depend on the machine's speed.
    */
   async drive<T>(promise: Promise<T>, limitNs = Number.POSITIVE_INFINITY): Promise<T> {
     let settled = false;
-    const settle = (): void => void (settled = true);
+    const settle = (): void => {
+      settled = true;
+    };
     promise.then(settle, settle);
+
     for (;;) {
       // A turn of the event loop runs every promise that is due.
       await new Promise((resolve) => setImmediate(resolve));
       if (settled) return promise;
-      this.#pauseAsked = false;
-      for (let count = 0; count < sliceLength && !this.#pauseAsked; count += 1)
+
+      this.#mustYield = false;
+      for (let count = 0; count < eventsPerSlice && !this.#mustYield; count += 1) {
         if (!this.queue.step()) throw new Error("nothing is planned, and it is not over");
+      }
+
       this.#connections.assertNoOverdueAnswer();
       if (this.queue.nowNs > limitNs) throw new Error(`not over after ${limitNs / 1e9} simulated seconds`);
     }
   }
 
-  #died(node: SimulatedNode, error: Error): void {
+  #onNodeDied(node: SimulatedNode, error: Error): void {
     const line = `FATAL ${error.message}`;
-    this.#note(node, line);
+    this.#appendToLog(node, line);
     this.#trace?.crashed(this.queue.nowNs, node.name, line, "nothing under way");
-    this.#gone(node);
+    this.#disconnect(node);
+
     const { name, incarnation } = node;
-    // A node must stop when its disk fails, and must refuse a damaged disk.
+    // A node is right to stop when its disk fails, and to refuse a damaged disk. So such an exit is no crash.
     if (error instanceof DiskFailed || error instanceof DiskRefused)
       this.exits.expectExit(name, { cause: "damaged-disk", until: () => node.incarnation !== incarnation });
+
     this.#emit({ type: "panic", node: name, line });
     const exit = node.exit ?? { code: 1, signal: null };
     this.#emit({ type: "exited", node: name, ...exit, expected: false, logTail: this.log(name).slice(-logTailLength) });
   }
 
-  #gone(node: SimulatedNode): void {
-    this.network.stopped(node.at);
+  #disconnect(node: SimulatedNode): void {
+    this.network.stopped(node.index);
     this.#connections.nodeStopped(node);
   }
 
-  #violated(violation: InvariantViolation): void {
+  #onViolation(violation: InvariantViolation): void {
     this.#trace?.violation(violation.timeNs, violation.invariant, violation.message, violation.node);
     this.options.onViolation?.(violation);
   }
 
-  #note(node: SimulatedNode, text: string): void {
-    const log = this.#logs[node.at];
+  #appendToLog(node: SimulatedNode, text: string): void {
+    const log = this.#logs[node.index];
     log?.push(`${(this.queue.nowNs / 1e9).toFixed(6)} ${text}`);
-    if (log !== undefined && log.length > 10_000) log.splice(0, 5_000);
+    if (log !== undefined && log.length > maxLogLines) log.splice(0, maxLogLines / 2);
   }
 
   #emit(event: ClusterEvent): void {
-    for (const judged of this.exits.judge(event)) for (const listener of this.#listeners) listener(judged);
+    for (const judgedEvent of this.exits.judge(event)) for (const listener of this.#listeners) listener(judgedEvent);
   }
 }
 
 /** A made-up pid that is unique within a run. */
 function pidOf(node: SimulatedNode): number {
-  return node.incarnation * 1000 + node.at + 1;
+  return node.incarnation * 1000 + node.index + 1;
 }

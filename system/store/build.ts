@@ -1,5 +1,9 @@
-// Builds the store from a source tree into four bundles and a manifest. Clusters run a build, and
-// simulations import it. Its hash depends only on the sources.
+// Builds the store from a tree of sources. A *build* is a directory with four self-contained bundles and a manifest.
+// Real clusters run its `node.js`, and simulations import its `simulation.js`. Minos always tests a build, and never
+// the sources, so that a patched copy (`patch.ts`) or an old commit can be tested in the same way as the shipped store.
+//
+// The manifest carries a hash that depends only on the sources. It tells whether a build is up to date, and a replay
+// file names it, because a seed repeats a run exactly only with the same code.
 import { createHash, randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import * as fs from "node:fs/promises";
@@ -7,18 +11,18 @@ import { createRequire } from "node:module";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import { packageInfo } from "../../common/index.js";
 
-/** A build as its manifest describes it; file names are relative to `directory`. */
+/** A build, as its manifest describes it. The names of the bundles are relative to `directory`. */
 export interface SystemBuild {
   readonly directory: string;
   readonly name: string;
   readonly version: string;
-  /** Exports `createCore`. */
+  /** The bundle of the pure protocol, which exports `createCore`. */
   readonly core: string;
-  /** Entry of a node process. */
+  /** The bundle that runs as a node's process. */
   readonly node: string;
-  /** Exports `connect`, `ClientCore`, `groupOfKey`. */
+  /** The bundle of the client, which exports `connect`, `ClientCore` and `groupOfKey`. */
   readonly client: string;
-  /** Exports `deterministicSystem`: nodes and clients without input or output. */
+  /** The bundle for simulations, which exports `deterministicSystem`: nodes and clients without I/O. */
   readonly simulation: string;
   /** Hexadecimal SHA-256 over the sources. */
   readonly hash: string;
@@ -31,13 +35,14 @@ export interface BuildOptions {
 }
 
 const manifestName = "manifest.json";
-const entries = {
+/** The source file of each bundle. */
+const entryPoints = {
   core: "core/index.ts",
   node: "runtime/main.ts",
   client: "client/index.ts",
   simulation: "runtime/deterministic.ts",
 } as const;
-/** What goes into a build, and so into its hash. */
+/** The folders whose sources go into a build, and so into its hash. */
 const sourceFolders = ["client", "core", "runtime"];
 
 /** The store's sources in the package. */
@@ -45,16 +50,20 @@ export function shippedSources(): string {
   return join(packageInfo().root, "system", "store");
 }
 
-/** Bundles a source tree. If it does not compile, rejects and leaves the output unchanged. */
+/**
+ * Builds a source tree into `outDirectory`. If the tree does not compile, rejects and leaves that directory unchanged.
+ */
 export async function buildSystem(options: BuildOptions): Promise<SystemBuild> {
   const source = resolve(options.sourceDirectory ?? shippedSources());
   const out = resolve(options.outDirectory);
+
   const hash = await hashSources(source);
   const bundles = await bundle(source);
-  const files = { core: "core.js", node: "node.js", client: "client.js", simulation: "simulation.js" } as const;
-  const manifest = { name: "store", version: packageInfo().version, ...files, hash };
+  const bundleFiles = { core: "core.js", node: "node.js", client: "client.js", simulation: "simulation.js" } as const;
+  const manifest = { name: "store", version: packageInfo().version, ...bundleFiles, hash };
+
   await fs.mkdir(out, { recursive: true });
-  // The bundles are modules wherever the directory is.
+  // This file makes Node.js load the bundles as ES modules, wherever the directory is.
   await replaceFile(join(out, "package.json"), `{ "type": "module" }\n`);
   for (const [file, text] of bundles) await replaceFile(join(out, file), text);
   await replaceFile(join(out, manifestName), `${JSON.stringify(manifest, null, 2)}\n`);
@@ -65,8 +74,10 @@ export async function buildSystem(options: BuildOptions): Promise<SystemBuild> {
 export async function readBuild(directory: string): Promise<SystemBuild> {
   const path = join(directory, manifestName);
   const manifest = JSON.parse(await fs.readFile(path, "utf8")) as Omit<SystemBuild, "directory">;
-  for (const field of ["name", "version", "core", "node", "client", "simulation", "hash"] as const)
+
+  for (const field of ["name", "version", "core", "node", "client", "simulation", "hash"] as const) {
     if (typeof manifest[field] !== "string") throw new Error(`${path}: "${field}" is missing`);
+  }
   return { ...manifest, directory: resolve(directory) };
 }
 
@@ -88,6 +99,7 @@ export async function hashSources(sourceDirectory: string): Promise<string> {
       if (!path.includes("/testing/")) files.push(path);
     }
   }
+
   const hash = createHash("sha256");
   for (const file of files.sort()) {
     const text = await fs.readFile(join(sourceDirectory, file), "utf8");
@@ -103,14 +115,14 @@ async function replaceFile(path: string, text: string): Promise<void> {
   await fs.rename(temporary, path);
 }
 
-/** File name → text. */
+/** Bundles the entry points in memory. Returns the text of each bundle by its file name. */
 async function bundle(source: string): Promise<ReadonlyMap<string, string>> {
-  // Loaded here only, since most users of this file just read a build.
+  // esbuild is imported only here, because most users of this file just read a build.
   const esbuild = await import("esbuild");
   const result = await esbuild.build({
     // Keep paths in the bundles relative, so that the tree's location does not matter.
     absWorkingDir: source,
-    entryPoints: Object.entries(entries).map(([name, path]) => ({ in: join(source, path), out: name })),
+    entryPoints: Object.entries(entryPoints).map(([name, path]) => ({ in: join(source, path), out: name })),
     outdir: source,
     write: false,
     bundle: true,
@@ -124,21 +136,28 @@ async function bundle(source: string): Promise<ReadonlyMap<string, string>> {
     alias: { "msgpackr/pack": msgpackrFile() },
     tsconfigRaw: { compilerOptions: { target: "ES2023", verbatimModuleSyntax: true } },
   });
-  // A relative path to a package reveals the tree's location, so keep only its name.
-  const anyPlace = /^(\s*\/\/ ).*\/(?:node_modules|dist\/build)\//gm;
+
+  // esbuild names each bundled file in a comment. The path to a package would reveal where the tree is, and make equal
+  // sources give different bundles. So the part before the package's name is replaced.
+  const packagePathComment = /^(\s*\/\/ ).*\/(?:node_modules|dist\/build)\//gm;
   return new Map(
-    result.outputFiles.map((file) => [basename(file.path), file.text.replace(anyPlace, "$1node_modules/")]),
+    result.outputFiles.map((file) => [basename(file.path), file.text.replace(packagePathComment, "$1node_modules/")]),
   );
 }
 
-const copiedCodec = (): string => join(packageInfo().root, "dist", "build", "msgpackr");
-const installedCodec = (): string => join(dirname(createRequire(import.meta.url).resolve("msgpackr")), "..");
+// The codec is msgpackr, the MessagePack library. A published package has a copy of it (see `copyCodec`), and a
+// checkout has it among its installed dependencies.
+const copiedCodecDirectory = (): string => join(packageInfo().root, "dist", "build", "msgpackr");
+const installedCodecDirectory = (): string => join(dirname(createRequire(import.meta.url).resolve("msgpackr")), "..");
 
-/** The plain JavaScript of the codec: the package's default entry would look for a native addon. */
-const msgpackrFile = (): string => join(existsSync(copiedCodec()) ? copiedCodec() : installedCodec(), "index.js");
+/** The codec's entry in plain JavaScript. The package's default entry would look for a native addon. */
+function msgpackrFile(): string {
+  const directory = existsSync(copiedCodecDirectory()) ? copiedCodecDirectory() : installedCodecDirectory();
+  return join(directory, "index.js");
+}
 
 /** Copies the codec into dist/. Users then build mutants without installing msgpackr and its native addon. */
 export async function copyCodec(): Promise<void> {
   for (const file of ["index.js", "pack.js", "unpack.js", "iterators.js", "LICENSE"])
-    await fs.cp(join(installedCodec(), file), join(copiedCodec(), file));
+    await fs.cp(join(installedCodecDirectory(), file), join(copiedCodecDirectory(), file));
 }

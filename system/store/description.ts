@@ -1,4 +1,6 @@
-// The store's `System`.
+// Describes one build of the store (`build.ts`) as a `System`: how to launch a node, ask for its status and connect a
+// client, and what the store promises. This description is all that the rest of Minos knows about the store.
+// `store.ts` chooses the build.
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
@@ -22,14 +24,14 @@ import { electionTimeoutMs } from "./runtime/timing.js";
 /** What `client.js` of a build exports. */
 export type ClientModule = typeof import("./client/index.js");
 
-/** The client of a build, as a value. */
+/** Imports the client of a build. A mutant may have its bug in the client, so the shipped sources will not do. */
 export async function loadClient(build: SystemBuild): Promise<ClientModule> {
   return (await import(pathToFileURL(join(build.directory, build.client)).href)) as ClientModule;
 }
 
 /**
  * Describes a build as a system under test, with the build's own client.
- * `settings` is `NAME=VALUE,…` (`runtime/settings.ts`). Rejects if one is wrong.
+ * `settings` is `NAME=VALUE,…` (see `runtime/settings.ts`). Rejects if a setting is invalid.
  */
 export async function storeSystem(
   build: SystemBuild,
@@ -38,8 +40,10 @@ export async function storeSystem(
   const { spares } = parseSettings(settings);
   const lease = leaseOf(settings);
   const client = await loadClient(build);
-  // A simulation adds the settings of its plan.
-  const all = (more = ""): string => withBug(`${settings},${more}`, null);
+
+  // The settings for a simulated node: those of the plan follow the system's own, and so override them.
+  const settingsWith = (planSettings = ""): string => withBug(`${settings},${planSettings}`, null);
+
   const described = completeSystem({
     name: build.name,
     version: build.version,
@@ -94,12 +98,13 @@ export async function storeSystem(
       const module: unknown = await import(pathToFileURL(join(build.directory, build.simulation)).href);
       const system = (module as { readonly deterministicSystem: DeterministicSystem }).deterministicSystem;
       const createNode: DeterministicSystem["createNode"] = (options, disk) =>
-        system.createNode({ ...options, settings: all(options.settings) }, disk);
-      return { ...system, createNode, drawSettings, leaseOf: (more) => leaseOf(all(more)) };
+        system.createNode({ ...options, settings: settingsWith(options.settings) }, disk);
+      return { ...system, createNode, drawSettings, leaseOf: (planSettings) => leaseOf(settingsWith(planSettings)) };
     },
   };
 }
 
+/** Returns why this many nodes cannot be divided into groups and spares, or null if they can. */
 function validateGroups(nodes: number, replication: number, spares: number): string | null {
   if (replication < 1) return "the replication degree must be at least 1";
   if (spares > 0 && (nodes <= spares || (nodes - spares) % replication !== 0))
@@ -109,15 +114,17 @@ function validateGroups(nodes: number, replication: number, spares: number): str
   return null;
 }
 
+/** The `--set` argument of a node: the system's settings, and the thresholds that the run's seed has drawn. */
 function settingArguments(settings: string, { thresholds }: NodeContext): readonly string[] {
-  const all = [settings, ...Object.entries(thresholds).map((pair) => pair.join("="))].filter((one) => one !== "");
-  return all.length === 0 ? [] : ["--set", all.join(",")];
+  const thresholdPairs = Object.entries(thresholds).map(([name, value]) => `${name}=${value}`);
+  const parts = [settings, ...thresholdPairs].filter((part) => part !== "");
+  return parts.length === 0 ? [] : ["--set", parts.join(",")];
 }
 
 /** The command line of a node process (see `runtime/options.ts`). */
 function nodeArguments(context: NodeContext): readonly string[] {
   const { listen } = context;
-  const settings: Readonly<Record<string, string>> = {
+  const options: Readonly<Record<string, string>> = {
     "--node": context.node,
     "--nodes": context.nodes.join(","),
     "--replication": String(context.replication),
@@ -127,10 +134,12 @@ function nodeArguments(context: NodeContext): readonly string[] {
     "--listen-peer": textOf(listen.peer),
     "--listen-admin": textOf(listen.admin),
   };
+
   const peers = [...context.peers].flatMap(([peer, address]) => ["--peer", `${peer}=${textOf(address)}`]);
-  return [...Object.entries(settings).flat(), ...peers];
+  return [...Object.entries(options).flat(), ...peers];
 }
 
+/** The group that serves a key, computed by the build's own client. Throws for a key that the store cannot have. */
 function groupOfKey(client: ClientModule, key: JsonValue, groups: readonly GroupLayout[]): number {
   const text = client.keyText(key);
   if (text === null) throw new Error(`the store has no key ${JSON.stringify(key)}`);

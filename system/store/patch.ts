@@ -1,13 +1,15 @@
-// Builds the store from a patched temporary copy of its sources. So the shipped store needs no hooks.
+// Builds the store with a deliberate change. The sources are copied into a temporary folder, a passage of their text is
+// replaced there, and the copy is built. So a mutant's bug is in its build only, and the shipped store needs no
+// switches.
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import * as v from "valibot";
 import { UsageError } from "../../common/index.js";
 import { buildSystem, shippedSources, type SystemBuild } from "./build.js";
 
-/** A one-place patch: `find` occurs exactly once in `file`, and is replaced by `replace`. */
+/** A change in one place: the text `find` must occur exactly once in `file`, and is replaced by `replace`. */
 export interface Patch {
-  /** Relative to the store's folder, with `/`. */
+  /** The path from the store's folder, with `/` as the separator, such as "core/ballot.ts". */
   readonly file: string;
   readonly find: string;
   readonly replace: string;
@@ -18,40 +20,43 @@ export const patchSchema = v.object({ file: v.string(), find: v.string(), replac
 
 /** Applies a patch. Throws UsageError unless `find` occurs exactly once and the text changes. */
 export function applyPatch(source: string, { file, find, replace }: Patch): string {
-  const first = source.indexOf(find);
-  if (first === -1) throw new UsageError(`${file} does not hold the text that the patch replaces`);
-  if (source.includes(find, first + 1))
+  const offset = source.indexOf(find);
+  if (offset === -1) throw new UsageError(`${file} does not hold the text that the patch replaces`);
+  if (source.includes(find, offset + 1))
     throw new UsageError(`${file} holds the text that the patch replaces more than once`);
   if (find === replace) throw new UsageError(`the patch of ${file} changes nothing`);
-  return source.slice(0, first) + replace + source.slice(first + find.length);
+
+  return source.slice(0, offset) + replace + source.slice(offset + find.length);
 }
 
 /** Folders of the store that no build reads. */
-const notSources = ["mutants", "regressions"];
+const skippedFolders = ["mutants", "regressions"];
 
 /** Calls `use` with a patched copy of the sources inside `parent`, and removes the copy afterwards. */
 export async function withPatchedSources<T>(
   patches: Patch | readonly Patch[],
   parent: string,
   use: (tree: string) => Promise<T>,
-) {
+): Promise<T> {
   mkdirSync(parent, { recursive: true });
   const tree = mkdtempSync(join(parent, ".patched-"));
   try {
-    const filter = (path: string): boolean => !notSources.includes(relative(shippedSources(), path));
+    const filter = (path: string): boolean => !skippedFolders.includes(relative(shippedSources(), path));
     cpSync(shippedSources(), tree, { recursive: true, filter });
+
     for (const patch of [patches].flat()) {
       const file = join(tree, patch.file);
-      if (!file.startsWith(join(tree, "/")) || !existsSync(file))
-        throw new UsageError(`${patch.file} is not among the sources`);
+      const isInsideTree = file.startsWith(join(tree, "/"));
+      if (!isInsideTree || !existsSync(file)) throw new UsageError(`${patch.file} is not among the sources`);
       writeFileSync(file, applyPatch(readFileSync(file, "utf8"), patch));
     }
+
     return await use(tree);
   } finally {
     rmSync(tree, { recursive: true, force: true });
   }
 }
 
-/** Throws UsageError if the patch does not fit. */
+/** Builds the patched store into `outDirectory`. Rejects with UsageError if a patch does not fit the sources. */
 export const buildPatched = (patch: Patch | readonly Patch[], outDirectory: string): Promise<SystemBuild> =>
   withPatchedSources(patch, dirname(outDirectory), (sourceDirectory) => buildSystem({ sourceDirectory, outDirectory }));

@@ -1,4 +1,6 @@
-// The store as a system under test: its settings choose the build, and tune the nodes.
+// `store()`, the included store as a system under test. The user's settings do two things. The setting `bug` chooses
+// the build: the shipped one, or a patched copy with a mutant's bug (`bug-setting.ts`). All others are passed to the
+// nodes.
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -25,66 +27,92 @@ export interface StoreOptions {
 /**
  * The replicated key-value store that comes with Minos. It runs on every backend.
  * Rejects with UsageError for an unknown setting or bug, or for a patch that does not fit.
+ *
+ * @example
+ * ```ts
+ * import { run, simulation, store } from "minos-suite";
+ *
+ * const mutant = await store({ settings: "bug=M14" });
+ * const { verdict } = await run({ system: mutant, on: simulation() });
+ * console.log(verdict.summary);
+ * ```
  */
-export async function store({ settings, ...rest }: StoreOptions = {}): Promise<System> {
-  // Otherwise a misspelt mutant would be ignored, and the run would be valid.
-  if (Object.keys(rest).length > 0) throw new UsageError('store() takes only { settings }, such as "bug=M14"');
-  const ofNodes = settingsOfNodes(settings);
-  const name = bugOf(settings);
-  const chosen = {
-    thresholds: thresholdsBeside(settings),
-    ...(settings === undefined || settings === "" ? {} : { settings }),
-  };
-  const systemOf = async (build: SystemBuild) => ({
-    ...(await storeSystem(build, ofNodes)),
-    ...upgradesOf(build, ofNodes, buildOf),
+export async function store({ settings, ...unknownOptions }: StoreOptions = {}): Promise<System> {
+  // Otherwise `store({ bug: "M14" })` would test the correct store, and the run would be valid.
+  if (Object.keys(unknownOptions).length > 0) {
+    throw new UsageError('store() takes only { settings }, such as "bug=M14"');
+  }
+
+  const nodeSettings = nodeSettingsOf(settings);
+  const bugName = bugOf(settings);
+  const hasSettings = settings !== undefined && settings !== "";
+  const userChoices = { thresholds: thresholdsLeftToSeed(settings), ...(hasSettings ? { settings } : {}) };
+  const describeBuild = async (build: SystemBuild) => ({
+    ...(await storeSystem(build, nodeSettings)),
+    ...upgradesOf(build, nodeSettings, buildOf),
   });
-  if (name === null) return { ...(await systemOf(await buildOf(null))), ...chosen };
-  const { patch, workload } = findMutant(name);
-  const refuse = (error: unknown): never => {
-    // An error of the operating system is not the patch's.
+
+  if (bugName === null) {
+    const shipped = await describeBuild(await buildOf(null));
+    return { ...shipped, ...userChoices };
+  }
+
+  const { patch, workload } = findMutant(bugName);
+  const blamePatch = (error: unknown): never => {
+    // An error of the operating system, such as a full disk, is not the fault of the patch.
     if (error instanceof Error && "syscall" in error) throw error;
-    const why = error instanceof UsageError ? "" : `the patch of ${patch.file} does not build or load: `;
-    throw new UsageError(`the bug ${name}: ${why}${messageOf(error)}`);
+    const context = error instanceof UsageError ? "" : `the patch of ${patch.file} does not build or load: `;
+    throw new UsageError(`the bug ${bugName}: ${context}${messageOf(error)}`);
   };
-  const built = await buildOf(patch).catch(refuse);
-  const patched = await systemOf(built).catch(refuse);
+  const patchedBuild = await buildOf(patch).catch(blamePatch);
+  const patched = await describeBuild(patchedBuild).catch(blamePatch);
+
   return {
     ...patched,
-    ...chosen,
-    // A system with defaults is one group, unless it says otherwise.
+    ...userChoices,
+    // A system that has `defaults` is taken to be a single group, unless they name a replication degree.
     ...(workload === undefined ? {} : { defaults: { workload, replication: 3 } }),
-    // A simulation of the unchanged code would call the bug harmless.
     deterministic: async () => {
-      if ((await simulatedCode(built)) !== (await simulatedCode(await buildOf(null))))
-        return patched.deterministic().catch(refuse);
-      throw new UsageError(
-        `the bug ${name}: the patch of ${patch.file} changes nothing in the simulated code`,
-        "try it on real nodes, with: minos run --on local",
-      );
+      // If the patch is in code that only real nodes run, a simulation would wrongly call the bug harmless.
+      const patchedCode = await simulatedCode(patchedBuild);
+      const shippedCode = await simulatedCode(await buildOf(null));
+      if (patchedCode === shippedCode) {
+        throw new UsageError(
+          `the bug ${bugName}: the patch of ${patch.file} changes nothing in the simulated code`,
+          "try it on real nodes, with: minos run --on local",
+        );
+      }
+      return patched.deterministic().catch(blamePatch);
     },
   };
 }
 
-/** The store as it was built from other sources, such as those of an old commit. It is never a mutant. */
+/** Describes a build that was made from other sources, such as those of an old commit. The setting `bug` is ignored. */
 export async function storeBuiltIn(directory: string, { settings }: StoreOptions): Promise<System> {
   const build = await readBuild(directory);
-  // The nodes of old commits refuse every setting.
-  const hasSettings = (await readFile(join(directory, build.node), "utf8")).includes("snapshot-every");
-  return storeSystem(build, hasSettings ? settingsOfNodes(settings) : withBug(settings, null));
+  // The nodes of old commits refuse every setting, so those get no default settings either.
+  const nodeProgram = await readFile(join(directory, build.node), "utf8");
+  const knowsSettings = nodeProgram.includes("snapshot-every");
+  return storeSystem(build, knowsSettings ? nodeSettingsOf(settings) : withBug(settings, null));
 }
 
-/** A run is too short for a node's default, and should test snapshots all the same. */
+/** A run is too short to reach a node's own default for snapshots, and should test them all the same. */
 const defaultSettings = "snapshot-every=500";
 
+/** Settings that a run's seed may lower, each with the values to choose from, so that rare paths run often. */
 const thresholds = { "snapshot-every": [20, 50, 200], "piece-entries": [2, 8, 64] } as const;
 
-/** No seed overrules a setting that the user chose. */
-const thresholdsBeside = (chosen = "") =>
-  Object.fromEntries(Object.entries(thresholds).filter(([name]) => !`,${chosen}`.includes(`,${name}=`)));
+/** The thresholds that the user has not set. A seed never overrules a setting that the user chose. */
+function thresholdsLeftToSeed(userSettings = "") {
+  const isSetByUser = (name: string): boolean => `,${userSettings}`.includes(`,${name}=`);
+  return Object.fromEntries(Object.entries(thresholds).filter(([name]) => !isSetByUser(name)));
+}
 
-function settingsOfNodes(chosen = ""): string {
-  const settings = withBug(`${defaultSettings},${chosen}`, null);
+/**
+ * The settings that the nodes get: the default, then the user's, without `bug`. Throws UsageError for an invalid one.
+ */
+function nodeSettingsOf(userSettings = ""): string {
+  const settings = withBug(`${defaultSettings},${userSettings}`, null);
   try {
     parseSettings(settings);
   } catch (error) {
@@ -94,6 +122,7 @@ function settingsOfNodes(chosen = ""): string {
   return settings;
 }
 
+/** A bug to plant in the store: a mutant of the catalogue, or a user's patch file, which has only `patch`. */
 export interface StoreMutant {
   readonly patch: Patch;
   /** The workload that exposes it, which runs and hunts then default to. Default: `register`. */
@@ -102,7 +131,7 @@ export interface StoreMutant {
   readonly description?: string;
 }
 
-/** Whether the name of a bug is the path of a patch file, which is the user's code. */
+/** Whether the name of a bug is the path of a patch file. Such a file holds the user's code, unlike the catalogue. */
 export const isPatchFile = (name: string): boolean => name.endsWith(".json");
 
 /** Finds a mutant by its id, or reads it from a patch file. Throws UsageError. */
@@ -116,22 +145,26 @@ function readPatch(path: string): Patch {
   try {
     return v.parse(patchSchema, JSON.parse(readBounded(path, maxBytesOf.document).toString()));
   } catch (error) {
-    const why = v.isValiError(error) ? 'expected {"file": …, "find": …, "replace": …}' : messageOf(error);
-    throw new UsageError(`the patch ${path} cannot be read: ${why}`, "docs/simulation.md shows one");
+    const reason = v.isValiError(error) ? 'expected {"file": …, "find": …, "replace": …}' : messageOf(error);
+    throw new UsageError(`the patch ${path} cannot be read: ${reason}`, "docs/simulation.md shows one");
   }
 }
 
-/** Each seed of a hunt has other settings, and asks for the same build again. */
+/** The builds of this process, by a hash of their patch. A hunt asks for the same build again for each seed. */
 const builds = new Map<string, Promise<SystemBuild>>();
 
+/** Builds the store with this patch, or without any if it is null. Each is built once in a process. */
 function buildOf(patch: Patch | readonly Patch[] | null): Promise<SystemBuild> {
-  // Node.js caches modules by their path, so each patch needs its own.
   const hash = createHash("sha256").update(JSON.stringify(patch)).digest("hex").slice(0, 16);
-  const build =
-    builds.get(hash) ?? (patch === null ? shippedBuild() : buildPatched(patch, join(processFolder(), `build-${hash}`)));
+  const cached = builds.get(hash);
+  if (cached !== undefined) return cached;
+
+  // Node.js caches modules by their path, so each patch needs a directory of its own.
+  const build = patch === null ? shippedBuild() : buildPatched(patch, join(processFolder(), `build-${hash}`));
   builds.set(hash, build);
   return build;
 }
 
+/** The text of the bundle that a simulation runs. */
 const simulatedCode = ({ directory, simulation }: SystemBuild): Promise<string> =>
   readFile(join(directory, simulation), "utf8");

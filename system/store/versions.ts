@@ -1,4 +1,6 @@
-// Two later versions of the store, for `--upgrade-to`. Each is a patched copy, and is correct among its like.
+// Two made-up later versions of the store, with which `--upgrade-to` can be tried. Each is a patched copy of the
+// sources (`patch.ts`), and is correct in a cluster that has only ever run that version. An upgrade to `next` is safe.
+// An upgrade to `incompatible` is not, and Minos should find that.
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -8,7 +10,7 @@ import type { SystemBuild } from "./build.js";
 import { storeSystem } from "./description.js";
 import type { Patch } from "./patch.js";
 
-/** Its snapshot files have a new format, and it still reads the old one. */
+/** A safe upgrade: this version writes snapshot files in a new format, and still reads the old one. */
 const next: readonly Patch[] = [
   {
     file: "runtime/snapshot-file.ts",
@@ -22,7 +24,10 @@ const next: readonly Patch[] = [
   },
 ];
 
-/** The deliberate bug: its log has the two values of a CAS in the other order, and nothing marks the change. */
+/**
+ * An unsafe upgrade: this version encodes the two values of a cas in the opposite order, and nothing marks the change.
+ * So it misreads the commands that the old version has logged or sends.
+ */
 const incompatible: readonly Patch[] = [
   {
     file: "runtime/command-codec.ts",
@@ -44,29 +49,35 @@ function writeCommand(`,
 
 export const laterVersions: ReadonlyMap<string, readonly Patch[]> = new Map(Object.entries({ next, incompatible }));
 
+/** The SHA-256 of a build's node program, which is also what a running node answers at /program. */
 const hashOfProgram = async ({ directory, node }: SystemBuild): Promise<string> =>
   createHash("sha256")
     .update(await readFile(join(directory, node)))
     .digest("hex");
 
-/** A node tells the hash of its program, so no argument can make it pass for another version. */
+/**
+ * Lets a run upgrade the store from `initialBuild` to a later version. To confirm an upgrade, Minos asks a node for the
+ * hash of the program that it runs, so no argument or setting can make a node pass for another version.
+ */
 export function upgradesOf(
-  first: SystemBuild,
+  initialBuild: SystemBuild,
   settings: string,
   buildOf: (patches: readonly Patch[]) => Promise<SystemBuild>,
 ): Upgradable {
-  const names = new Map<string, string>();
+  const versionByHash = new Map<string, string>();
   return {
     async upgradeTo(version) {
       const patches = laterVersions.get(version);
       if (patches === undefined) throw unknownName("version of the store", version, laterVersions.keys());
+
       const build = await buildOf(patches);
-      names.set(await hashOfProgram(build), version).set(await hashOfProgram(first), first.version);
+      versionByHash.set(await hashOfProgram(build), version);
+      versionByHash.set(await hashOfProgram(initialBuild), initialBuild.version);
       return { ...(await storeSystem(build, settings)), version };
     },
     async runningVersion(admin, signal) {
       const hash = await getText(admin, "/program", signal);
-      return names.get(hash) ?? hash;
+      return versionByHash.get(hash) ?? hash;
     },
   };
 }

@@ -54,7 +54,8 @@ export function echoSystem(panicAt: number | null = null): DeterministicSystem &
         writing = true;
         const batch = unwritten;
         unwritten = [];
-        return { sends, write: { number: (writes += 1), batch }, answers: [] };
+        writes += 1;
+        return { sends, write: { number: writes, batch }, answers: [] };
       };
       const echo: EchoNode = {
         heard,

@@ -43,7 +43,7 @@ export class PacedCluster extends SimulatedCluster {
     const system = await this.system.deterministic?.();
     if (system === undefined) throw new ClusterError(`${this.system.name} cannot be simulated`);
     const world = new World({ seed, nodes: nodes.length, replication, system, pinned });
-    this.made = world;
+    this.createdWorld = world;
     for (const listener of this.#listeners) world.onEvent(listener);
     const report = await super.boot(signal);
     const originNs = world.queue.nowNs;
@@ -54,8 +54,8 @@ export class PacedCluster extends SimulatedCluster {
 
   /** A client of the node behind an address that `clientAddress` gave. */
   connect(address: Address): Client {
-    if (this.made === null) throw new ClusterError("the cluster has not been booted");
-    const client = this.made.createClient(nodeName(`n${address.port}`));
+    if (this.createdWorld === null) throw new ClusterError("the cluster has not been booted");
+    const client = this.createdWorld.createClient(nodeName(`n${address.port}`));
     return {
       invoke: ({ timeoutMs, ...request }: ClientInvocation, hooks: ClientHooks): Promise<ClientReply> =>
         new Promise((resolve) => {
@@ -67,13 +67,13 @@ export class PacedCluster extends SimulatedCluster {
 
   override onEvent(listener: (event: ClusterEvent) => void): void {
     this.#listeners.push(listener);
-    this.made?.onEvent(listener);
+    this.createdWorld?.onEvent(listener);
   }
 
   override async teardown(): Promise<TeardownReport> {
     if (this.#timer !== null) clearInterval(this.#timer);
     this.#timer = null;
-    for (const node of this.made?.nodes ?? []) if (node.alive) this.made?.stop(node.name, "SIGKILL");
+    for (const node of this.createdWorld?.nodes ?? []) if (node.alive) this.createdWorld?.stop(node.name, "SIGKILL");
     return super.teardown();
   }
 }

@@ -55,7 +55,9 @@ describe("the store's client", () => {
     const hooks = {
       called: () => undefined,
       returned: () => undefined,
-      repeated: (what: "sent" | "answered") => void (seen[what] += 1),
+      repeated: (what: "sent" | "answered") => {
+        seen[what] += 1;
+      },
     };
     const repeat = { copies: 3, everyMs: 5, untilAnswered: false };
     const reply = await client.invoke({ ...put("k", "v"), timeoutMs: 2_000, repeat }, hooks);

@@ -1,11 +1,14 @@
-// The client's logic without I/O. `tcp-client.ts` or a simulation drives it.
+// The logic of the store's client, without I/O: events go in, and effects come out. `tcp-client.ts` or a simulation
+// drives it.
 //
-// It runs one operation at a time, in a session of the key's group. All attempts carry the same
-// number, so the store applies the operation once.
+// The client runs one operation at a time. It connects, greets the node to learn the number of groups, opens a session
+// in the key's group if it has none (`core/sessions.ts`), and sends the operation. Without a result it sends the
+// operation again, until its deadline. All these *attempts* carry the same number, so the store applies it only once.
 //
-// An attempt is *open* until it is answered or its connection ends. It is *refused* if the node
-// says that it did not pass the request on, and otherwise *unknown*. An operation without a result
-// is `fail` if all its attempts were refused, and otherwise `info`.
+// A checker relies on the outcome, so `fail` must mean that the operation can never take effect. An attempt is *open*
+// until it is answered or its connection ends. It is *refused* if the node says that it did not pass the request on,
+// and otherwise *unknown*. An operation without a result is `fail` if all its attempts were refused, and otherwise
+// `info`. After an `info` the client is dead, like a crashed process in Jepsen.
 import type { ClientReply, ClientRequest as Invocation } from "../../../cluster/index.js";
 import type { ClientRequest, ClientResponse, GroupId, KvOperation, RefusalReason } from "../core/interface.js";
 import { groupOfKey } from "../core/partition-table.js";
@@ -14,7 +17,7 @@ import { outputOf, toOperation, type MembersOperation } from "./operation-mappin
 export interface ClientTiming {
   /** An attempt without an answer for so long is repeated on the same connection. */
   readonly attemptTimeoutMs: number;
-  /** Pause before trying again after a refusal or a lost connection; doubles up to the longest. */
+  /** The pause before trying again after a refusal or a lost connection. It doubles each time, up to the longest. */
   readonly firstPauseMs: number;
   readonly longestPauseMs: number;
 }
@@ -37,9 +40,9 @@ export type ClientEvent =
 export type ClientEffect =
   | { readonly type: "connect" }
   | { readonly type: "disconnect" }
-  /** `call`: the first bytes of the open operation. */
+  /** `call` is true for the first attempt of an operation. The history records that moment as the operation's call. */
   | { readonly type: "send"; readonly request: ClientRequest; readonly call: boolean }
-  /** Replaces any earlier wake. */
+  /** Asks for a "timer" event at this time, in place of any earlier wish. */
   | { readonly type: "wake"; readonly atMs: number }
   | { readonly type: "complete"; readonly reply: ClientReply };
 
@@ -48,12 +51,15 @@ type AttemptState = "open" | "refused" | "unknown";
 interface OpenOperation {
   readonly operation: KvOperation | MembersOperation;
   readonly deadlineMs: number;
+  /** The state of each attempt so far, by the id of its request. */
   readonly attempts: Map<number, AttemptState>;
-  /** Drawn from the session at the first attempt. */
+  /** The operation's number in its session. Null until the first attempt. */
   number: number | null;
+  /** The last thing that went wrong, which a time-out reports. */
   error: string | null;
-  /** Earliest time of the next step. */
+  /** The earliest time of the next step. */
   notBeforeMs: number;
+  /** The length of the next pause. */
   pauseMs: number;
 }
 
@@ -69,7 +75,7 @@ interface Awaited {
   readonly untilMs: number;
 }
 
-/** The longest wait for a greeting, in attempt time-outs. More would delay recovery after a cut. */
+/** The longest wait for a greeting, as a multiple of `attemptTimeoutMs`. More would delay the recovery after a cut. */
 const longestGreeting = 8;
 
 /** Refusals after which another attempt of the same operation is pointless. */
@@ -84,9 +90,10 @@ const sessionRefusals: ReadonlySet<RefusalReason> = new Set([
 export class ClientCore {
   readonly #timing: ClientTiming;
   readonly #sessions = new Map<GroupId, Session>();
-  /** The client's table: the last epoch of each group that it was told. */
+  /** The latest epoch of each group that a node has told this client. The refusal "old-table" refers to this table. */
   readonly #epochs = new Map<GroupId, number>();
   #connection: "none" | "connecting" | "greeting" | "ready" = "none";
+  /** The number of groups, which the node's greeting tells. */
   #groups: number | null = null;
   #lastId = 0;
   #awaited: Awaited | null = null;
@@ -145,6 +152,7 @@ export class ClientCore {
   #invoke(invocation: Invocation, timeoutMs: number): void {
     if (this.#open !== null) throw new Error("an operation is open: a client does one at a time");
     if (this.#dead) throw new Error("the client is closed");
+
     const operation = toOperation(invocation);
     if ("error" in operation) {
       this.#effects.push({ type: "complete", reply: failure(operation.error, 0) });
@@ -172,6 +180,7 @@ export class ClientCore {
   #disconnected(error: string): void {
     this.#connection = "none";
     this.#awaited = null;
+
     const open = this.#open;
     if (open === null) return;
     for (const [id, state] of open.attempts) if (state === "open") open.attempts.set(id, "unknown");
@@ -216,6 +225,7 @@ export class ClientCore {
       this.#finish("the answer is of another operation");
       return;
     }
+
     const session = this.#sessions.get(this.#groupOf(open));
     if (session !== undefined) session.acknowledgedBelow = open.number + 1;
     this.#succeed(outputOf(response.result), response.result.index);
@@ -230,15 +240,18 @@ export class ClientCore {
     if (answersAwaited) this.#awaited = null;
     if (this.#connection === "greeting") this.#hangUp();
     if (open === null) return;
+
     const state = open.attempts.get(response.id);
-    // With the new table, the next attempt can follow at once.
+    // A refusal that names a newer epoch needs no pause: with that epoch, the next attempt can follow at once.
     const hasNewTable = answersAwaited && response.epoch !== undefined;
     if (hasNewTable) this.#epochs.set(this.#groupOf(open), response.epoch);
+
     if (state === undefined) {
       // A greeting or a session was refused, so the operation was not sent.
       if (answersAwaited && !hasNewTable) this.#pause(open, `refused: ${response.reason}`);
       return;
     }
+
     // A repeated request gets several answers. One refusal does not cancel an unknown outcome.
     if (state !== "unknown") open.attempts.set(response.id, response.definite ? "refused" : "unknown");
     open.error = `refused: ${response.reason}`;
@@ -267,6 +280,7 @@ export class ClientCore {
       this.#finish(open.error === null ? "timeout" : `timeout (${open.error})`);
       return;
     }
+
     if (this.#awaited !== null && this.#nowMs >= this.#awaited.untilMs) {
       this.#awaited = null;
       if (this.#connection !== "ready") {
@@ -275,10 +289,12 @@ export class ClientCore {
         this.#pause(open, "no greeting");
       }
     }
+
     if (this.#awaited === null && this.#nowMs >= open.notBeforeMs) this.#step(open);
     this.#wake(open);
   }
 
+  /** Does what the operation needs next: connects, opens a session, or sends an attempt. */
   #step(open: OpenOperation): void {
     if (this.#connection === "none") {
       this.#connection = "connecting";
@@ -286,16 +302,20 @@ export class ClientCore {
       this.#effects.push({ type: "connect" });
       return;
     }
+
     if (this.#groups === null) return;
     const group = this.#groupOf(open);
     const epoch = this.#epochs.get(group) ?? 0;
     const id = ++this.#lastId;
     const { operation } = open;
+
     if (operation.function === "members")
       return this.#attempt(open, { type: "members", id, group: operation.group, epoch, change: operation.change });
+
     const known = this.#sessions.get(group);
     if (known === undefined) return this.#ask({ type: "open-session", id, group, epoch }, false);
-    const number = (open.number ??= known.nextNumber++);
+    open.number ??= known.nextNumber++;
+    const { number } = open;
     const { session, acknowledgedBelow } = known;
     this.#attempt(open, { type: "operation", id, group, epoch, session, number, acknowledgedBelow, operation });
   }
@@ -349,7 +369,10 @@ export class ClientCore {
     this.#effects.push({ type: "disconnect" });
   }
 
-  /** The client does not know the group of a node. So it keeps that epoch under the node's negative id. */
+  /**
+   * The group of an operation, as a key for sessions and epochs. For a change of members the client does not know the
+   * node's group, so it uses the node's id, negated, as the key.
+   */
   #groupOf({ operation }: OpenOperation): GroupId {
     if (operation.function !== "members") return groupOfKey(operation.key, this.#groups ?? 1);
     return operation.change === null ? operation.group : 0 - operation.change.node;

@@ -1,4 +1,5 @@
-// The entry of a build's `client.js`.
+// The store's client, as a build bundles it into `client.js`. Minos loads the client from the same build as the nodes,
+// so a mutant can also plant a bug in the client.
 import { setMaxListeners } from "node:events";
 
 import type { Address } from "../../../cluster/index.js";
@@ -17,6 +18,7 @@ export function connect(address: Address, signal: AbortSignal, timing: ClientTim
     client.close();
     return client;
   }
+
   const close = (): void => client.close();
   // Hundreds of clients may share one signal.
   setMaxListeners(0, signal);

@@ -1,5 +1,8 @@
-// A client's way to its node. A few clients of a node get a connection each. Many share one, and
-// their requests of one turn leave in one write: a system call costs more than an operation.
+// A *line* is a client's channel to its node: a TCP connection of its own, or a *seat* on a connection that it shares.
+//
+// The first few clients of a node get a connection each. Beyond that, clients share connections, and the requests of
+// one turn of the event loop leave in one write, because a system call costs more than an operation. The node knows
+// nothing of this: the seat is folded into the id of each request, and the answer echoes that id.
 import * as net from "node:net";
 
 import type { Address } from "../../../cluster/index.js";
@@ -12,50 +15,58 @@ import { FrameReader } from "../runtime/frame.js";
 export interface LineEvents {
   connected(): void;
   response(response: ClientResponse): void;
-  /** The connection failed or ended. Nothing follows. */
+  /** Called when the connection has failed or ended. No further event follows. */
   lost(error: string): void;
 }
 
 export interface Line {
   send(request: ClientRequest): void;
-  /** The node has many clients by now, and this one has a connection of its own. */
+  /** Whether this line has a connection of its own, although the node has so many clients by now that they share. */
   isWasteful(): boolean;
-  /** No event follows. A connection ends with its last client. */
+  /** Closes the line, after which no event follows. A connection ends when its last line is closed. */
   close(): void;
 }
 
 const maximumResponseBytes = 1024 * 1024;
+/** Up to this many clients of a node get a connection of their own. */
 const ownConnections = 12;
-/** On a shared connection, the rest of an id by this number names the client. */
+/** The most clients on a shared connection. A request's id on the wire is the client's id × `seats` + its seat. */
 const seats = 256;
 
-/** All connections read into it, one after another. That is much cheaper than a stream. */
+/** All connections read into this one buffer, one after another. That is much cheaper than a stream. */
 const buffer = Buffer.allocUnsafe(2 ** 16);
 
 /** The open connections to each address. */
 const byAddress = new Map<string, Readonly<Record<"own" | "shared", Set<Connection>>>>();
 
-/** No event comes before this returns. */
+/** Opens a line to a node. No event is reported before this function has returned. */
 export function openLine(address: Address, events: LineEvents): Line {
   const name = `${address.host}:${address.port}`;
   const open = byAddress.get(name) ?? { own: new Set(), shared: new Set() };
   byAddress.set(name, open);
+
   let connection = [...open.shared].find((one) => one.hasSeat);
   if (connection === undefined) {
     const kind = open.shared.size > 0 || open.own.size >= ownConnections ? open.shared : open.own;
     const made: Connection = new Connection(address, kind === open.own ? 1 : seats, () => {
       if (kind.delete(made) && open.own.size + open.shared.size === 0) byAddress.delete(name);
     });
-    kind.add((connection = made));
+    connection = made;
+    kind.add(made);
   }
+
   const isOwn = open.own.has(connection);
   return { ...connection.seat(events), isWasteful: () => isOwn && open.shared.size > 0 };
 }
 
 class Connection {
   readonly #socket: net.Socket;
-  /** A seat is never taken twice, so a late answer cannot reach another client. */
+  /**
+   * The client on each seat, or null if it has left. A seat is never reused, so a late answer cannot reach another
+   * client.
+   */
   readonly #clients: (LineEvents | null)[] = [];
+  /** The number of clients that have left. */
   #left = 0;
   #unsent: ByteWriter | null = null;
 
@@ -74,17 +85,22 @@ class Connection {
       }
       return true;
     };
+
     this.#socket = net.connect({ host, port, noDelay: true, onread: { buffer, callback } });
     this.#socket.once("connect", () => this.#clients.forEach((client) => client?.connected()));
     this.#socket.on("error", (error: NodeJS.ErrnoException) => this.#lose(error.code ?? error.message));
     this.#socket.once("close", () => this.#lose("connection closed"));
   }
 
-  /** A client that has left may have given up on this connection, so the next one tries another. */
+  /**
+   * Whether a new client may join. Not after any client has left, because that one may have given up on this
+   * connection.
+   */
   get hasSeat(): boolean {
     return this.#clients.length < this.seatCount && this.#left === 0;
   }
 
+  /** Gives the next seat to a client, and returns its line. */
   seat(events: LineEvents): Omit<Line, "isWasteful"> {
     const seat = this.#clients.push(events) - 1;
     if (!this.#socket.connecting) queueMicrotask(() => this.#clients[seat]?.connected());

@@ -1,4 +1,6 @@
-// Maps Minos's operations (`history/operation.ts`) to the store's, whose keys are strings.
+// Translates between Minos' operations (`history/operation.ts`) and the store's own. Minos allows any JSON as a key or
+// a value. The store's keys are strings, and its values are null, booleans, numbers and strings. Anything else yields
+// an error, which the client reports as a failed operation without sending it.
 import type { ClientRequest as Invocation, JsonValue } from "../../../cluster/index.js";
 import {
   nodeId,
@@ -20,12 +22,13 @@ export interface MembersOperation {
 }
 
 /**
- * The store's operation, or what is wrong with the request.
+ * Returns the store's operation for a request, or an error that says why the store cannot run it.
  * The input of `member-add` and `member-remove` is a node's number, that of `members` a group's.
  */
 export function toOperation(request: Invocation): MembersOperation | ReturnType<typeof toKvOperation> {
   const action = ({ "member-add": "add", "member-remove": "remove" } as const)[request.function];
   if (action === undefined && request.function !== "members") return toKvOperation(request);
+
   const { input } = request;
   if (typeof input !== "number" || !Number.isSafeInteger(input) || input < 0) return unsupported(input);
   if (action === undefined) return { function: "members", group: input, change: null };
@@ -37,6 +40,7 @@ function toKvOperation(request: Invocation): KvOperation | { readonly error: str
   const key = keyText(request.key);
   if (key === null)
     return { error: `unsupported key ${JSON.stringify(request.key)}: a well-formed string or a number` };
+
   switch (request.function) {
     case "get":
       return { function: "get", key };
@@ -56,7 +60,9 @@ function toKvOperation(request: Invocation): KvOperation | { readonly error: str
   }
 }
 
-/** Its keys must be strings, because the answer and the log name them again. */
+/**
+ * A transaction's keys must be strings, and not numbers, because its answer and the log must name the same keys again.
+ */
 function toTransaction(input: JsonValue): ReturnType<typeof toKvOperation> {
   const steps: readonly unknown[] = Array.isArray(input) ? input : [];
   if (!steps.every(isStep) || steps[0] === undefined) return unsupported(input);
@@ -70,12 +76,13 @@ const isStep = (step: unknown): step is Step =>
   stepActions.some((action) => action === step[0]) &&
   typeof step[1] === "string";
 
-/** A key's text on the wire; null when it has none. */
+/** The string that the store uses for a key, or null if the store cannot have such a key. */
 export function keyText(key: JsonValue): string | null {
   if (typeof key === "number") return String(key);
   return typeof key === "string" && isValue(key) ? key : null;
 }
 
+/** The output that the history records for a result. */
 export function outputOf(result: KvResult): JsonValue {
   switch (result.function) {
     case "get":

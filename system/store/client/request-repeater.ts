@@ -1,17 +1,22 @@
-// Resends requests when a fault asks for it, and counts the extra answers. The core ignores them.
+// Sends copies of a request, for the faults that test whether the store applies a duplicate only once. It also counts
+// the extra answers, which confirm that the fault took effect. The client's logic (`client-core.ts`) knows nothing of
+// the copies, and ignores their answers.
 import type { ClientReply, RequestRepeat } from "../../../cluster/index.js";
 
 /** The limit of tracked requests. Older ones are forgotten. */
 const mostRequests = 64;
 
+/** A request that is being repeated. */
 interface Copied {
+  /** Called for each copy that is sent, and for each answer after the first. */
   readonly report: (what: "sent" | "answered") => void;
-  /** The request itself and its copies. */
+  /** How often the request was sent, the original included. */
   sent: number;
   answers: number;
   timer: NodeJS.Timeout | null;
-  /** Copies still to send. */
+  /** The number of copies still to send. */
   left: number;
+  /** Whether the copies stop at the first answer. */
   readonly untilAnswered: boolean;
 }
 
@@ -20,7 +25,7 @@ export class RequestRepeater {
   /** The requests of the open operation. */
   #own: Copied[] = [];
 
-  /** The request `id` has just been written for the first time; `again` writes it once more. */
+  /** Begins to repeat the request `id`, which has just been sent for the first time. `again` sends one copy. */
   start(
     id: number,
     { copies, everyMs, untilAnswered }: RequestRepeat,
@@ -35,6 +40,7 @@ export class RequestRepeater {
       report("sent");
       again();
     }, everyMs);
+
     this.#requests.set(id, request);
     this.#own.push(request);
     const [oldest] = this.#requests;
@@ -44,7 +50,7 @@ export class RequestRepeater {
     }
   }
 
-  /** A result or a refusal of the request has come. */
+  /** Counts a result or a refusal of the request. */
   answered(id: number): void {
     const request = this.#requests.get(id);
     if (request === undefined) return;
@@ -64,7 +70,7 @@ export class RequestRepeater {
     return own.every(({ sent, answers }) => answers >= sent);
   }
 
-  /** The connection is gone: nothing can be sent again, and no answer comes. */
+  /** Forgets all requests, because the connection is gone: no copy can be sent, and no answer will come. */
   stop(): void {
     for (const request of this.#requests.values()) this.#stop(request);
     this.#requests.clear();

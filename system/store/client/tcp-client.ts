@@ -1,4 +1,6 @@
-// The store's `Client`: drives the client core with a timer and one lazily opened line.
+// The store's `Client` for real nodes. `client-core.ts` decides what to do, and this class does it: it opens a line to
+// the node when one is first needed (`line.ts`), sends the requests, and keeps one timer. It also tells the history
+// when an operation really left and when its answer arrived, through the hooks `called` and `returned`.
 import type {
   Address,
   Client,
@@ -20,8 +22,10 @@ export class TcpClient implements Client {
   readonly #core: ClientCore;
   #line: Line | null = null;
   #timer: NodeJS.Timeout | null = null;
+  /** Resolves the promise of the open operation. */
   #settle: ((reply: ClientReply) => void) | null = null;
   #hooks: ClientHooks = noHooks;
+  /** Whether `returned` has been called for the open operation. */
   #returnStamped = false;
   readonly #repeater = new RequestRepeater();
   #repeat: RequestRepeat | null = null;
@@ -36,6 +40,7 @@ export class TcpClient implements Client {
     if (this.#core.busy) throw new Error("an operation is open: a client does one at a time");
     if (this.#core.dead) throw new Error("the client is closed");
     if (this.#line?.isWasteful() === true) this.#lose("moved to a shared connection");
+
     return new Promise<ClientReply>((resolve) => {
       this.#settle = resolve;
       this.#hooks = hooks;
@@ -51,11 +56,12 @@ export class TcpClient implements Client {
     this.#whenClosed = null;
   }
 
-  /** Called once, when the owner closes the client. */
+  /** Sets a listener that is called once, when the owner closes the client. */
   onClose(listener: () => void): void {
     this.#whenClosed = listener;
   }
 
+  /** Hands an event to the client's logic, and carries out its effects. */
   #feed(event: ClientEvent): void {
     for (const effect of this.#core.handle(event, performance.now())) this.#carryOut(effect);
   }
@@ -111,7 +117,7 @@ export class TcpClient implements Client {
   }
 
   #receive(response: ClientResponse): void {
-    // Stamp only the final answer. An earlier one would make the operation look too short.
+    // Record the time of return only for the final answer. A refusal before it would make the operation look too short.
     const { type, id } = response;
     if ((type === "result" || type === "members") && this.#core.awaits(id)) this.#stampReturn();
     if (type === "result" || type === "refused") this.#repeater.answered(id);
@@ -127,10 +133,12 @@ export class TcpClient implements Client {
   #complete(reply: ClientReply): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
+
     const isOver = this.#repeater.ended(reply.outcome);
     const settle = this.#settle;
     this.#settle = null;
     this.#hooks = noHooks;
+    // A copy that is unanswered may still take effect, so the operation cannot be said to have failed.
     const mayHappen = reply.outcome === "fail" && !isOver;
     settle?.(
       mayHappen ? { ...reply, outcome: "info", error: `${reply.error} (a copy of it has no answer yet)` } : reply,

@@ -1,8 +1,21 @@
-// Ballot leader election as in Omni-Paxos (Ng, Haridi, Carbone, EuroSys 2023). A node takes over
-// only if no neighbour follows a live leader. So one broken link does not depose the leader.
+// Ballot leader election, as in Omni-Paxos (Ng, Haridi, Carbone, EuroSys 2023). It chooses the node that should lead
+// Sequence Paxos, and the ballot under which that node leads. Paxos stays safe whatever is chosen here; a bad choice
+// costs only availability.
 //
-// The course gossips the greatest ballot, so the ends of a chain p1 – p2 – p3 depose each other for
-// ever. Here a ballot spreads only through its owner's replies and through promises.
+// The election works in rounds of a few ticks. In each round a node sends HeartbeatReq to its peers, and each peer
+// replies with its own ballot, the ballot that it follows, and whether it is *happy*:
+//
+// - A follower is happy if its leader has replied in this round, and is happy itself.
+// - A leader is happy if a majority, itself included, follows no greater ballot. It is also happy if a happy peer
+//   follows a greater ballot, because the group then has a working leader.
+//
+// At the end of a round, a node *takes over* with a new, greater ballot only if it is unhappy, all peers that replied
+// are unhappy too, and it has heard from a majority. So one broken link does not depose a leader: the node at its far
+// end still hears a happy neighbour.
+//
+// In the lecture notes that this store follows (see `sequence-paxos.ts`), nodes gossip the greatest ballot that they
+// know, so the two ends of a chain p1 – p2 – p3 depose each other for ever. Here a ballot spreads only through its
+// owner's replies and through promises.
 import { bottomBallot, compareBallots, epochOf, equalBallots, greaterBallot } from "./ballot.js";
 import type { BestEffortBroadcast } from "./broadcast.js";
 import type { Counters } from "./counters.js";
@@ -12,35 +25,39 @@ import type { Outbox } from "./outbox.js";
 
 export class BallotLeaderElection {
   readonly #majority: number;
+  /** The replies of the current round, by sender. */
   readonly #replies = new Map<NodeId, HeartbeatResp>();
-  /** Has number 0 until a takeover, so a restarted node never leads under its old ballot. */
+  /** This node's own ballot. Its number is 0 until a takeover, so a restarted node never leads under its old ballot. */
   #ballot: Ballot;
   #leader: Ballot = bottomBallot;
+  /** The greatest ballot that Sequence Paxos has promised on this node. */
   #promise: Ballot = bottomBallot;
   #happy = false;
-  /** The leader became known in mid-round, so this round's replies say nothing of it. */
+  /** Whether the leader became known in mid-round. This round's replies then say nothing about that leader. */
   #leaderIsNew = false;
   #round = 0;
   #ticks = 0;
-  /** The write that makes the own ballot durable. */
+  /** The number of the write that makes this node's own ballot durable. */
   #ballotWrite = 0;
 
   constructor(
     private readonly self: NodeId,
     groupSize: number,
+    /** The length of a round, in ticks. */
     private readonly period: number,
     private readonly outbox: Outbox,
     private readonly broadcast: BestEffortBroadcast,
     private readonly counters: Counters,
+    /** Called when this node takes over, with its new ballot. */
     private readonly onLeader: (ballot: Ballot) => void,
-    /** True while this node has granted a lease. */
+    /** True while this node has granted a lease, and so must not take over (see `lease.ts`). */
     private readonly isBound: () => boolean,
   ) {
     this.#majority = Math.floor(groupSize / 2) + 1;
     this.#ballot = { number: 0, priority: 0, node: self };
   }
 
-  /** The ballot that this node follows; bottom when it follows none. */
+  /** The ballot that this node follows, or the bottom ballot if it follows none. */
   get leader(): Ballot {
     return this.#leader;
   }
@@ -87,6 +104,7 @@ export class BallotLeaderElection {
   onTick(): void {
     this.#ticks += 1;
     if (this.#ticks < this.period) return;
+
     this.#updateLeader();
     this.#updateHappiness();
     this.#takeOverIfNeeded();
@@ -113,11 +131,13 @@ export class BallotLeaderElection {
 
   #updateHappiness(): void {
     if (this.#leaderIsNew) return;
+
     const replies = [...this.#replies.values()];
     if (!equalBallots(this.#leader, this.#ballot)) {
       this.#happy = replies.some((reply) => reply.happy && equalBallots(reply.ballot, this.#leader));
       return;
     }
+
     const followers = replies.filter((reply) => compareBallots(reply.leader, this.#ballot) <= 0).length;
     const seesGreaterHappyLeader = replies.some(
       (reply) => reply.happy && compareBallots(reply.leader, this.#ballot) > 0,
@@ -130,12 +150,13 @@ export class BallotLeaderElection {
       this.#leaderIsNew = false;
       return;
     }
+
     const neighboursUnhappy = [...this.#replies.values()].every((reply) => !reply.happy);
     const quorumConnected = this.#replies.size + 1 >= this.#majority;
     if (!this.#happy && neighboursUnhappy && quorumConnected && !this.isBound()) this.takeOver();
   }
 
-  /** Leads under a new ballot. */
+  /** Makes this node the leader, under a ballot that is greater than all that it follows or has promised. */
   takeOver(): void {
     this.#ballot = {
       number: 1 + Math.max(this.#leader.number, this.#promise.number),
@@ -144,6 +165,7 @@ export class BallotLeaderElection {
     };
     this.#leader = this.#ballot;
     this.#happy = true;
+
     this.#ballotWrite = this.outbox.nextWrite;
     this.counters.count("takeovers");
     this.onLeader(this.#ballot);

@@ -1,5 +1,9 @@
-// Ballots are totally ordered by (number, priority, node). The course sometimes uses a hash, which
-// can collide. Here the node's id makes a ballot unique.
+// A ballot names one attempt of one node to lead, like a term in Raft. Ballots are totally ordered by (number,
+// priority, node), and a greater ballot overrules a lower one. The node's id makes each ballot unique, where a hash of
+// its address could collide.
+//
+// An *epoch* is the time between two changes of a group's members (see `configuration.ts`). Each epoch has its own
+// range of ballot numbers, so the epoch can be read from a ballot.
 import { nodeId, type Ballot } from "./interface.js";
 
 /** Lower than every real ballot. It means "no leader". */
@@ -10,7 +14,10 @@ const NUMBERS_PER_EPOCH = 1_000_000_000;
 
 export const epochOf = (ballot: Ballot): number => Math.floor(ballot.number / NUMBERS_PER_EPOCH);
 
-/** What every member has promised and accepted when an epoch begins. It has no leader. */
+/**
+ * The lowest ballot of an epoch, which names no leader. Every member has promised and accepted it when the epoch
+ * begins.
+ */
 export const bottomOf = (epoch: number): Ballot => ({ ...bottomBallot, number: epoch * NUMBERS_PER_EPOCH });
 
 /** Negative, zero or positive as `left` is below, equal to or above `right`. */

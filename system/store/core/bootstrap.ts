@@ -1,8 +1,12 @@
-// When all nodes have checked in, the lowest one assigns the groups and stores the table. After
-// that, any node can pass the table on, so there is no single point of failure.
+// The first boot of a cluster, in which the nodes agree on the *partition table*: which nodes form which group, and
+// which disk each node has.
 //
-// The course differs: it leaves late nodes without a group, and keeps the table only in the memory
-// of one server.
+// 1. A node without a table sends CheckIn, with the identity of its disk, to all peers, and repeats that.
+// 2. When all nodes have checked in, the node with the lowest id makes the table, stores it, and sends it in Boot.
+// 3. Each receiver stores the table, and answers with Ready.
+//
+// After that, any node that has the table answers a CheckIn with Boot. So a late or wiped node does not depend on the
+// lowest one, and there is no single point of failure.
 import type { Counters } from "./counters.js";
 import type { CoreConfiguration, NodeId, PartitionTable } from "./interface.js";
 import type { CheckIn } from "./messages.js";
@@ -17,6 +21,7 @@ export class Bootstrap {
   readonly #checkedIn = new Map<NodeId, string>();
   /** Nodes known to have the table on disk. */
   readonly #ready = new Set<NodeId>();
+  /** Whether this process has made the table. If so, it repeats Boot until every peer is ready. */
   #assigned = false;
   #ticks = 0;
 
@@ -34,7 +39,7 @@ export class Bootstrap {
     return this.#table;
   }
 
-  /** A table on disk is never assigned again. */
+  /** Begins with the table from the disk. Only a node that has none checks in, so a table is never made twice. */
   restore(table: PartitionTable | null): void {
     if (table !== null) {
       const refusal = refuseTable(table, this.configuration);
@@ -42,6 +47,7 @@ export class Bootstrap {
       this.#take(table);
       return;
     }
+
     this.#checkedIn.set(this.configuration.node, this.configuration.identity);
     this.#checkIn(this.#peers);
     this.#assignWhenComplete();
@@ -52,12 +58,14 @@ export class Bootstrap {
       this.counters.count("check_ins_refused");
       return;
     }
+
     if (this.#table === null) {
       this.#checkedIn.set(from, message.identity);
       this.#assignWhenComplete();
       return;
     }
-    // A wiped disk gets the table too. It learns from it that it is no member.
+
+    // A node with a wiped disk gets the table too, and learns from the identities in it that it is not a member.
     this.#boot(from, this.#table);
   }
 
@@ -73,7 +81,8 @@ export class Bootstrap {
       this.counters.count("tables_refused");
       return;
     }
-    // Guarded: it says that the table is on this disk.
+
+    // Ready says that the table is on this disk, so it must wait for the write.
     this.outbox.sendAfterPersist(from, { type: "Ready" });
   }
 
@@ -89,6 +98,7 @@ export class Bootstrap {
     this.#ticks += 1;
     if (this.#ticks < this.configuration.timing.resend) return;
     this.#ticks = 0;
+
     if (this.#table === null) this.#checkIn(this.#peers);
     else if (this.#assigned) for (const peer of this.#peers) if (!this.#ready.has(peer)) this.#boot(peer, this.#table);
   }
@@ -107,12 +117,14 @@ export class Bootstrap {
   #assignWhenComplete(): void {
     const { node, nodes, replication, spares, clusterId } = this.configuration;
     if (node !== this.#lowest || this.#checkedIn.size < nodes.length) return;
+
     const table: PartitionTable = {
       clusterId,
       replication,
       groups: assignGroups(nodes, replication, spares),
       identities: new Map([...this.#checkedIn].sort(([left], [right]) => left - right)),
     };
+
     this.outbox.store({ type: "table", table });
     this.#assigned = true;
     for (const peer of this.#peers) this.#boot(peer, table);

@@ -1,10 +1,12 @@
-// Validates clients' requests, which are untrusted, before the core uses them.
+// Validates a client's request before the core uses it. Requests come from the network, so their types prove nothing,
+// and a malformed one that reached the log would be applied by every replica.
 import { stepActions, type ClientRequest, type KvOperation } from "./interface.js";
 
 const KEY_LENGTH_MAX = 4096;
 const VALUE_LENGTH_MAX = 1_000_000;
+/** The most steps that one transaction may have. */
 const STEPS_MAX = 256;
-/** The log stores numbers in 32 bits. */
+/** The greatest number of a request within its session. The log keeps these numbers in 32 bits. */
 const NUMBER_MAX = 0xffff_ffff;
 
 export function isWellFormed(request: ClientRequest): boolean {

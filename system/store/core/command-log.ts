@@ -1,24 +1,31 @@
-// A group's log in memory. Applied commands are stored in columns: about 50 bytes plus key and
-// value, instead of several hundred. The undecided tail stays as objects, because it may be
-// truncated and its waiters need answers. Indices count from 0, also after the log is trimmed.
+// A group's log of commands, in memory. It has three parts, and indices keep their meaning as the borders move:
+//
+//   0 ········ start ·············· compacted ·········· length
+//     trimmed        in columns               tail
+//
+// Trimmed commands are gone, because a snapshot holds their effect. Applied commands are *compacted*: their fields
+// move into arrays, one for each field, where a command takes about 50 bytes plus its key and value, instead of several
+// hundred. The tail stays as objects, because it may still be truncated, and its clients still wait for answers.
 import { nodeId, type Command, type KvOperation, type Value, type Waiter } from "./interface.js";
 
+/** The columns are allocated in chunks of this many commands, so that trimming can free whole chunks. */
 const CHUNK_LENGTH = 1024;
 
-/** The waiter of a compacted command, which was already answered. */
+/** Stands in for the waiter of a compacted command. Its client was answered long ago, so the address is not kept. */
 export const noWaiter: Waiter = { origin: nodeId(0), incarnation: 0, connection: 0, id: 0 };
 const noop: Command = { type: "noop" };
 const openSession: Command = { type: "open-session", waiter: noWaiter };
 
 const kinds = { noop: 0, openSession: 1, get: 2, put: 3, cas: 4, transaction: 5 } as const;
 
+/** The columns of CHUNK_LENGTH commands. Each array has one element for each command. */
 interface Chunk {
   readonly kinds: Uint8Array;
   readonly sessions: Float64Array;
   readonly numbers: Uint32Array;
   readonly acknowledged: Uint32Array;
   readonly keys: string[];
-  /** PUT: its value. CAS: [expected, new]. A transaction or a stop-sign: itself. */
+  /** For a put, its value. For a cas, [expected, new]. For a transaction or a stop-sign, the whole object. */
   readonly values: (Value | readonly [Value, Value] | KvOperation | Command)[];
 }
 
@@ -27,6 +34,7 @@ export class CommandLog {
   /** The index at which the first chunk begins. */
   #base = 0;
   #start = 0;
+  /** The index at which the columns end and the tail begins. */
   #compacted = 0;
   #tail: Command[] = [];
 
@@ -74,11 +82,13 @@ export class CommandLog {
   /** Replaces the whole log by `tail`, which begins at `index`. */
   restartAt(index: number, tail: readonly Command[]): void {
     this.#chunks = [];
-    this.#base = this.#start = this.#compacted = index;
+    this.#base = index;
+    this.#start = index;
+    this.#compacted = index;
     this.#tail = [...tail];
   }
 
-  /** Moves commands below `length` into the columns. `canonicalKey` interns their keys. */
+  /** Moves the commands below `length` into the columns. `canonicalKey` returns one shared string for equal keys. */
   compact(length: number, canonicalKey: (key: string) => string): void {
     const count = Math.min(length - this.#compacted, this.#tail.length);
     if (count <= 0) return;
@@ -87,18 +97,21 @@ export class CommandLog {
     else this.#tail.splice(0, count);
   }
 
+  /** Appends a command to the columns. */
   #store(command: Command, canonicalKey: (key: string) => string): void {
     const offset = (this.#compacted - this.#base) % CHUNK_LENGTH;
     if (offset === 0) this.#chunks.push(newChunk());
     const chunk = this.#chunks[this.#chunks.length - 1];
     if (chunk === undefined) throw new Error("the log has no chunk for its next command");
     this.#compacted += 1;
+
     if (command.type !== "operation") {
       chunk.kinds[offset] = command.type === "noop" ? kinds.noop : kinds.openSession;
       chunk.keys.push("");
       chunk.values.push(command.type === "stop-sign" ? command : null);
       return;
     }
+
     const { operation } = command;
     chunk.kinds[offset] = kinds[operation.function];
     chunk.sessions[offset] = command.session;
@@ -110,15 +123,18 @@ export class CommandLog {
     else chunk.values.push(operation.function === "transaction" ? operation : null);
   }
 
+  /** Rebuilds a compacted command from the columns. */
   #expand(index: number): Command {
     const chunk = this.#chunks[Math.floor((index - this.#base) / CHUNK_LENGTH)];
     if (chunk === undefined) throw new Error(`the log has no chunk for ${index}`);
     const offset = (index - this.#base) % CHUNK_LENGTH;
     const kind = chunk.kinds[offset];
     if (kind === kinds.noop) return noop;
+
     const value = chunk.values[offset] ?? null;
     if (typeof value === "object" && value !== null && "type" in value) return value;
     if (kind === kinds.openSession) return openSession;
+
     const key = chunk.keys[offset] ?? "";
     const common = {
       type: "operation",
@@ -148,15 +164,16 @@ function newChunk(): Chunk {
   };
 }
 
-/** Most commands, and most characters of keys and values, that travel in one message. */
+/** One message carries at most this many commands, and at most this many characters of keys and values. */
 const COMMANDS_PER_MESSAGE_MAX = 8192;
 const CHARACTERS_PER_MESSAGE_MAX = 1_000_000;
 
-/** Cuts commands into messages of bounded size; always at least one part. */
+/** Cuts commands into parts that each fit into a message. There is always at least one part, which may be empty. */
 export function splitIntoMessages(commands: readonly Command[]): readonly (readonly Command[])[] {
   const parts: Command[][] = [];
   let part: Command[] = [];
   let characters = 0;
+
   for (const command of commands) {
     const size = charactersOf(command);
     if (
@@ -174,6 +191,7 @@ export function splitIntoMessages(commands: readonly Command[]): readonly (reado
   return parts;
 }
 
+/** The rough size of a value. Anything but a string counts as 8. */
 export const charactersOfValue = (value: Value): number => (typeof value === "string" ? value.length : 8);
 
 function charactersOf(command: Command): number {

@@ -1,8 +1,9 @@
-// Who is a member of a group, and what a change makes of that. As in Omni-Paxos (Ng, Haridi,
-// Carbone, EuroSys 2023), a stop-sign in the log ends a configuration and names the next.
+// The members of a group, and how they change. A *configuration* is a set of members, and its *epoch* counts the
+// changes so far. As in Omni-Paxos (Ng, Haridi, Carbone, EuroSys 2023), a change is a command in the log, the
+// *stop-sign*, which ends one configuration and names the next. The README of the store lists the steps.
 //
-// A member is a node together with its disk. A wiped disk has forgotten its promises, so its node
-// can only return as a new member in a new epoch.
+// A member is a node together with its disk, which is known by the *identity* that it drew at its first boot. A wiped
+// disk has forgotten its promises, so its node can only return as a new member in a new epoch.
 import type { Configuration, GroupId, KnownDisk, MemberChange, NodeId, PartitionTable } from "./interface.js";
 import { poolsOf } from "./partition-table.js";
 
@@ -12,7 +13,7 @@ export function firstConfiguration(table: PartitionTable, group: GroupId): Confi
   return { epoch: 0, members: table.groups[group] ?? [], disks };
 }
 
-/** The record of this disk; undefined if the group knows another disk of the node. */
+/** The group's record of this disk, or undefined if the group knows the node with another disk, or not at all. */
 export function knownDisk({ disks }: Configuration, node: NodeId, identity: string): KnownDisk | undefined {
   return disks.find((disk) => disk.node === node && disk.identity === identity);
 }
@@ -22,8 +23,8 @@ export function isMember(configuration: Configuration, node: NodeId, identity: s
 }
 
 /**
- * The configuration after a change; `current` itself if nothing is left to change.
- * `identity` is that of the node's disk now; undefined if the node is not connected.
+ * Returns the configuration after a change, `current` itself if nothing is left to change, or the reason for refusing.
+ * `identity` names the disk that the node has now, and is undefined if the node is not connected.
  */
 export function nextConfiguration(
   current: Configuration,
@@ -32,10 +33,12 @@ export function nextConfiguration(
 ): Configuration | "not-connected" | "last-member" {
   const epoch = current.epoch + 1;
   const others = current.members.filter((member) => member !== node);
+
   if (action === "remove") {
     if (others.length === current.members.length) return current;
     return others.length === 0 ? "last-member" : { epoch, members: others, disks: current.disks };
   }
+
   // A new member that cannot be reached would only raise the majority.
   if (identity === undefined) return "not-connected";
   if (isMember(current, node, identity)) return current;

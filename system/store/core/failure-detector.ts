@@ -1,6 +1,8 @@
-// Eventually perfect failure detector with increasing timeout (Cachin, Guerraoui, Rodrigues,
-// "Reliable and Secure Distributed Programming", 2.7): it may suspect wrongly, but each false
-// suspicion lengthens the period until there are none.
+// An eventually perfect failure detector with an increasing timeout (Cachin, Guerraoui, Rodrigues, "Reliable and
+// Secure Distributed Programming", 2.7). Once in each period it sends a heartbeat request to every peer, and suspects
+// those that did not answer the previous one. It may suspect wrongly, but each false suspicion lengthens the period.
+//
+// The router uses it to refuse a request at once when the leader is suspected. The election has heartbeats of its own.
 import type { BestEffortBroadcast } from "./broadcast.js";
 import type { Counters } from "./counters.js";
 import type { CoreConfiguration, NodeId } from "./interface.js";
@@ -8,16 +10,18 @@ import type { HeartbeatReply, HeartbeatRequest } from "./messages.js";
 import type { Outbox } from "./outbox.js";
 
 /**
- * The period's limit, in first periods: a node paused for minutes must not blind the detector for
- * minutes.
+ * The period grows to at most this many times its first value. Otherwise a node that was paused again and again could
+ * blind the detector for minutes.
  */
 const PERIOD_GROWTH_MAX = 20;
 
 export class FailureDetector {
+  /** The ticks by which a false suspicion lengthens the period. */
   readonly #step: number;
   readonly #periodMax: number;
-  /** Only this node's group. The course watches all nodes, which costs n² messages. */
+  /** Only the other members of this node's group. Watching all nodes would cost n² messages. */
   readonly #peers: readonly NodeId[];
+  /** The peers that have answered in the current period. */
   readonly #alive: Set<NodeId>;
   readonly #suspected = new Set<NodeId>();
   #period: number;
@@ -63,12 +67,15 @@ export class FailureDetector {
     this.#ticks += 1;
     if (this.#ticks < this.#period) return;
     this.#ticks = 0;
+
     const falselySuspected = this.#peers.some((peer) => this.#alive.has(peer) && this.#suspected.has(peer));
     if (falselySuspected) this.#period = Math.min(this.#period + this.#step, this.#periodMax);
+
     for (const peer of this.#peers) {
       if (this.#alive.has(peer)) this.#restore(peer);
       else this.#suspect(peer);
     }
+
     this.#alive.clear();
     this.#sequence += 1;
     this.broadcast.broadcast({ type: "HeartbeatRequest", sequence: this.#sequence });

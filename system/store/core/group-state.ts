@@ -1,5 +1,6 @@
-// A node's copy of its group's state: it applies the decided log, takes snapshots, and trims the
-// log behind them.
+// A node's copy of its group's state. Sequence Paxos only decides a log. This class applies the decided commands to
+// the replica (`replica.ts`), extends the hash chain over them (`log-hash.ts`), takes a snapshot from time to time, and
+// trims the log behind the snapshots. The README of the store describes the life of a snapshot.
 import { greaterBallot } from "./ballot.js";
 import type { Counters } from "./counters.js";
 import type {
@@ -17,7 +18,7 @@ import type { SequencePaxos } from "./sequence-paxos.js";
 import { snapshotOf } from "./snapshot.js";
 import type { SnapshotSender } from "./snapshot-sender.js";
 
-/** A transfer may stretch the distance between two snapshots by this factor. */
+/** While a peer fetches the current snapshot, the next one is due only after this many times as many commands. */
 const TRANSFER_FACTOR = 4;
 
 export interface GroupStateParts {
@@ -26,7 +27,7 @@ export interface GroupStateParts {
   readonly limits: CoreConfiguration["limits"];
   readonly counters: Counters;
   readonly paxos: SequencePaxos;
-  /** It holds the last snapshot. */
+  /** Holds the latest snapshot, and hands it out to peers. */
   readonly sender: SnapshotSender;
   answer(waiter: Waiter, response: ClientResponse): void;
 }
@@ -58,20 +59,23 @@ export class GroupState {
     return paxos.state.decided;
   }
 
-  /** Takes a snapshot if one is due. Each epoch needs one, because new members start from it. */
+  /** Takes a snapshot if enough commands were applied, or an epoch has begun: new members start from its snapshot. */
   snapshotIfDue(): void {
     const { replica, logHash } = this;
     const { table, limits, counters, paxos, sender } = this.parts;
     const last = sender.snapshot;
+
     // A snapshot costs about as much as one command for each key. So large states wait longer.
     const usual = Math.max(limits.snapshotEvery, replica.stateMachine.size);
-    // A transfer carries the sessions too. If a snapshot overtook it each time, it would never end.
+    // A transfer carries the sessions too. If a newer snapshot overtook it each time, the transfer would never end.
     const distance = sender.isBusy ? (usual + replica.sessions.size) * TRANSFER_FACTOR : usual;
     const isDue = replica.applied - last.index >= distance || replica.configuration.epoch > last.configuration.epoch;
     if (!isDue || replica.applied !== logHash.length) return;
+
     const ballot = greaterBallot(paxos.state.accepted, last.ballot);
     sender.snapshot = snapshotOf(replica, ballot, logHash.digest, limits.pieceEntries);
     paxos.state.checkpoint(table, sender.snapshot);
+
     // Keep the commands since the snapshot before, so that a short absence costs no transfer.
     paxos.state.log.trim(last.index);
     logHash.trim(last.index);
@@ -88,6 +92,7 @@ export class GroupState {
     counters.count("snapshots_installed");
   }
 
+  /** The decided commands after index `from`, each with the hash of the log up to it. */
   decisions(from: number): readonly CoreDecision[] {
     const { log } = this.parts.paxos.state;
     return this.logHash.after(Math.max(from, log.start)).map(({ index, hash }) => {

@@ -1,6 +1,6 @@
-// A fast 64-bit hash in two 32-bit lanes: it detects accidental divergence but is not
-// cryptographic. The multipliers are xxHash's 32-bit primes; the finish is the avalanche of
-// MurmurHash3.
+// A fast 64-bit hash, with which replicas compare their logs and states. It detects accidental divergence, and is not
+// cryptographic. JavaScript has no fast 64-bit integers, so the hash is computed as two 32-bit halves, called lanes.
+// The multipliers are xxHash's 32-bit primes, and the last step is the avalanche of MurmurHash3.
 import type { Command, Configuration, KvOperation, Value } from "./interface.js";
 
 /** Two unsigned 32-bit lanes. */
@@ -11,6 +11,7 @@ export interface Digest {
 
 export const zeroDigest: Digest = { high: 0, low: 0 };
 
+/** Mixes a lane, so that each bit of the input affects all bits of the output. */
 function avalanche(lane: number): number {
   let mixed = lane ^ (lane >>> 16);
   mixed = Math.imul(mixed, 0x85ebca6b);
@@ -19,6 +20,10 @@ function avalanche(lane: number): number {
   return (mixed ^ (mixed >>> 16)) >>> 0;
 }
 
+/**
+ * Feeds values into a hash, in a chain of calls. Each kind of value, operation and command begins with its own small
+ * number as a tag, so that different kinds with equal contents hash differently.
+ */
 export class Hasher {
   #high: number;
   #low: number;
@@ -28,6 +33,7 @@ export class Hasher {
     this.#low = from.low ^ 0x165667b1;
   }
 
+  /** Adds a 32-bit integer. */
   word(word: number): this {
     this.#high = Math.imul(this.#high ^ word, 0x9e3779b1);
     this.#high ^= this.#high >>> 15;
@@ -36,7 +42,7 @@ export class Hasher {
     return this;
   }
 
-  /** A safe integer ≥ 0. */
+  /** Adds a safe integer of at least 0. */
   integer(integer: number): this {
     return this.word(integer | 0).word(Math.floor(integer / 0x1_0000_0000));
   }
@@ -46,6 +52,7 @@ export class Hasher {
     const { length } = text;
     let high = this.#high ^ length;
     let low = this.#low + length;
+
     for (let index = 0; index < length; index += 2) {
       const second = index + 1 < length ? text.charCodeAt(index + 1) : 0;
       const word = text.charCodeAt(index) | (second << 16);
@@ -54,6 +61,7 @@ export class Hasher {
       low = Math.imul(low + word, 0x85ebca77);
       low ^= low >>> 13;
     }
+
     this.#high = high;
     this.#low = low;
     return this.word(length);
@@ -117,7 +125,7 @@ function formatLane(lane: number): string {
   return byte(24) + byte(16) + byte(8) + byte(0);
 }
 
-/** 16 hexadecimal digits. */
+/** Formats a digest as 16 hexadecimal digits. */
 export function formatDigest(digest: Digest): string {
   return formatLane(digest.high) + formatLane(digest.low);
 }

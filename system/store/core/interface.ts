@@ -1,20 +1,29 @@
-// The inputs and outputs of the pure core.
+// The inputs and outputs of the store's pure core.
+//
+// The runtime calls the core in *turns*. A turn takes a list of events (`CoreEvent`): messages, clients' requests,
+// timer ticks, finished writes. It returns effects (`CoreEffects`): messages to send, answers, and at most one atomic
+// write. A *guarded* message is one that vouches for durable state, such as a promise. The runtime must hold it back
+// until the write that it depends on is on disk.
+//
+// Keys are partitioned among *groups* of nodes, and each group replicates its own log. An *epoch* is the time between
+// two changes of a group's members, and an *incarnation* is one start of a node.
 import type { PeerMessage, UnguardedMessage } from "./messages.js";
 
 declare const nodeIdBrand: unique symbol;
-/** 1 … n: a node's position in the configuration + 1. */
+/** A node's number, from 1 to n: its position in the list of nodes, plus 1. */
 export type NodeId = number & { readonly [nodeIdBrand]: true };
 export const nodeId = (id: number): NodeId => id as NodeId;
 
-/** A replication group, from 0. */
+/** The number of a replication group, from 0. */
 export type GroupId = number;
 
 /**
- * Totally ordered by (number, priority, node); unique because a node never reuses a number.
- * Each epoch has its own range of numbers (`ballot.ts`).
+ * One attempt of one node to lead. Ballots are totally ordered by (number, priority, node), and are unique because a
+ * node never reuses a number. Each epoch has its own range of numbers (`ballot.ts`).
  */
 export interface Ballot {
   readonly number: number;
+  /** Breaks ties between equal numbers before the node's id does. The election always sets it to 0. */
   readonly priority: number;
   readonly node: NodeId;
 }
@@ -25,7 +34,7 @@ export type Value = null | boolean | number | string;
 export const stepActions = ["r", "w", "append"] as const;
 /** A step of a transaction. The value of a read is null. */
 export type Step<Content = Value> = readonly [action: (typeof stepActions)[number], key: string, value: Content];
-/** A step with the value or the list that it has read. */
+/** A step in an answer. A read carries the value or the list that it has found. */
 export type AnsweredStep = Step<Value | readonly Value[]>;
 
 /** What a client asks. `key` chooses the group, which must have all keys of a transaction. */
@@ -35,7 +44,9 @@ export type KvOperation =
   | { readonly function: "cas"; readonly key: string; readonly expected: Value; readonly new: Value }
   | { readonly function: "transaction"; readonly key: string; readonly steps: readonly Step[] };
 
-/** The state machine's answer. `index` is the decided index; `observed` is what the CAS saw. */
+/**
+ * The state machine's answer. `index` is the operation's index in the log, and `observed` is the value that a cas saw.
+ */
 export type KvResult =
   | { readonly function: "get"; readonly found: boolean; readonly value: Value; readonly index: number }
   | { readonly function: "put"; readonly previous: Value; readonly index: number }
@@ -55,16 +66,17 @@ export interface MemberChange {
 
 /**
  * A client's request. The answer echoes its `id`.
- * `epoch` is that of the client's table of the group. A client that keeps no table leaves it out.
+ * `epoch` is the latest epoch of the group that the client knows of. A node in a later epoch refuses the request with
+ * "old-table". A client that does not track epochs leaves the field out.
  */
 export type ClientRequest =
   | { readonly type: "hello"; readonly id: number }
   | { readonly type: "open-session"; readonly id: number; readonly group: GroupId; readonly epoch?: number }
-  /** Reads the members, after the change if there is one. It can be repeated, and needs no session. */
+  /** Reads the members, after making the change if there is one. Repeating this is harmless, so it needs no session. */
   | {
       readonly type: "members";
       readonly id: number;
-      /** A change ignores it, because the node belongs to one group. */
+      /** The group whose members are read. A change ignores this field, because its node can join only one group. */
       readonly group: GroupId;
       readonly epoch: number;
       readonly change: MemberChange | null;
@@ -74,9 +86,9 @@ export type ClientRequest =
       readonly id: number;
       readonly group: GroupId;
       readonly epoch?: number;
-      /** Log index of the session's OpenSession in that group. */
+      /** The session's id: the log index of the command that opened it in that group (see `sessions.ts`). */
       readonly session: number;
-      /** 1, 2, 3, … within the session; the same for each attempt. */
+      /** The operation's number within its session, from 1. All attempts of one operation carry the same number. */
       readonly number: number;
       /** Every answer below this number has reached the client. */
       readonly acknowledgedBelow: number;
@@ -91,14 +103,14 @@ export type ClientResponse =
   | {
       readonly type: "refused";
       readonly id: number;
-      /** No log, buffer or other node has the request. */
+      /** True if no log, buffer or other node has the request, so that this attempt can never take effect. */
       readonly definite: boolean;
       readonly reason: RefusalReason;
-      /** With `old-table`: the group's epoch. */
+      /** With the reason "old-table": the group's current epoch. */
       readonly epoch?: number;
     };
 
-/** The client protocol sends a reason as its index in this list. */
+/** Why a node may refuse a request. The client protocol sends a reason as its index in this list. */
 export const refusalReasons = [
   "not-ready",
   "no-leader",
@@ -118,7 +130,7 @@ export const refusalReasons = [
 ] as const;
 export type RefusalReason = (typeof refusalReasons)[number];
 
-/** Identifies a client's connection at its node. It is unique within an incarnation. */
+/** Identifies a client's connection at its node. The number is unique within one start of that node. */
 export type ConnectionId = number;
 
 /** One command of a group's log. */
@@ -139,14 +151,17 @@ export type Command =
 
 /** The address for an answer: the client's connection at the node that it asked. */
 export interface Waiter {
+  /** The node that the client is connected to. */
   readonly origin: NodeId;
+  /** The start of that node. An answer for an earlier start is dropped, because connection numbers are reused. */
   readonly incarnation: number;
   readonly connection: ConnectionId;
+  /** The id of the request. */
   readonly id: number;
 }
 
 /**
- * The partition table: made once by the lowest node, durable before the first Boot, never changed.
+ * Which nodes form which group. The lowest node makes this table at the first boot (`bootstrap.ts`). It never changes.
  */
 export interface PartitionTable {
   readonly clusterId: string;
@@ -161,7 +176,7 @@ export interface PartitionTable {
 export interface KnownDisk {
   readonly node: NodeId;
   readonly identity: string;
-  /** The epoch that first recorded it. */
+  /** The epoch that first recorded this disk. */
   readonly since: number;
 }
 
@@ -174,7 +189,9 @@ export interface Configuration {
   readonly disks: readonly KnownDisk[];
 }
 
+/** A key in a snapshot, with its value, and with the list that transactions have appended to it, if any. */
 export type StoredCell = readonly [key: string, value: Value, list: readonly Value[] | null];
+/** A client's session in a snapshot, with the answers that the client has not yet acknowledged. */
 export type StoredSession = readonly [
   id: number,
   acknowledgedBelow: number,
@@ -190,11 +207,12 @@ export interface SnapshotPiece {
 export interface SnapshotHeader {
   /** The snapshot is the state after this many commands, all decided. */
   readonly index: number;
-  /** These commands were chosen under this ballot or lower ones. */
+  /** The commands of the snapshot were chosen under this ballot or lower ones. */
   readonly ballot: Ballot;
   readonly configuration: Configuration;
+  /** The hash chain over those commands (`log-hash.ts`). */
   readonly logHash: { readonly high: number; readonly low: number };
-  /** The greatest id of an expired session; -1 for none. */
+  /** The greatest id of an expired session, or -1 if none has expired. */
   readonly greatestExpired: number;
 }
 
@@ -213,19 +231,22 @@ export type StorageOperation =
   | { readonly type: "append"; readonly index: number; readonly commands: readonly Command[] }
   | { readonly type: "decided"; readonly length: number }
   /**
-   * The whole state. It replaces all earlier operations, so the disk may drop them.
-   * Unless a peer's snapshot was `installed`, it only sums them up, so the disk may also skip it.
+   * The whole state, which replaces all earlier operations, so that the disk may drop them. If `installed` is true,
+   * the snapshot came from a peer. Otherwise it only sums up the earlier operations, and the disk may also skip it.
    */
   | { readonly type: "checkpoint"; readonly installed: boolean; readonly state: DurableState };
 
 /** What the disk held at start. A node belongs to exactly one group. */
 export interface DurableState {
   readonly table: PartitionTable | null;
+  /** The greatest ballot that the node has promised. */
   readonly promised: Ballot;
+  /** The ballot under which the node last accepted its log. */
   readonly accepted: Ballot;
   readonly snapshot: Snapshot | null;
   /** The commands after the snapshot. */
   readonly log: readonly Command[];
+  /** The length of the decided log, counting the commands that the snapshot has replaced. */
   readonly decided: number;
 }
 
@@ -235,8 +256,9 @@ export const readModes = ["log", "index", "lease"] as const;
 export interface CoreConfiguration {
   readonly node: NodeId;
   readonly nodes: readonly NodeId[];
+  /** The number of members with which each group begins. */
   readonly replication: number;
-  /** So many of the last nodes begin outside of their groups. */
+  /** This many nodes at the end of the list are not members at first, and can be added later. */
   readonly spares: number;
   readonly reads: {
     readonly mode: (typeof readModes)[number];
@@ -244,11 +266,11 @@ export interface CoreConfiguration {
     readonly clockBoundMs: number;
   };
   readonly clusterId: string;
-  /** Drawn at the data directory's first boot, kept for ever. */
+  /** The identity of this node's disk. The data directory draws it at its first boot, and keeps it for ever. */
   readonly identity: string;
-  /** Grows at every start. */
+  /** The number of this start of the node, from 1. */
   readonly incarnation: number;
-  /** All in ticks of the runtime. */
+  /** The periods of the timers, all in ticks (`runtime/timing.ts`). */
   readonly timing: {
     /** Period of election heartbeats. */
     readonly heartbeat: number;
@@ -263,8 +285,11 @@ export interface CoreConfiguration {
    * `sessions` must be equal on all nodes, because it decides when a session expires.
    */
   readonly limits: {
+    /** The most undecided commands, and the most waiting reads, that a leader takes. */
     readonly pendingOperations: number;
+    /** How often a request may be forwarded. */
     readonly hops: number;
+    /** The most open sessions of a group. */
     readonly sessions: number;
     /** Commands between two snapshots. */
     readonly snapshotEvery: number;
@@ -283,11 +308,14 @@ export type CoreEvent =
   | { readonly type: "clock"; readonly wallMs: number }
   /** All writes up to and including this number are durable. */
   | { readonly type: "persisted"; readonly write: number }
-  /** `in`: the peer's connection to us said Hello, with this `identity`; `out`: ours to the peer did. */
+  /**
+   * A connection is ready. With "in", it is the peer's connection to this node, and `identity` names the peer's disk.
+   * With "out", it is this node's connection to the peer.
+   */
   | { readonly type: "link-up"; readonly peer: NodeId; readonly direction: "in" | "out"; readonly identity?: string }
   | { readonly type: "link-down"; readonly peer: NodeId; readonly direction: "in" | "out" };
 
-/** The effects of a turn, in order. The types keep guarded messages behind their writes. */
+/** The effects of a turn, in order. The type of `sendNow` makes it impossible to send a guarded message too early. */
 export interface CoreEffects {
   /** Sent at once. The type cannot hold Promise, Prepare, Accepted or a reply. */
   readonly sendNow: readonly { readonly to: NodeId; readonly message: UnguardedMessage }[];
@@ -305,15 +333,16 @@ export interface CoreEffects {
 
 /** The state that a node reports on its admin port. */
 export interface CoreStatus {
-  /** It has the table, and its group knows its disk. */
+  /** Whether the node has the partition table, and its group knows its disk. */
   readonly ready: boolean;
-  /** The epoch that recorded its disk. */
+  /** The epoch that first recorded the node's disk. */
   readonly knownSince: number;
-  /** Null while it has no table. */
+  /** The node's group, or null while it has no partition table. */
   readonly group: GroupId | null;
   readonly epoch: number;
   readonly members: readonly NodeId[];
   readonly leader: NodeId | null;
+  /** The greatest ballot that the node has promised. */
   readonly ballot: Ballot;
   readonly role: "leader" | "follower";
   readonly phase: "recover" | "prepare" | "accept" | "none";
@@ -322,9 +351,9 @@ export interface CoreStatus {
   readonly logLength: number;
   readonly snapshotIndex: number;
   readonly decided: number;
-  /** A hex hash chain over the decided commands. Replicas with equal `decided` must agree on it. */
+  /** A hash chain over the decided commands, in hexadecimal. Replicas with equal `decided` must agree on it. */
   readonly logHash: string;
-  /** Hex; over the state machine's state (map and sessions) after `decided` commands. */
+  /** A hash of the keys and sessions after `decided` commands, in hexadecimal. */
   readonly stateHash: string;
   readonly suspected: readonly NodeId[];
   readonly sessions: number;
@@ -335,14 +364,15 @@ export interface CoreStatus {
 export interface CoreDecision {
   /** The length of the log that ends with this command. */
   readonly index: number;
-  /** Hex. */
+  /** The hash chain over the log up to and including this command, in hexadecimal. */
   readonly hash: string;
-  /** Null only if a bug removed it from the log. */
+  /** The command. It is null only if a bug has removed it from the log. */
   readonly command: Command | null;
 }
 
 /** One node's core: bootstrap, router, failure detector, election, Paxos, state and sessions. */
 export interface Core {
+  /** Handles one event as a turn of its own. */
   handle(event: CoreEvent): CoreEffects;
   /**
    * Handles many events in order as one turn, with one write and one Accept per follower.

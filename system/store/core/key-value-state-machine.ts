@@ -1,20 +1,26 @@
-// The state machine: a map from keys to values, changed by decided operations only and in their
-// order. Deterministic: the same log gives the same map, the same answers and the same hash on
-// every replica.
+// The state machine: a map from keys to values, which only decided operations change, in the order of the log. It is
+// deterministic, so the same log gives the same map, the same answers and the same hash on every replica.
+//
+// The hash of the map, its *digest*, is the sum of one hash for each key, its *share*. A write only marks its cell as
+// stale. When the digest is asked for, the old share of each stale cell is subtracted, and the new one added.
 import { Hasher, addDigest, removeDigest, zeroDigest, type Digest } from "./hash.js";
 import type { AnsweredStep, KvOperation, KvResult, Step, StoredCell, Value } from "./interface.js";
 
+/** One key with its content. */
 interface Cell {
   readonly key: string;
   value: Value;
-  /** What was appended since the last write. Only transactions see it. Answers share it. */
+  /**
+   * What transactions have appended since the last write. Answers share this array, so it is never changed in place.
+   */
   list: readonly Value[] | null;
-  /** Its contribution to the digest at the last update. */
+  /** The cell's contribution to the digest, as it was last computed. */
   share: Digest;
+  /** Whether the cell has changed since `share` was computed. */
   stale: boolean;
 }
 
-/** The limit of stale cells, which keeps each digest update short. */
+/** The digest is brought up to date when this many cells are stale, so that no single update takes long. */
 const STALE_MAX = 4096;
 
 export class KeyValueStateMachine {
@@ -41,7 +47,7 @@ export class KeyValueStateMachine {
     return this.#digest;
   }
 
-  /** All cells, for a snapshot. It shares their values, which never change. */
+  /** Lists all cells for a snapshot. Values and lists are not copied, because they never change in place. */
   save(): readonly StoredCell[] {
     return Array.from(this.#cells.values(), ({ key, value, list }) => [key, value, list]);
   }
@@ -55,7 +61,7 @@ export class KeyValueStateMachine {
     return this.#cells.get(key)?.key ?? key;
   }
 
-  /** `index`: the decided index of the operation. */
+  /** Applies an operation, and returns its answer. `index` is the operation's index in the log. */
   apply(operation: KvOperation, index: number): KvResult {
     const cell = this.#cells.get(operation.key);
     switch (operation.function) {

@@ -1,6 +1,9 @@
-// Decides which connection of a peer counts, to keep the link FIFO. A new connection can overtake
-// an old one's bytes, for example behind a stalled proxy. So the sender's Hello ranks connections,
-// not their order of arrival.
+// Keeps the messages from one peer in order across reconnections. TCP orders the bytes of one connection, but a new
+// connection can overtake the bytes of an old one, for example behind a stalled proxy. So only one connection of a peer
+// *counts* at a time, and data on any other is discarded.
+//
+// The order of arrival cannot tell which connection is the newest. Instead, each connection begins with a Hello that
+// gives its *rank*: the sender's start, and the connection's number within that start. The greatest rank counts.
 import type { NodeId } from "./interface.js";
 
 /** The first frame of every connection between nodes. */
@@ -28,7 +31,7 @@ export type HelloRefusal = "wrong-cluster" | "wrong-configuration" | "unknown-no
 
 export type HelloJudgement =
   | { readonly accepted: true }
-  /** `final`: this data directory is refused for good, so the sender stops dialling. */
+  /** If `final` is true, a retry would be refused too, so the sender stops dialling. */
   | { readonly accepted: false; readonly reason: HelloRefusal; readonly final: boolean };
 
 /** What the receiver knows when a Hello comes. */
@@ -39,7 +42,7 @@ export interface HelloExpectation {
   readonly nodes: readonly NodeId[];
 }
 
-/** Compares two connections of one disk. Nothing tells the order of two disks. */
+/** Whether `rank` is later than `than`. Both must be of the same disk, because nothing tells the order of two disks. */
 export function isNewer(rank: ConnectionRank, than: ConnectionRank): boolean {
   if (rank.incarnation !== than.incarnation) return rank.incarnation > than.incarnation;
   return rank.connection > than.connection;
@@ -51,15 +54,17 @@ export function connectionNumbers(): () => number {
   return () => ++last;
 }
 
-/** A gate forgets a disk after so many others of the same peer. */
+/** A gate remembers the ranks of this many disks of its peer, and forgets the oldest beyond that. */
 const disksAtMost = 64;
 
-/** Knows which of one peer's connections counts. Sockets and simulations share it. */
+/**
+ * Knows which of one peer's connections counts. Real nodes use it for sockets, and simulations for their connections.
+ */
 export class ConnectionGate<Connection> {
   current: Connection | null = null;
   /**
-   * By disk: the greatest rank that it has admitted, even if that connection has ended. A wiped disk
-   * counts its starts from 1 again, and late Hellos of the old disk can come between its own.
+   * For each disk of the peer, the greatest rank admitted so far, even if that connection has ended. The ranks are kept
+   * by disk, because a wiped disk counts its starts from 1 again, and late Hellos of the old disk may still arrive.
    */
   readonly #greatest = new Map<string, ConnectionRank>();
 
@@ -74,12 +79,12 @@ export class ConnectionGate<Connection> {
     return true;
   }
 
-  /** Whether its data may be delivered. */
+  /** Whether data from this connection may be delivered. */
   counts(connection: Connection): boolean {
     return connection === this.current;
   }
 
-  /** It has ended. Returns whether the link is down because of that. */
+  /** Notes that a connection has ended. Returns true if it was the one that counted, so that the link is down now. */
   close(connection: Connection): boolean {
     if (connection !== this.current) return false;
     this.current = null;
@@ -87,7 +92,7 @@ export class ConnectionGate<Connection> {
   }
 }
 
-/** Whether the sender belongs to this cluster. */
+/** Checks that the sender of a Hello is another node of this cluster, with the same configuration. */
 export function judgeHello(hello: Hello, expected: HelloExpectation): HelloJudgement {
   if (hello.cluster !== expected.cluster) return refused("wrong-cluster");
   if (hello.configuration !== expected.configuration) return refused("wrong-configuration");

@@ -1,25 +1,27 @@
-// The chain over the decided log: hash(length) = H(hash(length - 1), command). Two replicas with
-// the same hash at the same length agree on everything before it; the first length at which they
-// differ is where they forked.
+// A hash chain over the decided log: hash(length) = H(hash(length - 1), command). Two replicas with the same hash at
+// the same length agree on every command before it, and the first length at which their hashes differ is where their
+// logs forked. Minos reads these hashes from the admin port, to check that the replicas agree.
 import { Hasher, formatDigest, zeroDigest, type Digest } from "./hash.js";
 import type { Command } from "./interface.js";
 
+/** The hashes are stored in chunks of this many, so that trimming can free whole chunks. */
 const CHUNK_LENGTH = 1024;
 export const DECISIONS_PER_ANSWER_MAX = 2_000;
 
 export class LogHash {
-  /** Two lanes for each command, so that the fork can be found afterwards: 8 bytes per command. */
+  /** The hash after each command, as two 32-bit halves. All are kept, so that a fork can be located afterwards. */
   readonly #chunks: Uint32Array[] = [];
   /** The position at which the first chunk begins. */
   #base: number;
   #digest: Digest;
   #length: number;
-  /** The hash as text, once it was asked for. */
+  /** The current hash in hexadecimal, or null if nobody has asked for it since it changed. */
   #text: string | null = null;
 
-  /** Continues the chain of a snapshot. */
+  /** Begins an empty chain, or continues that of a snapshot, given its length and its hash. */
   constructor(length = 0, digest: Digest = zeroDigest) {
-    this.#base = this.#length = length;
+    this.#base = length;
+    this.#length = length;
     this.#digest = digest;
   }
 
@@ -36,14 +38,17 @@ export class LogHash {
     return this.#text;
   }
 
+  /** Extends the chain by the next decided command. */
   advance(command: Command): void {
     const digest = new Hasher(this.#digest).command(command).digest();
+
     const offset = ((this.#length - this.#base) % CHUNK_LENGTH) * 2;
     if (offset === 0) this.#chunks.push(new Uint32Array(CHUNK_LENGTH * 2));
     const chunk = this.#chunks[this.#chunks.length - 1];
     if (chunk === undefined) throw new Error("the chain has no chunk for its next hash");
     chunk[offset] = digest.high;
     chunk[offset + 1] = digest.low;
+
     this.#digest = digest;
     this.#text = null;
     this.#length += 1;

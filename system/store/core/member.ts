@@ -1,5 +1,12 @@
-// A node's part in its group, from the moment when it has the partition table. It connects the
-// components, and starts the election and the failure detector anew in each configuration.
+// A node's part in its group, from the moment when it has the partition table. This class creates the components,
+// connects them, and hands each message to the right one. A client's request passes through them in this order:
+//
+//   Router ─▶ Requests ─▶ SequencePaxos ─▶ GroupState ─▶ Router      (a write, on the leader)
+//   Router ─▶ Requests ─▶ ReadLeader ─▶ Router                       (a read without a log entry)
+//
+// A node that is not a member, such as a spare, has these components too, but only forwards requests and fetches
+// snapshots. A member also has a *seat*: the election, the failure detector and the follower's side of reads. The seat
+// is made anew in each configuration, because the peers change.
 import { epochOf } from "./ballot.js";
 import { BallotLeaderElection } from "./ballot-leader-election.js";
 import { BestEffortBroadcast } from "./broadcast.js";
@@ -31,7 +38,7 @@ import { emptySnapshot } from "./snapshot.js";
 import { SnapshotReceiver } from "./snapshot-receiver.js";
 import { SnapshotSender } from "./snapshot-sender.js";
 
-/** What the node has before it has the table. */
+/** The parts of a node that exist before it has the partition table, and that `node.ts` shares with the member. */
 export interface NodeParts {
   readonly settings: CoreConfiguration;
   readonly outbox: Outbox;
@@ -43,7 +50,7 @@ export interface NodeParts {
   readonly identities: ReadonlyMap<NodeId, string>;
 }
 
-/** What only a member runs, for one configuration. */
+/** The components that only a member runs. They last for one configuration. */
 interface Seat {
   readonly election: BallotLeaderElection;
   readonly detector: FailureDetector;
@@ -52,7 +59,10 @@ interface Seat {
 
 export type GroupMessage = Exclude<PeerMessage, { readonly type: "CheckIn" | "Boot" | "Ready" }>;
 
-/** A new disk counts its starts from 1 again. Its waiters must differ from those of the old disk. */
+/**
+ * An answer is addressed to one start of a node (`Waiter.incarnation`), but a new disk counts its starts from 1 again.
+ * So each disk of a node gets its own range of this many numbers, and a late answer cannot reach the wrong client.
+ */
 export const STARTS_PER_DISK = 1_000_000;
 
 export class Member implements LocalGroup {
@@ -64,8 +74,9 @@ export class Member implements LocalGroup {
   configuration: Configuration;
   /** Null while this node is not a member. */
   seat: Seat | null = null;
-  /** The epoch that recorded this disk. Null for a wiped disk, until it is added. */
+  /** The epoch that first recorded this node's disk. For a wiped disk, this is null until the node is added again. */
   knownSince: number | null = null;
+  /** The number of this start in the addresses of answers. See STARTS_PER_DISK. */
   incarnation = 0;
   readonly #receiver: SnapshotReceiver;
   readonly #reads: ReadLeader;
@@ -83,6 +94,7 @@ export class Member implements LocalGroup {
     const stopSign = restored.log.slice(0, restored.decided - snapshot.index).findLast(isStopSign);
     this.group = group;
     this.configuration = stopSign?.next ?? snapshot.configuration;
+
     const sender = new SnapshotSender(snapshot, outbox, counters);
     const paxos = new SequencePaxos(settings.node, this.#voters(), settings.timing.resend, outbox, counters, {
       promised: (ballot) => this.seat?.election.onPromise(ballot),
@@ -95,6 +107,7 @@ export class Member implements LocalGroup {
     this.sender = sender;
     this.paxos = paxos;
     this.router = router;
+
     this.state = new GroupState({ table, group, limits: settings.limits, counters, paxos, sender, answer });
     this.#receiver = new SnapshotReceiver(outbox, (epoch, index) => this.#isUseful(epoch, index));
     this.#reads = new ReadLeader(paxos, lease, {
@@ -102,8 +115,9 @@ export class Member implements LocalGroup {
       lost: (read) => router.refuse(read, "lost-leadership"),
     });
     this.#requests = new Requests(settings, paxos, this.state, this.#reads, (node) => this.#identityOf(node));
+
     paxos.restore(restored);
-    // It cannot know whether it granted a lease just before it stopped.
+    // The node cannot know whether it granted a lease just before it stopped, so it assumes that it did.
     if (restored.promised.number > 0) lease.grant();
     this.#takeSeat();
   }
@@ -122,6 +136,7 @@ export class Member implements LocalGroup {
     return leader === undefined || leader === 0 || leader === this.parts.settings.node ? null : leader;
   }
 
+  /** The node to which requests are forwarded: the one that this node follows, unless that one is suspected. */
   get leader(): NodeId | null {
     const { followed } = this;
     return followed === null || this.seat?.detector.isSuspected(followed) === true ? null : followed;
@@ -152,15 +167,17 @@ export class Member implements LocalGroup {
     }
   }
 
-  /** Takes what only the members of one configuration may say to each other. */
+  /** Handles the messages that count only between members of the current configuration, and drops all others. */
   #onVote(from: NodeId, message: GroupMessage): void {
-    // The Decide of the stop-sign may have come in this very turn.
+    // A Prepare of the next epoch may come in the same turn as the Decide of the stop-sign, so enter that epoch first.
     if (message.type === "Prepare" && epochOf(message.ballot) > this.configuration.epoch) this.#applyDecided();
+
     const { seat, paxos } = this;
     if (seat === null || !this.#mayVote(from)) return;
     // In a heartbeat, `ballot` has number 0 until a takeover. The election checks its epoch.
     if (message.type === "HeartbeatResp") return seat.election.onHeartbeatResp(from, message);
     if ("ballot" in message && epochOf(message.ballot) !== this.configuration.epoch) return;
+
     switch (message.type) {
       case "HeartbeatRequest":
         return seat.detector.onHeartbeatRequest(from, message);
@@ -179,6 +196,7 @@ export class Member implements LocalGroup {
     }
   }
 
+  /** Whether the peer is a member, with the disk that its open connection has named, if it has one. */
   #mayVote(peer: NodeId): boolean {
     const identity = this.parts.identities.get(peer);
     if (identity === undefined) return this.configuration.members.includes(peer);
@@ -196,8 +214,10 @@ export class Member implements LocalGroup {
     this.seat?.election.onTick();
     this.paxos.onTick();
     this.router.onTick();
+
     this.#ticks = (this.#ticks + 1) % this.parts.settings.timing.resend;
     if (this.#ticks > 0) return;
+
     this.#reads.onResendTimer();
     this.sender.onResendTimer();
     this.#receiver.onResendTimer();
@@ -211,18 +231,22 @@ export class Member implements LocalGroup {
     this.#reads.endTurn();
   }
 
+  /** Applies the decided commands. If a stop-sign is among them, this node enters the next epoch. */
   #applyDecided(): void {
     this.state.apply();
     if (this.state.replica.configuration.epoch <= this.configuration.epoch) return;
+
     const wasLeader = this.paxos.isLeader;
     this.#enter();
     this.state.snapshotIfDue();
     this.#announce();
-    // This saves the time of an election.
+    // The old leader takes over in the new epoch at once, which saves the time of an election.
     if (wasLeader) this.seat?.election.takeOver();
   }
 
-  /** Begins the replica's configuration. The ballots and the decided stop-sign share one write. */
+  /**
+   * Enters the configuration that the replica has reached. The new ballots and the decided stop-sign share one write.
+   */
   #enter(): void {
     this.configuration = this.state.replica.configuration;
     this.parts.counters.count("reconfigurations");
@@ -232,14 +256,14 @@ export class Member implements LocalGroup {
     this.#takeSeat();
   }
 
-  /** Tells all nodes that may join of this epoch. New members and late ones then fetch its state. */
+  /** Offers the snapshot to every node that may join the group. A node in an older epoch then fetches it. */
   #announce(): void {
     if (this.configuration.epoch === 0) return;
     for (const { node } of this.configuration.disks)
       if (node !== this.parts.settings.node) this.sender.offer(node, false);
   }
 
-  /** In phase "accept", the log itself brings what is missing. */
+  /** Whether to fetch a snapshot. In the phase "accept" of the same epoch, the leader's log brings what is missing. */
   #isUseful(epoch: number, index: number): boolean {
     if (epoch !== this.configuration.epoch) return epoch > this.configuration.epoch;
     return index > this.paxos.state.decided && this.paxos.state.phase !== "accept";
@@ -258,15 +282,18 @@ export class Member implements LocalGroup {
     return isMember(this.configuration, node, identity) ? this.configuration.members : [];
   }
 
+  /** Creates the seat for the current configuration, or leaves it null if this node is not a member. */
   #takeSeat(): void {
     const { settings, outbox, counters, lease } = this.parts;
     const { paxos } = this;
     const disk = knownDisk(this.configuration, settings.node, settings.identity);
     this.knownSince = disk?.since ?? null;
     this.incarnation = (disk?.since ?? 0) * STARTS_PER_DISK + settings.incarnation;
+
     this.seat = null;
     const voters = this.#voters();
     if (voters.length === 0) return;
+
     const { peers, promised } = paxos.state;
     const broadcast = new BestEffortBroadcast(outbox, peers);
     const election = new BallotLeaderElection(
@@ -290,6 +317,7 @@ export class Member implements LocalGroup {
     return linked.has(node) ? identities.get(node) : undefined;
   }
 
+  /** Tells a command's client that this node has ceased to lead, and that the outcome is unknown. */
   #lost(command: Command): void {
     if (!("waiter" in command)) return;
     const { waiter } = command;

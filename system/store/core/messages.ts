@@ -1,5 +1,11 @@
-// Messages between nodes, named as in the course. A guarded message depends on durable state, and
-// may leave only after earlier writes are on disk. The type of `sendNow` excludes such messages.
+// The messages between nodes. `sequence-paxos.ts` explains how those of the log protocol work together, and
+// `transcripts/` shows them in action.
+//
+// A *guarded* message vouches for durable state, so it may leave only after the sender's earlier writes are on disk.
+// The type of `Outbox.sendNow` excludes such messages.
+//
+// Several messages describe a log by three fields: `accepted` is the ballot under which the log was last accepted,
+// `length` is its number of commands, and `decided` is the length of its decided prefix.
 import type {
   Ballot,
   ClientRequest,
@@ -42,7 +48,7 @@ export interface Route {
   readonly requests: readonly RoutedRequest[];
 }
 
-/** Failure detector. */
+/** The heartbeat of the failure detector (`failure-detector.ts`). The reply echoes `sequence`. */
 export interface HeartbeatRequest {
   readonly type: "HeartbeatRequest";
   readonly sequence: number;
@@ -52,7 +58,7 @@ export interface HeartbeatReply {
   readonly sequence: number;
 }
 
-/** Ballot leader election. */
+/** The heartbeat of the election (`ballot-leader-election.ts`). The response echoes `round`. */
 export interface HeartbeatReq {
   readonly type: "HeartbeatReq";
   readonly round: number;
@@ -64,6 +70,7 @@ export interface HeartbeatResp {
   readonly ballot: Ballot;
   /** The ballot that the replier follows. */
   readonly leader: Ballot;
+  /** Whether the replier believes that the group has a working leader. */
   readonly happy: boolean;
 }
 
@@ -72,7 +79,7 @@ export interface PrepareReq {
   readonly type: "PrepareReq";
 }
 
-/** What the leader has, so that a follower sends only what the leader lacks. */
+/** A new leader asks for a promise. It describes its own log, so that a follower sends only what the leader lacks. */
 export interface Prepare {
   readonly type: "Prepare";
   readonly ballot: Ballot;
@@ -98,7 +105,10 @@ export interface Promise {
   readonly last: boolean;
 }
 
-/** Replaces the log from `base` on, and starts a session. Its parts take effect with the last. */
+/**
+ * Replaces a follower's log from index `base` on by `suffix`, and starts a new session of Accept and Decide messages.
+ * A long suffix travels in numbered parts, which take effect together when the last one arrives.
+ */
 export interface AcceptSync {
   readonly type: "AcceptSync";
   readonly ballot: Ballot;
@@ -110,6 +120,9 @@ export interface AcceptSync {
   readonly last: boolean;
 }
 
+/**
+ * Appends commands to a follower's log. `counter` numbers the Accepts and Decides of a session, so that a loss shows.
+ */
 export interface Accept {
   readonly type: "Accept";
   readonly ballot: Ballot;
@@ -125,6 +138,7 @@ export interface Accepted {
   readonly length: number;
 }
 
+/** Tells a follower that the first `decided` commands are decided. */
 export interface Decide {
   readonly type: "Decide";
   readonly ballot: Ballot;
@@ -155,8 +169,8 @@ export interface Confirmed {
 }
 
 /**
- * The sender has a snapshot. A receiver in an older epoch fetches it.
- * `needed`: so does one in the same epoch, because the sender has trimmed commands that it lacks.
+ * The sender has a snapshot, which a receiver in an older epoch fetches. If `needed` is true, so does a receiver in the
+ * same epoch, because the sender has trimmed commands that the receiver lacks.
  */
 export interface SnapshotOffer {
   readonly type: "SnapshotOffer";
@@ -164,6 +178,7 @@ export interface SnapshotOffer {
   readonly index: number;
   readonly needed: boolean;
 }
+/** Asks for the piece at `position` of the snapshot that covers the first `index` commands. */
 export interface SnapshotRequest {
   readonly type: "SnapshotRequest";
   readonly index: number;
@@ -178,6 +193,7 @@ export interface SnapshotPart {
   readonly piece: SnapshotPiece;
 }
 
+/** Carries the partition table to a node that has checked in (`bootstrap.ts`). */
 export interface Boot {
   readonly type: "Boot";
   readonly table: PartitionTable;
@@ -188,6 +204,7 @@ export interface Ready {
   readonly type: "Ready";
 }
 
+/** The answers to forwarded requests, on their way back to the node that the clients asked. */
 export interface RoutedReply {
   readonly type: "RoutedReply";
   readonly answers: readonly RoutedAnswer[];

@@ -1,5 +1,6 @@
-// Composes one node's core. It dispatches events to the bootstrap and, once there is a table, to
-// the node's part in its group. At the end of a turn, it returns all effects.
+// The core of one node. It takes the events of a turn (`interface.ts`), and hands each to the bootstrap or, once the
+// node has the partition table, to its part in its group (`member.ts`). The components put their effects into one
+// outbox, and the turn ends by returning what has collected there.
 import { bottomBallot } from "./ballot.js";
 import { Bootstrap } from "./bootstrap.js";
 import { isWellFormed } from "./client-request.js";
@@ -32,7 +33,9 @@ class Node implements Core {
   readonly #counters = new Counters();
   readonly #bootstrap: Bootstrap;
   readonly #lease: Lease;
+  /** The peers to which this node has an outgoing connection. */
   readonly #linked = new Set<NodeId>();
+  /** The disk that each peer has named on its open connection to this node. */
   readonly #identities = new Map<NodeId, string>();
   #restored: DurableState | null = null;
   #member: Member | null = null;
@@ -59,6 +62,7 @@ class Node implements Core {
     if (event.type === "clock") return this.#lease.onClock(event.wallMs);
     if (this.#restored === null && event.type !== "restored")
       throw new Error(`the first event is "restored", not "${event.type}"`);
+
     switch (event.type) {
       case "restored":
         if (this.#restored !== null) throw new Error("a core is restored once");
@@ -104,11 +108,13 @@ class Node implements Core {
   #onRequest(connection: ConnectionId, request: ClientRequest): void {
     if (!isWellFormed(request)) return this.#refuse(connection, request, "malformed");
     const { node, nodes, spares, replication } = this.#configuration;
+
     if (request.type === "hello") {
       const groups = (nodes.length - spares) / replication;
       this.#outbox.reply(connection, { type: "welcome", id: request.id, node, groups });
       return;
     }
+
     const member = this.#member;
     if (member === null || member.knownSince === null) return this.#refuse(connection, request, "not-ready");
     const waiter: Waiter = { origin: node, incarnation: member.incarnation, connection, id: request.id };
@@ -122,9 +128,11 @@ class Node implements Core {
     this.#outbox.reply(connection, { type: "refused", id, definite: true, reason });
   }
 
+  /** Joins this node's group. The bootstrap calls this once, as soon as the node has the partition table. */
   #join(table: PartitionTable): void {
     const restored = this.#restored;
     if (restored === null) throw new Error("a table arrived before the state was restored");
+
     const parts = {
       settings: this.#configuration,
       outbox: this.#outbox,
@@ -134,7 +142,8 @@ class Node implements Core {
       identities: this.#identities,
     };
     this.#member = new Member(parts, table, restored);
-    // The member has copied them, so free the memory.
+
+    // The member has copied the snapshot and the log, so free their memory here.
     this.#restored = { ...restored, snapshot: null, log: [] };
   }
 
@@ -142,6 +151,7 @@ class Node implements Core {
     const member = this.#member;
     const counters = this.#counters.all();
     if (member === null) return { ...withoutTable, counters };
+
     const { group, configuration, seat } = member;
     const { replica, logHash } = member.state;
     const { state } = member.paxos;
@@ -173,6 +183,7 @@ class Node implements Core {
   }
 }
 
+/** The status of a node that has no partition table yet. */
 const withoutTable: Omit<CoreStatus, "counters"> = {
   ready: false,
   knownSince: 0,
@@ -194,6 +205,7 @@ const withoutTable: Omit<CoreStatus, "counters"> = {
   keys: 0,
 };
 
+/** Returns a sentence that says why the configuration is impossible, or null if it is valid. */
 function refuseConfiguration(configuration: CoreConfiguration): string | null {
   const { node, nodes, spares, replication, timing, limits } = configuration;
   if (!nodes.includes(node)) return `node ${node} is not among the configured nodes ${nodes.join(", ")}`;
@@ -203,7 +215,7 @@ function refuseConfiguration(configuration: CoreConfiguration): string | null {
   return refusePartition(nodes.length - spares, replication);
 }
 
-/** A node's core. Throws when the configuration is impossible, with a sentence that says why. */
+/** Creates a node's core. Throws if the configuration is impossible, with a sentence that says why. */
 export function createCore(configuration: CoreConfiguration): Core {
   return new Node(configuration);
 }

@@ -1,5 +1,6 @@
-// Collects what one turn of the core wants done. A turn may be many events: their storage
-// operations become one write, and every guarded message of the turn waits for it.
+// Collects the effects of one turn of the core: messages, answers and changes of durable state. A turn may handle many
+// events. All their storage operations become one atomic write, and every guarded message of the turn (`messages.ts`)
+// waits for that write. Writes are numbered from 1, and the runtime reports up to which number they are durable.
 import type { ClientResponse, Command, ConnectionId, CoreEffects, NodeId, StorageOperation } from "./interface.js";
 import type { GuardedMessage, PeerMessage, RoutedAnswer, RoutedRequest, UnguardedMessage } from "./messages.js";
 
@@ -7,13 +8,16 @@ type AfterPersist = CoreEffects["sendAfterPersist"][number];
 type Reply = CoreEffects["replies"][number];
 
 export class Outbox {
+  /** Messages that leave at once. */
   #now: { to: NodeId; message: UnguardedMessage }[] = [];
   #guarded: { to: NodeId; message: PeerMessage }[] = [];
   #operations: StorageOperation[] = [];
   /** The last operation, if it is an append that can take more commands. */
   #openAppend: { index: number; commands: Command[] } | null = null;
   #replies: Reply[] = [];
+  /** Forwarded requests, by receiver. Those for one node leave as one message. */
   #routes = new Map<NodeId, RoutedRequest[]>();
+  /** Answers for the clients of other nodes, by node. Those for one node leave as one message. */
   #answers = new Map<NodeId, RoutedAnswer[]>();
   #lastWrite = 0;
   #persistedWrite = 0;
@@ -23,6 +27,7 @@ export class Outbox {
     return this.#lastWrite + 1;
   }
 
+  /** All writes up to this number are durable. */
   get persistedWrite(): number {
     return this.#persistedWrite;
   }
@@ -41,7 +46,7 @@ export class Outbox {
     this.#now.push({ to, message });
   }
 
-  /** Leaves when everything written up to the end of this turn is durable. */
+  /** Sends a message when everything written up to the end of this turn is durable. */
   sendAfterPersist(to: NodeId, message: GuardedMessage | UnguardedMessage): void {
     this.#guarded.push({ to, message });
   }
@@ -51,13 +56,14 @@ export class Outbox {
     this.#operations.push(operation);
   }
 
-  /** One command at the log's end; those of one turn share an operation. */
+  /** Stores a command at the end of the log. Consecutive commands of one turn share one "append" operation. */
   storeCommand(index: number, command: Command): void {
     const open = this.#openAppend;
     if (open !== null && open.index + open.commands.length === index) {
       open.commands.push(command);
       return;
     }
+
     const append = { index, commands: [command] };
     this.#openAppend = append;
     this.#operations.push({ type: "append", ...append });
@@ -69,7 +75,9 @@ export class Outbox {
     else requests.push(request);
   }
 
-  /** Answers through the client's node. It need not wait, because a decision is already durable. */
+  /**
+   * Answers a client of another node. The answer need not wait for this disk, because a decision is already durable.
+   */
   answer(to: NodeId, answer: RoutedAnswer): void {
     const answers = this.#answers.get(to);
     if (answers === undefined) this.#answers.set(to, [answer]);
@@ -81,7 +89,7 @@ export class Outbox {
     this.#replies.push({ after: 0, connection, response });
   }
 
-  /** Ends the turn. */
+  /** Ends the turn: returns its effects, and empties the outbox. */
   flush(): CoreEffects {
     for (const [to, requests] of this.#routes) this.#now.push({ to, message: { type: "Route", requests } });
     const persist = this.#operations.length === 0 ? null : { write: ++this.#lastWrite, operations: this.#operations };

@@ -1,4 +1,6 @@
-// Which nodes form which group, and which group serves a key.
+// How the store is partitioned. The nodes are divided into groups of equal size, each group replicates a log of its
+// own, and a hash of a key decides which group serves it. For example, seven nodes with a replication degree of 3 and
+// one spare form the groups [1, 2, 3] and [4, 5, 6], and node 7 may later join the first.
 import type { CoreConfiguration, GroupId, NodeId, PartitionTable } from "./interface.js";
 
 /** A sentence that says why a cluster of this size cannot be partitioned, or null. */
@@ -11,7 +13,7 @@ export function refusePartition(nodes: number, replication: number): string | nu
   return null;
 }
 
-/** Groups of exactly `replication` nodes, in the order of their ids. The last `spares` are in none. */
+/** Forms groups of exactly `replication` nodes, in the order of their ids. The last `spares` nodes are in none. */
 export function assignGroups(
   nodes: readonly NodeId[],
   replication: number,
@@ -19,6 +21,7 @@ export function assignGroups(
 ): readonly (readonly NodeId[])[] {
   const refusal = refusePartition(nodes.length - spares, replication);
   if (refusal !== null) throw new Error(refusal);
+
   const ordered = [...nodes].sort((left, right) => left - right).slice(0, nodes.length - spares);
   const groups: NodeId[][] = [];
   for (let start = 0; start < ordered.length; start += replication)
@@ -27,9 +30,8 @@ export function assignGroups(
 }
 
 /**
- * The group of a key: FNV-1a over its UTF-16 units with a final avalanche, as an unsigned number.
- * The course took the remainder of a signed hash, which is negative for half of the keys and named
- * a group that does not exist.
+ * The group that serves a key. The hash is FNV-1a over the key's UTF-16 units, with a final mixing step. It is made
+ * unsigned before the remainder is taken, because a negative remainder would name a group that does not exist.
  */
 export function groupOfKey(key: string, groups: number): GroupId {
   let hash = 0x811c9dc5;
@@ -41,8 +43,9 @@ export function groupOfKey(key: string, groups: number): GroupId {
 }
 
 /**
- * The nodes that may ever be members of each group: its first members, and the spares in turn.
- * So two groups never compete for a node, and other groups need not learn of a change.
+ * The *pool* of each group: the nodes that may ever be its members. These are its first members and its share of the
+ * spares, which are dealt out in turn. So two groups never compete for a node, and need not learn of each other's
+ * changes.
  */
 export function poolsOf({ groups, identities }: PartitionTable): readonly (readonly NodeId[])[] {
   const spares = [...identities.keys()].filter((node) => !groups.some((members) => members.includes(node)));

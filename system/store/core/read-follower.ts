@@ -1,5 +1,8 @@
-// A follower's part in reads: it confirms its leader's ballot. With leases, each confirmation also
-// makes other leaders wait.
+// A follower's part in reads without a log entry (`read-leader.ts`). The leader asks with Confirm whether the follower
+// has promised its ballot and no greater one, and the follower answers with Confirmed.
+//
+// With leases (`lease.ts`), each confirmation also binds the follower for a while. A Prepare of another leader that
+// arrives in that time is put aside, and is handled when the lease has run out.
 import { compareBallots } from "./ballot.js";
 import type { NodeId } from "./interface.js";
 import type { Lease } from "./lease.js";
@@ -7,7 +10,7 @@ import type { Confirm, Prepare } from "./messages.js";
 import type { SequencePaxos } from "./sequence-paxos.js";
 
 export class ReadFollower {
-  /** The last Prepare that came during a lease. */
+  /** The last Prepare that was put aside because of a lease. */
   #deferred: { readonly from: NodeId; readonly prepare: Prepare } | null = null;
 
   constructor(
@@ -20,8 +23,10 @@ export class ReadFollower {
     const { promised, outbox } = this.paxos.state;
     const order = compareBallots(ballot, promised);
     if (order < 0) outbox.sendAfterPersist(from, { type: "NotAccepted", ballot: promised });
-    // While another leader waits, the lease must run out.
+
+    // While another leader's Prepare waits, do not renew the lease, or that leader would wait for ever.
     if (order !== 0 || this.#deferred !== null) return;
+
     this.lease.grant();
     outbox.sendNow(from, { type: "Confirmed", ballot, round });
   }

@@ -1,9 +1,12 @@
-// Linearizable reads without a log entry (read index; Ongaro, "Consensus: Bridging Theory and
-// Practice", 6.4). A read is answered from the leader's state once two things hold:
-// 1. A majority has confirmed the ballot after the read arrived, or the leader holds a lease.
+// Linearizable reads without a log entry (the "read index" of Ongaro, "Consensus: Bridging Theory and Practice", 6.4).
+// A node that believes that it leads may have been deposed, and its state may be stale. So the leader answers a read
+// from its state only when two things hold:
+//
+// 1. A majority has confirmed its ballot after the read arrived, or the leader holds a lease (`lease.ts`).
 // 2. The leader has applied all that earlier leaders may have decided.
 //
-// One round is under way at a time. The reads that arrive meanwhile share the next one.
+// To get confirmations, the leader sends Confirm to all peers, which is called a *round*. One round is under way at a
+// time. A read that arrives meanwhile cannot use it, because it began too early, so such reads share the next one.
 import { bottomBallot, equalBallots } from "./ballot.js";
 import type { Ballot, NodeId } from "./interface.js";
 import type { Lease } from "./lease.js";
@@ -11,9 +14,9 @@ import type { Confirmed, RoutedRequest } from "./messages.js";
 import type { SequencePaxos } from "./sequence-paxos.js";
 
 export interface ReadHooks {
-  /** Answers from the applied state. */
+  /** Answers the read from the applied state. */
   serve(read: RoutedRequest): void;
-  /** This node no longer leads. */
+  /** Refuses the read, because this node no longer leads under the ballot that was to be confirmed. */
   lost(read: RoutedRequest): void;
 }
 
@@ -25,8 +28,10 @@ interface Round {
 export class ReadLeader {
   /** The ballot of the rounds and of the lease. */
   #ballot: Ballot = bottomBallot;
+  /** The number of the latest round. Only confirmations that echo it count. */
   #number = 0;
   #round: Round | null = null;
+  /** The reads that wait for the next round. */
   #waiting: RoutedRequest[] = [];
 
   constructor(
@@ -47,12 +52,14 @@ export class ReadLeader {
     if (equalBallots(ballot, this.#ballot) && round === this.#number) this.#round?.confirmedBy.add(from);
   }
 
-  /** Repeats the question, which may be lost. */
+  /** Repeats the round's Confirm to the peers that have not answered, because a message may have been lost. */
   onResendTimer(): void {
     if (this.#round !== null && this.paxos.isLeader) this.#ask(this.#round);
   }
 
-  /** Call it after the decided commands are applied. */
+  /**
+   * Answers the reads that are safe now, and starts a round for the others. The decided commands must be applied first.
+   */
   endTurn(): void {
     const { state, isLeader, isCurrent } = this.paxos;
     if (!isLeader || !equalBallots(state.promised, this.#ballot)) this.#forgetBallot();
@@ -64,6 +71,7 @@ export class ReadLeader {
         state.counters.count("lease_reads");
         this.hooks.serve(read);
       }
+
     if (this.#round !== null || (this.#waiting.length === 0 && !this.lease.needsRenewal)) return;
     this.#number += 1;
     this.#round = { reads: this.#take(), confirmedBy: new Set() };
@@ -76,6 +84,7 @@ export class ReadLeader {
   #finishRound(): void {
     const round = this.#round;
     if (round === null || round.confirmedBy.size + 1 < this.paxos.state.majority) return;
+
     this.#round = null;
     this.lease.confirmed();
     for (const read of round.reads) this.hooks.serve(read);
@@ -87,6 +96,7 @@ export class ReadLeader {
       if (!confirmedBy.has(peer)) outbox.sendNow(peer, { type: "Confirm", ballot: this.#ballot, round: this.#number });
   }
 
+  /** Gives up the round and the lease of an earlier ballot. */
   #forgetBallot(): void {
     this.#ballot = this.paxos.state.promised;
     this.lease.giveUp();
@@ -94,6 +104,7 @@ export class ReadLeader {
     this.#round = null;
   }
 
+  /** Removes and returns the waiting reads. */
   #take(): readonly RoutedRequest[] {
     const reads = this.#waiting;
     this.#waiting = [];

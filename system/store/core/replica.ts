@@ -1,5 +1,6 @@
-// Applies the decided log to the sessions, the state machine and the configuration, and produces
-// the answers. A snapshot holds all three.
+// The replicated state of a group: the keys (`key-value-state-machine.ts`), the clients' sessions (`sessions.ts`) and
+// the configuration. A replica starts from a snapshot, which holds all three, and then applies the decided commands one
+// by one. Applying a client's command also produces the answer to it.
 import type { Counters } from "./counters.js";
 import { Hasher, formatDigest } from "./hash.js";
 import type { ClientResponse, Command, Configuration, GroupId, Snapshot, Waiter } from "./interface.js";
@@ -22,6 +23,7 @@ export class Replica {
     this.#applied = from.index;
     this.configuration = from.configuration;
     this.sessions = new Sessions(sessionLimit, from.greatestExpired);
+
     for (const { cells, sessions } of from.pieces) {
       for (const cell of cells) this.stateMachine.load(cell);
       for (const session of sessions) this.sessions.load(session);
@@ -44,13 +46,15 @@ export class Replica {
     return this.#stateHash.text;
   }
 
-  /** Applies the log's next command; its waiter and answer, where there is one. */
+  /** Applies the log's next command. Returns the answer and its address, or null if the command is not a client's. */
   apply(command: Command): { readonly waiter: Waiter; readonly response: ClientResponse } | null {
     const index = this.#applied;
     this.#applied += 1;
     this.#counters.count("applied");
+
     if (command.type === "stop-sign") this.configuration = command.next;
     if (command.type === "noop" || command.type === "stop-sign") return null;
+
     const { waiter } = command;
     if (command.type === "open-session") {
       this.sessions.open(index);
@@ -65,7 +69,7 @@ export class Replica {
     const admission = this.sessions.admit(session, number, acknowledgedBelow);
     switch (admission.type) {
       case "refused":
-        // Not definite, because it was in a log and an earlier attempt may have been applied.
+        // The refusal is not definite, because an earlier attempt of this operation may have been applied.
         return { type: "refused", id, definite: false, reason: admission.reason };
       case "answered":
         this.#counters.count("answered_from_session");

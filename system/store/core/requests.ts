@@ -1,4 +1,6 @@
-// What the leader does with a client's request: it proposes a command or a stop-sign, or it reads.
+// What the leader does with a client's request once the router has brought it here. Writes and new sessions become
+// commands in the log, and a change of members becomes a stop-sign (`configuration.ts`). A get goes to
+// `read-leader.ts`, unless the setting `reads=log` sends it through the log too.
 import { nextConfiguration } from "./configuration.js";
 import type { GroupState } from "./group-state.js";
 import type { ClientResponse, Command, CoreConfiguration, MemberChange, NodeId, RefusalReason } from "./interface.js";
@@ -7,7 +9,7 @@ import type { ReadLeader } from "./read-leader.js";
 import type { SequencePaxos } from "./sequence-paxos.js";
 
 export class Requests {
-  /** `identityOf`: the disk of a connected node; undefined for any other node. */
+  /** `identityOf` returns the identity of a connected node's disk, and undefined for any other node. */
   constructor(
     private readonly settings: CoreConfiguration,
     private readonly paxos: SequencePaxos,
@@ -16,7 +18,7 @@ export class Requests {
     private readonly identityOf: (node: NodeId) => string | undefined,
   ) {}
 
-  /** Returns why the request is refused, or null. */
+  /** Accepts a request, whose answer follows later, and returns null. Otherwise returns why the request is refused. */
   submit(routed: RoutedRequest): RefusalReason | null {
     const { request, waiter } = routed;
     if (request.type === "members")
@@ -32,6 +34,7 @@ export class Requests {
     const { configuration, sessions, stateMachine, applied } = this.state.replica;
     if (request.type !== "operation")
       return { type: "members", id, epoch: configuration.epoch, members: configuration.members };
+
     const reason = sessions.refusal(request.session);
     if (reason !== null) return { type: "refused", id, definite: false, reason };
     this.paxos.state.counters.count("fast_reads");

@@ -1,5 +1,9 @@
-// Routes a request from any node to the leader of its key's group. The answer returns through the
-// node that the client asked. A node that is not a member of its group only forwards.
+// Routes a client's request from any node to the leader of its key's group. The answer returns through the node that
+// the client asked.
+//
+// A member of the group knows its leader from the election, and forwards the request there. Any other node does not,
+// so it keeps a *hint* for the group: the node that answered last. It sends requests to that node, which may forward
+// them once more, and it tries the next node when the hinted one refuses, stays silent or is not connected.
 import { noWaiter } from "./command-log.js";
 import type { Counters } from "./counters.js";
 import type { ClientResponse, CoreConfiguration, GroupId, NodeId, RefusalReason, Waiter } from "./interface.js";
@@ -13,7 +17,7 @@ export interface LocalGroup {
   readonly configuration: { readonly epoch: number; readonly members: readonly NodeId[] };
   readonly isMember: boolean;
   readonly isLeader: boolean;
-  /** The `incarnation` of this node's waiters. */
+  /** The number of this start of the node, as the addresses of its clients carry it (`Waiter.incarnation`). */
   readonly incarnation: number;
   /** The believed leader; null if it is unknown, suspected or this node. */
   readonly leader: NodeId | null;
@@ -24,14 +28,17 @@ export interface LocalGroup {
 /** The node that gets the requests for a group in which this node is not a member. */
 interface Hint {
   node: NodeId;
-  /** Ticks since it was asked something it has not answered; null when nothing is open. */
+  /** The ticks since the node was sent a request that it has not answered. Null if no request is open. */
   silentTicks: number | null;
 }
 
 export class Router {
   readonly #hints = new Map<GroupId, Hint>();
 
-  /** `groups`: the nodes that may be members of each group. `linked`: the peers to which this node has an outgoing connection. */
+  /**
+   * `groups` lists, for each group, the nodes that may be its members. `linked` holds the peers to which this node has
+   * an outgoing connection.
+   */
   constructor(
     private readonly configuration: CoreConfiguration,
     private readonly outbox: Outbox,
@@ -41,7 +48,7 @@ export class Router {
     private readonly linked: ReadonlySet<NodeId>,
   ) {}
 
-  /** A request of one of this node's own clients, or one that another node has forwarded. */
+  /** Routes a request of one of this node's own clients, or one that another node has forwarded. */
   route(request: RoutedRequest): void {
     const refusal = this.#refusal(request);
     if (refusal !== null) this.refuse(request, refusal);
@@ -79,11 +86,11 @@ export class Router {
     else if (waiter.incarnation === this.local.incarnation) this.outbox.reply(waiter.connection, response);
   }
 
-  /** Refuses a request. This is definite only if it never left the client's node. */
+  /** Refuses a request. The refusal is definite only if the request never left the client's node. */
   refuse(request: RoutedRequest, reason: RefusalReason): void {
     this.counters.count("refused");
     const isLocal = request.hops === 0 && request.waiter.origin === this.configuration.node;
-    // "changing" answers a request whose stop-sign is in the log.
+    // "changing" is never definite, because the request's stop-sign is in the log and may be decided.
     const definite = isLocal && reason !== "changing";
     const table = reason === "old-table" ? { epoch: this.local.configuration.epoch } : {};
     this.answer(request.waiter, { type: "refused", id: request.waiter.id, definite, reason, ...table });
@@ -92,6 +99,7 @@ export class Router {
   #refusal({ group, request }: RoutedRequest): RefusalReason | null {
     if (this.groups[group] === undefined) return "wrong-group";
     if (group === this.local.group && (request.epoch ?? Infinity) < this.local.configuration.epoch) return "old-table";
+
     if (request.type !== "operation") return null;
     const { operation } = request;
     if (groupOfKey(operation.key, this.groups.length) !== group) return "wrong-group";
@@ -119,7 +127,7 @@ export class Router {
     }
   }
 
-  /** The member that answered last, or the next that is connected. */
+  /** Chooses the node that gets a group's requests: the hinted one if it is connected, or else the next that is. */
   #memberOf(group: GroupId): NodeId | null {
     const members = this.#candidatesOf(group);
     let hint = this.#hints.get(group);
@@ -129,12 +137,14 @@ export class Router {
       hint = { node: first, silentTicks: null };
       this.#hints.set(group, hint);
     }
+
     if (!this.linked.has(hint.node) || !members.includes(hint.node)) this.#turn(group, hint);
     if (!this.linked.has(hint.node)) return null;
     hint.silentTicks ??= 0;
     return hint.node;
   }
 
+  /** Moves a hint on to the next connected candidate. */
   #turn(group: GroupId, hint: Hint): void {
     const members = this.#candidatesOf(group);
     const position = members.indexOf(hint.node);
@@ -147,11 +157,15 @@ export class Router {
     hint.silentTicks = null;
   }
 
-  /** Answers come from the leader itself, refusals from any member. */
+  /**
+   * Updates a hint from answers. A result comes from the leader itself, so keep its sender. After refusals, try
+   * another.
+   */
   #learn(from: NodeId, answers: readonly RoutedAnswer[]): void {
     const group = this.groupOf(from);
     const hint = this.#hints.get(group);
     if (hint === undefined) return;
+
     if (answers.some(({ response }) => response.type !== "refused")) {
       hint.node = from;
       hint.silentTicks = null;

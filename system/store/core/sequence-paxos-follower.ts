@@ -1,11 +1,20 @@
-// The follower of Sequence Paxos. Beyond the course, it has sessions and counters that detect lost
-// messages, and a phase "recover" that takes only a Prepare.
+// The follower of Sequence Paxos (`sequence-paxos.ts` has the overview). It goes through three phases:
+//
+//   "recover" ── Prepare ──▶ "prepare" ── AcceptSync ──▶ "accept"
+//
+// In "prepare" it has promised a ballot, and waits for the leader's log. In "accept" it appends what the leader sends.
+//
+// The lecture notes assume links that lose nothing, but a broken connection loses messages. So each AcceptSync starts
+// a numbered *session* (unrelated to the sessions of clients), in which the leader counts its Accepts and Decides. A
+// missing number is a *gap*. After a gap, a reconnection or a restart, the follower returns to "recover": it takes
+// nothing but a Prepare, and asks for one with PrepareReq.
 import { compareBallots } from "./ballot.js";
 import { splitIntoMessages } from "./command-log.js";
 import type { Command, NodeId } from "./interface.js";
 import type { Accept, AcceptSync, Decide, Prepare } from "./messages.js";
 import type { PaxosState } from "./sequence-paxos-state.js";
 
+/** The parts of a long AcceptSync that have arrived so far. `count` is their number. */
 interface SynchronisationParts {
   readonly session: number;
   readonly count: number;
@@ -21,12 +30,16 @@ export class FollowerRole {
   /** The greatest session seen in this ballot, taken or not. */
   #seenSession = 0;
   #parts: SynchronisationParts | null = null;
+  /** Whether this turn must end with an Accepted. One message then acknowledges all Accepts of the turn. */
   #acceptedDue = false;
   /** The Prepare that the current promise answers. */
   #prepare: Prepare | null = null;
   /** Whom to ask for a Prepare: all peers after a restart, the leader after a gap. */
   #recoverFrom: readonly NodeId[] = [];
-  /** The counter when a Prepare came in phase "accept"; null if none came since the last timer. */
+  /**
+   * The value of `#counter` when the leader repeated its Prepare in the phase "accept", or null if it has not done so
+   * since the last resend timer. If the counter has not moved by the next timer, the leader has forgotten our promise.
+   */
   #counterAtPrepare: number | null = null;
 
   constructor(state: PaxosState) {
@@ -42,15 +55,18 @@ export class FollowerRole {
     const state = this.#state;
     const order = compareBallots(message.ballot, state.promised);
     this.#counterAtPrepare = order === 0 && state.phase === "accept" ? this.#counter : null;
+
     // The leader may have installed a snapshot since its first Prepare.
     if (order === 0 && state.phase === "prepare" && this.#prepare !== null) this.#prepare = message;
     // Outside "recover", a Prepare of the promised ballot is a duplicate. The first answer is in
     // flight, or the timer resends it.
     if (order === 0 && (state.phase !== "recover" || state.role === "leader")) return;
+
     if (order > 0) {
       this.#session = 0;
       this.#seenSession = 0;
     }
+
     state.role = "follower";
     state.phase = "prepare";
     this.#counter = 0;
@@ -66,20 +82,24 @@ export class FollowerRole {
     const newer = message.session > this.#seenSession;
     const continues = this.#parts?.session === message.session && message.part > 0;
     this.#seenSession = Math.max(this.#seenSession, message.session);
-    // Take it only as the answer to a promise of the current log, and each session only once.
+
+    // Take an AcceptSync only as the answer to a promise that described the current log, and each session only once.
     if (state.phase !== "prepare" || !(newer || continues)) return;
+
     const suffix = this.#assemble(message);
     if (suffix === null) return;
-    // It can end below the decided index if a snapshot has overtaken it.
+    // The leader's log can end below our decided index, if we have installed a snapshot since the promise.
     if (suffix === "gap" || message.base > state.log.length || message.base + suffix.length < state.decided) {
       this.#gap(from);
       return;
     }
+
     // Truncation, suffix, accepted ballot and decided index are one turn, hence one atomic write.
     state.replaceTail(message.base, suffix);
     state.accept(message.ballot);
     state.decide(Math.min(message.decided, state.log.length));
     state.storeDecided();
+
     state.phase = "accept";
     this.#session = message.session;
     this.#counter = 0;
@@ -116,6 +136,7 @@ export class FollowerRole {
     const isForgotten = phase === "accept" && this.#counterAtPrepare === this.#counter;
     this.#counterAtPrepare = null;
     if (isForgotten) return this.#recover([promised.node]);
+
     if (phase === "recover") this.#askForPrepare();
     else if (phase === "prepare" && this.#prepare !== null) this.#sendPromise(promised.node, this.#prepare);
     else if (phase === "accept") this.#acceptedDue = true;
@@ -129,7 +150,7 @@ export class FollowerRole {
     outbox.sendAfterPersist(promised.node, { type: "Accepted", ballot: promised, length: log.length });
   }
 
-  /** This node leads now. */
+  /** Drops the follower's unfinished work, because this node leads now. */
   stop(): void {
     this.#acceptedDue = false;
     this.#parts = null;
@@ -179,16 +200,18 @@ export class FollowerRole {
   #sendPromise(to: NodeId, prepare: Prepare): void {
     const { accepted, log, decided, promised, outbox } = this.#state;
     this.#state.storeDecided();
+
     const order = compareBallots(accepted, prepare.accepted);
     const base = order === 0 ? Math.min(prepare.length, log.length) : Math.min(prepare.decided, log.length);
     const greater = order > 0 || (order === 0 && log.length > prepare.length);
+
     // The leader must not choose a log without this promise's commands. So it gets no promise yet.
     if (greater && base < log.start) return this.#state.hooks.needsSnapshot(to);
     const parts = splitIntoMessages(greater ? log.slice(base) : []);
     for (const [part, suffix] of parts.entries()) {
-      // Guarded: the ballot, and all that the promise reports, are durable before it leaves.
-      // `decided` is this node's own, not the leader's as in the course: the leader cuts its
-      // AcceptSync by it.
+      // The ballot, and all that the promise reports, must be durable before the promise leaves.
+      // `decided` is this node's own index, and not the leader's as in the lecture notes: the leader chooses by it
+      // where its AcceptSync begins.
       outbox.sendAfterPersist(to, {
         type: "Promise",
         ballot: promised,
@@ -203,12 +226,16 @@ export class FollowerRole {
     }
   }
 
+  /**
+   * Collects the parts of an AcceptSync. Returns the whole suffix, null while more is to come, or "gap" after a loss.
+   */
   #assemble(message: AcceptSync): readonly Command[] | "gap" | null {
     if (message.part === 0) {
       if (message.last) return message.suffix;
       this.#parts = { session: message.session, count: 1, suffix: [...message.suffix] };
       return null;
     }
+
     const parts = this.#parts;
     if (parts === null || parts.session !== message.session || parts.count !== message.part) return "gap";
     for (const command of message.suffix) parts.suffix.push(command);

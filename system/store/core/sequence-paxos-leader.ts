@@ -1,4 +1,11 @@
-// The leader of Sequence Paxos: collects promises, adopts the greatest log, syncs and replicates.
+// The leader of Sequence Paxos (`sequence-paxos.ts` has the overview).
+//
+// In the phase "prepare", it collects promises from a majority, and adopts the greatest log among them. Any decided
+// command was accepted by a majority, and two majorities overlap, so that log holds every decided command.
+//
+// In the phase "accept", it first *synchronises* each follower that has promised, by replacing the part of its log that
+// may differ. Then it appends and replicates new commands, and decides as much of the log as a majority holds on disk.
+// The leader is part of each majority only with what its own disk has made durable.
 import { compareBallots, equalBallots } from "./ballot.js";
 import { splitIntoMessages } from "./command-log.js";
 import type { Ballot, Command, NodeId } from "./interface.js";
@@ -12,12 +19,15 @@ interface LogReport {
   readonly decided: number;
 }
 
+/** A follower's promise. `suffix` is its log from index `base` on, if that log is greater than the leader's. */
 interface PeerPromise extends LogReport {
   readonly base: number;
   readonly suffix: readonly Command[];
 }
 
+/** What the leader knows of one follower under the current ballot. */
 interface Peer {
+  /** Null until the follower has promised, and again while it recovers or fetches a snapshot. */
   promise: PeerPromise | null;
   /** Parts of a long promise, as far as they have come. */
   parts: { readonly count: number; readonly suffix: Command[] } | null;
@@ -27,14 +37,15 @@ interface Peer {
   counter: number;
   /** The peer was sent the log up to here in that session. */
   sentLength: number;
+  /** The decided index that the peer was last told. */
   sentDecided: number;
   /** The peer's log up to here is durable under this ballot. */
   acceptedLength: number;
 }
 
 /**
- * Compares logs by accepted ballot, then by length.
- * The course ignores the length, but the shorter log may lack decided commands.
+ * Whether the left log is the greater one: it was accepted under a greater ballot, or under the same one and is longer.
+ * The length matters, because of two logs of the same ballot, the shorter may lack decided commands.
  */
 function greaterReport(left: LogReport, right: LogReport): boolean {
   const order = compareBallots(left.accepted, right.accepted);
@@ -47,6 +58,7 @@ export class LeaderRole {
   #ballot: Ballot;
   /** The write that makes this leader's promise durable. */
   #promiseWrite = 0;
+  /** Whether that write is durable, so that the leader's own promise counts towards the majority. */
   #ownPromise = false;
   /** The chosen promise's accepted ballot and length, before new proposals were appended. */
   #greatest: { readonly accepted: Ballot; readonly length: number } | null = null;
@@ -54,8 +66,11 @@ export class LeaderRole {
   #buffer: Command[] = [];
   /** Writes under way and the log's length that each makes durable under this ballot. */
   #ownWrites: { readonly write: number; readonly length: number }[] = [];
+  /** The leader's own log is durable under this ballot up to this length. */
   #ownAcceptedLength = 0;
+  /** The greatest length for which `#ownWrites` has had an entry, or -1 before the first. */
   #ownStoredLength = -1;
+  /** Whether an acceptance has grown in this turn, so that more may be decided at its end. */
   #mayDecide = false;
 
   constructor(state: PaxosState) {
@@ -63,23 +78,26 @@ export class LeaderRole {
     this.#ballot = state.promised;
   }
 
-  /** Undecided commands this leader is responsible for. */
+  /** The number of undecided commands that this leader is responsible for. */
   get pending(): number {
     return this.#state.log.length - this.#state.decided + this.#buffer.length;
   }
 
-  /** The adopted log is decided. It holds all that was chosen under earlier ballots. */
+  /** Whether the adopted log is decided. That log holds all that was chosen under earlier ballots. */
   get isCurrent(): boolean {
     return this.#greatest !== null && this.#state.decided >= this.#greatest.length;
   }
 
+  /** Begins to lead: promises the new ballot itself, and asks all peers to do the same. */
   start(ballot: Ballot): void {
     const state = this.#state;
     if (compareBallots(ballot, state.promised) <= 0) throw new Error("a leader's ballot must be above its promise");
+
     this.#ballot = ballot;
     state.role = "leader";
     state.phase = "prepare";
     state.promise(ballot);
+
     // Acceptances and promises of an earlier round of this node count for nothing in this one.
     this.#peers = new Map(state.peers.map((peer) => [peer, newPeer()]));
     this.#promiseWrite = state.outbox.nextWrite;
@@ -90,6 +108,7 @@ export class LeaderRole {
     this.#ownAcceptedLength = 0;
     this.#ownStoredLength = -1;
     this.#mayDecide = false;
+
     state.counters.count("leaderships");
     for (const peer of state.peers) this.#sendPrepare(peer);
   }
@@ -104,6 +123,7 @@ export class LeaderRole {
     if (peer === undefined || !equalBallots(message.ballot, this.#ballot)) return;
     // A repeated promise: the AcceptSync that answers the first one is under way.
     if (peer.promise !== null) return;
+
     const suffix = assemble(peer, message);
     if (suffix === null) return;
     const { accepted, length, decided, base } = message;
@@ -116,11 +136,12 @@ export class LeaderRole {
     const peer = this.#peers.get(from);
     if (peer === undefined || !equalBallots(message.ballot, this.#ballot)) return;
     if (message.length <= peer.acceptedLength) return;
+
     peer.acceptedLength = message.length;
     this.#mayDecide = true;
   }
 
-  /** The peer starts over. Its promise is void, but its acceptances are durable and still count. */
+  /** Lets a recovering peer start over. Its promise is void, but its acceptances are durable and still count. */
   onPrepareReq(from: NodeId): void {
     const peer = this.#peers.get(from);
     if (peer === undefined) return;
@@ -154,7 +175,8 @@ export class LeaderRole {
       this.#acceptWhenPromised();
       return;
     }
-    // Its own acceptance counts only after its own fsync.
+
+    // The leader's own acceptance counts only after its own fsync.
     let done = 0;
     for (const { write, length } of this.#ownWrites) {
       if (write > persistedWrite) break;
@@ -180,14 +202,17 @@ export class LeaderRole {
   endTurn(): void {
     const state = this.#state;
     if (state.phase !== "accept") return;
+
     if (state.log.length !== this.#ownStoredLength) {
       this.#ownStoredLength = state.log.length;
       this.#ownWrites.push({ write: state.outbox.nextWrite, length: state.log.length });
     }
+
     if (this.#mayDecide) {
       this.#mayDecide = false;
       state.decide(Math.min(this.#chosenLength(), state.log.length));
     }
+
     this.#replicate();
   }
 
@@ -204,10 +229,12 @@ export class LeaderRole {
     this.#state.counters.count("appended");
   }
 
+  /** Once a majority has promised, adopts the greatest of their logs, and enters the phase "accept". */
   #acceptWhenPromised(): void {
     const state = this.#state;
     const promises = [...this.#peers.values()].flatMap((peer) => (peer.promise === null ? [] : [peer.promise]));
     if (!this.#ownPromise || promises.length + 1 < state.majority) return;
+
     const own: LogReport = { accepted: state.accepted, length: state.log.length, decided: state.decided };
     let greatest: LogReport = own;
     let chosen: PeerPromise | null = null;
@@ -217,45 +244,51 @@ export class LeaderRole {
       chosen = promise;
     }
     if (chosen !== null) state.replaceTail(chosen.base, chosen.suffix);
-    // Accept under our own ballot, unlike the course, because a later leader must prefer this log.
+
+    // Accept the adopted log under our own ballot, because a later leader must prefer it to all older logs.
     // The ballot, the log and the decided index form one atomic write.
     state.accept(this.#ballot);
     for (const promise of promises) state.decide(Math.min(promise.decided, state.log.length));
     this.#greatest = { accepted: greatest.accepted, length: state.log.length };
     state.phase = "accept";
+
     for (const command of this.#buffer) {
       if (state.isStopped) state.hooks.lost(command);
       else this.#append(command);
     }
     this.#buffer = [];
+
     for (const [id, peer] of this.#peers) if (peer.promise !== null) this.#synchronise(id, peer, peer.promise);
   }
 
   /**
    * Sends a follower the log from the first index at which it may differ.
-   * If it accepted in the greatest round, it agrees up to the shorter of both logs. Otherwise only
-   * its decided prefix is known to agree, even if it accepted under this ballot.
+   * If the follower accepted under the same ballot as the adopted log, both agree up to the shorter of them. Otherwise
+   * only its decided prefix is known to agree, even if it accepted under this leader's ballot.
    */
   #synchronise(id: NodeId, peer: Peer, promise: PeerPromise): void {
     const state = this.#state;
     const greatest = this.#greatest;
     if (greatest === null) throw new Error("followers are synchronised only once a log was chosen");
+
     const base = equalBallots(promise.accepted, greatest.accepted)
       ? Math.min(Math.max(greatest.length, promise.decided), promise.length)
       : promise.decided;
     if (base < state.log.start) {
-      // It promises again when it has the snapshot. Until then, the others go on without it.
+      // The follower promises again when it has the snapshot. Until then, the others go on without it.
       peer.promise = null;
       state.hooks.needsSnapshot(id);
       return;
     }
+
     peer.session += 1;
     peer.counter = 0;
     peer.sentLength = state.log.length;
     peer.sentDecided = state.decided;
-    // Free the suffix, but keep the promise for the rest of the round.
+    // Free the memory of the suffix, but keep the promise for the rest of this ballot.
     peer.promise = { ...promise, suffix: [] };
     state.counters.count("accept_syncs");
+
     const parts = splitIntoMessages(state.log.slice(base));
     for (const [part, suffix] of parts.entries()) {
       state.outbox.sendNow(id, {
@@ -271,9 +304,13 @@ export class LeaderRole {
     }
   }
 
-  /** Accept may leave before our own fsync ends, because it does not claim our acceptance. */
+  /**
+   * Sends each follower the commands and the decided index that it lacks. An Accept may leave before the leader's own
+   * fsync ends, because it does not claim that the leader has accepted.
+   */
   #replicate(): void {
     const { log, decided } = this.#state;
+    // Followers at the same position get the same arrays, so that the runtime encodes the commands only once.
     let shared: { readonly from: number; readonly parts: readonly (readonly Command[])[] } | null = null;
     for (const [id, peer] of this.#peers) {
       if (peer.promise === null) continue;
@@ -321,8 +358,8 @@ function newPeer(): Peer {
 }
 
 /**
- * The whole suffix once its last part is there; a part out of order is dropped, for the follower
- * repeats its promise.
+ * Collects the parts of a promise. Returns the whole suffix once its last part is there, and null until then. A part
+ * that is out of order is dropped, because the follower will repeat its promise.
  */
 function assemble(peer: Peer, message: Promise): readonly Command[] | null {
   if (message.part === 0) {
@@ -330,10 +367,12 @@ function assemble(peer: Peer, message: Promise): readonly Command[] | null {
     peer.parts = { count: 1, suffix: [...message.suffix] };
     return null;
   }
+
   if (peer.parts === null || peer.parts.count !== message.part) {
     peer.parts = null;
     return null;
   }
+
   const { count, suffix } = peer.parts;
   for (const command of message.suffix) suffix.push(command);
   peer.parts = message.last ? null : { count: count + 1, suffix };

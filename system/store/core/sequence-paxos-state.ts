@@ -1,27 +1,33 @@
-// What both roles of Sequence Paxos share: the durable state, and the only functions that change
-// it. Each change is handed to the outbox in the same step, so memory and disk cannot differ by
-// more than the writes under way.
+// The state that both roles of Sequence Paxos share (`sequence-paxos.ts` has the overview). Four things are durable:
+// the log, the `promised` ballot, the ballot under which the log was `accepted`, and the `decided` length.
+//
+// Only the methods here change them. Each hands its change to the outbox in the same step, so memory and disk differ
+// only by the writes under way. The exception is the decided length, which is stored lazily (see `storeDecided`).
 import { bottomBallot, bottomOf, compareBallots, epochOf } from "./ballot.js";
 import { CommandLog } from "./command-log.js";
 import type { Counters } from "./counters.js";
 import type { Ballot, Command, DurableState, NodeId, PartitionTable, Snapshot, SnapshotHeader } from "./interface.js";
 import type { Outbox } from "./outbox.js";
 
+/**
+ * "none": the node has promised nothing yet, or has just stepped down. The files of the two roles explain the others.
+ */
 export type Phase = "none" | "recover" | "prepare" | "accept";
 export type Role = "leader" | "follower";
 
 export interface PaxosHooks {
-  /** The promise grew. */
+  /** Called when this node has promised a greater ballot. */
   promised(ballot: Ballot): void;
-  /** A follower refused this leader's ballot because it promised that one. */
+  /** Called when a follower has refused this leader, with the greater ballot that the follower has promised. */
   refused(promised: Ballot): void;
   /** This node lost its leadership and cannot answer the command, whose outcome is unknown. */
   lost(command: Command): void;
-  /** The peer lacks commands that this node has trimmed. */
+  /** Called when a peer lacks commands that this node has trimmed. */
   needsSnapshot(peer: NodeId): void;
 }
 
 export class PaxosState {
+  /** The other members of the group. */
   peers: readonly NodeId[] = [];
   majority = 1;
   readonly log = new CommandLog();
@@ -43,7 +49,7 @@ export class PaxosState {
     this.#setMembers(members);
   }
 
-  /** The log ends with the stop-sign of this epoch, decided or not. It takes no further command. */
+  /** Whether the log ends with the stop-sign of this epoch, decided or not. If so, no command may be appended. */
   get isStopped(): boolean {
     const { start, length } = this.log;
     const last = length > start ? this.log.get(length - 1) : null;
@@ -68,6 +74,7 @@ export class PaxosState {
       throw new Error(`the disk holds ${this.log.length} commands, yet says that ${state.decided} are decided`);
     if (compareBallots(state.accepted, state.promised) > 0)
       throw new Error("the disk holds an accepted ballot above the promised one");
+
     this.#promised = state.promised;
     this.#accepted = state.accepted;
     this.#decided = state.decided;
@@ -86,8 +93,9 @@ export class PaxosState {
     // A majority may count on the commands that this node has accepted beyond the snapshot.
     const keepsTail = configuration.epoch === epochOf(this.#promised) && index < this.log.length;
     this.log.restartAt(index, keepsTail ? this.log.slice(index) : []);
-    // The checkpoint stores it. Before that, the log on disk is too short for it.
-    this.#decided = this.#storedDecided = index;
+    // The checkpoint will store the decided index. Before that, the log on disk is too short for it.
+    this.#decided = index;
+    this.#storedDecided = index;
   }
 
   /** Stores the whole state, so that the disk can drop the log below the snapshot. */
@@ -141,8 +149,8 @@ export class PaxosState {
 
   /**
    * Adds the decided index to this turn's write.
-   * It rarely needs a write of its own, because a crash only repeats decisions. But the index in a
-   * Promise must be on disk.
+   * The index rarely needs a write of its own, because after a crash the node only learns the same decisions again.
+   * But the index that a Promise reports must be on disk.
    */
   storeDecided(): void {
     if (this.#storedDecided === this.#decided) return;

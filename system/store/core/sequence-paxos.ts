@@ -1,9 +1,21 @@
-// Leader-based Sequence Paxos: one totally ordered, only growing log per group. Dispatch by role;
-// the ballot check of every message to a follower is here, in one place.
+// Leader-based Sequence Paxos, with which a group agrees on one log of commands that only ever grows. Classic Paxos
+// decides one value; this variant decides longer and longer sequences, and needs the prepare phase once per leader.
 //
-// Source of the algorithm: KTH ID2203's Sequence Paxos (Haridi, Kroll, Carbone, "Lecture notes on
-// leader-based Sequence Paxos", 2020), with the recovery of Omni-Paxos. Where this differs from the
-// course's pseudocode a comment says why.
+//   leader                            follower
+//     │── Prepare(ballot) ───────────────▶│   promises to refuse lower ballots, on disk
+//     │◀─ Promise(its log) ───────────────│
+//   adopts the greatest log of a majority
+//     │── AcceptSync(suffix) ────────────▶│   makes its log equal to the leader's
+//     │── Accept(commands) ──────────────▶│   appends them, on disk
+//     │◀─ Accepted(length) ───────────────│
+//   decides what a majority has accepted
+//     │── Decide(length) ────────────────▶│   applies the decided commands
+//
+// `ballot-leader-election.ts` says who leads. Each role has its own file, and this one dispatches to the current role.
+// It also checks the ballot of every message from a leader, so that this check is in one place.
+//
+// The algorithm is that of the lecture notes of the course ID2203 at KTH (Haridi, Kroll, Carbone, "Lecture notes on
+// leader-based Sequence Paxos", 2020), with the recovery of Omni-Paxos.
 import { compareBallots, equalBallots } from "./ballot.js";
 import type { Counters } from "./counters.js";
 import type { Ballot, Command, DurableState, NodeId, SnapshotHeader } from "./interface.js";
@@ -36,12 +48,12 @@ export class SequencePaxos {
     return this.state.role === "leader";
   }
 
-  /** Undecided commands this leader is responsible for. */
+  /** The number of undecided commands that this leader is responsible for. */
   get pending(): number {
     return this.#leader.pending;
   }
 
-  /** This node leads, and has decided all that earlier leaders may have decided. */
+  /** Whether this node leads, and has decided all that earlier leaders may have decided. */
   get isCurrent(): boolean {
     return this.isLeader && this.#leader.isCurrent;
   }
@@ -75,7 +87,7 @@ export class SequencePaxos {
     this.#follower.restart();
   }
 
-  /** The election made this node the leader of its new ballot. */
+  /** Begins to lead under a new ballot, which the election has chosen. */
   lead(ballot: Ballot): void {
     this.#follower.stop();
     if (this.isLeader) this.#leader.stepDown();
@@ -123,6 +135,7 @@ export class SequencePaxos {
   onTick(): void {
     this.#ticks += 1;
     if (this.#ticks < this.resendPeriod) return;
+
     this.#ticks = 0;
     this.state.storeDecided();
     if (this.isLeader) this.#leader.onResendTimer();
@@ -142,12 +155,14 @@ export class SequencePaxos {
       this.state.outbox.sendAfterPersist(from, { type: "NotAccepted", ballot: promised });
       return;
     }
+
     if (message.type === "Prepare") {
       if (this.isLeader && compareBallots(message.ballot, promised) > 0) this.#leader.stepDown();
       this.#follower.onPrepare(from, message);
       return;
     }
-    // Above the promise: its sender never got a promise from this disk.
+
+    // Ignore a ballot above the promise: its sender never got a promise from this disk.
     if (this.isLeader || !equalBallots(message.ballot, promised)) return;
     if (message.type === "AcceptSync") this.#follower.onAcceptSync(from, message);
     else if (message.type === "Accept") this.#follower.onAccept(from, message);

@@ -1,17 +1,22 @@
-// Client sessions, which answer a retried request without applying it again. Only the decided log
-// changes them, so all replicas expire a session at the same index.
+// Clients' sessions, which make a retry safe. A client that gets no answer sends its request again, so the log may
+// hold the same operation twice. Each operation carries its session and a number, and the session remembers the answer
+// for that number. A second copy then gets the stored answer, and is not applied again. A client *acknowledges* the
+// answers that it has got, so that the session can forget them.
 //
-// Source: Ongaro, "Consensus: Bridging Theory and Practice", 6.3. Unlike there, a session's id is
-// the log index of its OpenSession, and expiry is by count, least recently used first.
+// Only the decided log changes sessions, so all replicas expire a session at the same index. Their hash is updated
+// lazily, like that of the keys (see `key-value-state-machine.ts`).
+//
+// Source: Ongaro, "Consensus: Bridging Theory and Practice", 6.3. Unlike there, a session's id is the log index of the
+// command that opened it, and sessions expire by count, the least recently used first.
 import { Hasher, addDigest, removeDigest, zeroDigest, type Digest } from "./hash.js";
 import type { KvResult, RefusalReason, StoredSession } from "./interface.js";
 
-/** Answers that one session may leave unacknowledged. */
+/** One session may leave at most this many answers unacknowledged. */
 export const UNACKNOWLEDGED_MAX = 65_536;
-/** The limit of sessions that wait for a digest update. */
+/** The digest is brought up to date when this many sessions have changed. */
 const STALE_MAX = 4096;
 
-/** Answers by number. A sequential client leaves one at a time, which costs no map. */
+/** A session's stored answers, by number. A sequential client has only one at a time, and that needs no map. */
 class Answers {
   #latestNumber = 0;
   #latest: KvResult | null = null;
@@ -36,7 +41,7 @@ class Answers {
     if (this.#latestNumber < below) this.#latest = null;
     const older = this.#older;
     if (older === null || older.size === 0) return;
-    // Whichever is shorter: the numbers between, or the answers held.
+    // Loop over whichever is shorter: the range of numbers, or the answers held.
     if (below - from <= older.size) for (let number = from; number < below; number += 1) older.delete(number);
     else for (const number of older.keys()) if (number < below) older.delete(number);
   }
@@ -49,10 +54,12 @@ class Answers {
 
 interface Session {
   readonly id: number;
+  /** The client has got every answer below this number. */
   acknowledgedBelow: number;
   readonly answers: Answers;
-  /** Its contribution to the digest at the last update. */
+  /** The session's contribution to the digest, as it was last computed. */
   share: Digest;
+  /** Whether the session has changed since `share` was computed. */
   stale: boolean;
   expired: boolean;
   /** Neighbours in the order of last use. */
@@ -60,12 +67,13 @@ interface Session {
   newer: Session | null;
 }
 
+/** What to do with a decided operation. */
 export type Admission =
-  /** First time: to be applied, its result handed to `remember`. */
+  /** The operation is new. Apply it, and hand its result to `remember`. */
   | { readonly type: "apply" }
-  /** Applied before: this was the answer. */
+  /** The operation was applied before, and this was its answer. */
   | { readonly type: "answered"; readonly result: KvResult }
-  /** Never to be applied. */
+  /** This copy of the operation must not be applied. */
   | { readonly type: "refused"; readonly reason: RefusalReason };
 
 const admitted: Admission = { type: "apply" };
@@ -81,7 +89,7 @@ export class Sessions {
   /** Sessions that changed since their share of the digest was computed. */
   #stale: Session[] = [];
 
-  /** `limit` must be the same on all replicas: it decides what the log means. */
+  /** `limit` is the most open sessions. It must be the same on all replicas, because it decides which ones expire. */
   constructor(limit: number, greatestExpired = -1) {
     this.#limit = limit;
     this.#greatestExpired = greatestExpired;
@@ -131,7 +139,9 @@ export class Sessions {
     return this.#digest;
   }
 
-  /** `id`: the log index of the OpenSession. */
+  /**
+   * Opens a session, and expires the least recently used one if there are too many. `id` is the command's log index.
+   */
   open(id: number, acknowledgedBelow = 1): void {
     const session: Session = {
       id,
@@ -153,12 +163,14 @@ export class Sessions {
   admit(id: number, number: number, acknowledgedBelow: number): Admission {
     const session = this.#sessions.get(id);
     if (session === undefined) return { type: "refused", reason: this.refusal(id) ?? "unknown-session" };
+
     if (session !== this.#newest) {
       this.#unlink(session);
       this.#append(session);
     }
+
     this.#acknowledge(session, acknowledgedBelow);
-    // Its answer is forgotten, and it must not be applied twice.
+    // The answer to this operation is forgotten, and the operation must not be applied twice.
     if (number < session.acknowledgedBelow) return { type: "refused", reason: "below-acknowledged" };
     const earlier = this.#earlierAnswer(session, number);
     if (earlier !== undefined) return { type: "answered", result: earlier };
@@ -218,7 +230,7 @@ export class Sessions {
   }
 }
 
-/** A session's share: itself and the answers it holds. */
+/** A session's contribution to the digest: the hash of its own fields, plus those of the answers that it holds. */
 function sessionDigest({ id, acknowledgedBelow, answers }: Session): Digest {
   let digest = new Hasher().word(1).integer(id).integer(acknowledgedBelow).digest();
   answers.each((number, result) => {

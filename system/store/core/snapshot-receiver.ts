@@ -1,24 +1,27 @@
-// Fetches a snapshot, one piece at a time. After a lost connection it goes on at the missing piece,
-// also with another sender that has a snapshot of the same index.
+// Fetches a snapshot from a peer, for a node that lacks commands which its peers have trimmed, or is in an old epoch.
+// After a SnapshotOffer, the receiver asks for one piece at a time. After a lost connection it goes on at the missing
+// piece. It can even go on with another sender, because snapshots of the same index have equal pieces on all nodes.
 import type { NodeId, Snapshot, SnapshotPiece } from "./interface.js";
 import type { SnapshotOffer, SnapshotPart } from "./messages.js";
 import type { Outbox } from "./outbox.js";
 
-/** After this many silent resend periods, any offer is taken. */
+/** When the sender has been silent for this many resend periods, the receiver takes the next offer from any node. */
 const PATIENCE_PERIODS = 3;
 
+/** A snapshot that is being fetched. */
 interface Transfer {
   from: NodeId;
   readonly epoch: number;
   readonly index: number;
   readonly pieces: SnapshotPiece[];
+  /** The resend periods since the last request. */
   silentPeriods: number;
 }
 
 export class SnapshotReceiver {
   #transfer: Transfer | null = null;
 
-  /** `isUseful`: whether a snapshot of this epoch and index would bring the node forward now. */
+  /** `isUseful` says whether a snapshot of a given epoch and index would bring the node forward now. */
   constructor(
     private readonly outbox: Outbox,
     private readonly isUseful: (epoch: number, index: number) => boolean,
@@ -31,19 +34,22 @@ export class SnapshotReceiver {
     this.#ask(this.#turnTo(from, epoch, index));
   }
 
-  /** Returns the snapshot with its last piece. */
+  /** Takes a piece, and asks for the next. Returns the whole snapshot after its last piece, and null until then. */
   onPart(from: NodeId, { header, position, count, piece }: SnapshotPart): Snapshot | null {
     const running = this.#running();
     const { epoch } = header.configuration;
     if (running?.from !== from || header.index < running.index || !this.isUseful(epoch, header.index)) return null;
+
     const transfer = this.#turnTo(from, epoch, header.index);
     // A repeated request brings a piece twice.
     if (position !== transfer.pieces.length) return null;
     transfer.pieces.push(piece);
+
     if (transfer.pieces.length < count) {
       this.#ask(transfer);
       return null;
     }
+
     this.#transfer = null;
     return { ...header, pieces: transfer.pieces };
   }
@@ -58,13 +64,13 @@ export class SnapshotReceiver {
     if (running !== null) running.silentPeriods += 1;
   }
 
-  /** Drops a transfer that the log has overtaken. */
+  /** The transfer under way, or null. A transfer that the log has overtaken is dropped here. */
   #running(): Transfer | null {
     if (this.#transfer !== null && !this.isUseful(this.#transfer.epoch, this.#transfer.index)) this.#transfer = null;
     return this.#transfer;
   }
 
-  /** Keeps the pieces so far only if they belong to a snapshot of this index. */
+  /** Continues with this sender. The pieces so far are kept only if they belong to a snapshot of the same index. */
   #turnTo(from: NodeId, epoch: number, index: number): Transfer {
     if (this.#transfer?.index !== index) this.#transfer = { from, epoch, index, pieces: [], silentPeriods: 0 };
     this.#transfer.from = from;

@@ -1,5 +1,5 @@
-// Offers this node's snapshot and hands out its pieces. The receiver drives the transfer, so the
-// sender keeps nothing for it and any node can be a sender.
+// Holds this node's latest snapshot, offers it to peers, and hands out its pieces. The receiver drives a transfer
+// (`snapshot-receiver.ts`), so the sender keeps no state for each receiver, and any node can be a sender.
 import type { Counters } from "./counters.js";
 import type { NodeId, Snapshot } from "./interface.js";
 import type { SnapshotRequest } from "./messages.js";
@@ -17,7 +17,10 @@ export class SnapshotSender {
     private readonly counters: Counters,
   ) {}
 
-  /** A peer fetches the snapshot. A newer one would make it start over. */
+  /**
+   * Whether a peer is fetching the snapshot. The next snapshot is then put off, because the peer would have to start
+   * over.
+   */
   get isBusy(): boolean {
     return this.#busyPeriods > 0;
   }
@@ -27,12 +30,13 @@ export class SnapshotSender {
     this.outbox.sendNow(to, { type: "SnapshotOffer", epoch: configuration.epoch, index, needed });
   }
 
-  /** A piece need not wait for this disk: it holds only what a majority has decided. */
+  /** Sends a piece. The piece need not wait for this disk, because it holds only what a majority has decided. */
   onRequest(from: NodeId, request: SnapshotRequest): void {
     const { pieces, ...header } = this.snapshot;
     const position = request.index === header.index ? request.position : 0;
     const piece = pieces[position];
     if (piece === undefined) return;
+
     this.#busyPeriods = BUSY_PERIODS;
     this.counters.count("snapshot_parts_sent");
     this.outbox.sendNow(from, { type: "SnapshotPart", header, position, count: pieces.length, piece });

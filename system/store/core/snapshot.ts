@@ -1,4 +1,5 @@
-// Makes a snapshot of a replica, cut into pieces that each fit into a message.
+// Takes a snapshot of a replica: its keys, sessions and configuration after some number of decided commands. A snapshot
+// may be large, so it is cut into pieces that each fit into a message. Keys come first, and sessions after them.
 import { bottomBallot } from "./ballot.js";
 import { charactersOfValue } from "./command-log.js";
 import { zeroDigest, type Digest } from "./hash.js";
@@ -13,11 +14,15 @@ export function emptySnapshot(configuration: Configuration): Snapshot {
   return { index: 0, ballot: bottomBallot, configuration, logHash: zeroDigest, greatestExpired: -1, pieces: [] };
 }
 
-/** Equal states give equal pieces on all nodes. There is always at least one piece. */
+/**
+ * Takes a snapshot, with at most `pieceEntries` keys and sessions in each piece. Equal states give equal pieces on all
+ * nodes. There is always at least one piece.
+ */
 export function snapshotOf(replica: Replica, ballot: Ballot, logHash: Digest, pieceEntries: number): Snapshot {
   let piece = newPiece();
   const pieces = [piece];
   let characters = 0;
+  // Returns the piece that takes the next entry, and begins a new piece if the current one is full.
   const pieceFor = (size: number): typeof piece => {
     if (piece.cells.length + piece.sessions.length >= pieceEntries || characters >= PIECE_CHARACTERS) {
       piece = newPiece();
@@ -27,6 +32,7 @@ export function snapshotOf(replica: Replica, ballot: Ballot, logHash: Digest, pi
     characters += size;
     return piece;
   };
+
   for (const cell of replica.stateMachine.save())
     pieceFor(cell[0].length + charactersIn(cell[2] ?? cell[1])).cells.push(cell);
   for (const session of replica.sessions.save())

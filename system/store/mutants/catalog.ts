@@ -1,4 +1,4 @@
-// The mutants and controls by id.
+// The catalogue of all mutants and controls. The files in `bugs/` define them by subject, and this file joins them.
 import { blindSpotBugs } from "./bugs/blind-spots.js";
 import { clientBugs } from "./bugs/clients.js";
 import { controls } from "./bugs/controls.js";
@@ -27,7 +27,7 @@ const bugs = [
   ...blindSpotBugs,
 ].sort((left, right) => (left.id < right.id ? -1 : 1));
 
-/** In the order of their ids, the controls last. */
+/** All mutants by id, in the order of their ids, and then the controls. */
 export const mutants: ReadonlyMap<string, Mutant> = new Map(
   [...bugs, ...controls].map((mutant) => [mutant.id, mutant]),
 );

@@ -1,5 +1,11 @@
-// The admin port: status, metrics and the decided log, over HTTP, read-only. No fault touches it,
-// so it has to stay cheap: every answer is bounded.
+// A node's admin port, a read-only HTTP server through which Minos observes the node:
+//
+//   /status      role, leader, ballot and decided index, as JSON
+//   /metrics     counters and gauges, in the text format of Prometheus
+//   /program     the SHA-256 of the running program
+//   /decisions   the decided commands after an index, each with the hash of the log up to it
+//
+// No fault cuts this port, and Minos polls it throughout a run. So it has to stay cheap, and every answer is bounded.
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import * as http from "node:http";
@@ -13,6 +19,7 @@ import { decisionsOf } from "./status.js";
 const maximumConnections = 64;
 const requestTimeoutMs = 5_000;
 
+/** Where the answers come from: the running node. */
 export interface AdminSource {
   status(): NodeStatus;
   /** Values by Prometheus name, without prefix. `_total` marks counters; the others are gauges. */
@@ -32,6 +39,7 @@ export class AdminServer {
     this.#server.maxConnections = maximumConnections;
   }
 
+  /** Serves on a port that `bindPort` has reserved. */
   async listen(bound: net.Server): Promise<void> {
     await takeOver(this.#server, bound);
   }
@@ -48,6 +56,7 @@ function answer(source: AdminSource, request: http.IncomingMessage, response: ht
     reply(response, 405, "text/plain", "only GET\n");
     return;
   }
+
   switch (url.pathname) {
     case "/status":
       reply(response, 200, "application/json", `${JSON.stringify(source.status())}\n`);
@@ -80,6 +89,7 @@ function decisions(source: AdminSource, url: URL, response: http.ServerResponse)
     reply(response, 400, "text/plain", "from must be an integer of at least 0\n");
     return;
   }
+
   const { group } = source.core.status();
   const asked = url.searchParams.get("group");
   // A node knows the log of its own group only.

@@ -1,5 +1,8 @@
-// A binary codec for the hot path: commands, requests and answers. Integers are little-endian base
-// 128. Strings are UTF-8 after their length.
+// The primitives of the store's binary formats, for the hot path of commands, requests and answers.
+//
+// - An integer takes 7 bits in each byte, lowest first, and the top bit says that more bytes follow (LEB128).
+// - A double takes 8 bytes, little-endian.
+// - A string is its length in bytes as a little-endian u32, followed by UTF-8.
 import { isUtf8 } from "node:buffer";
 
 import { crc32c } from "./crc32c.js";
@@ -7,6 +10,7 @@ import { crc32c } from "./crc32c.js";
 /** A buffer that grows as it is written. */
 export class ByteWriter {
   #bytes: Buffer;
+  /** The offset of the next byte to write. */
   #at = 0;
 
   constructor(capacity = 1024) {
@@ -17,7 +21,7 @@ export class ByteWriter {
     return this.#at;
   }
 
-  /** A view of the bytes from `from` on. It stays valid, because they are never overwritten. */
+  /** The bytes written from offset `from` on, without a copy. Later appends do not change the view. */
   view(from = 0): Buffer {
     return this.#bytes.subarray(from, this.#at);
   }
@@ -27,10 +31,11 @@ export class ByteWriter {
     this.#bytes[this.#at++] = value;
   }
 
-  /** A safe integer of at least 0. */
+  /** Writes a safe integer of at least 0. */
   integer(value: number): void {
     this.#reserve(8);
     let rest = value;
+    // Bit operations work on 32 bits only, so large values need division.
     while (rest >= 0x8000_0000) {
       this.#bytes[this.#at++] = (rest % 128) | 128;
       rest = Math.floor(rest / 128);
@@ -56,7 +61,7 @@ export class ByteWriter {
     this.#at = start + length;
   }
 
-  /** Room for `count` bytes to be filled in later with `set32`; returns their place. */
+  /** Leaves room for `count` bytes, which `set32` fills in later. Returns their offset. */
   skip(count: number): number {
     this.#reserve(count);
     const place = this.#at;
@@ -73,6 +78,7 @@ export class ByteWriter {
     this.#bytes.writeUInt32LE(value, place);
   }
 
+  /** Writes a string as UTF-8 at `start`, and returns the number of bytes. */
   #write(text: string, start: number): number {
     const bytes = this.#bytes;
     // Short strings are mostly ASCII; a loop is faster for them than a call into native code.
@@ -93,7 +99,7 @@ export class ByteWriter {
   }
 }
 
-/** The same bytes, not a copy. */
+/** Views the same memory as a Buffer, without a copy. */
 export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
@@ -103,11 +109,15 @@ export class BytesError extends Error {
   override readonly name = "BytesError";
 }
 
-/** A cache of short keys, by a hash of their bytes. Reuse saves allocations and speeds up maps. */
+/**
+ * A cache of short keys, indexed by a hash of their bytes. Reusing a string saves an allocation, and speeds up maps.
+ */
 const knownStrings: string[] = Array.from({ length: 4096 }, () => "");
 const knownTextBytesMax = 32;
 
-/** Reads `bytes[at, end)`. */
+/**
+ * Reads what a ByteWriter has written, from `bytes[at, end)`. Throws BytesError if the bytes are truncated or invalid.
+ */
 export class ByteReader {
   readonly #bytes: Buffer;
   readonly #end: number;
@@ -133,6 +143,7 @@ export class ByteReader {
   integer(): number {
     let value = this.byte();
     if (value < 128) return value;
+
     value &= 127;
     let factor = 128;
     for (;;) {
@@ -159,23 +170,27 @@ export class ByteReader {
     return decodeText(this.#bytes, start, this.#at);
   }
 
-  /** Reads a string that is likely to repeat. */
+  /** Reads a string like `text`, but through the cache, because a key is likely to repeat. */
   key(): string {
     const length = this.#textLength();
     if (length > knownTextBytesMax) {
+      // Step back to the length, which `text` reads again.
       this.#at -= 4;
       return this.text();
     }
+
     const bytes = this.#bytes;
     const start = this.#at;
     this.#at = start + length;
+
     let mixed = length;
     for (let at = start; at < this.#at; at++) mixed = Math.imul(mixed ^ (bytes[at] ?? 0), 0x0100_0193);
     const place = (mixed ^ (mixed >>> 15)) & 4095;
     const known = knownStrings[place] ?? "";
     if (known.length === length && isText(known, bytes, start)) return known;
+
     const text = decodeText(bytes, start, this.#at);
-    // With equal lengths, each byte is ASCII.
+    // Cache only ASCII, which `isText` can compare. A string is ASCII if it has as many characters as bytes.
     if (text.length === length) knownStrings[place] = text;
     return text;
   }
@@ -197,6 +212,7 @@ function decodeText(bytes: Buffer, start: number, end: number): string {
   return text;
 }
 
+/** Whether the bytes at `start` spell this ASCII string. */
 function isText(text: string, bytes: Buffer, start: number): boolean {
   for (let index = 0; index < text.length; index++) if (text.charCodeAt(index) !== bytes[start + index]) return false;
   return true;

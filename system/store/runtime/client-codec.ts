@@ -1,4 +1,6 @@
-// The client protocol: one request or response per frame. Each begins with its kind and id.
+// The binary protocol between a client and a node. Each frame (`frame.ts`) holds one request or one response, which
+// begins with its kind and its id. A kind, like every other enumeration here, travels as one byte: its index in one of
+// the lists below. So the order of those lists is part of the protocol.
 import {
   refusalReasons,
   type ClientRequest,
@@ -22,7 +24,7 @@ import { beginFrame, endFrame } from "./frame.js";
 
 /** Longest key or string value, in UTF-16 units, that a client may send. */
 const maximumTextLength = 64 * 1024;
-/** UTF-8 cannot hold half of a pair. It would become U+FFFD, and two keys would become one. */
+/** Half of a surrogate pair is refused. UTF-8 would turn it into U+FFFD, so two different keys could become one. */
 const loneSurrogate = /\p{Surrogate}/u;
 
 const requestKinds = ["hello", "open-session", "operation", "members"] as const;
@@ -36,6 +38,7 @@ export function writeRequest(writer: ByteWriter, request: ClientRequest): void {
   const frame = beginFrame(writer);
   writer.byte(requestKinds.indexOf(request.type));
   writer.integer(request.id);
+
   if (request.type !== "hello") {
     writer.integer(request.group);
     writeEpoch(writer, request.epoch);
@@ -50,6 +53,7 @@ export function writeRequest(writer: ByteWriter, request: ClientRequest): void {
     writer.integer(request.acknowledgedBelow);
     writeOperation(writer, request.operation);
   }
+
   endFrame(writer, frame);
 }
 
@@ -89,7 +93,7 @@ function readRequest(reader: ByteReader): ClientRequest | null {
   }
 }
 
-/** 0 stands for no epoch. */
+/** Writes an optional epoch as the epoch plus 1, so that 0 can stand for none. */
 const writeEpoch = (writer: ByteWriter, epoch = -1): void => writer.integer(epoch + 1);
 
 function readEpoch(reader: ByteReader): number | undefined {
@@ -100,6 +104,7 @@ function readEpoch(reader: ByteReader): number | undefined {
 const withEpoch = <T extends object>(fields: T, epoch: number | undefined): T =>
   epoch === undefined ? fields : { ...fields, epoch };
 
+/** Whether the operation's keys and values are within the protocol's limits. */
 function isAllowed(operation: KvOperation): boolean {
   if (operation.key.length > maximumTextLength) return false;
   if (operation.function === "put") return isValue(operation.value);
@@ -118,6 +123,7 @@ export function writeResponse(writer: ByteWriter, response: ClientResponse): voi
   const frame = beginFrame(writer);
   writer.byte(responseKinds.indexOf(response.type));
   writer.integer(response.id);
+
   switch (response.type) {
     case "welcome":
       writer.integer(response.node);
@@ -194,6 +200,7 @@ function writeResult(writer: ByteWriter, result: KvResult): void {
   }
 }
 
+/** Writes what a step of a transaction has read: a flag, and then one value or a list of values. */
 function writeContent(writer: ByteWriter, content: Value | readonly Value[]): void {
   const isList = typeof content === "object" && content !== null;
   writer.byte(isList ? 1 : 0);
@@ -223,7 +230,7 @@ function readResult(reader: ByteReader): KvResult | null {
   }
 }
 
-/** What `read` gives, or null when the payload is too short, malformed or too long. */
+/** Decodes a payload with `read`. Returns null if the payload is too short, malformed, or has bytes left over. */
 function guarded<T>(read: (reader: ByteReader) => T | null, bytes: Buffer, start: number, end: number): T | null {
   try {
     const reader = new ByteReader(bytes, start, end);

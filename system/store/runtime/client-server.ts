@@ -1,5 +1,5 @@
-// The port that clients talk to. Each request becomes an event for the core, each answer a frame on
-// the connection that asked; an answer for a connection that is gone is dropped.
+// The TCP port that clients talk to. Each request becomes an event for the core, and each answer becomes a frame on the
+// connection that asked. An answer for a connection that is gone is dropped.
 import * as net from "node:net";
 
 import type { ClientRequest, ClientResponse, ConnectionId } from "../core/interface.js";
@@ -10,7 +10,7 @@ import { takeOver } from "./ports.js";
 
 const maximumConnections = 2_048;
 const maximumRequestBytes = 1024 * 1024;
-/** Bytes of answers that a client may leave unread. */
+/** A client that leaves more bytes of answers unread than this is disconnected. */
 const maximumQueuedBytes = 16 * 1024 * 1024;
 
 export interface ClientServerListener {
@@ -27,6 +27,7 @@ export class ClientServer {
     this.#server.maxConnections = maximumConnections;
   }
 
+  /** Serves on a port that `bindPort` has reserved. */
   async listen(bound: net.Server): Promise<void> {
     await takeOver(this.#server, bound);
   }
@@ -42,7 +43,7 @@ export class ClientServer {
       if (!this.#connections.has(connection)) continue;
       let writer = writers.get(connection);
       if (writer === undefined) {
-        // An answer is a short frame around at most one value; most loads spread over few
+        // Guess the size, so that the buffer rarely grows: about 160 bytes for each answer, spread evenly over the
         // connections.
         writer = new ByteWriter(
           256 + Math.ceil((answers.length * 160) / Math.min(answers.length, this.#connections.size)),
@@ -51,6 +52,7 @@ export class ClientServer {
       }
       writeResponse(writer, response);
     }
+
     for (const [connection, writer] of writers) {
       const socket = this.#connections.get(connection);
       if (socket === undefined) continue;
@@ -67,9 +69,11 @@ export class ClientServer {
   #accept(socket: net.Socket): void {
     const connection = ++this.#lastConnection;
     this.#connections.set(connection, socket);
+
     const reader = new FrameReader(maximumRequestBytes);
     socket.on("error", () => socket.destroy());
     socket.once("close", () => this.#connections.delete(connection));
+
     const take = (bytes: Buffer, start: number, end: number): void => {
       const request = decodeRequest(bytes, start, end);
       if (request === null) throw new Error("a malformed request");

@@ -1,10 +1,13 @@
-// Encodes lists of commands and caches the bytes. So the leader encodes once for all followers, and
-// a follower writes to disk what it received.
+// The binary form of the log's commands, which is the same on the network and on disk. The bytes of each list of
+// commands are cached. So the leader encodes a list once for all followers, and a follower writes to its disk the very
+// bytes that it has received. The client protocol shares the encoding of operations and values.
 import type { Command, Configuration, KvOperation, Step, Value, Waiter } from "../core/interface.js";
 import { nodeId, stepActions } from "../core/interface.js";
 import { ByteReader, BytesError, ByteWriter } from "./bytes.js";
 
+/** The first byte of a command or an operation. */
 const kinds = { noop: 0, openSession: 1, get: 2, put: 3, cas: 4, transaction: 5, stopSign: 6 } as const;
+/** The first byte of a value. */
 const tags = { null: 0, false: 1, true: 2, number: 3, text: 4 } as const;
 
 /** The cached bytes of each list. A list that has grown since is encoded again. */
@@ -13,9 +16,11 @@ const known = new WeakMap<readonly Command[], { readonly length: number; readonl
 export function encodeCommands(commands: readonly Command[]): Buffer {
   const kept = known.get(commands);
   if (kept !== undefined && kept.length === commands.length) return kept.bytes;
+
   const writer = new ByteWriter(64 + commands.length * 160);
   writer.integer(commands.length);
   for (const command of commands) writeCommand(writer, command);
+
   const bytes = writer.view();
   known.set(commands, { length: commands.length, bytes });
   return bytes;
@@ -26,9 +31,11 @@ export function decodeCommands(bytes: Buffer): readonly Command[] {
   const reader = new ByteReader(bytes);
   const count = reader.integer();
   if (count > bytes.length) throw new BytesError("there are more commands than bytes");
+
   const commands: Command[] = [];
   for (let index = 0; index < count; index++) commands.push(readCommand(reader));
   if (!reader.atEnd) throw new BytesError("there are bytes behind the last command");
+
   known.set(commands, { length: count, bytes });
   return commands;
 }
@@ -40,7 +47,7 @@ function writeCommand(writer: ByteWriter, command: Command): void {
       return;
     case "stop-sign":
       writer.byte(kinds.stopSign);
-      // Rare and small, so JSON will do.
+      // A stop-sign is rare and small, so JSON will do.
       writer.text(JSON.stringify(command.next));
       return;
     case "open-session":
@@ -136,7 +143,7 @@ export function readSteps<Content>(
   });
 }
 
-/** Reads a count and its items. A wrong count allocates nothing, because the bytes end first. */
+/** Reads a count, and then that many items. A corrupt, huge count does no harm, because the bytes run out first. */
 export function readList<Item>(reader: ByteReader, read: (reader: ByteReader) => Item): readonly Item[] {
   const items: Item[] = [];
   for (let left = reader.integer(); left > 0; left--) items.push(read(reader));

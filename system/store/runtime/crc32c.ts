@@ -1,10 +1,10 @@
-// CRC-32C (Castagnoli, reflected polynomial 0x82F63B78), table-driven, eight bytes at a step
-// ("slicing by 8", Kounavis and Berry, 2005). Plain JavaScript, because a node must start inside an
-// image that holds nothing but Node.js itself.
+// CRC-32C (Castagnoli, reflected polynomial 0x82F63B78), the checksum of the store's frames and files. It looks up
+// eight bytes at each step, in eight tables ("slicing by 8", Kounavis and Berry, 2005). It is plain JavaScript, because
+// a node must start inside an image that holds nothing but Node.js itself.
 
 const polynomial = 0x82f63b78;
 
-/** tables[k * 256 + b]: the effect of byte b followed by k zero bytes. */
+/** Eight tables in one array. Entry k × 256 + b is the effect on the checksum of byte b followed by k zero bytes. */
 const tables = makeTables();
 
 function makeTables(): Int32Array {
@@ -14,6 +14,7 @@ function makeTables(): Int32Array {
     for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ polynomial : crc >>> 1;
     result[byte] = crc;
   }
+
   for (let slice = 1; slice < 8; slice++) {
     for (let byte = 0; byte < 256; byte++) {
       const previous = result[(slice - 1) * 256 + byte] ?? 0;
@@ -31,6 +32,7 @@ export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 
   const table = tables;
   let crc = ~seed;
   let at = start;
+
   // The casts are safe, because `at + 7 < end <= length`.
   for (; at + 8 <= end; at += 8) {
     const low =
@@ -49,6 +51,7 @@ export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 
       (table[256 + (bytes[at + 6] as number)] as number) ^
       (table[bytes[at + 7] as number] as number);
   }
+
   for (; at < end; at++) crc = (table[(crc ^ (bytes[at] as number)) & 0xff] as number) ^ (crc >>> 8);
   return ~crc >>> 0;
 }

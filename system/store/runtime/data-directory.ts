@@ -1,5 +1,10 @@
-// `node.json` holds a data directory's owner, identity and number of starts. Every start replaces
-// it atomically.
+// A node's data directory. The folder `wal/` holds the log and the snapshots (`storage.ts`). The file `node.json` says
+// which node of which cluster owns the directory, and holds the disk's identity and the number of starts. It has one
+// line of JSON and one line with a checksum, and every start replaces it atomically.
+//
+// A node that had lost a part of its state, and voted all the same, would break its promises. So it refuses to start if
+// only one of the log and `node.json` is left. An empty directory is safe: it gets a new identity, which no group
+// knows.
 import { randomBytes, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { join } from "node:path";
@@ -9,26 +14,30 @@ import { RealFiles } from "./real-files.js";
 import { Storage, type OpenedStorage } from "./storage.js";
 import { usualSegmentBytes } from "./wal.js";
 
+/** The node to which a data directory belongs. */
 export interface Owner {
   readonly cluster: string;
+  /** The names of all nodes and the replication degree, such as "n1,n2,n3/3". */
   readonly configuration: string;
   readonly node: string;
 }
 
 export interface OpenedDirectory {
+  /** A random id that the directory drew at its first boot. */
   readonly identity: string;
-  /** 1 at the first start. */
+  /** The number of this start, from 1. */
   readonly incarnation: number;
   readonly opened: OpenedStorage;
 }
 
+/** The content of `node.json`. */
 interface NodeRecord extends Owner {
   readonly format: "minos-store";
   readonly version: 1;
   readonly identity: string;
-  /** Enters every checksum of the write-ahead log. */
+  /** A random number that enters every checksum of the write-ahead log (see `wal-format.ts`). */
   readonly salt: number;
-  /** 0 until the write-ahead log exists. After that, a missing log means lost data. */
+  /** The number of starts. It stays 0 until the write-ahead log exists, so after that a missing log means lost data. */
   readonly incarnation: number;
 }
 
@@ -42,6 +51,7 @@ export function openDataDirectory(directory: string, owner: Owner): OpenedDirect
   fs.mkdirSync(directory, { recursive: true });
   const logDirectory = join(directory, "wal");
   const hasLog = fs.existsSync(logDirectory) && fs.readdirSync(logDirectory).some((name) => name.endsWith(".wal"));
+
   let record = readRecord(directory);
   if (record === null) {
     if (hasLog) throw new DataDirectoryError("there is a write-ahead log but no node.json");
@@ -52,11 +62,13 @@ export function openDataDirectory(directory: string, owner: Owner): OpenedDirect
     checkOwner(record, owner);
     if (!hasLog && record.incarnation > 0) throw new DataDirectoryError("the write-ahead log is gone");
   }
+
   const opened = Storage.open({
     files: new RealFiles(logDirectory),
     salt: record.salt,
     segmentBytes: usualSegmentBytes,
   });
+
   const incarnation = record.incarnation + 1;
   writeRecord(directory, { ...record, incarnation });
   return { identity: record.identity, incarnation, opened };
@@ -72,6 +84,7 @@ function checkOwner(record: NodeRecord, owner: Owner): void {
 function readRecord(directory: string): NodeRecord | null {
   const path = join(directory, "node.json");
   if (!fs.existsSync(path)) return null;
+
   const text = fs.readFileSync(path, "utf8");
   const [body, checksum] = text.split("\n");
   if (body === undefined || checksum !== checksumOf(body)) throw new DataDirectoryError("node.json is damaged");
@@ -90,6 +103,7 @@ function replaceDurably(directory: string, name: string, content: string): void 
   fs.writeFileSync(file, content);
   fs.fsyncSync(file);
   fs.closeSync(file);
+
   fs.renameSync(`${path}.tmp`, path);
   const opened = fs.openSync(directory, "r");
   fs.fsyncSync(opened);

@@ -1,4 +1,8 @@
-// Describes the store's messages, writes and requests for a trace. It does not affect a run.
+// Describes the store's messages, writes and requests for the trace of a simulation (`cluster/trace.ts`). The simulator
+// treats them as opaque values, so the store must say what they mean. Nothing here affects a run.
+//
+// A traced command has two ids, by which the report follows it from node to node. `id` names one attempt of a client,
+// as "node/start/connection/request". `request` names the operation across all its attempts, as "session/number".
 import type {
   TracedChange,
   TracedCommand,
@@ -24,7 +28,7 @@ import type { PeerMessage } from "../core/messages.js";
 /** A trace keeps only this many commands from the end of a list. */
 const tracedMax = 64;
 
-/** `3.n2`; priorities are left out while all are equal. */
+/** Formats a ballot as number and node, such as "3.n2". A priority of 0 is left out. */
 export function ballotText(ballot: Ballot): string {
   const { number, priority, node } = ballot;
   if (node === 0 || number === 0) return epochOf(ballot) === 0 ? "none" : `none in epoch ${epochOf(ballot)}`;
@@ -49,7 +53,7 @@ function operationText(operation: KvOperation): string {
   }
 }
 
-/** The id of an attempt; null if no client waits for it. */
+/** The id of an attempt, or null if no client waits for it. */
 const attempt = ({ origin, incarnation, connection, id }: Waiter): string | null =>
   connection === 0 ? null : `n${origin}/${incarnation % STARTS_PER_DISK}/${connection}/${id}`;
 
@@ -117,9 +121,10 @@ function describeResponse(response: ClientResponse, id: string | null): TracedCo
   }
 }
 
+/** The topic of the messages of Sequence Paxos and of snapshots. */
 const agreement = "agreement";
 
-/** The text adds the details that kind, ballot and commands do not show. */
+/** Describes a message between nodes. Its `text` adds the details that kind, ballot and commands do not show. */
 function describeMessage(message: PeerMessage): TracedMessage {
   const { type: kind } = message;
   switch (message.type) {
@@ -153,7 +158,7 @@ function describeMessage(message: PeerMessage): TracedMessage {
     case "PrepareReq":
       return { kind, topic: agreement, text: kind };
     case "SnapshotOffer":
-      // Nodes repeat the other offers like heartbeats.
+      // Offers that are not `needed` are repeated all the time, so they are filed with the heartbeats.
       return {
         kind,
         topic: message.needed ? agreement : "liveness",
@@ -170,6 +175,7 @@ function describeMessage(message: PeerMessage): TracedMessage {
   }
 }
 
+/** The messages that carry a ballot. */
 type Agreement = Extract<PeerMessage, { readonly ballot: Ballot }>;
 
 function describeAgreement(message: Exclude<Agreement, { readonly type: "HeartbeatResp" }>): TracedMessage {
@@ -220,6 +226,7 @@ function describeAgreement(message: Exclude<Agreement, { readonly type: "Heartbe
   }
 }
 
+/** Joins the texts of the first three commands, and counts the rest. */
 function listed(commands: readonly TracedCommand[]): string {
   if (commands.length === 0) return "nothing";
   const shown = commands.slice(0, 3).map(({ text }) => text);
@@ -243,7 +250,10 @@ function describeChange(operation: StorageOperation): TracedChange {
   }
 }
 
-/** An installed snapshot replaces the log by entries that the trace cannot name, and the tail. */
+/**
+ * Describes one storage operation. A peer's snapshot replaces the whole log, so it also appears as an append at index
+ * 0, of which the trace can name only the commands behind the snapshot.
+ */
 function describeChanges(operation: StorageOperation): readonly TracedChange[] {
   if (operation.type !== "checkpoint" || !operation.installed) return [describeChange(operation)];
   const { snapshot, log } = operation.state;
@@ -251,6 +261,7 @@ function describeChanges(operation: StorageOperation): readonly TracedChange[] {
   return [describeChange(operation), { type: "append", index: 0, ...describeCommands(log), count }];
 }
 
+/** The id of an attempt, as the client's side sees it. It equals what `attempt` makes of the same request's waiter. */
 const place = ({ node, incarnation, connection }: TracedConnection, id: number): string =>
   `${node}/${incarnation}/${connection}/${id}`;
 

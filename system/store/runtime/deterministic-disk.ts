@@ -1,5 +1,6 @@
-// The store's disk in a simulation. It is the sum of its batches, which is fast, or the real log and
-// snapshots on simulated files.
+// The store's disk in a simulation, for the two modes of `cluster/simulation/disk.ts`. Without files, the disk is just
+// the state that its batches add up to, which is fast. With files, the store's real log and snapshot code
+// (`storage.ts`) runs on simulated files.
 import type { DeterministicStorage } from "../../../cluster/index.js";
 import type { StorageOperation } from "../core/interface.js";
 import { applyOperations, decodeOperations, encodeOperations, type LoggedState } from "./replay.js";
@@ -11,21 +12,27 @@ export type Disk = LoggedState;
 
 export type Batch = readonly StorageOperation[];
 
+/** The salt of the checksums (`wal-format.ts`). A real node draws it, but a simulation must be repeatable. */
 const salt = 0x5eed;
+/** The bytes of zeros behind a torn batch, which stand for the unused rest of its segment. */
 const tornSlack = 4096;
 
-/** Writes the first part of a batch into an empty log, and recovers from that log. */
+/**
+ * Simulates a torn write in the mode without files. It writes the first `share` (0 to 1) of the batch's bytes into an
+ * empty segment, lets the real reader scan that, and applies to the disk whatever the reader accepts.
+ */
 export function recoverTorn(disk: Disk, batch: Batch, share: number): void {
   const bytes = encodeBatch(1, encodeOperations(batch), salt);
   const segment = Buffer.alloc(segmentHeaderBytes + bytes.length + tornSlack);
   segmentHeader(1, salt).copy(segment, 0);
   bytes.copy(segment, segmentHeaderBytes, 0, Math.floor(bytes.length * share));
+
   const scan = scanLog([{ number: 1, bytes: segment }], salt);
   if (!scan.ok) throw new Error(scan.error);
   for (const payload of scan.payloads) applyOperations(disk, decodeOperations(payload));
 }
 
-/** Small, so that a short run fills many. */
+/** Segments are small, so that even a short run fills, creates and deletes many of them. */
 const segmentBytes = 4096;
 
 export const realStorage: DeterministicStorage = {

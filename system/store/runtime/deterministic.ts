@@ -1,4 +1,6 @@
-// The store without I/O, for simulation. It has the same core, engine and log format as `node.ts`.
+// The store as a `DeterministicSystem`, which the simulator runs (docs/simulation.md). A simulated node has the same
+// core and the same engine as a real one (`node.ts`). Only the engine's ports differ: instead of writing to sockets and
+// files, they collect the output of a turn, which the simulator then carries out.
 import type {
   Decision,
   DeterministicNode,
@@ -33,7 +35,9 @@ class SimulableNode implements DeterministicNode {
   readonly #engine: Engine;
   readonly identity: string;
   #wallMs = 0;
+  /** The engine's work for the end of this turn. A real node would run it with `setImmediate`. */
   #turnEnd: (() => void) | null = null;
+  /** Whether a batch is being written, and its fsync has not returned. */
   #busy = false;
   #output: {
     sends: NodeOutput["sends"][number][];
@@ -50,6 +54,7 @@ class SimulableNode implements DeterministicNode {
     this.identity = identity;
     const settings = parseSettings(options.settings);
     const core = createCore({ node, nodes, replication, clusterId, identity, incarnation, timing, ...settings });
+
     this.#engine = new Engine(core, {
       send: (to, messages) => this.#output.sends.push({ to, messages }),
       answer: (answers) => this.#output.answers.push(...answers),
@@ -63,6 +68,7 @@ class SimulableNode implements DeterministicNode {
         this.#turnEnd = work;
       },
     });
+
     const { table, promised, accepted, snapshot, log, decided } = disk;
     this.#engine.push({ type: "restored", state: { table, promised, accepted, snapshot, log: [...log], decided } });
   }
@@ -70,6 +76,7 @@ class SimulableNode implements DeterministicNode {
   turn(inputs: readonly NodeInput[], wallMs = 0): NodeOutput {
     this.#wallMs = wallMs;
     for (const input of inputs) this.#take(input);
+
     this.#output = { sends: [], write: null, answers: [] };
     const end = this.#turnEnd;
     this.#turnEnd = null;
@@ -122,6 +129,7 @@ class SimulableNode implements DeterministicNode {
   }
 }
 
+/** The state that the simulator's invariants check, or null while the node has no partition table. */
 export function inspectCore(core: Core): NodeInspection | null {
   const { group, epoch, members, role, phase, ballot, decided, snapshotIndex, logHash, stateHash } = core.status();
   if (group === null) return null;
@@ -138,8 +146,10 @@ export function inspectCore(core: Core): NodeInspection | null {
   };
 }
 
+/** A ballot as the invariants compare it: a list of numbers, the most significant first. */
 const numbersOf = ({ number, priority, node }: Ballot): readonly number[] => [number, priority, node];
 
+/** What a message asserts about its sender's disk, or null if nothing. A Prepare implies the leader's own promise. */
 function claimOf(message: PeerMessage): MessageClaim | null {
   switch (message.type) {
     case "Promise":

@@ -26,7 +26,9 @@ export async function lockDirectory(directory: string): Promise<void> {
   }
 }
 
-/** Node.js has no `flock` on Linux, but the name of an abstract socket is exclusive too. */
+/**
+ * Locks a directory on Linux. Node.js has no `flock` there, but only one process can bind an abstract socket's name.
+ */
 async function bindNameOf(directory: string): Promise<void> {
   // The directory stays open, so no other directory can get its inode number.
   const { dev, ino } = fs.fstatSync(fs.openSync(directory, "r"), { bigint: true });

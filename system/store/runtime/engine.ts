@@ -1,6 +1,12 @@
-// Drives the core with the events of each turn of the event loop, and orders its effects. Each turn
-// gives one frame per peer and one write. Guarded messages and answers wait until their write is
-// durable. The clock, sockets and disk are outside.
+// The engine stands between the pure core and the outside world. It collects all events that arrive in one turn of the
+// event loop, hands them to the core together, and carries out the core's effects in a safe order:
+//
+// - The messages for one peer leave together, as one frame.
+// - A guarded message (`core/messages.ts`) waits in a queue until the write that it depends on is durable.
+// - One write is on its way to the disk at a time. What the core wants written meanwhile is merged into the next batch
+//   (group commit), so a slow disk makes batches larger instead of queues longer.
+//
+// The clock, the sockets and the disk are behind `EnginePorts`, so real and simulated nodes share this code.
 import { bottomBallot, greaterBallot } from "../core/ballot.js";
 import type {
   Ballot,
@@ -34,7 +40,9 @@ export interface EnginePorts {
 type Answer = CoreEffects["replies"][number];
 type Guarded = CoreEffects["sendAfterPersist"][number];
 
-/** A FIFO queue of items that wait for a write. Taking one costs amortised constant time. */
+/**
+ * A FIFO queue of items that each wait for the write with the number `after`. Taking one costs amortised constant time.
+ */
 class Queue<T extends { readonly after: number }> {
   #items: T[] = [];
   #head = 0;
@@ -55,6 +63,7 @@ class Queue<T extends { readonly after: number }> {
       this.#head++;
       take(next);
     }
+    // Drop the taken items from the array once they are more than half of it.
     if (this.#head > 1024 && this.#head * 2 > this.#items.length) {
       this.#items = this.#items.slice(this.#head);
       this.#head = 0;
@@ -67,17 +76,23 @@ export class Engine {
   #tickDue = false;
   #scheduled = false;
   #stopped = false;
+  /** All of the core's writes up to this number are durable. */
   #durable = 0;
+  /** The number of the last write that the core has asked for. */
   #lastWrite = 0;
+  /** The storage operations that wait for the next batch. */
   #operations: StorageOperation[] = [];
-  /** The greatest durable promise, the greatest sent one, and those in pending writes. */
+  /** The greatest promise that is on disk. */
   #durablePromise: Ballot = bottomBallot;
+  /** The greatest promise that was sent to a peer. */
   #sentPromise: Ballot = bottomBallot;
+  /** The promises whose writes are not yet durable. */
   readonly #promises = new Queue<{ readonly after: number; readonly ballot: Ballot }>();
   readonly #guarded = new Queue<Guarded>();
   readonly #answers = new Queue<Answer>();
-  // Gathered during one flush.
+  /** The messages that may leave, by peer. */
   readonly #outgoing = new Map<NodeId, PeerMessage[]>();
+  /** The answers that may leave. */
   #ready: Answer[] = [];
 
   constructor(
@@ -112,12 +127,12 @@ export class Engine {
     this.push({ type: "request", connection, request });
   }
 
-  /** Every write up to `write` is durable. */
+  /** Tells the engine that every write up to number `write` is durable. */
   persisted(write: number): void {
     this.push({ type: "persisted", write });
   }
 
-  /** Nothing is handled or sent any more. */
+  /** Stops the engine. After this, no event is handled and nothing is sent. */
   stop(): void {
     this.#stopped = true;
     this.#inbox = [];
@@ -129,26 +144,34 @@ export class Engine {
     this.ports.atEndOfTurn(() => this.#flush());
   }
 
+  /** Runs one turn of the core, with all events that have arrived. */
   #flush(): void {
     this.#scheduled = false;
     if (this.#stopped) return;
+
     const events = this.#inbox;
     this.#inbox = [];
     const ticked = this.#tickDue;
     if (ticked) events.push({ type: "tick" });
-    // Read it now, not at a tick: a lease may have run out during a pause.
+    // Read the clock in every turn, and not only at a tick: a lease may have run out during a pause.
     if (this.ports.wallMs !== undefined) events.unshift({ type: "clock", wallMs: this.ports.wallMs() });
     this.#tickDue = false;
+
     for (const event of events) if (event.type === "persisted") this.#durable = Math.max(this.#durable, event.write);
-    this.#promises.release(this.#durable, ({ ballot }) => (this.#durablePromise = ballot));
+    this.#promises.release(this.#durable, ({ ballot }) => {
+      this.#durablePromise = ballot;
+    });
     this.#release();
+
     this.#take(this.core.handleBatch(events));
     this.#send(ticked);
     this.#commit();
   }
 
+  /** Sorts the core's effects into what may leave now, what must wait for a write, and what is to be written. */
   #take(effects: CoreEffects): void {
     for (const { to, message } of effects.sendNow) this.#sendTo(to, message);
+
     if (effects.persist !== null) {
       if (effects.persist.write <= this.#lastWrite) throw new Error("the core's write numbers do not grow");
       this.#lastWrite = effects.persist.write;
@@ -157,16 +180,19 @@ export class Engine {
         this.#operations.push(operation);
       }
     }
+
     for (const guarded of effects.sendAfterPersist) {
       if (guarded.after > this.#lastWrite) throw new Error("a message waits for a write that was never asked for");
       if (guarded.after === 0) this.#sendTo(guarded.to, guarded.message);
       else this.#guarded.push(guarded);
     }
+
     for (const answer of effects.replies) {
       if (answer.after > this.#lastWrite) throw new Error("an answer waits for a write that was never asked for");
       if (answer.after === 0) this.#ready.push(answer);
       else this.#answers.push(answer);
     }
+
     this.#release();
     if (this.#guarded.length + this.#answers.length > maximumWaiting) throw new Error("too much waits for the disk");
   }
@@ -195,6 +221,7 @@ export class Engine {
       this.#outgoing.delete(peer);
       this.ports.send(peer, messages);
     }
+
     if (this.#ready.length > 0) {
       const ready = this.#ready;
       this.#ready = [];
@@ -202,7 +229,7 @@ export class Engine {
     }
   }
 
-  /** Group commit: all that was asked for since the last fdatasync began is one batch. */
+  /** Starts the next batch if the log is idle. The batch holds all that was asked for since the last one began. */
   #commit(): void {
     if (this.#lastWrite === this.#durable || this.#operations.length === 0 || this.ports.logBusy()) return;
     const operations = this.#operations;

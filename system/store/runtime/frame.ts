@@ -1,11 +1,14 @@
-// Frames on a stream: u32 length of the payload, u32 CRC-32C of the payload (both little-endian),
-// payload. The reader takes chunks as TCP cuts them and gives back whole payloads; anything wrong
-// with a frame ends the stream, since nothing after it can be trusted.
+// Frames, which divide a TCP stream into messages:
+//
+//   u32 length of the payload | u32 CRC-32C of the payload | payload        (both numbers little-endian)
+//
+// The reader takes chunks as TCP happens to cut them, and gives back whole payloads. Anything wrong with a frame ends
+// the stream, because nothing after it can be trusted.
 import type { ByteWriter } from "./bytes.js";
 import { crc32c } from "./crc32c.js";
 
 export const frameHeaderBytes = 8;
-/** Longest payload that is taken. An AcceptSync of a long log is the longest thing sent. */
+/** The longest payload that is sent or accepted. The longest real one is an AcceptSync of a long log. */
 export const maximumFrameBytes = 512 * 1024 * 1024;
 
 export function encodeFrame(payload: Uint8Array): Buffer {
@@ -17,14 +20,12 @@ export function encodeFrame(payload: Uint8Array): Buffer {
   return frame;
 }
 
-/**
- * Starts a frame in a writer; what is written until `endFrame` is its payload. Returns where it
- * begins.
- */
+/** Starts a frame in a writer, and returns its offset for `endFrame`. What is written in between is the payload. */
 export function beginFrame(writer: ByteWriter): number {
   return writer.skip(frameHeaderBytes);
 }
 
+/** Fills in the header of the frame that begins at `start`. */
 export function endFrame(writer: ByteWriter, start: number): void {
   const payload = start + frameHeaderBytes;
   const length = writer.length - payload;
@@ -51,6 +52,7 @@ export class FrameReader {
   /** A payload that was cut by the end of a chunk. */
   #payload: Buffer | null = null;
   #payloadFilled = 0;
+  /** The checksum that the header of that payload has announced. */
   #checksum = 0;
 
   constructor(maximumBytes = maximumFrameBytes) {
@@ -64,7 +66,7 @@ export class FrameReader {
     return payloads;
   }
 
-  /** Passes on the payloads that `chunk` completes. For speed, it creates no views. */
+  /** Calls `take` for each payload that `chunk` completes. This is faster than `push`, because it creates no views. */
   read(chunk: Buffer, take: PayloadTaker): void {
     let at = 0;
     while (at < chunk.length) {
@@ -87,6 +89,7 @@ export class FrameReader {
     }
   }
 
+  /** Copies bytes into the incomplete header, and returns how many it has taken. */
   #continueHeader(chunk: Buffer, at: number, take: PayloadTaker): number {
     const taken = chunk.copy(this.#header, this.#headerFilled, at, at + frameHeaderBytes - this.#headerFilled);
     this.#headerFilled += taken;
@@ -105,6 +108,7 @@ export class FrameReader {
     if (length === 0) this.#continuePayload(payload, payload, 0, take);
   }
 
+  /** Copies bytes into the incomplete payload, and returns how many it has taken. */
   #continuePayload(payload: Buffer, chunk: Buffer, at: number, take: PayloadTaker): number {
     const taken = chunk.copy(payload, this.#payloadFilled, at);
     this.#payloadFilled += taken;
@@ -116,6 +120,7 @@ export class FrameReader {
     return taken;
   }
 
+  /** Returns the length, or throws FrameError if it is above the limit. */
   #allowed(length: number): number {
     if (length > this.maximumBytes)
       throw new FrameError(`a frame of ${length} bytes; at most ${this.maximumBytes} are taken`);

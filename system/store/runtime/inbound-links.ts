@@ -1,5 +1,6 @@
-// The connections on which peers send to this node: at most one counts for each peer, the one that
-// `core/link.ts` ranks greatest. Bytes of every other are discarded unread.
+// The peer port, on which other nodes send to this one. A connection begins with a Hello, which this node answers with
+// Welcome or Refused, and then carries messages in one direction only. For each peer at most one connection counts, the
+// one that `core/link.ts` ranks greatest. The bytes of every other are discarded unread.
 import * as net from "node:net";
 
 import type { NodeId } from "../core/interface.js";
@@ -10,7 +11,7 @@ import { FrameReader, maximumFrameBytes } from "./frame.js";
 import { takeOver } from "./ports.js";
 import { decodeGreeting, encodeGreeting, maximumGreetingBytes, MessageDecoder } from "./wire.js";
 
-/** Connections without an accepted Hello. */
+/** A *stranger* is a connection whose Hello has not been accepted. Further strangers are turned away at once. */
 const maximumStrangers = 256;
 const helloTimeoutMs = 10_000;
 
@@ -19,7 +20,7 @@ export interface InboundExpectation extends HelloExpectation {
 }
 
 export interface InboundListener {
-  /** `identity`: the peer's disk, as the connection's Hello names it. */
+  /** Reports that a peer's connection is up or down. `identity` is the peer's disk, as its Hello has named it. */
   link(peer: NodeId, up: boolean, identity: string): void;
   messages(peer: NodeId, messages: readonly PeerMessage[]): void;
   log(event: string, detail: Readonly<Record<string, unknown>>): void;
@@ -33,6 +34,7 @@ export class InboundLinks {
   /** The disk that each peer's last admitted Hello named. */
   readonly #identities = new Map<NodeId, string>();
   readonly #strangers = new Set<net.Socket>();
+  /** The refusals that were logged, so that a peer that keeps dialling does not flood the log. */
   readonly #refusedFrom = new Set<string>();
 
   constructor(expectation: InboundExpectation, listener: InboundListener) {
@@ -41,6 +43,7 @@ export class InboundLinks {
     this.#server = net.createServer({ noDelay: true }, (socket) => this.#accept(socket));
   }
 
+  /** Serves on a port that `bindPort` has reserved. */
   async listen(bound: net.Server): Promise<void> {
     await takeOver(this.#server, bound);
   }
@@ -61,6 +64,7 @@ export class InboundLinks {
       socket.destroy();
       return;
     }
+
     this.#strangers.add(socket);
     const connection = new InboundConnection(socket, {
       hello: (hello) => this.#hello(socket, hello),
@@ -68,6 +72,7 @@ export class InboundLinks {
       messages: this.#listener.messages.bind(this.#listener),
       log: this.#listener.log.bind(this.#listener),
     });
+
     const deadline = setTimeout(() => {
       if (connection.peer === null) socket.destroy();
     }, helloTimeoutMs);
@@ -79,18 +84,21 @@ export class InboundLinks {
     });
   }
 
-  /** Judges a Hello; returns the peer when the connection counts from now on. */
+  /** Answers a Hello. Returns the peer if this connection counts from now on, and null if it is refused. */
   #hello(socket: net.Socket, hello: Hello): NodeId | null {
     const judgement = judgeHello(hello, this.#expectation);
     if (!judgement.accepted) return this.#refuse(socket, hello, judgement.reason, judgement.final);
+
     const gate = this.#gate(hello.node);
     const superseded = gate.current;
     if (!gate.admit(socket, hello)) return this.#refuse(socket, hello, "superseded-connection", false);
+
     this.#strangers.delete(socket);
     if (superseded !== null) {
       superseded.destroy();
       this.#down(hello.node);
     }
+
     this.#identities.set(hello.node, hello.identity);
     const { self, incarnation } = this.#expectation;
     socket.write(encodeGreeting({ type: "Welcome", node: self, incarnation }));
@@ -150,6 +158,7 @@ class InboundConnection {
           this.#listener.messages(this.peer, this.#decoder.decode(payload));
           continue;
         }
+
         const greeting = decodeGreeting(payload);
         if (greeting?.type !== "Hello") throw new Error("the first frame is not a Hello");
         this.peer = this.#listener.hello(greeting.hello);
@@ -157,7 +166,7 @@ class InboundConnection {
           this.#refused = true;
           return;
         }
-        // A peer waits for the Welcome, so no long frame is in this chunk.
+        // Allow long frames from now on. The limit for greetings was small, because anybody can connect.
         this.#reader.maximumBytes = maximumFrameBytes;
       }
     } catch (error) {

@@ -1,7 +1,8 @@
-// The node process: `node node.js --node n1 …` (see options.ts). One line of JSON for each
-// important event on standard error. An unexpected error ends the process with a line that begins
-// with "FATAL", and with exit code 1. SIGTERM stops cleanly. It does not fork, does not read
-// standard input and keeps nothing outside its data directory.
+// The entry point of a node's process: `node node.js --node n1 …` (see `options.ts`).
+//
+// The process logs each important event as one line of JSON on standard error. An unexpected error ends it with exit
+// code 1 and a line that begins with "FATAL", by which Minos recognises a crash. SIGTERM stops it cleanly. It does not
+// fork, does not read standard input, and keeps nothing outside its data directory.
 import { setFlagsFromString } from "node:v8";
 
 import { messageOf } from "../message-of.js";
@@ -31,11 +32,14 @@ function readOptions(): NodeOptions {
 async function main(): Promise<void> {
   process.on("uncaughtException", fatal);
   process.on("unhandledRejection", fatal);
-  // The trimmed log is garbage of the old generation. By default, V8 lets that grow to four times
-  // the live data before it collects.
+
+  // Trimmed commands are garbage in V8's old generation. By default, V8 lets the heap grow to four times the live data
+  // before it collects there. This flag makes that twice.
   setFlagsFromString("--heap-growing-percent=100");
+
   const options = readOptions();
   const node = await StoreNode.start(options, { log, fatal });
+
   const stop = (signal: string): void => {
     log("stopping", { signal });
     node.stop();

@@ -1,4 +1,6 @@
-// One node of the store: data directory, log, core, links, client port and admin port put together.
+// A real node of the store. It opens the data directory, creates the core and the engine that drives it (`engine.ts`),
+// and connects the engine to the world: the log on disk, the links to and from the peers, the client port, the admin
+// port, and a timer that ticks. `deterministic.ts` does the same for a simulation.
 import { createCore } from "../core/index.js";
 import { nodeId } from "../core/interface.js";
 import type { CoreConfiguration, NodeId } from "../core/interface.js";
@@ -18,7 +20,7 @@ import { tickMs, timing } from "./timing.js";
 
 export interface NodeListener {
   log(event: string, detail?: Readonly<Record<string, unknown>>): void;
-  /** The node cannot go on; the process must end at once. */
+  /** Called when the node cannot go on. The process must end at once. */
   fatal(error: Error): void;
 }
 
@@ -37,11 +39,13 @@ export class StoreNode {
   private constructor(options: NodeOptions, listener: NodeListener) {
     this.#options = options;
     this.#listener = listener;
+
     const configuration = `${options.nodes.join(",")}/${options.replication}`;
     const owner = { cluster: options.cluster, configuration, node: options.node };
     const { identity, incarnation, opened } = openDataDirectory(options.data, owner);
     const { state } = opened;
     this.#storage = opened.storage;
+
     const nodes = options.nodes.map((_, index) => nodeId(index + 1));
     const self = nodeId(options.nodes.indexOf(options.node) + 1);
     const { cluster: clusterId, replication } = options;
@@ -55,6 +59,7 @@ export class StoreNode {
       timing,
       ...options.settings,
     };
+
     listener.log("recovered", {
       incarnation,
       identity,
@@ -71,6 +76,7 @@ export class StoreNode {
       failed: (error) => listener.fatal(error),
       snapshot: (stage, file, installed) => listener.log(`snapshot-${stage}`, { file, installed }),
     });
+
     this.#clients = new ClientServer({
       request: (connection, request) => this.#engine.request(connection, request),
     });
@@ -81,6 +87,7 @@ export class StoreNode {
       metrics: () => this.metrics(),
       core: this.#engine.core,
     });
+
     this.#engine.push({ type: "restored", state });
   }
 
@@ -93,6 +100,7 @@ export class StoreNode {
     const peer = await bindPort(options.listenPeer);
     const client = await bindPort(options.listenClient);
     const admin = await bindPort(options.listenAdmin);
+
     const node = new StoreNode(options, listener);
     await Promise.all([node.#inbound.listen(peer), node.#clients.listen(client), node.#admin.listen(admin)]);
     for (const link of node.#outbound.values()) link.start();
@@ -117,6 +125,7 @@ export class StoreNode {
     return { ...status, extra };
   }
 
+  /** The values for /metrics, by name. A name that ends in `_total` is a counter. */
   metrics(): Readonly<Record<string, number>> {
     const core = this.#engine.core.status();
     const links = [...this.#outbound.values()].map((link) => link.counters);
@@ -126,6 +135,7 @@ export class StoreNode {
     const counters = Object.fromEntries(
       Object.entries(core.counters).map(([name, value]) => [`${name.replace(/[^a-zA-Z0-9]/g, "_")}_total`, value]),
     );
+
     return {
       ready: core.ready ? 1 : 0,
       is_leader: core.leader === this.#configuration.node ? 1 : 0,

@@ -1,4 +1,5 @@
-// The command line of a node process. Strict: a node started wrongly must not run.
+// Parses the command line of a node's process. Every unknown, repeated or missing option is an error, because a node
+// that runs with a wrong idea of its cluster would look like a bug of the protocol.
 import { parseSettings, type StoreSettings } from "./settings.js";
 
 export interface SocketAddress {
@@ -7,16 +8,21 @@ export interface SocketAddress {
 }
 
 export interface NodeOptions {
+  /** This node's name. */
   readonly node: string;
+  /** The names of all nodes, in the same order on every node. */
   readonly nodes: readonly string[];
+  /** The number of nodes in each group. */
   readonly replication: number;
   readonly settings: StoreSettings;
+  /** An id that all nodes of the cluster share, and that keeps out the nodes of other clusters. */
   readonly cluster: string;
+  /** The path of the data directory. */
   readonly data: string;
   readonly listenClient: SocketAddress;
   readonly listenPeer: SocketAddress;
   readonly listenAdmin: SocketAddress;
-  /** Where each other node's peer port is dialled from here. */
+  /** The address at which this node reaches each other node. In a run, that is a proxy for this one direction. */
   readonly peers: ReadonlyMap<string, SocketAddress>;
 }
 
@@ -42,11 +48,14 @@ export function parseOptions(args: readonly string[]): NodeOptions {
       values.set(name, value);
     }
   }
+
+  // Returns the value of a required option.
   const text = (name: string): string => {
     const value = values.get(name);
     if (value === undefined || value === "") throw new Error(`${name} is missing`);
     return value;
   };
+
   const nodes = text("--nodes").split(",");
   const node = text("--node");
   const replication = Number(text("--replication"));
@@ -54,13 +63,16 @@ export function parseOptions(args: readonly string[]): NodeOptions {
   if (!nodes.includes(node)) throw new Error(`--node ${node} is not one of --nodes`);
   if (!Number.isSafeInteger(replication) || replication < 1)
     throw new Error("--replication must be a positive integer");
+
   const settings = parseSettings(values.get("--set"));
   const members = nodes.length - settings.spares;
   if (members % replication !== 0)
     throw new Error(`${members} nodes are not a multiple of the replication degree ${replication}`);
+
   for (const peer of nodes) if (peer !== node && !peers.has(peer)) throw new Error(`--peer ${peer}=… is missing`);
   for (const peer of peers.keys())
     if (peer === node || !nodes.includes(peer)) throw new Error(`--peer ${peer} is not another node`);
+
   return {
     node,
     nodes,

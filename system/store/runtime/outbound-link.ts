@@ -1,7 +1,9 @@
-// The connection on which this node sends to one peer. It is dialled again whenever it ends, with
-// growing pauses; each new connection carries a greater number in its Hello. What is sent while
-// there is no connection is dropped: the protocol asks again, and a second resend layer here would
-// only deliver stale messages.
+// The connection on which this node sends to one peer. Whenever it ends, the node dials again, with growing pauses.
+// Each new connection carries a greater number in its Hello, so that the peer can tell it from older ones
+// (`core/link.ts`).
+//
+// Messages that are sent while there is no connection are dropped. The protocol recovers from lost messages by itself,
+// and a second layer of retries here would only deliver stale ones.
 import * as net from "node:net";
 
 import { connectionNumbers, type Hello } from "../core/link.js";
@@ -10,14 +12,15 @@ import { FrameReader } from "./frame.js";
 import type { SocketAddress } from "./options.js";
 import { decodeGreeting, encodeGreeting, maximumGreetingBytes, MessageEncoder } from "./wire.js";
 
+/** The pause before dialling again doubles after each failure, from the first value to the longest. */
 const firstPauseMs = 20;
 const longestPauseMs = 500;
 const connectTimeoutMs = 2_000;
-/** Bytes that may wait in a connection behind its longest frame. */
+/** If more bytes than this wait in a connection, beyond the size of its longest frame, the peer is too slow. */
 const maximumQueuedBytes = 32 * 1024 * 1024;
 
 export interface OutboundListener {
-  /** The peer welcomed our connection (true), or a welcomed connection ended (false). */
+  /** Called with true when the peer has welcomed a connection, and with false when a welcomed connection has ended. */
   link(up: boolean): void;
   log(event: string, detail: Readonly<Record<string, unknown>>): void;
 }
@@ -44,7 +47,7 @@ export class OutboundLink {
     return this.#welcomed;
   }
 
-  /** The peer refused this node for good. */
+  /** Whether the peer has refused this node for good, so that it is not dialled again. */
   get refused(): boolean {
     return this.#refused;
   }
@@ -65,6 +68,7 @@ export class OutboundLink {
       this.counters.dropped += messages.length;
       return;
     }
+
     const frame = this.#encoder.encode(messages);
     this.#longestFrame = Math.max(this.#longestFrame, frame.length);
     if (socket.writableLength > maximumQueuedBytes + this.#longestFrame) {
@@ -75,6 +79,7 @@ export class OutboundLink {
       this.#lost(socket);
       return;
     }
+
     this.counters.frames++;
     this.counters.messages += messages.length;
     this.counters.bytes += frame.length;
@@ -84,9 +89,11 @@ export class OutboundLink {
   #dial(): void {
     this.#timer = null;
     if (this.#stopped || this.#refused) return;
+
     const socket = net.connect({ host: this.address.host, port: this.address.port, noDelay: true });
     this.#socket = socket;
     const reader = new FrameReader(maximumGreetingBytes);
+
     socket.setTimeout(connectTimeoutMs, () => this.#lost(socket));
     socket.once("connect", () => this.#connected(socket));
     socket.on("data", (chunk: Buffer) => this.#receive(socket, reader, chunk));
@@ -98,6 +105,7 @@ export class OutboundLink {
     if (this.#socket !== socket) return;
     socket.setTimeout(0);
     socket.setKeepAlive(true, 1_000);
+
     this.counters.connections++;
     this.#longestFrame = 0;
     this.#encoder = new MessageEncoder();
@@ -125,15 +133,18 @@ export class OutboundLink {
     }
   }
 
+  /** Gives up a connection, and dials again after a pause. */
   #lost(socket: net.Socket): void {
     if (this.#socket !== socket) return;
     this.#socket = null;
     this.#encoder = null;
     socket.destroy();
+
     if (this.#welcomed) {
       this.#welcomed = false;
       this.listener.link(false);
     }
+
     if (this.#stopped || this.#refused) return;
     this.#timer = setTimeout(() => this.#dial(), this.#pauseMs);
     this.#pauseMs = Math.min(longestPauseMs, this.#pauseMs * 2);

@@ -1,4 +1,5 @@
-// A node binds its ports before it opens its log, so a taken port leaves the disk as it was.
+// A node reserves its ports before it opens its log, so that a start which fails on a taken port leaves the disk as it
+// was. The real servers can only be made after the log is read, so they take the reserved ports over later.
 import { once } from "node:events";
 import * as net from "node:net";
 

@@ -1,10 +1,12 @@
-// A folder on a real disk. A file stays open from its first write until it is renamed or removed.
+// The `Files` of a real node: one folder on a real disk. A file stays open from its first write until it is renamed or
+// removed, so that a commit costs no `open`. The name "." stands for the folder itself.
 import * as fs from "node:fs";
 import { join } from "node:path";
 
 import type { Files, SlowCall } from "../../../cluster/index.js";
 
 export class RealFiles implements Files {
+  /** The descriptors of the open files, by name. */
   readonly #open = new Map<string, number>();
 
   constructor(private readonly directory: string) {
@@ -23,6 +25,7 @@ export class RealFiles implements Files {
     return fs.writeSync(this.#descriptor(name), bytes, 0, bytes.length, position);
   }
 
+  /** Overwrites the beginning of a file that is never synced, so that a power cut may undo the write. */
   writeHint(name: string, bytes: Uint8Array): void {
     this.write(name, bytes, 0);
   }
@@ -33,11 +36,13 @@ export class RealFiles implements Files {
     fs.renameSync(join(this.directory, from), join(this.directory, to));
   }
 
+  /** Runs a sync or an unlink, and blocks until it is done. */
   now({ call, name }: SlowCall): void {
     if (call === "unlink") fs.unlinkSync(this.#close(name));
     else (name === "." ? fs.fsyncSync : fs.fdatasyncSync)(this.#descriptor(name));
   }
 
+  /** Runs a sync or an unlink in the background. */
   later({ call, name }: SlowCall, done: (error: Error | null) => void): void {
     if (call === "unlink") fs.unlink(this.#close(name), done);
     else (name === "." ? fs.fsync : fs.fdatasync)(this.#descriptor(name), done);
@@ -56,7 +61,7 @@ export class RealFiles implements Files {
     return file;
   }
 
-  /** Returns the file's path. */
+  /** Closes the file if it is open, and returns its path. */
   #close(name: string): string {
     const file = this.#open.get(name);
     if (file !== undefined) fs.closeSync(file);

@@ -1,5 +1,6 @@
-// Encodes batches of storage operations, and replays them into the durable state. Replay checks
-// each operation's precondition, to detect a corrupt log.
+// The content of the write-ahead log. Each batch holds a list of storage operations (promise, append, truncate, …) in
+// MessagePack. A node that starts *replays* them in order, and so arrives at the state that it had made durable. The
+// replay checks the precondition of each operation, to detect a log that contradicts itself.
 import { Packr } from "msgpackr/pack";
 
 import { bottomBallot } from "../core/ballot.js";
@@ -8,7 +9,7 @@ import { asBuffer } from "./bytes.js";
 import { decodeCommands, encodeCommands } from "./command-codec.js";
 import { CorruptLogError } from "./wal.js";
 
-// Records with their definitions inside each batch, so that every batch can be read by itself.
+// msgpackr's "records" store the keys of similar objects once. Each batch has its own, so it can be read by itself.
 export const packer = new Packr({ useRecords: true, mapsAsObjects: false });
 
 /** Encodes a batch. Lists of commands reuse the bytes from the network. */
@@ -52,7 +53,7 @@ export const emptyLog = (): LoggedState => ({
 /** The length of the log, with the commands that the snapshot has replaced. */
 export const lengthOf = ({ snapshot, log }: DurableState): number => (snapshot?.index ?? 0) + log.length;
 
-/** Changes `state` by one batch. Throws CorruptLogError. */
+/** Applies the operations of one batch to `state`. Throws CorruptLogError if one does not fit that state. */
 export function applyOperations(state: LoggedState, operations: readonly StorageOperation[]): void {
   for (const operation of operations) {
     switch (operation.type) {

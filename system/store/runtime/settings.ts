@@ -2,6 +2,7 @@
 // need the same ones.
 import { readModes, type CoreConfiguration } from "../core/interface.js";
 
+/** The numeric settings. `usual` is the default, and `least` is the smallest value allowed. */
 const numbers = {
   "snapshot-every": { usual: 25_000, least: 1, meaning: "commands between two snapshots" },
   "piece-entries": { usual: 4_096, least: 1, meaning: "keys and sessions in one piece of a snapshot" },
@@ -12,9 +13,10 @@ const numbers = {
 } as const;
 type NumberName = keyof typeof numbers;
 
+/** The default of the setting `reads`. */
 const usualReads = "index";
 
-/** Each setting with its default and its meaning. */
+/** Each setting with its default (`usual`) and its meaning, for help texts and error messages. */
 export const settingsHelp: readonly { readonly name: string; readonly usual: string; readonly meaning: string }[] = [
   { name: "reads", usual: usualReads, meaning: "what confirms a get: the `log`, a quorum (`index`), or a `lease`" },
   ...Object.entries(numbers).map(([name, { usual, meaning }]) => ({ name, usual: String(usual), meaning })),
@@ -22,7 +24,7 @@ export const settingsHelp: readonly { readonly name: string; readonly usual: str
 
 export type StoreSettings = Pick<CoreConfiguration, "spares" | "reads" | "limits">;
 
-/** A later value wins. Throws an Error that names the wrong setting. */
+/** Parses `NAME=VALUE,…`. If a name occurs twice, the later value wins. Throws an Error that names a wrong setting. */
 export function parseSettings(text = ""): StoreSettings {
   const given = new Map<string, string>();
   for (const part of text.split(",").filter((one) => one !== "")) {
@@ -31,14 +33,17 @@ export function parseSettings(text = ""): StoreSettings {
     if (!names.includes(name)) throw new Error(`the store has no setting "${name}"; it has ${names.join(", ")}`);
     given.set(name, value.join("="));
   }
+
   const number = (name: NumberName): number => {
     const { usual, least } = numbers[name];
     const value = given.get(name) ?? String(usual);
     if (/^\d{1,12}$/.test(value) && Number(value) >= least) return Number(value);
     throw new Error(`${name} is "${value}", not a whole number of at least ${least}`);
   };
+
   const mode = readModes.find((one) => one === (given.get("reads") ?? usualReads));
   if (mode === undefined) throw new Error(`reads is "${given.get("reads")}", not one of ${readModes.join(", ")}`);
+
   return {
     spares: number("spares"),
     reads: { mode, clockBoundMs: number("clock-bound-ms") },

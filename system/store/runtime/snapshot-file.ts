@@ -1,5 +1,6 @@
-// A snapshot file holds all durable state as it is after one batch of the log, and has that batch's
-// number as its name. It is a row of batches in the log's format: a head, then one for each piece.
+// The format of a snapshot file. The file holds all durable state as it is after one batch of the write-ahead log, and
+// is named after that batch's sequence number. It consists of batches in the log's own format (`wal-format.ts`): first
+// a head with the ballots, the snapshot's header and the commands behind it, then one batch for each piece.
 import type { SnapshotPiece, StorageOperation } from "../core/interface.js";
 import { chunkBytes, syncFolder, writeWhole, type Steps } from "./files.js";
 import { applyOperations, decodeOperations, emptyLog, encodeOperations, packer, type LoggedState } from "./replay.js";
@@ -10,10 +11,15 @@ export type Checkpoint = Extract<StorageOperation, { readonly type: "checkpoint"
 
 export const snapshotName = (sequence: number): string => `${String(sequence).padStart(12, "0")}.snapshot`;
 
-/** The salt depends on the name, so that no file passes for another. */
+/**
+ * Mixes the file's number into the salt of its checksums, so that the content of one file cannot pass for another's.
+ */
 const saltOf = (salt: number, sequence: number): number => (salt ^ sequence) >>> 0;
 
-/** `rest` is what follows the checkpoint in its batch. Returns the file's size in bytes. */
+/**
+ * Writes a snapshot file durably, and returns its size in bytes. `rest` is the operations that follow the checkpoint in
+ * its batch of the log.
+ */
 export function* writeSnapshot(
   { files, salt }: LogPlace,
   sequence: number,
@@ -28,9 +34,10 @@ export function* writeSnapshot(
     { type: "append", index: snapshot?.index ?? 0, commands: log },
     ...rest,
   ]);
+
   let size = 0;
   let synced = 0;
-  // Batches count down to 0, so that a missing end shows.
+  // The batches are numbered downwards to 0, so that a reader notices if the end of the file is missing.
   for (let at = 0; at <= pieces.length; at++) {
     const batch = encodeBatch(
       pieces.length - at,
@@ -43,11 +50,12 @@ export function* writeSnapshot(
     yield { call: "fdatasync", name };
     synced = size;
   }
+
   yield syncFolder;
   return size;
 }
 
-/** Null if the file is torn or damaged. */
+/** Splits a snapshot file into its batches. Returns null if the file is torn or damaged. */
 function snapshotBatches(bytes: Buffer, salt: number, sequence: number): readonly Batch[] | null {
   const batches: Batch[] = [];
   for (let last: Batch | null = null; last?.sequence !== 0;) {
@@ -60,7 +68,7 @@ function snapshotBatches(bytes: Buffer, salt: number, sequence: number): readonl
   return batches;
 }
 
-/** Null if the file is torn or damaged. */
+/** Reads the state from a snapshot file. Returns null if the file is torn or damaged. */
 export function decodeSnapshot(bytes: Buffer, salt: number, sequence: number): LoggedState | null {
   const [head, ...rest] = snapshotBatches(bytes, salt, sequence) ?? [];
   if (head === undefined) return null;

@@ -1,11 +1,14 @@
-// A node's status and decisions. The status hides what a crash could undo: a promise that is not
-// durable, and a leadership based on it. It does show every promise that was sent to a peer.
+// What a node reports about itself: its status, and its decided commands.
+//
+// Minos checks that a node's ballot never goes back, even across a crash. So the status hides what a crash could undo:
+// a promise that is only in memory, and a leadership based on it. The status does show every promise that was sent to a
+// peer, because the node must never forget such a promise.
 import type { DecidedCommand, Decision, GroupStatus, NodeName } from "../../../cluster/index.js";
 import { compareBallots, epochOf } from "../core/ballot.js";
 import type { Ballot, Command, Core, CoreStatus, NodeId } from "../core/interface.js";
 import type { Engine } from "./engine.js";
 
-/** Null until the node has the table and its group knows its disk. */
+/** The node's view of its group. Returns null until the node has the partition table, and its group knows its disk. */
 function groupStatus(
   core: CoreStatus,
   self: NodeId,
@@ -13,7 +16,8 @@ function groupStatus(
   nameOf: (node: NodeId) => NodeName,
 ): GroupStatus | null {
   if (core.group === null || !core.ready) return null;
-  // A crash would make it a wiped node again, and its ballot may be below that of its old disk.
+  // The node's admission is not yet durable. A crash would make it a wiped node again, with a ballot that may be below
+  // that of its old disk.
   if (epochOf(bindingPromise) < core.knownSince) return null;
   const ahead = compareBallots(core.ballot, bindingPromise) > 0;
   const ballot = ahead ? bindingPromise : core.ballot;
@@ -46,19 +50,20 @@ export function statusOf(engine: Engine, self: NodeId, incarnation: number, name
       state_hash: core.stateHash,
       sessions: core.sessions,
       keys: core.keys,
-      // Its group knows another disk of this node.
+      // True if the node's group knows it with another disk, as it does after a wipe.
       expelled: core.group !== null && !core.ready,
     },
   };
 }
 
+/** The decided commands after index `from`, in the form that Minos checks against the history. */
 export function decisionsOf(core: Core, from: number): readonly Decision[] {
   const { group } = core.status();
   if (group === null) return [];
   return core.decisions(from).map(({ index, hash, command }) => ({ group, index, hash, command: decided(command) }));
 }
 
-/** Null for a command that is not a client's operation. */
+/** Converts a command for `decisionsOf`. Returns null for a command that is not a client's operation. */
 function decided(command: Command | null): DecidedCommand | null {
   if (command?.type !== "operation") return null;
   const { session, number, operation } = command;

@@ -52,7 +52,9 @@ class Writer {
     this.storage = storage;
     this.durable = lengthOf(state);
     storage.listen({
-      durable: (length) => (this.durable = length),
+      durable: (length) => {
+        this.durable = length;
+      },
       failed: ({ message }) => this.failures.push(message),
     });
   }

@@ -1,8 +1,13 @@
-// A node's durable state: the log, and the last two snapshots beside it. The log reaches back to the
-// older one, so that the node survives the loss of the newer.
+// A node's durable state: the write-ahead log (`wal.ts`), and the last two snapshot files (`snapshot-file.ts`) beside
+// it. A start loads the newest intact snapshot, and replays the batches after it. The log reaches back to the older
+// snapshot, so that the node survives damage to the newer.
 //
-// The node's own snapshot only sums up the log. So it is written in the background, after its batch.
-// A peer's snapshot brings what the log lacks. So it is durable first, and its batch only points to it.
+// The core asks for a snapshot with a "checkpoint" operation, and there are two cases:
+//
+// - The node's own snapshot only sums up the log. So its batch is logged as usual, without the checkpoint, and the file
+//   is written afterwards in the background.
+// - A snapshot from a peer brings state that the log lacks. So the file is made durable first, and then an empty batch
+//   is logged, which only points to the file.
 import type { StorageListener } from "../../../cluster/index.js";
 import type { DurableState, StorageOperation } from "../core/interface.js";
 import { Background, numbersOf, syncFolder, type Steps } from "./files.js";
@@ -11,16 +16,16 @@ import { decodeSnapshot, snapshotName, writeSnapshot, type Checkpoint } from "./
 import { CorruptLogError, WriteAheadLog, type LogPlace } from "./wal.js";
 
 export interface Listener extends StorageListener {
-  /** The work on a snapshot file begins, or has ended with all its trimming. `installed`: a peer sent it. */
+  /** Called when work on a snapshot file begins, and when it is done, trimming included. `installed` means a peer's. */
   snapshot?(stage: "begun" | "done", file: string, installed: boolean): void;
 }
 
 export interface OpenedStorage {
   readonly storage: Storage;
   readonly state: DurableState;
-  /** A torn tail of the log was cut. */
+  /** Whether the log ended in a torn batch, which was removed. */
   readonly cut: boolean;
-  /** Newer snapshot files that were torn or damaged. */
+  /** The names of newer snapshot files that were skipped, because they were torn or damaged. */
   readonly passedOver: readonly string[];
 }
 
@@ -49,6 +54,8 @@ export class Storage {
     const { files } = place;
     const background = new Background(files);
     const { log, payloads, cut } = WriteAheadLog.open(place, background);
+
+    // Find the snapshot to start from.
     const numbers = numbersOf(files.list(), ".snapshot");
     const newest = numbers.at(-1) ?? 0;
     if (newest > log.nextSequence)
@@ -59,6 +66,8 @@ export class Storage {
     const logged = numbers.filter((number) => number < log.nextSequence);
     const { base, state } = newestWhole(place, logged);
     const passedOver = logged.filter((number) => number > base).map(snapshotName);
+
+    // Replay the batches after it. All of them must still be there, and none may point to a snapshot that was skipped.
     const first = log.nextSequence - payloads.length;
     const needed = payloads.slice(base + 1 - first);
     if (base + 1 < first || needed.some((payload) => payload.length === seeSnapshot.length)) {
@@ -66,6 +75,8 @@ export class Storage {
       throw new CorruptLogError(`${what}, and the write-ahead log does not hold the same state`);
     }
     for (const payload of needed) applyOperations(state, decodeOperations(payload));
+
+    // Delete the snapshots that were skipped or never acknowledged, and make the others durable.
     for (const number of numbers)
       files.now({ call: number > base ? "unlink" : "fdatasync", name: snapshotName(number) });
     // The next batch must not meet an old snapshot of its number.
@@ -84,19 +95,22 @@ export class Storage {
   }
 
   /**
-   * Writes one batch, up to write number `write`, and calls the listener when it is durable.
-   * It must not be busy. The caller collects writes in the meantime (group commit).
+   * Writes one batch, which holds the core's writes up to number `write`, and calls the listener when it is durable.
+   * Throws if the storage is `busy`. The caller collects writes in the meantime (group commit).
    */
   commit(write: number, operations: readonly StorageOperation[]): void {
     if (this.background.stopped) return;
     if (this.busy) throw new Error("a batch was committed before the last one was durable");
+
     this.busy = true;
     const durable = (): void => {
       this.busy = false;
       this.#listener?.durable(write);
     };
+
     const checkpoint = operations.findLast(isCheckpoint);
     if (checkpoint === undefined) return this.log.append(encodeOperations(operations), durable);
+
     const sequence = this.log.nextSequence;
     const rest = operations.slice(operations.indexOf(checkpoint) + 1);
     if (operations.some((operation) => isCheckpoint(operation) && operation.installed))
@@ -107,7 +121,7 @@ export class Storage {
     });
   }
 
-  /** Abandons pending work; it was never acknowledged. */
+  /** Closes the files. Pending work is abandoned, which is safe because it was never acknowledged. */
   close(): void {
     this.background.stopped = true;
     this.place.files.close();
@@ -127,6 +141,10 @@ export class Storage {
     this.#isSaving = false;
   }
 
+  /**
+   * Writes a snapshot file, and then deletes older snapshots and the log before the previous one. `saved` is given only
+   * for a peer's snapshot, and is called as soon as the file is durable.
+   */
   *#save(
     sequence: number,
     checkpoint: Checkpoint,
@@ -139,6 +157,7 @@ export class Storage {
     this.counters.snapshots++;
     this.snapshots.push(sequence);
     saved?.();
+
     for (const old of this.snapshots.splice(0, this.snapshots.length - 2))
       yield { call: "unlink", name: snapshotName(old) };
     yield* this.log.trim(before);
@@ -148,7 +167,9 @@ export class Storage {
 
 const isCheckpoint = (operation: StorageOperation): operation is Checkpoint => operation.type === "checkpoint";
 
-/** `base` is the number of its batch, or 0 for the empty state. */
+/**
+ * Loads the newest intact snapshot. `base` is the number of its batch. Without one, it is 0, and the state is empty.
+ */
 function newestWhole({ files, salt }: LogPlace, numbers: readonly number[]): { base: number; state: LoggedState } {
   for (const base of numbers.toReversed()) {
     const state = decodeSnapshot(files.read(snapshotName(base)), salt, base);

@@ -1,10 +1,13 @@
-// The format of the write-ahead log, without I/O. Segments have a fixed size and start as zeros.
-// They hold batches, one per group commit.
-// - segment: "MINOSWAL", u32 version, u32 segment number, u32 salt, u32 CRC of these
-// - batch: u32 magic, u32 payload length, u32 sequence (low), u32 sequence (high), u32 CRC of salt,
-//   header and payload, payload, zeros up to the next multiple of 8
+// The format of the write-ahead log, without any I/O. The log is a row of numbered files, its *segments*. A segment
+// has a fixed size, and starts as a header followed by zeros. It is filled with *batches*, one for each commit, whose
+// sequence numbers count up across all segments. All numbers are little-endian.
 //
-// Each data directory draws a salt for its checksums, so that client data cannot look like a batch.
+//   segment   "MINOSWAL" | u32 version | u32 segment number | u32 salt | u32 CRC of these | batches | zeros
+//   batch     u32 magic | u32 payload length | u32 sequence (low) | u32 sequence (high) |
+//             u32 CRC of salt, header and payload | payload | zeros up to the next multiple of 8
+//
+// After a bad batch, the reader searches the rest of the log for valid ones (see `scanLog`). A client's value that
+// looked like a batch would mislead that search, so each data directory draws a random *salt* for its checksums.
 import { crc32c } from "./crc32c.js";
 
 export const segmentHeaderBytes = 24;
@@ -61,7 +64,7 @@ export interface Batch {
   readonly end: number;
 }
 
-/** Reads the batch at `at`; null if it is incomplete or invalid. */
+/** Reads the batch at offset `at`. Returns null if it is incomplete or invalid. */
 export function readBatch(segment: Buffer, at: number, salt: number): Batch | null {
   if (at + batchHeaderBytes > segment.length || segment.readUInt32LE(at) !== batchMagic) return null;
   const length = segment.readUInt32LE(at + 4);
@@ -88,17 +91,19 @@ export interface Segment {
   readonly bytes: Buffer;
 }
 
+/** What `scanLog` finds in a log that is not corrupt. */
 export interface WholeLog {
   readonly ok: true;
+  /** The payloads of all intact batches, in order. */
   readonly payloads: readonly Buffer[];
   /** Sequence number of the next batch. */
   readonly nextSequence: number;
-  /** Where it goes. */
+  /** The segment into which the next batch goes, and its offset there. */
   readonly segment: number;
   readonly offset: number;
   /** The segments before that one, each with the sequence number of its last batch. */
   readonly full: readonly { readonly segment: number; readonly last: number }[];
-  /** The remains of a torn batch. They must be zeroed before the next write. */
+  /** Where the remains of a torn batch are. These bytes must be zeroed before the next write. */
   readonly torn: readonly { readonly segment: number; readonly from: number }[];
 }
 
@@ -114,12 +119,14 @@ export function scanLog(segments: readonly Segment[], salt: number): LogScan {
   const full: WholeLog["full"][number][] = [];
   const [first] = segments;
   if (first === undefined) return corrupt("there is no segment");
+
   for (const [position, segment] of segments.entries()) {
     if (segment.number !== first.number + position) return corrupt(`segment ${first.number + position} is missing`);
     if (!isSegmentHeader(segment.bytes, segment.number, salt))
       return corrupt(`the header of segment ${segment.number} is damaged`);
   }
-  // Trimming never leaves a log without a durable batch.
+
+  // Segment 1 begins with batch 1. A log that begins later was trimmed, and trimming always leaves a durable batch.
   let sequence = first.number === 1 ? 1 : (readBatch(first.bytes, segmentHeaderBytes, salt)?.sequence ?? 0);
   if (sequence === 0) return corrupt(`the first batch of segment ${first.number} is damaged`);
   for (const [position, segment] of segments.entries()) {
@@ -131,18 +138,22 @@ export function scanLog(segments: readonly Segment[], salt: number): LogScan {
       sequence++;
       at = batch.end;
     }
+
     const clean = isZero(segment.bytes, at);
     const next = segments[position + 1];
-    // The rest was too short for batch `sequence`, which begins the next segment.
+    // The log goes on in the next segment, because the rest of this one was too short for the next batch.
     if (clean && next !== undefined && readBatch(next.bytes, segmentHeaderBytes, salt)?.sequence === sequence) {
       full.push({ segment: segment.number, last: sequence - 1 });
       continue;
     }
+
+    // The log ends here, unless a valid batch follows somewhere, which proves corruption.
     const later = laterBatch(segments.slice(position), at, sequence, salt);
     if (later !== null)
       return corrupt(
         `batch ${sequence} in segment ${segment.number} at byte ${at} is damaged, but batch ${later} after it is whole`,
       );
+
     const torn = segments
       .slice(position)
       .map((each, index) => ({ segment: each, from: index === 0 ? at : segmentHeaderBytes }))
@@ -162,7 +173,10 @@ function laterBatch(segments: readonly Segment[], at: number, sequence: number, 
   return null;
 }
 
-/** Each byte equals the next, and the first is 0. A native comparison is far faster than a loop. */
+/**
+ * Whether all bytes from `from` on are 0. They are if the first is 0 and each equals the next, and that native
+ * comparison is far faster than a loop.
+ */
 function isZero(bytes: Buffer, from: number): boolean {
   return from >= bytes.length || (bytes[from] === 0 && bytes.subarray(from, -1).equals(bytes.subarray(from + 1)));
 }

@@ -1,23 +1,29 @@
-// The write-ahead log, with group commit. Segments are zeroed in advance, so a commit changes no
-// metadata. One batch is pending at a time, and later appends form the next batch.
+// The write-ahead log on disk: opening and repairing it at a start, appending batches, and trimming old segments.
+// `wal-format.ts` describes the bytes.
+//
+// A commit is one write and one fdatasync. The next segment is created and filled with zeros in the background, before
+// it is needed, so a commit changes no metadata and need not wait for the file system's journal. Only one batch is
+// pending at a time, so a crash can tear only the last one.
 import { chunkBytes, numbersOf, runNow, syncFolder, writeWhole } from "./files.js";
 import type { Background, Files, Steps } from "./files.js";
 import { batchBytes, encodeBatch, readBatch, scanLog, segmentHeader, segmentHeaderBytes } from "./wal-format.js";
 import type { Segment, WholeLog } from "./wal-format.js";
 
-/** A start reads about three segments. */
+/** The size of a real node's segments. It is a trade-off, because a start reads about three whole segments. */
 export const usualSegmentBytes = 8 * 1024 * 1024;
-/** Encoded bytes that may wait for one fdatasync. */
+/** The largest payload of one batch. */
 const maximumPendingBytes = 1024 * 1024 * 1024;
+/** The file that names the last durable batch (see `markDurable`). */
 const markName = "durable";
 const noPayload = Buffer.alloc(0);
 const zeroChunk = Buffer.alloc(chunkBytes);
-/** Batches up to this length share one buffer, as each is written as soon as it is encoded. */
+/** A buffer that all batches up to its size share. That is safe, because each is written as soon as it is encoded. */
 const space = Buffer.allocUnsafe(1024 * 1024);
 
+/** Where a log is, and how its files are made. */
 export interface LogPlace {
   readonly files: Files;
-  /** Enters every checksum. */
+  /** The random number that enters every checksum (see `wal-format.ts`). */
   readonly salt: number;
   readonly segmentBytes: number;
 }
@@ -26,7 +32,7 @@ export interface OpenedLog {
   readonly log: WriteAheadLog;
   /** Payloads of all batches that are not trimmed, in order. The last has `log.nextSequence - 1`. */
   readonly payloads: readonly Buffer[];
-  /** A torn tail was cut. */
+  /** Whether the log ended in a torn batch, which was removed. */
   readonly cut: boolean;
 }
 
@@ -37,13 +43,17 @@ export class CorruptLogError extends Error {
 
 export class WriteAheadLog {
   readonly counters = { batches: 0, fdatasyncs: 0, bytes: 0 };
+  /** The sequence number that the next batch gets. */
   nextSequence: number;
   /** The segments before the current one, each with the sequence number of its last batch. */
   readonly #full: { readonly segment: number; readonly last: number }[];
+  /** The number of the current segment. `#name` is its file, and `#offset` is where the next batch goes. */
   #segment: number;
   #name: string;
   #offset: number;
+  /** The state of the segment after the current one. */
   #next: "missing" | "under way" | "ready";
+  /** An append that waits for that segment. */
   #whenNextIsReady: (() => void) | null = null;
 
   private constructor(
@@ -65,6 +75,7 @@ export class WriteAheadLog {
     const { files, salt } = place;
     for (const name of files.list()) if (name.endsWith(".tmp")) files.now({ call: "unlink", name });
     if (!files.list().some((name) => name.endsWith(".wal"))) runNow(files, createSegment(place, 1));
+
     const segments = numbersOf(files.list(), ".wal").map((number) => ({
       number,
       bytes: files.read(segmentName(number)),
@@ -76,6 +87,7 @@ export class WriteAheadLog {
     for (const segment of segments) if (segment.number >= scan.segment) runNow(files, settle(files, segment, scan));
     markDurable(place, scan.nextSequence - 1);
     files.now(syncFolder);
+
     const hasNext = segments.some(({ number }) => number === scan.segment + 1);
     const log = new WriteAheadLog(place, background, scan, hasNext);
     return { log, payloads: scan.payloads, cut: scan.torn.length > 0 };
@@ -85,9 +97,10 @@ export class WriteAheadLog {
     return this.#full.length + (this.#next === "ready" ? 2 : 1);
   }
 
-  /** Writes batch `nextSequence`, and calls `durable` when it is. Only then may the next follow. */
+  /** Writes the next batch, and calls `durable` after its fdatasync. Only then may another batch be appended. */
   append(payload: Uint8Array, durable: () => void): void {
     if (payload.length > maximumPendingBytes) throw new Error(`a batch of ${payload.length} bytes is above the limit`);
+
     const fits = this.#offset + batchBytes(payload.length) <= sizeOf(this.place, this.#segment);
     // An oversized batch extends a fresh segment, and fdatasync also stores the new size.
     if (!fits && this.#offset > segmentHeaderBytes) {
@@ -100,7 +113,9 @@ export class WriteAheadLog {
       this.#offset = segmentHeaderBytes;
       this.#next = "missing";
     }
+
     this.background.run(this.#write(payload, durable));
+    // Begin to make the next segment when this one is half full.
     if (this.#offset * 2 > sizeOf(this.place, this.#segment)) this.#prepareNext();
   }
 
@@ -122,6 +137,7 @@ export class WriteAheadLog {
     this.counters.batches++;
     this.counters.bytes += batch.length;
     this.counters.fdatasyncs++;
+
     yield { call: "fdatasync", name: this.#name };
     markDurable(this.place, this.nextSequence - 1);
     durable();
@@ -165,19 +181,22 @@ function refuseShortened(place: LogPlace, segments: readonly Segment[]): void {
 }
 
 /**
- * Notes the last durable batch in a file of its own, because damage to that batch looks like a torn tail
- * (Alagappan et al., FAST 2018). A sync would double the time of a commit, so a power cut may leave an older mark or none.
+ * Notes the last durable batch in a file of its own, because damage to that batch looks like a torn tail (Alagappan et
+ * al., FAST 2018). The mark is not synced, which would double the time of a commit. So a power cut may leave an older
+ * mark or none.
  */
 function markDurable({ files, salt }: LogPlace, sequence: number): void {
   files.writeHint(markName, encodeBatch(sequence, noPayload, salt, space));
 }
 
+/** Throws if the log ends before a batch that the mark calls durable. That batch is damaged, and not merely torn. */
 function refuseLostEnd({ files, salt }: LogPlace, { nextSequence }: WholeLog): void {
   const mark = files.list().includes(markName) ? readBatch(files.read(markName), 0, salt) : null;
   if (mark !== null && mark.sequence >= nextSequence)
     throw new CorruptLogError(`the write-ahead log is corrupt: batch ${nextSequence} was durable, and is damaged`);
 }
 
+/** Creates a segment under a temporary name, and renames it when it is complete and durable. */
 function* createSegment(place: LogPlace, number: number): Steps {
   const name = `${segmentName(number)}.tmp`;
   writeWhole(place.files, name, segmentHeader(number, place.salt), 0);

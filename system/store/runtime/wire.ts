@@ -1,6 +1,9 @@
-// The protocol between nodes: a greeting in each direction, then lists of messages in MessagePack.
-// Record definitions travel once, so each connection needs its own encoder and decoder.
-// `command-codec.ts` encodes the lists of commands.
+// The encoding of the protocol between nodes. A connection begins with one greeting in each direction, and then carries
+// frames (`frame.ts`) that each hold a list of messages in MessagePack. Lists of commands inside a message are encoded
+// by `command-codec.ts`.
+//
+// msgpackr sends the keys of each shape of object only once on a connection. So each connection needs an encoder and a
+// decoder of its own.
 import { Packr, Unpackr } from "msgpackr/pack";
 
 import type { Command } from "../core/interface.js";
@@ -16,7 +19,7 @@ export type Greeting =
   | { readonly type: "Welcome"; readonly node: number; readonly incarnation: number }
   | { readonly type: "Refused"; readonly reason: HelloRefusal; readonly final: boolean };
 
-/** Small, because anybody can send a greeting. The longest part is the list of node names. */
+/** The limit for a greeting is small, because anybody can send one. Its longest part is the list of node names. */
 export const maximumGreetingBytes = 4_096;
 
 const plain = new Packr({ useRecords: false });
@@ -25,10 +28,11 @@ export function encodeGreeting(greeting: Greeting): Buffer {
   return encodeFrame(plain.pack(greeting));
 }
 
-/** Null when the payload is not a greeting. */
+/** Decodes and validates a greeting. Returns null if the payload is not one. */
 export function decodeGreeting(payload: Buffer): Greeting | null {
   const value = unpackPlain(payload);
   if (!isObject(value)) return null;
+
   if (value["type"] === "Hello") {
     const hello = value["hello"];
     if (!isObject(hello)) return null;
@@ -36,12 +40,13 @@ export function decodeGreeting(payload: Buffer): Greeting | null {
     const hasStrings = [cluster, configuration, identity].every((field) => typeof field === "string");
     return hasStrings && [node, incarnation, connection].every(isCount) ? (value as unknown as Greeting) : null;
   }
+
   if (value["type"] === "Welcome") return isCount(value["node"]) ? (value as unknown as Greeting) : null;
   if (value["type"] === "Refused") return value as unknown as Greeting;
   return null;
 }
 
-/** A message with its list of commands, if it has one, as bytes. */
+/** A message in which the list of commands, if it has one, is replaced by its bytes. */
 type PackedMessage =
   | Exclude<PeerMessage, { readonly commands: readonly Command[] } | { readonly suffix: readonly Command[] }>
   | { readonly commands: Uint8Array }
@@ -62,6 +67,7 @@ function packMessage(message: PeerMessage): PackedMessage {
 function unpackMessage(value: unknown): PeerMessage {
   if (!isObject(value) || typeof value["type"] !== "string")
     throw new Error("a peer sent something that is not a message");
+
   const { commands, suffix } = value;
   if (commands instanceof Uint8Array)
     return { ...value, commands: decodeCommands(asBuffer(commands)) } as unknown as PeerMessage;

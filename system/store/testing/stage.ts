@@ -307,7 +307,7 @@ export class Stage {
   #watched(id: number): WatchedNode {
     const { core, incarnation, state } = this.#actor(id);
     const node = core === null ? null : { inspect: () => inspectCore(core) };
-    return { at: id - 1, name: nodeName(`n${id}`), incarnation, node, disk: { image: state } };
+    return { index: id - 1, name: nodeName(`n${id}`), incarnation, node, disk: { image: state } };
   }
 
   #write(id: number, to: number, message: PeerMessage, verb: string): void {

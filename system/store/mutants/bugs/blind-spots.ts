@@ -1,5 +1,7 @@
-// Bugs that a short run of three nodes with usual limits cannot show: they need a long log, a small
-// limit, a large group, or virtual time and chance.
+// Mutants that a short run of three nodes with the default limits cannot expose. Each needs something more: a long log,
+// a small limit, a large group, or control of the clock and of random numbers. They keep hunts honest about varying
+// these things.
+// `../mutant.ts` explains the fields of a mutant.
 import type { Mutant } from "../mutant.js";
 
 export const blindSpotBugs: readonly Mutant[] = [

@@ -1,4 +1,6 @@
-// Client-facing bugs: reads that bypass the log, duplicate requests, and time-outs as failures.
+// Mutants in how the store treats its clients: reads that bypass the log, duplicate requests that are applied twice,
+// and time-outs that are reported as failures.
+// `../mutant.ts` explains the fields of a mutant.
 import type { Mutant } from "../mutant.js";
 
 export const clientBugs: readonly Mutant[] = [

@@ -1,4 +1,6 @@
-// Controls: harmless changes that look like bugs. A violation found in one is a false alarm.
+// Controls: changes to the store that look like bugs, but are harmless. They test Minos from the other side than the
+// mutants do, because a violation that it reports in a control is a false alarm.
+// `../mutant.ts` explains the fields of a mutant.
 import type { Mutant } from "../mutant.js";
 
 export const controls: readonly Mutant[] = [

@@ -1,4 +1,6 @@
-// Bugs of what survives a crash: what is written, when it is relied on, and what is read back.
+// Mutants in what survives a crash: a node does not write something that it must remember, relies on a write before it
+// is durable, or reads its disk back wrongly.
+// `../mutant.ts` explains the fields of a mutant.
 import type { Mutant } from "../mutant.js";
 
 export const durabilityBugs: readonly Mutant[] = [

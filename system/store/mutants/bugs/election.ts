@@ -1,4 +1,6 @@
-// Bugs of ballots and of the ballot leader election.
+// Mutants in the order of ballots (`core/ballot.ts`) and in the election of a leader
+// (`core/ballot-leader-election.ts`).
+// `../mutant.ts` explains the fields of a mutant.
 import type { Mutant } from "../mutant.js";
 
 export const electionBugs: readonly Mutant[] = [

@@ -1,4 +1,6 @@
-// Bugs in the Sequence Paxos follower: its promises, its checks, and its detection of gaps.
+// Mutants in the follower of Sequence Paxos (`core/sequence-paxos-follower.ts`): in what it promises, in how it checks
+// the leader's messages, and in how it notices that one was lost.
+// `../mutant.ts` explains the fields of a mutant.
 import type { Mutant } from "../mutant.js";
 
 export const followerBugs: readonly Mutant[] = [

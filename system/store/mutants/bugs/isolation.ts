@@ -1,11 +1,14 @@
-// Bugs of isolation. The store runs one transaction after another, so each patch adds a shortcut
-// that lets them overlap.
+// Mutants that break the isolation of transactions. The store runs one transaction after another, so it has no
+// concurrency control that could be broken. Instead, each patch adds a shortcut that lets transactions overlap.
+// `../mutant.ts` explains the fields of a mutant.
 import type { Patch } from "../../patch.js";
 import type { Mutant } from "../mutant.js";
 
 /**
- * Commands that are decided together share a snapshot. A key enters it at the first step for which
- * `entersIf` holds, and a read uses it if `usedIf` holds.
+ * A patch that lets the commands that are decided together read from one shared snapshot, which grows stale as they
+ * run. Both arguments are conditions in source code, over a transaction's `steps`, the current step's index `at`, and
+ * its `key`. A key enters the snapshot at the first step for which `entersIf` holds, and a read uses the snapshot if
+ * `usedIf` holds.
  */
 const readsSnapshot = (entersIf: string, usedIf: string): Patch => ({
   file: "core/group-state.ts",
@@ -22,6 +25,7 @@ const readsSnapshot = (entersIf: string, usedIf: string): Patch => ({
 `,
 });
 
+/** A condition for `readsSnapshot`: the transaction's first write of the key comes after the current step. */
 const writesLater = 'steps.findIndex(([other, own]) => other !== "r" && own === key) > at';
 
 export const isolationBugs: readonly Mutant[] = [

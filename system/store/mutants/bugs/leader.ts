@@ -1,4 +1,6 @@
-// Bugs of the leader of Sequence Paxos: which log it adopts, what it counts, when it answers.
+// Mutants in the leader of Sequence Paxos (`core/sequence-paxos-leader.ts`): in which log it adopts, in what it counts
+// towards a majority, and in when it answers a client.
+// `../mutant.ts` explains the fields of a mutant.
 import type { Mutant } from "../mutant.js";
 
 export const leaderBugs: readonly Mutant[] = [

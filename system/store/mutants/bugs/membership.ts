@@ -1,4 +1,6 @@
-// Bugs of reconfiguration. They show only if members change, or a disk is wiped.
+// Mutants in how a group changes its members (`core/configuration.ts`). They show only in a run that adds or removes a
+// node, or wipes a disk.
+// `../mutant.ts` explains the fields of a mutant.
 import type { Mutant } from "../mutant.js";
 
 export const membershipBugs: readonly Mutant[] = [

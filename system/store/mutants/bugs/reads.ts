@@ -1,4 +1,6 @@
-// Bugs of reads without a log entry: the read index and leases.
+// Mutants in the reads that need no log entry: those that a majority confirms (`core/read-leader.ts`), and those that
+// rely on a lease (`core/lease.ts`).
+// `../mutant.ts` explains the fields of a mutant.
 import type { Mutant } from "../mutant.js";
 
 export const readBugs: readonly Mutant[] = [

@@ -1,4 +1,6 @@
-// Bugs in the code between the protocol and the machine: the log, snapshot files and connections.
+// Mutants in the code between the protocol and the machine: the write-ahead log, the snapshot files, and the
+// connections between nodes.
+// `../mutant.ts` explains the fields of a mutant.
 import type { Mutant } from "../mutant.js";
 
 export const runtimeBugs: readonly Mutant[] = [

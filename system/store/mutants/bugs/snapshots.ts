@@ -1,4 +1,5 @@
-// Bugs of snapshots, and of the sessions that they must carry.
+// Mutants in how snapshots are taken and installed, and in the clients' sessions, which a snapshot must carry.
+// `../mutant.ts` explains the fields of a mutant.
 import type { Mutant } from "../mutant.js";
 
 export const snapshotBugs: readonly Mutant[] = [

@@ -66,8 +66,10 @@ export class Play implements StageWatcher {
     const others = this.ids.filter((id) => id !== 1 && id !== nodes);
     this.stage.elect(nodes);
     this.stage.settle();
-    for (let client = 0; client < CLIENTS; client += 1)
-      this.stage.request(nodes, { type: "open-session", id: (this.#ids += 1), group: 0 }, client);
+    for (let client = 0; client < CLIENTS; client += 1) {
+      this.#ids += 1;
+      this.stage.request(nodes, { type: "open-session", id: this.#ids, group: 0 }, client);
+    }
     this.stage.settle();
     this.crash(nodes);
     this.elect(1, others);
@@ -298,7 +300,8 @@ export class Play implements StageWatcher {
   #send(request: Request, at: number): void {
     const { client, number, operation } = request;
     const session = this.#sessions.get(client)?.session ?? 0;
-    const id = (this.#ids += 1);
+    this.#ids += 1;
+    const id = this.#ids;
     request.attempts += 1;
     this.#requests.set(id, request);
     this.stage.request(
