@@ -1,6 +1,6 @@
 /**
- * Like `Promise.all`, but waits until all promises have settled before it throws the error of the first rejected one in the
- * list. So no task is still running when the caller begins to clean up.
+ * Like `Promise.all`, but waits until all promises have settled before it throws the error of the first rejected one in
+ * the list. So no task is still running when the caller begins to clean up.
  */
 export async function allOrFirstError<const T extends readonly unknown[]>(
   promises: T,

@@ -4,8 +4,9 @@ import { setMaxListeners } from "node:events";
 /**
  * Runs `task` with a signal that aborts when `signal` does, or after `timeoutMs`.
  *
- * `AbortSignal.any` over `AbortSignal.timeout` would do the same, but Node.js 20 can garbage-collect that before it fires.
- * Many tasks may share `signal`. Each removes its listener, so Node's warning about leaked listeners is turned off.
+ * `AbortSignal.any` over `AbortSignal.timeout` would do the same, but Node.js 20 can garbage-collect that before it
+ * fires. Many tasks may share `signal`. Each removes its listener, so Node's warning about leaked listeners is turned
+ * off.
  */
 export async function withLimit<T>(
   signal: AbortSignal,

@@ -1,6 +1,6 @@
 // A pid names a process only on one machine and in one PID namespace. Minos stores pids, for example in the names of
-// temporary files, and a folder may be shared by containers or machines. So each stored pid comes with the "place" of its
-// process: a short text that is equal for two processes only if the same pid means the same process to both.
+// temporary files, and a folder may be shared by containers or machines. So each stored pid comes with the "place" of
+// its process: a short text that is equal for two processes only if the same pid means the same process to both.
 import { createHash } from "node:crypto";
 import { readFileSync, readlinkSync } from "node:fs";
 import { hostname } from "node:os";
@@ -24,8 +24,9 @@ export const pidNamespaceOf = (pid: number | "self"): string =>
 let place: string | undefined;
 
 /**
- * The place of this process, as `MACHINE_NAMESPACE_CLOCK`, which fits into a file's name and stays the same after a reboot.
- * The last part is a hash of the offsets of the time namespace, because those shift the start times of all processes.
+ * The place of this process, as `MACHINE_NAMESPACE_CLOCK`, which fits into a file's name and stays the same after a
+ * reboot. The last part is a hash of the offsets of the time namespace, because those shift the start times of all
+ * processes.
  */
 export function placeOfProcess(): string {
   const read = (path: string): string => orEmpty(() => readFileSync(path, "utf8"));

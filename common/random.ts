@@ -1,5 +1,6 @@
 // The only source of randomness in a run. Every draw comes from the run's seed, so the same seed gives the same draws.
-// Each part of a run takes a stream with a label of its own, so that a further draw in one part does not change the others.
+// Each part of a run takes a stream with a label of its own, so that a further draw in one part does not change the
+// others.
 
 /** A stream of pseudo-random numbers. The same seed and label always give the same stream. */
 export interface Random {
@@ -33,7 +34,10 @@ function hashText(text: string, basis: number): number {
   return hash;
 }
 
-/** Mixes the bits of a 32-bit number, so that similar inputs give unrelated results. This is the finalizer of MurmurHash3. */
+/**
+ * Mixes the bits of a 32-bit number, so that similar inputs give unrelated results. This is the finalizer of
+ * MurmurHash3.
+ */
 export function splitMix(state: number): number {
   let word = state >>> 0;
   word = Math.imul(word ^ (word >>> 16), 0x85ebca6b);

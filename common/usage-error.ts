@@ -1,7 +1,10 @@
 // The error for a user's mistake, and helpers that word it.
 import { messageOf } from "./message-of.js";
 
-/** A mistake on the command line or in a plan. The command prints the message and the `hint`, and exits with the code 254. */
+/**
+ * A mistake on the command line or in a plan. The command prints the message and the `hint`, and exits with the code
+ * 254.
+ */
 export class UsageError extends Error {
   constructor(
     message: string,
@@ -13,13 +16,15 @@ export class UsageError extends Error {
 }
 
 /**
- * Joins names as in "a, b, or c". The formatter is made on each call, because the first use of `Intl` loads its data, which
- * would slow down the start of `minos check`.
+ * Joins names as in "a, b, or c". The formatter is made on each call, because the first use of `Intl` loads its data,
+ * which would slow down the start of `minos check`.
  */
 export const either = (names: Iterable<string>): string =>
   new Intl.ListFormat("en", { type: "disjunction" }).format(names);
 
-/** The error for an unknown name. `kind` says what it should name, such as "workload", and `prefix` where it was found. */
+/**
+ * The error for an unknown name. `kind` says what it should name, such as "workload", and `prefix` where it was found.
+ */
 export function unknownName(kind: string, name: string, known: Iterable<string>, prefix = ""): UsageError {
   return new UsageError(`${prefix}unknown ${kind} "${name}"; use ${either(known)}`);
 }

@@ -1,17 +1,19 @@
-// Replaces a file so that a reader finds either the old content or the new, even after a power cut. The new content goes
-// into a temporary file, the draft, which is then renamed. The name of a draft tells which process wrote it, so that a
-// draft whose process has died can be recognised and removed.
+// Replaces a file so that a reader finds either the old content or the new, even after a power cut. The new content
+// goes into a temporary file, the draft, which is then renamed. The name of a draft tells which process wrote it, so
+// that a draft whose process has died can be recognised and removed.
 import { appendFileSync, closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { placeOfProcess } from "./process-place.js";
 
-/** A new name for a draft of a file. It has a random part, because containers that share a folder have the same pids. */
+/**
+ * A new name for a draft of a file. It has a random part, because containers that share a folder have the same pids.
+ */
 export const draftOf = (path: string, pid = process.pid): string =>
   `${path}.${Math.random().toString(36).slice(2)}.${placeOfProcess()}.minos-${pid}.tmp`;
 
 /**
- * The process that a name from `draftOf` belongs to, or null for any other name. process-place.ts explains `place`, which is
- * undefined if the name lacks it.
+ * The process that a name from `draftOf` belongs to, or null for any other name. process-place.ts explains `place`,
+ * which is undefined if the name lacks it.
  */
 export function writerOfDraft(name: string): { readonly pid: number; readonly place: string | undefined } | null {
   const [, place, pid] = /(?:\.([\da-f]+_\d*_[\da-f]+))?\.minos-(\d+)\.tmp$/.exec(name) ?? [];

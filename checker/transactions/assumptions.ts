@@ -15,24 +15,25 @@ import { Describer } from "./explain/describer.js";
 /** Returns the reason why no isolation level can be judged on this history, or null if the history is usable. */
 export function whyUnusable(facts: Facts): UnknownReason | null {
   const { history, transactionOf, writtenTwice } = facts;
-  const say = new Describer(facts, []);
-  const transactionText = (step: number): string => `transaction ${transactionOf[step] ?? 0} of ${say.by(step)}`;
+  const describer = new Describer(facts, []);
+  const transactionText = (step: number): string =>
+    `transaction ${transactionOf[step] ?? 0} of ${describer.transactionOfStep(step)}`;
   const ambiguous = (cause: string): UnknownReason => ({
     code: "not-applicable",
-    message: `a read does not tell which ${say.write} it shows, because ${cause}`,
+    message: `a read does not tell which ${describer.writeNoun} it shows, because ${cause}`,
   });
 
   if (writtenTwice !== null) {
     const [firstWrite, secondWrite] = writtenTwice;
     return ambiguous(
-      `the workload ${say.wrote} ${say.value(firstWrite)} to ${say.key(firstWrite)} twice: in ${transactionText(firstWrite)} and in ${transactionText(secondWrite)}`,
+      `the workload ${describer.writeVerb} ${describer.value(firstWrite)} to ${describer.key(firstWrite)} twice: in ${transactionText(firstWrite)} and in ${transactionText(secondWrite)}`,
     );
   }
 
-  const initialWrite = say.isList ? undefined : writeOfInitial(facts);
+  const initialWrite = describer.isList ? undefined : writeOfInitial(facts);
   if (initialWrite !== undefined)
     return ambiguous(
-      `${transactionText(initialWrite)} wrote the initial value ${say.value(initialWrite)} to ${say.key(initialWrite)}`,
+      `${transactionText(initialWrite)} wrote the initial value ${describer.value(initialWrite)} to ${describer.key(initialWrite)}`,
     );
 
   if (!transactionOf.some((transaction) => history.outcome[transaction] === outcomeCodes.ok))
@@ -41,7 +42,8 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
   // Writes alone can break a level only through their version numbers.
   const hasRead = history.isWrite.includes(0);
   if ((hasRead && !missesAllWrites(facts)) || ordersTwoWriters(facts))
-    // Without a flaw or a committed write, each read shows the initial value, and all levels hold whatever the system does.
+    // Without a flaw or a committed write, each read shows the initial value, and all levels hold whatever the system
+    // does.
     return facts.flaws.length > 0 || hasCommittedWrite(facts) ? null : unacknowledged;
 
   const when = history.time === "none" ? "that another one writes" : "after a committed write to it has begun";

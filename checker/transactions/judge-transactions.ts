@@ -15,7 +15,7 @@ import type { UnknownReason, Validity } from "../common/verdict.js";
 import { verifyOrder } from "../verifier/transactions/verify-order.js";
 import { assumptionsOf, whyUnusable } from "./assumptions.js";
 import type { Answer, Cycle, Engine } from "./common/engine.js";
-import { factsOf, withoutInfos, type Facts } from "./common/facts.js";
+import { factsOf, withInfosFailed, type Facts } from "./common/facts.js";
 import { flawRules, type Flaw } from "./common/flaws.js";
 import { allowsDirtyReads, implies, levelRules, needsSearch, strongestFirst } from "./common/levels.js";
 import { anomalyOf } from "./explain/counterexample.js";
@@ -43,20 +43,20 @@ export function* judgeLevelByLevel(
   history: TransactionHistory,
   options: TransactionOptions,
 ): Generator<TransactionResult["levels"], TransactionResult> {
-  const asked = levelOf(options);
+  const requestedLevel = levelOf(options);
   const budget = new Budget(options.budget);
   const facts = factsOf(history);
   const unusable = whyUnusable(facts);
   if (unusable !== null) return unusableResult(options, unusable);
 
-  const judgement = new Judgement(facts, asked);
+  const judgement = new Judgement(facts, requestedLevel);
   const { levels } = judgement;
   yield levels;
 
   const isOpen = (level: IsolationLevel): boolean =>
     levels[level] === "unknown" &&
-    (options.onlyLevel !== true || (levels[asked] === "unknown" && implies(asked, level)));
-  const askedFirst = [...new Set([asked, ...strongestFirst])];
+    (options.onlyLevel !== true || (levels[requestedLevel] === "unknown" && implies(requestedLevel, level)));
+  const askedFirst = [...new Set([requestedLevel, ...strongestFirst])];
   const weak = strongestFirst.filter((level) => !needsSearch(levelRules[level])).reverse();
 
   // A strong level that holds decides all weaker ones, and mostly does so with little work. So each level gets a short
@@ -120,7 +120,7 @@ function engineOf(facts: Facts): Engine {
   return versions === null ? registerEngine(facts) : versionEngine(versions);
 }
 
-/** The verdicts on all levels of one history, as far as they are known. `asked` is the level that the user asked for. */
+/** The verdicts on all levels of one history, as far as they are known. */
 class Judgement {
   readonly levels = undecidedLevels();
   readonly #flaws: readonly Finding[];
@@ -134,7 +134,7 @@ class Judgement {
 
   constructor(
     private readonly facts: Facts,
-    private readonly asked: IsolationLevel,
+    private readonly requestedLevel: IsolationLevel,
   ) {
     this.#flaws = flawsToShow(facts).flatMap((flaw) =>
       flawRules[flaw.name].breaks.map((level) => findingOfFlaw(facts, flaw, level)),
@@ -169,9 +169,9 @@ class Judgement {
    */
   searchBehindFlaws(budget: Budget): void {
     const isMild = this.levels["read-committed"] === true;
-    if (this.#answers.has(this.asked) || !isMild || this.facts.history.model !== "list-append") return;
-    const answer = this.#ask(this.asked, budget);
-    if (answer.holds === false) this.#answers.set(this.asked, answer);
+    if (this.#answers.has(this.requestedLevel) || !isMild || this.facts.history.model !== "list-append") return;
+    const answer = this.#ask(this.requestedLevel, budget);
+    if (answer.holds === false) this.#answers.set(this.requestedLevel, answer);
   }
 
   #ask(level: IsolationLevel, budget: Budget): Answer {
@@ -190,7 +190,7 @@ class Judgement {
 
   #factsFor(level: IsolationLevel): Facts {
     if (!allowsDirtyReads(level)) return this.facts;
-    this.#dirtyFacts ??= withoutInfos(this.facts);
+    this.#dirtyFacts ??= withInfosFailed(this.facts);
     return this.#dirtyFacts;
   }
 
@@ -202,7 +202,8 @@ class Judgement {
 
   /** The findings that break the asked level. If that level is not broken: the findings for all other levels. */
   #findings(): readonly Finding[] {
-    const matters = (level: IsolationLevel): boolean => this.levels[this.asked] !== false || implies(this.asked, level);
+    const matters = (level: IsolationLevel): boolean =>
+      this.levels[this.requestedLevel] !== false || implies(this.requestedLevel, level);
     const weakestBroken = new Map<Cycle, IsolationLevel>();
     for (const level of strongestFirst.filter(matters)) {
       const answer = this.#answers.get(level);
@@ -213,7 +214,7 @@ class Judgement {
   }
 
   result(): TransactionResult {
-    const { facts, asked: level, levels } = this;
+    const { facts, requestedLevel: level, levels } = this;
     const valid = levels[level];
     const anomalies = this.#findings().map((finding) => anomalyOf(facts, finding));
     if (valid === false && anomalies.length === 0)

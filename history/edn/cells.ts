@@ -36,17 +36,17 @@ export const pairCell = cellOf(kinds.vector, 2);
 export const kindOf = (cell = 0): number => (cell >= 0 ? kinds.integer : ~cell & 7);
 export const isList = (cell = 0): boolean => kindOf(cell) === kinds.vector || kindOf(cell) === kinds.list;
 
-/** The index of the first cell after the form that begins at the index `at`. */
-export function endOf(cells: Int32Array, at: number): number {
-  const cell = cells[at] ?? 0;
-  return cell >= 0 || (~cell & 7) === kinds.leaf ? at + 1 : at + 1 + (~cell >> 3);
+/** The index of the first cell after the form that begins at `index`. */
+export function endOf(cells: Int32Array, index: number): number {
+  const cell = cells[index] ?? 0;
+  return cell >= 0 || (~cell & 7) === kinds.leaf ? index + 1 : index + 1 + (~cell >> 3);
 }
 
 /** Skips the tags, such as `#uuid`, of the form that begins at `from`. Returns the index of the tagged value. */
 export function untagged(cells: Int32Array, from: number): number {
-  let at = from;
-  while (kindOf(cells[at]) === kinds.tagged) at += 2;
-  return at;
+  let index = from;
+  while (kindOf(cells[index]) === kinds.tagged) index += 2;
+  return index;
 }
 
 /** The table of all leaves of a file: the forms without parts, to which cells refer by index. */
@@ -64,9 +64,9 @@ export class Leaves {
     return kindOf(cell) === kinds.leaf ? (this.list[~cell >> 3] ?? null) : null;
   }
 
-  /** Makes an object of the form that begins at `cells[at]`. */
-  formAt(cells: Int32Array, at: number): Edn {
-    const cell = cells[at] ?? 0;
+  /** Makes an object of the form that begins at `cells[index]`. */
+  formAt(cells: Int32Array, index: number): Edn {
+    const cell = cells[index] ?? 0;
     if (cell >= 0) return { kind: "number", value: cell };
 
     const kind = ~cell & 7;
@@ -74,27 +74,28 @@ export class Leaves {
       const leaf = this.list[~cell >> 3] ?? nil;
       return typeof leaf === "string" ? { kind: "string", value: leaf } : leaf;
     }
-    if (kind === kinds.long) return longInteger(cells[at + 1] ?? 0, cells[at + 2] ?? 0);
+    if (kind === kinds.long) return longInteger(cells[index + 1] ?? 0, cells[index + 2] ?? 0);
     if (kind === kinds.tagged)
-      return { kind: "tagged", tag: this.at(cells[at + 1] ?? 0) as string, value: this.formAt(cells, at + 2) };
+      return { kind: "tagged", tag: this.at(cells[index + 1] ?? 0) as string, value: this.formAt(cells, index + 2) };
 
-    const end = endOf(cells, at);
+    const end = endOf(cells, index);
     if (kind === kinds.map) {
       const entries: [Edn, Edn][] = [];
-      for (let key = at + 1; key < end; key = endOf(cells, endOf(cells, key)))
+      for (let key = index + 1; key < end; key = endOf(cells, endOf(cells, key)))
         entries.push([this.formAt(cells, key), this.formAt(cells, endOf(cells, key))]);
       return { kind: "map", entries };
     }
 
     const name = collectionNameOf(kind);
-    if (end - at > longListCells && cells.subarray(at + 1, end).every((item) => item >= 0))
-      return listOfIntegers(name, cells.slice(at + 1, end));
+    if (end - index > longListCells && cells.subarray(index + 1, end).every((item) => item >= 0))
+      return listOfIntegers(name, cells.slice(index + 1, end));
 
     // An array that grows by `push` reserves room for 17 items, and most lists have two. So a pair is made at once.
-    const second = endOf(cells, at + 1);
+    const second = endOf(cells, index + 1);
     const isPair = second < end && endOf(cells, second) === end;
-    const items = isPair ? [this.formAt(cells, at + 1), this.formAt(cells, second)] : [];
-    for (let item = isPair ? end : at + 1; item < end; item = endOf(cells, item)) items.push(this.formAt(cells, item));
+    const items = isPair ? [this.formAt(cells, index + 1), this.formAt(cells, second)] : [];
+    for (let item = isPair ? end : index + 1; item < end; item = endOf(cells, item))
+      items.push(this.formAt(cells, item));
     return { kind: name, items };
   }
 }

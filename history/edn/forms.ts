@@ -19,7 +19,7 @@ import { guardLimits } from "../read-file.js";
 import { bytesOf, placeIn, type Source } from "../source.js";
 import type { Edn } from "./cells.js";
 import { padding, Scanner } from "./scanner.js";
-import { closerOf, Mistake } from "./tokens.js";
+import { closerOf, SyntaxMistake } from "./tokens.js";
 
 const windowBytes = 1 << 20;
 /** The window moves on when fewer bytes are left, so that it rarely cuts a form. */
@@ -76,10 +76,10 @@ export class FormReader {
     this.scanner.stopsAtList = true;
     const found = this.#scan();
     this.scanner.stopsAtList = false;
-    this.scanner.at = this.scanner.start;
-    this.#openers = found ? this.#enterMap() : this.scanner.unit || null;
+    this.scanner.offset = this.scanner.start;
+    this.#openers = found ? this.#enterMap() : this.scanner.nextCharacter || null;
     if (this.#openers === null) this.#rewind();
-    else this.scanner.at++;
+    else this.scanner.offset++;
   }
 
   get place(): TextPlace {
@@ -88,7 +88,7 @@ export class FormReader {
 
   /** The number of bytes that have been read so far. */
   get offset(): number {
-    return this.#windowStart + this.scanner.at;
+    return this.#windowStart + this.scanner.offset;
   }
 
   get warnings(): readonly string[] {
@@ -101,8 +101,8 @@ export class FormReader {
   }
 
   /** The line and column of an offset in the window. This reads the file again, so it is only for error messages. */
-  placeAt(at: number): TextPlace {
-    return placeIn(this.source, this.#windowStart + at);
+  placeAt(offset: number): TextPlace {
+    return placeIn(this.source, this.#windowStart + offset);
   }
 
   /** Goes on to the next form. Returns false at the end of the file. */
@@ -116,7 +116,7 @@ export class FormReader {
       if (found && openers === "{") continue;
       if (found && openers === "") this.#rewind();
       else if (found) break;
-      else if (scanner.at >= scanner.end) return this.#requireJson();
+      else if (scanner.offset >= scanner.end) return this.#requireJson();
       else this.#closeBracket(openers ?? "");
     }
 
@@ -129,9 +129,9 @@ export class FormReader {
   /** Notes where the current form first breaks the rules of JSON, if it does. */
   #checkJson(): void {
     const { scanner } = this;
-    const text = scanner.bytes.toString("utf8", scanner.start, scanner.at);
-    const at = scanner.start + Buffer.byteLength(text.slice(0, jsonErrorOffset(text)));
-    if (at < scanner.at) this.#notJson = Math.min(this.#notJson, this.#windowStart + at);
+    const text = scanner.bytes.toString("utf8", scanner.start, scanner.offset);
+    const offset = scanner.start + Buffer.byteLength(text.slice(0, jsonErrorOffset(text)));
+    if (offset < scanner.offset) this.#notJson = Math.min(this.#notJson, this.#windowStart + offset);
     if (this.ofTransactions) this.#requireJson();
   }
 
@@ -146,10 +146,10 @@ export class FormReader {
     const { scanner } = this;
     const opener = openers.charAt(0);
     const { problem } = scanner.unclosed(opener);
-    if (scanner.unit !== closerOf(opener))
-      throw this.#refusal(this.ofTransactions ? `"${scanner.unit}" closes nothing` : problem, scanner.at);
+    if (scanner.nextCharacter !== closerOf(opener))
+      throw this.#refusal(this.ofTransactions ? `"${scanner.nextCharacter}" closes nothing` : problem, scanner.offset);
     this.#openers = openers.slice(1);
-    scanner.at++;
+    scanner.offset++;
   }
 
   /**
@@ -158,75 +158,77 @@ export class FormReader {
    */
   #enterMap(): string | null {
     const { scanner } = this;
-    if (scanner.unit !== "{") return null;
-    const start = scanner.at++;
+    if (scanner.nextCharacter !== "{") return null;
+    const start = scanner.offset++;
     let list = -1;
     try {
-      while (list < 0 && scanner.first(1)) {
+      while (list < 0 && scanner.scanForm(1)) {
         const key = this.form();
         const name = key.kind === "keyword" ? key.name : key.kind === "string" ? key.value : "";
         scanner.skipBlank();
         const isListOfEvents = name === "history" || name === "operations";
-        if (isListOfEvents && scanner.bytes[scanner.at] === ascii.openVector) list = scanner.at;
-        else scanner.first(1);
+        if (isListOfEvents && scanner.bytes[scanner.offset] === ascii.openVector) list = scanner.offset;
+        else scanner.scanForm(1);
       }
 
-      scanner.at = start;
+      scanner.offset = start;
       if (list < 0) return null;
-      if (scanner.first() && scanner.isJson) this.#checkJson();
-      if (scanner.first()) return null;
+      if (scanner.scanForm() && scanner.isJson) this.#checkJson();
+      if (scanner.scanForm()) return null;
     } catch (error) {
-      if (!(error instanceof Mistake)) throw error;
+      if (!(error instanceof SyntaxMistake)) throw error;
       if (list < 0 || this.#isLastWindow || !this.#mayBeCut(error)) return null;
     }
-    scanner.at = list;
+    scanner.offset = list;
     return "[{";
   }
 
-  /** Scans the next form, in a window that holds all of it. Returns false at the end, and before a bracket of the list. */
+  /**
+   * Scans the next form, in a window that holds all of it. Returns false at the end, and before a bracket of the list.
+   */
   #scan(): boolean {
     const { scanner } = this;
-    if (scanner.at + marginBytes > scanner.end && !this.#isLastWindow) this.#moveWindow(windowBytes);
+    if (scanner.offset + marginBytes > scanner.end && !this.#isLastWindow) this.#moveWindow(windowBytes);
     for (;;) {
-      const before = scanner.at;
+      const before = scanner.offset;
       const from = scanner.skipBlank();
       const { gap } = scanner;
       const isAfterList = this.#openers === "" && this.ofTransactions;
-      if (isAfterList && scanner.unit !== "" && scanner.bytes[from + 1] !== underscore)
+      if (isAfterList && scanner.nextCharacter !== "" && scanner.bytes[from + 1] !== underscore)
         throw this.#refusal("expected the end of the file after the list of events", from);
       // The first map may hold the whole history, so the constructor must look into it before it is scanned.
-      if (scanner.stopsAtList && scanner.unit === "{") {
+      if (scanner.stopsAtList && scanner.nextCharacter === "{") {
         scanner.start = from;
         return true;
       }
 
       try {
-        const found = scanner.first(this.#openers === null || this.#openers === "" ? 0 : 1);
-        if (scanner.at < scanner.end || this.#isLastWindow) {
+        const found = scanner.scanForm(this.#openers === null || this.#openers === "" ? 0 : 1);
+        if (scanner.offset < scanner.end || this.#isLastWindow) {
           this.#checkGap(before, from, gap, found);
           return found;
         }
       } catch (error) {
-        if (!(error instanceof Mistake)) throw error;
+        if (!(error instanceof SyntaxMistake)) throw error;
         if (this.#isLastWindow && error.isTorn) {
           this.#checkGap(before, from, gap, true);
           return this.#leaveOutTorn(from, error);
         }
-        if (this.#isLastWindow || !this.#mayBeCut(error)) throw this.#refusal(error.problem, error.at);
+        if (this.#isLastWindow || !this.#mayBeCut(error)) throw this.#refusal(error.problem, error.offset);
       }
 
       // The form may go on beyond the window. Try again with a larger one.
       const maxMebibytes = this.ofTransactions ? 32 : 256;
       if (scanner.end - before >= maxMebibytes * 2 ** 20)
         throw this.#refusal(`this event does not end within ${maxMebibytes} MiB`, from);
-      scanner.at = before;
+      scanner.offset = before;
       this.#moveWindow(Math.max(windowBytes, Math.min(4 * (scanner.end - before), maxMebibytes * 2 ** 20)));
     }
   }
 
   /** Whether a mistake may only be due to the end of the window, and so would go away in a larger one. */
-  #mayBeCut({ isTorn }: Mistake): boolean {
-    return isTorn || this.scanner.at + maxCutBytes >= this.scanner.end;
+  #mayBeCut({ isTorn }: SyntaxMistake): boolean {
+    return isTorn || this.scanner.offset + maxCutBytes >= this.scanner.end;
   }
 
   /**
@@ -243,12 +245,15 @@ export class FormReader {
     if (this.count > 0 && /[^\s,]/.test(text))
       this.#badLine = Math.min(this.#badLine, this.#windowStart + from + text.search(/[^ \t\r\n]/));
     const before = this.count > 0 ? "[0" : "[";
-    const at = from + jsonErrorOffset(`${before}${text}${found ? '""' : "]"}`) - before.length;
-    if (isInList && at <= to) this.#badGap = Math.min(this.#badGap, this.#windowStart + at);
+    const offset = from + jsonErrorOffset(`${before}${text}${found ? '""' : "]"}`) - before.length;
+    if (isInList && offset <= to) this.#badGap = Math.min(this.#badGap, this.#windowStart + offset);
   }
 
-  /** Leaves out a form that the end of the file cuts short. A crash cuts only the last line, so anything more is refused. */
-  #leaveOutTorn(from: number, { problem }: Mistake): false {
+  /**
+   * Leaves out a form that the end of the file cuts short. A crash cuts only the last line, so anything more is
+   * refused.
+   */
+  #leaveOutTorn(from: number, { problem }: SyntaxMistake): false {
     const { scanner } = this;
     const text = scanner.bytes.toString("utf8", from, scanner.end);
     const isMoreThanOneEvent = this.ofTransactions && (text.includes("\n") || text.split(/[:"]value\b/).length > 2);
@@ -257,13 +262,13 @@ export class FormReader {
 
     this.#advanceLocation(from);
     this.torn = { line: this.line, text };
-    scanner.at = scanner.end;
+    scanner.offset = scanner.end;
     return false;
   }
 
-  #refusal(problem: string, at: number): MalformedHistory {
+  #refusal(problem: string, offset: number): MalformedHistory {
     assertUtf8(this.source);
-    return new MalformedHistory(problem, this.placeAt(at));
+    return new MalformedHistory(problem, this.placeAt(offset));
   }
 
   get #isLastWindow(): boolean {
@@ -276,7 +281,7 @@ export class FormReader {
     this.#openers = null;
     this.count = 0;
     this.#locatedOffset = 0;
-    this.scanner.at = 0;
+    this.scanner.offset = 0;
     this.line = 1;
     this.column = 1;
     this.#moveWindow(windowBytes);
@@ -285,8 +290,8 @@ export class FormReader {
   /** Loads a window of at most `maxBytes` that begins at the scanner's next byte. */
   #moveWindow(maxBytes: number): void {
     const { scanner, source } = this;
-    if (scanner.at > 0) this.#advanceLocation(scanner.at);
-    this.#windowStart += scanner.at;
+    if (scanner.offset > 0) this.#advanceLocation(scanner.offset);
+    this.#windowStart += scanner.offset;
 
     const length = Math.min(maxBytes, source.size - this.#windowStart);
     const bytes = scanner.bytes.length >= length + padding ? scanner.bytes : Buffer.alloc(length + padding);

@@ -9,7 +9,10 @@ export const set = 3;
 export const map = 4;
 /** `#tag form`. The tag follows as a leaf, and then the form. */
 export const tagged = 5;
-/** An integer that is negative or too large for one cell. Two cells follow, both with its sign: its billions, and the rest. */
+/**
+ * An integer that is negative or too large for one cell. Two cells follow, both with its sign: its billions, and the
+ * rest.
+ */
 export const long = 6;
 /** An integer from 0 to below 10^9, which is its own cell. */
 export const integer = 7;

@@ -3,11 +3,13 @@ import { MalformedHistory } from "../malformed.js";
 import { memorySource, placeIn } from "../source.js";
 import type { Edn } from "./cells.js";
 import { Scanner } from "./scanner.js";
-import { Mistake } from "./tokens.js";
+import { SyntaxMistake } from "./tokens.js";
 
 /** One scanner is reused, because making a new one takes longer than parsing a short text. */
 let shared: Scanner | null = null;
-/** The scanner is replaced once its leaves and its buffer exceed this size, so that it does not keep memory for ever. */
+/**
+ * The scanner is replaced once its leaves and its buffer exceed this size, so that it does not keep memory for ever.
+ */
 const maxSharedSize = 1 << 16;
 
 /**
@@ -26,11 +28,11 @@ export function parseEdn(
   for (;;) {
     const from = shared.skipBlank();
     try {
-      if (!shared.first()) return { forms, torn: null };
+      if (!shared.scanForm()) return { forms, torn: null };
       forms.push(shared.leaves.formAt(shared.cells, 0));
     } catch (error) {
-      if (!(error instanceof Mistake)) throw error;
-      const place = placeIn(memorySource(shared.bytes), error.isTorn ? from : error.at);
+      if (!(error instanceof SyntaxMistake)) throw error;
+      const place = placeIn(memorySource(shared.bytes), error.isTorn ? from : error.offset);
       if (error.isTorn) return { forms, torn: new MalformedHistory(error.problem, place) };
       throw new MalformedHistory(error.problem, place);
     }

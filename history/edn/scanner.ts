@@ -11,7 +11,7 @@ import { grown } from "../transactions/column.js";
 import { cellOf, endOf, kindOf, Leaves, nilCell } from "./cells.js";
 import * as kinds from "./kinds.js";
 import * as tokens from "./tokens.js";
-import { blankClass, blanks, endClass, Mistake, stringEnds, tokenEnds } from "./tokens.js";
+import { blankClass, blanks, endClass, SyntaxMistake, stringEnds, tokenEnds } from "./tokens.js";
 
 const { space: plainBlank, comma: commaBlank, colon: colonBlank } = blankClass;
 const { certain: certainEnd, possible: possibleEnd } = endClass;
@@ -27,7 +27,7 @@ export class Scanner {
   readonly leaves = new Leaves();
   bytes: Buffer = Buffer.alloc(0);
   /** The offset in `bytes` of the next byte to read. */
-  at = 0;
+  offset = 0;
   /** The offset in `bytes` at which the text ends. */
   end = 0;
   /** The offset in `bytes` at which the latest form begins. */
@@ -37,7 +37,9 @@ export class Scanner {
   size = 0;
   /** By cell that begins a map's key or value: its offset in `bytes`, for error messages. */
   offsets = new Int32Array(0);
-  /** What `skipBlank` has passed besides plain white space: 0 for nothing, the byte of one comma or colon, or else -1. */
+  /**
+   * What `skipBlank` has passed besides plain white space: 0 for nothing, the byte of one comma or colon, or else -1.
+   */
   gap = 0;
   /** Whether the latest form has a token that JSON may not allow. */
   hasOddToken = false;
@@ -53,7 +55,9 @@ export class Scanner {
   /** By leaf: the number of the latest map that has it as a key. This finds keys that are given twice. */
   #keyIn = new Int32Array(64);
   #maps = 0;
-  /** The stack of `#collection`. By depth: the first cell of the collection around an open vector, and its items so far. */
+  /**
+   * The stack of `#collection`. By depth: the first cell of the collection around an open vector, and its items so far.
+   */
   readonly #outer = new Int32Array(2 * maxDepth);
 
   constructor(readonly isJson: boolean) {}
@@ -68,7 +72,7 @@ export class Scanner {
     }
 
     this.bytes = bytes;
-    this.at = 0;
+    this.offset = 0;
     this.end = end | 0;
     // A zero stops all loops over bytes, so they need not compare with `end`.
     bytes[end] = 0;
@@ -83,7 +87,7 @@ export class Scanner {
    * Replaces the cells by those of the next form. `depth` is the number of brackets that are open around it.
    * Returns false at the end of the text, and before a closing bracket. Throws SyntaxMistake.
    */
-  first(depth = 0): boolean {
+  scanForm(depth = 0): boolean {
     if (this.#strings.size + this.#words.size > maxShared) {
       this.#strings.clear();
       this.#words.clear();
@@ -95,67 +99,67 @@ export class Scanner {
     this.hasOddToken = false;
     this.hasOddGap = false;
     const start = this.#scanNext(depth);
-    this.start = start < 0 ? this.at : start;
-    if (start < 0 && depth === 0 && this.at < this.end && !"[(".includes(this.unit))
-      throw new Mistake(`"${this.unit}" closes nothing`, this.at);
+    this.start = start < 0 ? this.offset : start;
+    if (start < 0 && depth === 0 && this.offset < this.end && !"[(".includes(this.nextCharacter))
+      throw new SyntaxMistake(`"${this.nextCharacter}" closes nothing`, this.offset);
     return start >= 0;
   }
 
   /** The next byte as a character. */
-  get unit(): string {
-    return this.bytes.toString("latin1", this.at, Math.min(this.end, this.at + 1));
+  get nextCharacter(): string {
+    return this.bytes.toString("latin1", this.offset, Math.min(this.end, this.offset + 1));
   }
 
   /** Passes white space, commas and comments, and in JSON colons. Returns the offset after them. */
   skipBlank(): number {
     const { bytes, isJson } = this;
-    let { at } = this;
+    let { offset } = this;
     let gap = 0;
-    for (; ; at++) {
-      const kind = blanks[bytes[at] ?? 0] ?? 0;
+    for (; ; offset++) {
+      const kind = blanks[bytes[offset] ?? 0] ?? 0;
       if (kind === 0) break;
       if (kind === plainBlank) continue;
-      if (kind === commaBlank || (kind === colonBlank && isJson)) gap = gap === 0 ? (bytes[at] ?? 0) : -1;
-      else if (kind === colonBlank || this.#lengthOfRareBlank(at) === 0) break;
+      if (kind === commaBlank || (kind === colonBlank && isJson)) gap = gap === 0 ? (bytes[offset] ?? 0) : -1;
+      else if (kind === colonBlank || this.#lengthOfRareBlank(offset) === 0) break;
       else {
-        at = at + this.#lengthOfRareBlank(at) - 1;
+        offset = offset + this.#lengthOfRareBlank(offset) - 1;
         gap = -1;
       }
     }
 
     this.gap = gap;
-    this.at = at;
-    return at;
+    this.offset = offset;
+    return offset;
   }
 
   /** The length of the comment, or of the white space that JSON lacks, at this offset. Returns 0 for anything else. */
-  #lengthOfRareBlank(at: number): number {
-    const rest = this.bytes.subarray(at, this.end);
+  #lengthOfRareBlank(offset: number): number {
+    const rest = this.bytes.subarray(offset, this.end);
     if (rest[0] !== ascii.semicolon) return Buffer.byteLength(/^\s?/.exec(rest.toString("utf8", 0, 3))?.[0] ?? "");
     return rest.includes(ascii.newline) ? rest.indexOf(ascii.newline) : rest.length;
   }
 
   /** Adds the cells of the next form, and returns its offset. Returns -1 at the end, and before a closing bracket. */
   #scanNext(depth: number): number {
-    if (depth > maxDepth) throw new Mistake(`nested deeper than ${maxDepth} forms`, this.at);
+    if (depth > maxDepth) throw new SyntaxMistake(`nested deeper than ${maxDepth} forms`, this.offset);
     for (;;) {
-      const at = this.skipBlank();
-      const byte = this.bytes[at];
-      if (this.#endsItems(at)) return -1;
+      const offset = this.skipBlank();
+      const byte = this.bytes[offset];
+      if (this.#endsItems(offset)) return -1;
       if (this.stopsAtList && depth === 0 && (byte === ascii.openVector || byte === ascii.openList)) return -1;
-      if (this.#scanFormAt(at, depth)) return at;
+      if (this.#scanFormAt(offset, depth)) return offset;
     }
   }
 
   /** Adds the cells of the form at this offset. Returns false for metadata and `#_`, which count as no form. */
-  #scanFormAt(at: number, depth: number): boolean {
-    const byte = this.bytes[at] ?? 0;
-    if (byte === ascii.quote) this.#scanString(at);
-    else if (byte === ascii.openVector) this.#collection(kinds.vector, at + 1, ascii.closeVector, depth);
-    else if (byte === ascii.openMap) this.#collection(kinds.map, at + 1, ascii.closeMap, depth);
+  #scanFormAt(offset: number, depth: number): boolean {
+    const byte = this.bytes[offset] ?? 0;
+    if (byte === ascii.quote) this.#scanString(offset);
+    else if (byte === ascii.openVector) this.#collection(kinds.vector, offset + 1, ascii.closeVector, depth);
+    else if (byte === ascii.openMap) this.#collection(kinds.map, offset + 1, ascii.closeMap, depth);
     else if (byte === ascii.hash || byte === ascii.caret || byte === ascii.backslash || byte === ascii.openList)
-      return this.#scanRareForm(at, depth);
-    else if (byte === ascii.colon || !this.#scanInteger(at)) this.#scanWord(at);
+      return this.#scanRareForm(offset, depth);
+    else if (byte === ascii.colon || !this.#scanInteger(offset)) this.#scanWord(offset);
     return true;
   }
 
@@ -163,8 +167,8 @@ export class Scanner {
    * Adds the cells of a collection whose items begin at `from`, and end with the byte `closer`.
    *
    * Most bytes of a file pass through this loop. So it handles the common items itself, without a call: small integers,
-   * recent tokens, and nested vectors, for which it keeps a stack in `#outer`. `head` is the first cell of the innermost
-   * open collection, `level` is its depth, and `count` is the number of its items so far.
+   * recent tokens, and nested vectors, for which it keeps a stack in `#outer`. `head` is the first cell of the
+   * innermost open collection, `level` is its depth, and `count` is the number of its items so far.
    */
   // oxlint-disable-next-line complexity -- common gaps, small integers, recent tokens and vectors must need no call
   #collection(kind: number, from: number, closer: number, depth: number): void {
@@ -176,21 +180,21 @@ export class Scanner {
     let head = this.size;
     let size = head + 1;
     let level = depth;
-    let at = from;
-    this.at = from;
+    let offset = from;
+    this.offset = from;
     if (depth >= maxDepth) this.#scanNext(depth + 1);
 
     items: for (let count = 0; ; count++) {
       // Skip the gap before the item. It is usually a separator and a space.
-      const before = at;
-      let byte = bytes[at] ?? 0;
+      const before = offset;
+      let byte = bytes[offset] ?? 0;
       let gap = byte === ascii.comma || (isJson && byte === ascii.colon) ? byte : 0;
-      if (gap !== 0) byte = bytes[++at] ?? 0;
-      if (byte === ascii.space) byte = bytes[++at] ?? 0;
+      if (gap !== 0) byte = bytes[++offset] ?? 0;
+      if (byte === ascii.space) byte = bytes[++offset] ?? 0;
       if ((isJson || byte !== ascii.colon) && blanks[byte] !== 0) {
-        this.at = before;
-        at = this.skipBlank();
-        byte = bytes[at] ?? 0;
+        this.offset = before;
+        offset = this.skipBlank();
+        byte = bytes[offset] ?? 0;
         gap = this.gap;
         // Between two commas an item may be lost.
         if (gap < 0) this.hasOddToken = true;
@@ -206,7 +210,7 @@ export class Scanner {
       // At a closing bracket, go back to the collection around this one, or return.
       if (isClosed) {
         cells[head] = cellOf(level === depth ? kind : kinds.vector, size - head - 1);
-        this.at = ++at;
+        this.offset = ++offset;
         this.size = size;
         if (isInMap) this.#requirePairs(head, count, from - 1);
         if (level-- === depth) return;
@@ -215,21 +219,21 @@ export class Scanner {
         continue;
       }
 
-      let start = at;
-      if (isInMap) offsets[size] = at;
+      let start = offset;
+      if (isInMap) offsets[size] = offset;
       if (byte >= ascii.zero && byte <= ascii.nine) {
         // A run of integers of up to nine digits. Any other number is left to `#scanFormAt`.
         for (;;) {
           let value = byte - ascii.zero;
           const isZero = value === 0;
-          for (byte = bytes[++at] ?? 0; byte >= ascii.zero && byte <= ascii.nine; byte = bytes[++at] ?? 0)
+          for (byte = bytes[++offset] ?? 0; byte >= ascii.zero && byte <= ascii.nine; byte = bytes[++offset] ?? 0)
             value = (Math.imul(10, value) + byte - ascii.zero) | 0;
-          if (at > start + (isZero ? 1 : 9) || (byte !== separator && tokenEnds[byte] !== certainEnd)) break;
+          if (offset > start + (isZero ? 1 : 9) || (byte !== separator && tokenEnds[byte] !== certainEnd)) break;
           cells[size++] = value;
           if (isInMap || byte !== separator) continue items;
-          byte = bytes[at + 1] ?? 0;
+          byte = bytes[offset + 1] ?? 0;
           if (byte < ascii.zero || byte > ascii.nine) continue items;
-          start = ++at;
+          start = ++offset;
           count++;
         }
       } else if (byte === ascii.openVector && level + 1 < maxDepth) {
@@ -238,62 +242,72 @@ export class Scanner {
         outer[2 * level++ + 1] = count;
         head = size++;
         count = -1;
-        at++;
+        offset++;
         continue;
       } else {
         // A string or a keyword that has occurred recently.
-        const slot = recent.guess(view, at);
-        at = slot < 0 ? end : (at + (recent.guesses[slot + 1] ?? 0)) | 0;
-        if (at < end && (byte === ascii.quote || (byte !== ascii.hash && tokenEnds[bytes[at] ?? 0] === certainEnd))) {
+        const slot = recent.guess(view, offset);
+        offset = slot < 0 ? end : (offset + (recent.guesses[slot + 1] ?? 0)) | 0;
+        if (
+          offset < end &&
+          (byte === ascii.quote || (byte !== ascii.hash && tokenEnds[bytes[offset] ?? 0] === certainEnd))
+        ) {
           cells[size++] = recent.guesses[slot] ?? 0;
           continue;
         }
       }
 
       // Any other item takes the general path.
-      this.at = start;
+      this.offset = start;
       this.size = size;
       if (this.#endsItems(start)) {
         const opener = kind === kinds.set ? "#{" : bytes.toString("latin1", from - 1, from);
         throw this.unclosed(level > depth ? "[" : opener);
       }
       if (!this.#scanFormAt(start, level + 1)) count--;
-      ({ at, size } = this);
+      ({ offset, size } = this);
     }
   }
 
-  #endsItems(at: number): boolean {
-    const byte = this.bytes[at];
-    return at >= this.end || byte === ascii.closeVector || byte === ascii.closeMap || byte === ascii.closeList;
+  #endsItems(offset: number): boolean {
+    const byte = this.bytes[offset];
+    return offset >= this.end || byte === ascii.closeVector || byte === ascii.closeMap || byte === ascii.closeList;
   }
 
   /** The mistake of a collection whose items end at the next byte. */
-  unclosed(opener: string): Mistake {
-    if (this.at >= this.end) return new Mistake(`"${opener}" is never closed`, this.at, true);
-    return new Mistake(`expected "${tokens.closerOf(opener)}" to close "${opener}", found "${this.unit}"`, this.at);
+  unclosed(opener: string): SyntaxMistake {
+    if (this.offset >= this.end) return new SyntaxMistake(`"${opener}" is never closed`, this.offset, true);
+    return new SyntaxMistake(
+      `expected "${tokens.closerOf(opener)}" to close "${opener}", found "${this.nextCharacter}"`,
+      this.offset,
+    );
   }
 
-  /** Checks that the map whose cells begin at `head` has a value for each key, and no string or keyword twice as a key. */
+  /**
+   * Checks that the map whose cells begin at `head` has a value for each key, and no string or keyword twice as a key.
+   */
   #requirePairs(head: number, count: number, start: number): void {
-    if ((count & 1) === 1) throw new Mistake("a map needs an even number of forms", start);
+    if ((count & 1) === 1) throw new SyntaxMistake("a map needs an even number of forms", start);
     const { cells, size, leaves } = this;
     while (this.#keyIn.length < leaves.list.length) this.#keyIn = grown(this.#keyIn);
     const keyIn = this.#keyIn;
     const map = ++this.#maps;
-    for (let at = head + 1; at < size; at = endOf(cells, endOf(cells, at))) {
-      const cell = cells[at] ?? 0;
+    for (let offset = head + 1; offset < size; offset = endOf(cells, endOf(cells, offset))) {
+      const cell = cells[offset] ?? 0;
       if (this.isJson && typeof leaves.at(cell) !== "string") this.hasOddToken = true;
       if (kindOf(cell) !== kinds.leaf) continue;
-      const key = keyIn[~cell >> 3] === map ? leaves.formAt(cells, at) : null;
+      const key = keyIn[~cell >> 3] === map ? leaves.formAt(cells, offset) : null;
       if (key?.kind === "keyword" || key?.kind === "string") {
         const name = key.kind === "string" ? JSON.stringify(key.value) : `:${key.name}`;
-        throw new Mistake(`key ${name} is given twice`, this.offsets[at] ?? 0);
+        throw new SyntaxMistake(`key ${name} is given twice`, this.offsets[offset] ?? 0);
       }
       keyIn[~cell >> 3] = map;
     }
   }
 
-  /** Adds the cells of a plain integer whose billions fit a cell. Returns false, and adds nothing, for any other token. */
+  /**
+   * Adds the cells of a plain integer whose billions fit a cell. Returns false, and adds nothing, for any other token.
+   */
   #scanInteger(start: number): boolean {
     const { bytes, cells } = this;
     const from = bytes[start] === ascii.minus ? start + 1 : start;
@@ -308,7 +322,7 @@ export class Scanner {
     if (from === start && to <= from + 9) cells[this.size++] = rest;
     else {
       let billions = 0;
-      for (let at = from; at < to - 9; at++) billions = 10 * billions + (bytes[at] ?? 0) - ascii.zero;
+      for (let offset = from; offset < to - 9; offset++) billions = 10 * billions + (bytes[offset] ?? 0) - ascii.zero;
       if (billions >= 2 ** 31) return false;
       // Modulo 2^32, the overflows of both terms cancel out.
       rest = (rest - Math.imul(billions, 1e9)) | 0;
@@ -316,18 +330,21 @@ export class Scanner {
       cells[this.size++] = from === start ? billions : -billions;
       cells[this.size++] = from === start ? rest : -rest;
     }
-    this.at = to;
+    this.offset = to;
     return true;
   }
 
   /** Passes the token at `from`, and returns its end. */
   #skipToken(from: number): number {
     const { bytes } = this;
-    for (let at = from; ; at++) {
-      const kind = tokenEnds[bytes[at] ?? 0];
-      if (kind === certainEnd || (kind === possibleEnd && (at >= this.end || this.#lengthOfRareBlank(at) > 0))) {
-        this.at = at;
-        return at;
+    for (let offset = from; ; offset++) {
+      const kind = tokenEnds[bytes[offset] ?? 0];
+      if (
+        kind === certainEnd ||
+        (kind === possibleEnd && (offset >= this.end || this.#lengthOfRareBlank(offset) > 0))
+      ) {
+        this.offset = offset;
+        return offset;
       }
     }
   }
@@ -347,11 +364,11 @@ export class Scanner {
     this.cells[this.size++] = cell;
   }
 
-  #cellOfWord(token: string, at: number): number {
+  #cellOfWord(token: string, offset: number): number {
     if (token === (this.isJson ? "null" : "nil")) return nilCell;
     let cell = this.#words.get(token);
     if (cell === undefined) {
-      cell = this.leaves.add(tokens.atomIn(token, at));
+      cell = this.leaves.add(tokens.atomIn(token, offset));
       this.#words.set(token, cell);
     }
     return cell;
@@ -370,28 +387,28 @@ export class Scanner {
   /** Passes the string at `from`, and returns the offset of its closing quote, or the end. */
   #skipQuoted(from: number): number {
     const { bytes, end } = this;
-    let at = from + 1;
-    for (; ; at++) {
-      const byte = bytes[at] ?? 0;
-      if (byte === ascii.quote || at >= end) break;
+    let offset = from + 1;
+    for (; ; offset++) {
+      const byte = bytes[offset] ?? 0;
+      if (byte === ascii.quote || offset >= end) break;
       if (stringEnds[byte] === 0) continue;
-      if (byte === ascii.backslash) at++;
+      if (byte === ascii.backslash) offset++;
       else this.hasOddToken = true;
     }
-    this.at = Math.min(at + 1, end);
-    return Math.min(at, end);
+    this.offset = Math.min(offset + 1, end);
+    return Math.min(offset, end);
   }
 
   #scanString(from: number): void {
     const to = this.#skipQuoted(from);
     const { slots } = this.#recent;
-    const slot = this.#recent.find(this.#view, from, this.at);
+    const slot = this.#recent.find(this.#view, from, this.offset);
     let cell = slots[slot] ?? 0;
     if (cell === 0) {
       const text = this.#text(from + 1, to);
       const textAfter = text.includes("\\") ? this.bytes.toString("utf8", to, Math.min(this.end, to + 16)) : null;
       const value = textAfter === null ? text : tokens.unescaped(text + textAfter, text.length, from + 1);
-      if (to === this.end) throw new Mistake("a string is never closed", to, true);
+      if (to === this.end) throw new SyntaxMistake("a string is never closed", to, true);
       cell = this.cellOfString(value);
       if (!this.isJson || !this.hasOddToken) slots[slot] = cell;
     }
@@ -404,52 +421,53 @@ export class Scanner {
 
   /** Scans the form that must follow a prefix, such as a tag. `after` names that prefix in messages. */
   #scanRequiredForm(from: number, depth: number, after: string): void {
-    this.at = from;
+    this.offset = from;
     if (this.#scanNext(depth + 1) >= 0) return;
-    if (this.at >= this.end) throw new Mistake(`the text ends after ${after}`, this.at, true);
-    throw new Mistake(`${after} needs a form after it, found "${this.unit}"`, this.at);
+    if (this.offset >= this.end) throw new SyntaxMistake(`the text ends after ${after}`, this.offset, true);
+    throw new SyntaxMistake(`${after} needs a form after it, found "${this.nextCharacter}"`, this.offset);
   }
 
   /** Parses `(…)`, `\c`, `#{…}`, `##Inf`, `#"…"`, `#<…>` and tags. `#_ form` and the metadata `^form` are no forms. */
-  #scanRareForm(at: number, depth: number): boolean {
+  #scanRareForm(offset: number, depth: number): boolean {
     const { bytes, cells, leaves, size, end } = this;
-    const first = String.fromCharCode(bytes[at] ?? 0);
-    const second = String.fromCharCode(bytes[at + 1] ?? 0);
+    const first = String.fromCharCode(bytes[offset] ?? 0);
+    const second = String.fromCharCode(bytes[offset + 1] ?? 0);
     this.hasOddToken = true;
-    if (first === "(") this.#collection(kinds.list, at + 1, ascii.closeList, depth);
+    if (first === "(") this.#collection(kinds.list, offset + 1, ascii.closeList, depth);
     else if (first === "\\") {
-      if (at + 2 > end) throw new Mistake('the text ends after "\\"', end, true);
-      cells[this.size++] = leaves.add(tokens.charIn(this.#text(at, this.#skipToken(at + 2)), at));
+      if (offset + 2 > end) throw new SyntaxMistake('the text ends after "\\"', end, true);
+      cells[this.size++] = leaves.add(tokens.charIn(this.#text(offset, this.#skipToken(offset + 2)), offset));
     } else if (first === "^" || second === "_") {
       // Scan the metadata or the discarded form, and drop its cells.
-      if (first === "^") this.#scanRequiredForm(at + 1, depth, '"^"');
-      else this.#scanRequiredForm(at + 2, depth, '"#_"');
+      if (first === "^") this.#scanRequiredForm(offset + 1, depth, '"^"');
+      else this.#scanRequiredForm(offset + 2, depth, '"#_"');
       this.size = size;
       return false;
-    } else if (second === "{") this.#collection(kinds.set, at + 2, ascii.closeMap, depth);
+    } else if (second === "{") this.#collection(kinds.set, offset + 2, ascii.closeMap, depth);
     else if (second === "#") {
-      const text = this.#text(at, this.#skipToken(at + 2));
-      if (!/^##(?:-?Inf|NaN)$/.test(text)) throw new Mistake(`"${text}" is not a number`, at);
+      const text = this.#text(offset, this.#skipToken(offset + 2));
+      if (!/^##(?:-?Inf|NaN)$/.test(text)) throw new SyntaxMistake(`"${text}" is not a number`, offset);
       cells[this.size++] = leaves.add({ kind: "number", spelling: text, value: null });
     } else if (second === '"' || second === "<" || second === "'") {
-      if (second === "'") this.#skipToken(at + 1);
-      else if (second === "<") this.at = at + tokens.lengthOfUnreadable(bytes.subarray(at, end));
-      else if (this.#skipQuoted(at + 1) === end) throw new Mistake("a regular expression is never closed", end, true);
-      if (this.at < at) throw new Mistake('"#<" is never closed', end, true);
-      cells[this.size++] = leaves.add({ kind: "printed", text: this.#text(at, this.at) });
-    } else this.#scanTagged(at, depth);
+      if (second === "'") this.#skipToken(offset + 1);
+      else if (second === "<") this.offset = offset + tokens.lengthOfUnreadable(bytes.subarray(offset, end));
+      else if (this.#skipQuoted(offset + 1) === end)
+        throw new SyntaxMistake("a regular expression is never closed", end, true);
+      if (this.offset < offset) throw new SyntaxMistake('"#<" is never closed', end, true);
+      cells[this.size++] = leaves.add({ kind: "printed", text: this.#text(offset, this.offset) });
+    } else this.#scanTagged(offset, depth);
     return true;
   }
 
   /** Parses `#tag form`. `#:a{:b 1}` is `{:a/b 1}`, and `:_/b` in it has no namespace. */
-  #scanTagged(at: number, depth: number): void {
+  #scanTagged(offset: number, depth: number): void {
     const { cells, leaves, size: head } = this;
-    const to = this.#skipToken(at + 1);
-    if (to === at + 1 && to === this.end) throw new Mistake('the text ends after "#"', to, true);
-    if (to === at + 1) throw new Mistake('"#" needs a tag, "{", "_" or "#" after it', at);
+    const to = this.#skipToken(offset + 1);
+    if (to === offset + 1 && to === this.end) throw new SyntaxMistake('the text ends after "#"', to, true);
+    if (to === offset + 1) throw new SyntaxMistake('"#" needs a tag, "{", "_" or "#" after it', offset);
 
-    const slot = this.#recent.find(this.#view, at, to);
-    this.#recent.slots[slot] ||= this.cellOfString(this.#text(at + 1, to));
+    const slot = this.#recent.find(this.#view, offset, to);
+    this.#recent.slots[slot] ||= this.cellOfString(this.#text(offset + 1, to));
     const cell = this.#recent.slots[slot] ?? 0;
     const tag = leaves.at(cell) as string;
     if (!tag.startsWith(":")) {
@@ -461,12 +479,12 @@ export class Scanner {
     }
 
     this.#scanRequiredForm(to, depth, `the namespace #${tag}`);
-    if (kindOf(cells[head]) !== kinds.map) throw new Mistake(`#${tag} needs a map after it`, at);
+    if (kindOf(cells[head]) !== kinds.map) throw new SyntaxMistake(`#${tag} needs a map after it`, offset);
     for (let keyCell = head + 1; keyCell < this.size; keyCell = endOf(cells, endOf(cells, keyCell))) {
       const key = leaves.formAt(cells, keyCell);
       if (key.kind !== "keyword" && key.kind !== "symbol") continue;
       const name = key.name.includes("/") ? key.name.replace(/^_\//, "") : `${tag.slice(1)}/${key.name}`;
-      cells[keyCell] = key.kind === "symbol" ? leaves.add({ ...key, name }) : this.#cellOfWord(`:${name}`, at);
+      cells[keyCell] = key.kind === "symbol" ? leaves.add({ ...key, name }) : this.#cellOfWord(`:${name}`, offset);
     }
   }
 }

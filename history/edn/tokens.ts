@@ -24,11 +24,13 @@ const ednNumber = /^-?(?:(?:0|[1-9]\d*)(?:N|(?:\.\d*)?(?:[eE][+-]?\d+)?M?)|0[xX]
 /** A backslash, and then one character, its name, or its code. */
 const ednCharacter = /^\\(?:[^]|newline|return|space|tab|formfeed|backspace|u[0-9a-fA-F]{4}|o[0-7]{1,3})$/;
 
-/** A mistake of syntax at an offset in bytes. `isTorn` says that the text ends inside a form, so it may have been cut. */
-export class Mistake {
+/**
+ * A mistake of syntax at an offset in bytes. `isTorn` says that the text ends inside a form, so it may have been cut.
+ */
+export class SyntaxMistake {
   constructor(
     readonly problem: string,
-    readonly at: number,
+    readonly offset: number,
     readonly isTorn = false,
   ) {}
 }
@@ -46,16 +48,16 @@ export function closerOf(opener: string): string {
 export function textIn(bytes: Buffer, from: number, to: number, mayBeCut: boolean): string {
   const text = bytes.toString("utf8", from, to);
   if (mayBeCut || !text.includes("\uFFFD") || isUtf8(bytes.subarray(from, to))) return text;
-  throw new Mistake("expected UTF-8", from);
+  throw new SyntaxMistake("expected UTF-8", from);
 }
 
-/** Parses a boolean, a keyword, a number or a symbol. `at` is the token's offset. Throws SyntaxMistake. */
-export function atomIn(token: string, at: number): Edn {
+/** Parses a boolean, a keyword, a number or a symbol. `offset` is the token's offset. Throws SyntaxMistake. */
+export function atomIn(token: string, offset: number): Edn {
   if (token === "true" || token === "false") return { kind: "boolean", value: token === "true" };
-  if (token === ":" || token.startsWith("::")) throw new Mistake(`"${token}" is not a keyword`, at);
+  if (token === ":" || token.startsWith("::")) throw new SyntaxMistake(`"${token}" is not a keyword`, offset);
   if (token.startsWith(":")) return { kind: "keyword", name: token.slice(1) };
   const form = /^[+-]?\d/.test(token) ? numberIn(token) : ({ kind: "symbol", name: token } as const);
-  if (form === null) throw new Mistake(`"${token}" is not a number`, at);
+  if (form === null) throw new SyntaxMistake(`"${token}" is not a number`, offset);
   return form;
 }
 
@@ -71,23 +73,23 @@ export function numberIn(token: string): Edn | null {
 }
 
 /** Parses a character such as `\a` or `\newline`. `text` begins with the backslash. Throws SyntaxMistake. */
-export function charIn(text: string, at: number): Edn {
-  if (!ednCharacter.test(text)) throw new Mistake(`"${text}" is not a character`, at);
+export function charIn(text: string, offset: number): Edn {
+  if (!ednCharacter.test(text)) throw new SyntaxMistake(`"${text}" is not a character`, offset);
   return { kind: "char", text };
 }
 
 /**
- * Replaces the escapes in the first `length` characters of `text`, which begins at the offset `at`. The rest of `text`
- * only serves to quote a broken escape in full. Throws SyntaxMistake.
+ * Replaces the escapes in the first `length` characters of `text`, which begins at the offset `offset`. The rest of
+ * `text` only serves to quote a broken escape in full. Throws SyntaxMistake.
  */
-export function unescaped(text: string, length: number, at: number): string {
+export function unescaped(text: string, length: number, position: number): string {
   return text.slice(0, length).replaceAll(/\\(?:u[0-9a-fA-F]{4}|[^])/g, (escape, offset: number) => {
     if (escape.length > 2 || /^\\[trnbf\\"/]/.test(escape)) return JSON.parse(`"${escape}"`) as string;
     const problem =
       escape === "\\u"
         ? `"${text.slice(offset, offset + 6)}" needs four hexadecimal digits`
         : `"${escape}" is not an escape of a string`;
-    throw new Mistake(problem, at + Buffer.byteLength(text.slice(0, offset)));
+    throw new SyntaxMistake(problem, position + Buffer.byteLength(text.slice(0, offset)));
   });
 }
 
@@ -98,11 +100,12 @@ export function unescaped(text: string, length: number, at: number): string {
 export function lengthOfUnreadable(bytes: Buffer): number {
   const lessThan = 0x3c;
   const greaterThan = 0x3e;
-  for (let at = 1, open = 0; at < bytes.length; at++) {
-    const closes = bytes[at] === greaterThan && !/[-=]/.test(bytes.toString("latin1", at - 1, at));
-    if (bytes[at] === lessThan) open += 1;
+  for (let offset = 1, open = 0; offset < bytes.length; offset++) {
+    const closes = bytes[offset] === greaterThan && !/[-=]/.test(bytes.toString("latin1", offset - 1, offset));
+    if (bytes[offset] === lessThan) open += 1;
     else if (closes) open -= 1;
-    if (closes && open <= 0 && /^(?:[\s,)\]}]|$)/.test(bytes.toString("utf8", at + 1, at + 4))) return at + 1;
+    if (closes && open <= 0 && /^(?:[\s,)\]}]|$)/.test(bytes.toString("utf8", offset + 1, offset + 4)))
+      return offset + 1;
   }
   return -1;
 }
@@ -118,7 +121,9 @@ const hashOf = (word: number): number => Math.imul(word, 0x2c1b3c6d);
  * It has two hash tables. In both, a new token replaces the one that had its slot.
  */
 export class RecentTokens {
-  /** The table for tokens whose end is known. Each slot holds a cell, the length of its token, and the token's bytes. */
+  /**
+   * The table for tokens whose end is known. Each slot holds a cell, the length of its token, and the token's bytes.
+   */
   readonly slots = new Int32Array(slotLength << slotBits);
   /**
    * The table for tokens of up to 12 bytes whose end is not known yet. The first four bytes choose the slot. Each slot
@@ -141,7 +146,9 @@ export class RecentTokens {
     return difference === 0 && guesses[slot] !== 0 ? slot : -1;
   }
 
-  /** The index in `slots` of the token from `from` to `to`. Its cell is 0 if it is new, and the caller may then set it. */
+  /**
+   * The index in `slots` of the token from `from` to `to`. Its cell is 0 if it is new, and the caller may then set it.
+   */
   find(view: DataView, from: number, to: number): number {
     const { slots, guesses } = this;
     const length = to - from;
@@ -153,15 +160,15 @@ export class RecentTokens {
     }
 
     let hash = 0;
-    for (let at = from; at < to; at += 4) hash = hashOf((hash >>> 15) ^ hash ^ wordAt(view, at, to));
+    for (let offset = from; offset < to; offset += 4) hash = hashOf((hash >>> 15) ^ hash ^ wordAt(view, offset, to));
     const slot = (hash >>> (32 - slotBits)) * slotLength;
 
     let difference = (slots[slot + 1] ?? 0) ^ length;
     slots[slot + 1] = length;
     let word = slot + 2;
-    for (let at = from; at < to; at += 4) {
-      difference |= (slots[word] ?? 0) ^ wordAt(view, at, to);
-      slots[word++] = wordAt(view, at, to);
+    for (let offset = from; offset < to; offset += 4) {
+      difference |= (slots[word] ?? 0) ^ wordAt(view, offset, to);
+      slots[word++] = wordAt(view, offset, to);
     }
     if (difference !== 0) slots[slot] = 0;
     if (difference !== 0 || length > 12) return slot;
@@ -170,9 +177,9 @@ export class RecentTokens {
     const guess = (hashOf(view.getInt32(from, true)) >>> (32 - slotBits)) << 3;
     guesses[guess] = slots[slot] ?? 0;
     guesses[guess + 1] = length;
-    for (let at = from, entry = guess + 2; at < from + 12; at += 4) {
-      guesses[entry++] = view.getInt32(at, true);
-      guesses[entry++] = maskOfBytes(to - at);
+    for (let offset = from, entry = guess + 2; offset < from + 12; offset += 4) {
+      guesses[entry++] = view.getInt32(offset, true);
+      guesses[entry++] = maskOfBytes(to - offset);
     }
     return slot;
   }
@@ -185,5 +192,5 @@ function maskOfBytes(count: number): number {
 }
 
 /** The four bytes at an offset as one word, without those from `to` on. */
-const wordAt = (view: DataView, at: number, to: number): number =>
-  view.getInt32(at, true) << (to - at < 4 ? 32 - 8 * (to - at) : 0);
+const wordAt = (view: DataView, offset: number, to: number): number =>
+  view.getInt32(offset, true) << (to - offset < 4 ? 32 - 8 * (to - offset) : 0);

@@ -6,11 +6,11 @@ import type { Edn } from "./cells.js";
 import { parseEdn } from "./parse.js";
 
 /** The functions whose completion has an answer as its value in Jepsen's files. The others only repeat their input. */
-export const answering: readonly string[] = ["get", "dequeue", "contains"];
+export const answeringFunctions: readonly string[] = ["get", "dequeue", "contains"];
 
 /** The keyword that Minos writes for an absent value, where Knossos would take nil for an unknown one. */
-export const absent = ":minos/absent";
-const absentName = absent.slice(1);
+export const absentKeyword = ":minos/absent";
+const absentName = absentKeyword.slice(1);
 
 export function ednToJson(form: Edn): JsonValue {
   if (form.kind === "keyword" && form.name === absentName) return null;

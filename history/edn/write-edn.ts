@@ -4,7 +4,7 @@ import { fieldOf } from "../field-of.js";
 import type { JsonValue } from "../operation.js";
 import { some, type Sequence } from "../table/sequence.js";
 import { isMicroOperation, transactionFunction } from "../transactions/micro-operation.js";
-import { absent, answering, jsonToEdn } from "./values.js";
+import { absentKeyword, answeringFunctions, jsonToEdn } from "./values.js";
 
 /** Jepsen's names for Minos' functions, where they differ. */
 const jepsenNames: Readonly<Record<string, string>> = { get: "read", put: "write", [transactionFunction]: "txn" };
@@ -49,7 +49,9 @@ export function* ednPieces(events: Sequence<HistoryEvent>, valid: boolean | "unk
   yield lines.join("");
 }
 
-/** The call and the completion of a write of the initial value for each key, marked so that Minos' reader knows them. */
+/**
+ * The call and the completion of a write of the initial value for each key, marked so that Minos' reader knows them.
+ */
 function initialWrites(events: Sequence<HistoryEvent>, keyed: boolean): string[] {
   const header = events.at(0);
   if (header?.type !== "header" || !["register", "cas-register", "kv"].includes(header.model)) return [];
@@ -78,7 +80,7 @@ function involvesAbsentValue(event: HistoryEvent): boolean {
 }
 
 function ednOrAbsent(value: JsonValue): string {
-  return value === null ? absent : jsonToEdn(value);
+  return value === null ? absentKeyword : jsonToEdn(value);
 }
 
 /** The fields of an event's map, or null if the event is omitted. `inputs` has the latest input of each process. */
@@ -113,7 +115,13 @@ function bodyOf(event: HistoryEvent, keyed: boolean, inputs: ReadonlyMap<number,
 
 /** Whether the completion has an answer that Jepsen's `:value` cannot hold, so that it goes into `:minos/output`. */
 function needsOutputField({ type, function: name, output }: CompleteEvent): boolean {
-  if (type !== "ok" || output === null || name === "cas" || name === transactionFunction || answering.includes(name))
+  if (
+    type !== "ok" ||
+    output === null ||
+    name === "cas" ||
+    name === transactionFunction ||
+    answeringFunctions.includes(name)
+  )
     return false;
   return name !== "put" || fieldOf(output, "previous") === undefined;
 }
@@ -149,7 +157,7 @@ function plainValueOf(
   input: JsonValue,
   answer: { readonly type: string; readonly output: JsonValue } | null,
 ): string {
-  if (answer?.type === "ok" && answering.includes(name))
+  if (answer?.type === "ok" && answeringFunctions.includes(name))
     return name === "get" ? ednOrAbsent(answer.output) : jsonToEdn(answer.output);
   if (name === "cas")
     return `[${ednOrAbsent(fieldOf(input, "expected") ?? null)} ${ednOrAbsent(fieldOf(input, "new") ?? null)}]`;

@@ -3,14 +3,14 @@
 // from the processes in the file.
 import { MalformedHistory } from "../malformed.js";
 import type { Entries } from "./entries.js";
-import { leavesUnknown, type Entry } from "./entry.js";
-import { Pairing, type Numbered } from "./pairing.js";
+import { isIndeterminate, type Entry } from "./entry.js";
+import { Pairing, type ProcessNumbers } from "./pairing.js";
 import { stepsOfCall } from "./steps.js";
 
 /** One operation of a client. */
 export interface Call {
   /** The index of the call among the entries. */
-  readonly at: number;
+  readonly index: number;
   readonly call: Entry;
   /** Null if the file has no completion for the call. */
   readonly completion: Entry | null;
@@ -22,15 +22,15 @@ export class Calls implements Iterable<Call> {
   /** By entry of a client: its session, or -1 before the first call of its process. */
   readonly sessions: Int32Array;
   /** The process number of each session. */
-  readonly numbered: Numbered;
+  readonly processNumbers: ProcessNumbers;
   readonly warnings: string[] = [];
 
   /** Throws MalformedHistory if the file has completions, but no calls. */
   constructor(readonly entries: Entries) {
-    const refuse = (at: number): never => {
+    const refuse = (index: number): never => {
       throw new MalformedHistory(
         "there are completions, but no calls (:type :invoke): which operations overlapped cannot be known",
-        entries.at(at).place,
+        entries.at(index).place,
       );
     };
     if (!entries.some(({ type }) => type === "invoke")) entries.some(({ type }) => type !== "info", refuse);
@@ -41,25 +41,26 @@ export class Calls implements Iterable<Call> {
     this.sessions = sessions;
 
     const pairing = new Pairing();
-    for (let at = 0; at < entries.length; at++) {
-      const process = entries.process(at);
+    for (let index = 0; index < entries.length; index++) {
+      const process = entries.process(index);
       if (process === null) continue;
-      const { type, function: name } = entries.shape(at);
+      const { type, function: name } = entries.shape(index);
       const client = pairing.clientOf(process);
       const { open } = client;
       // A later check rejects a second call of a busy process.
-      if (type === "invoke" && open < 0) pairing.call(client, at);
+      if (type === "invoke" && open < 0) pairing.call(client, index);
       else if (type !== "invoke" && open >= 0) {
-        const isUnknown = (type === "info" || name === "dequeue" || name === "drain") && leavesUnknown(entries.at(at));
+        const isUnknown =
+          (type === "info" || name === "dequeue" || name === "drain") && isIndeterminate(entries.at(index));
         pairing.complete(client, isUnknown && stepsOfCall(entries.at(open)) === null);
-        partners[open] = at;
-        partners[at] = open;
+        partners[open] = index;
+        partners[index] = open;
       }
-      sessions[at] = client.session;
+      sessions[index] = client.session;
     }
 
-    this.numbered = pairing.finish();
-    const { continued } = this.numbered;
+    this.processNumbers = pairing.finish();
+    const { continued } = this.processNumbers;
     if (continued === null) return;
     const line = entries.line(sessions.indexOf(continued.session));
     this.warnings.push(
@@ -68,15 +69,15 @@ export class Calls implements Iterable<Call> {
   }
 
   /** The operation whose call has this index. */
-  at(at: number): Call {
-    const end = this.partners[at] ?? -1;
-    return { at, call: this.entries.at(at), completion: end < 0 ? null : this.entries.at(end) };
+  at(index: number): Call {
+    const end = this.partners[index] ?? -1;
+    return { index, call: this.entries.at(index), completion: end < 0 ? null : this.entries.at(end) };
   }
 
   *[Symbol.iterator](): Generator<Call> {
-    for (let at = 0; at < this.entries.length; at++) {
-      const { type, isClient } = this.entries.shape(at);
-      if (isClient && type === "invoke") yield this.at(at);
+    for (let index = 0; index < this.entries.length; index++) {
+      const { type, isClient } = this.entries.shape(index);
+      if (isClient && type === "invoke") yield this.at(index);
     }
   }
 }

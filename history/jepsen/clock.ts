@@ -3,7 +3,8 @@
 // In Jepsen's files, the order of lines is the order of events: a call is written before its request, and a completion
 // after its answer. But threads race between reading the clock and writing their line, so a `:time` may be slightly
 // before that of an earlier line. Such an event is called late, and gets a time just after its predecessor's.
-// If times and lines disagree by more than a race explains, either may be right, and the reader reports a contradiction.
+// If times and lines disagree by more than a race explains, either may be right, and the reader reports a
+// contradiction.
 import type { Reading } from "../document.js";
 import type { TimeNs } from "../operation.js";
 import type { Entries } from "./entries.js";
@@ -20,11 +21,13 @@ export interface Clock {
   readonly contradiction: Entry["place"] | null;
 }
 
-/** A thread's race or a garbage collection makes an event late by at most this much. More makes the times unreliable. */
+/**
+ * A thread's race or a garbage collection makes an event late by at most this much. More makes the times unreliable.
+ */
 const raceNs = 100_000_000;
 
 /** The advice for a file whose lines and times disagree. */
-export const linesOrTimes =
+export const linesOrTimesAdvice =
   "say --order lines if the lines are in the order of events, or --order times if the times are right";
 
 /** Makes the clients' times follow the order of lines. */
@@ -80,13 +83,13 @@ export function clockOf(entries: Entries): Clock {
   const clock = new AscendingClock(keepsTies(entries, times));
   let firstLate = -1;
   let allHaveTimes = true;
-  for (let at = 0; at < entries.length; at++) {
-    const recordedNs = times[at] ?? NaN;
-    const { isClient } = entries.shape(at);
-    if (isClient && entries.columns.nanoseconds[at] === noUnit) clock.hasUnit = false;
+  for (let index = 0; index < entries.length; index++) {
+    const recordedNs = times[index] ?? NaN;
+    const { isClient } = entries.shape(index);
+    if (isClient && entries.columns.nanoseconds[index] === noUnit) clock.hasUnit = false;
     if (isClient && Number.isNaN(recordedNs)) allHaveTimes = false;
-    else if (isClient && clock.advance(recordedNs) && firstLate < 0) firstLate = at;
-    times[at] = isClient ? clock.nowNs : Math.max(recordedNs || 0, clock.nowNs, 0);
+    else if (isClient && clock.advance(recordedNs) && firstLate < 0) firstLate = index;
+    times[index] = isClient ? clock.nowNs : Math.max(recordedNs || 0, clock.nowNs, 0);
   }
 
   const hasTimes = allHaveTimes && clock.isReliable && clock.nowNs <= maxNs + entries.length;
@@ -110,69 +113,71 @@ const maxNs = Math.floor(Number.MAX_SAFE_INTEGER / 2);
  */
 function recordedTimes(entries: Entries): Float64Array {
   const { seconds, nanoseconds } = entries.columns;
-  const nsBetween = (at: number, from: number): number =>
-    ((seconds[at] ?? 0) - (seconds[from] ?? 0)) * 1e9 + ((nanoseconds[at] ?? 0) - (nanoseconds[from] ?? 0));
+  const nsBetween = (index: number, from: number): number =>
+    ((seconds[index] ?? 0) - (seconds[from] ?? 0)) * 1e9 + ((nanoseconds[index] ?? 0) - (nanoseconds[from] ?? 0));
 
   const times = new Float64Array(entries.length);
   let isExact = true;
-  for (let at = 0; at < times.length; at++) {
-    times[at] = nanoseconds[at] === noUnit ? (seconds[at] ?? 0) : (seconds[at] ?? 0) * 1e9 + (nanoseconds[at] ?? 0);
-    if ((times[at] ?? 0) < 0 || (times[at] ?? 0) > maxNs) isExact &&= !entries.shape(at).isClient;
+  for (let index = 0; index < times.length; index++) {
+    times[index] =
+      nanoseconds[index] === noUnit ? (seconds[index] ?? 0) : (seconds[index] ?? 0) * 1e9 + (nanoseconds[index] ?? 0);
+    if ((times[index] ?? 0) < 0 || (times[index] ?? 0) > maxNs) isExact &&= !entries.shape(index).isClient;
   }
   if (isExact) return times;
 
   let min = -1;
   let max = -1;
-  for (let at = 0; at < times.length; at++) {
-    if (!entries.shape(at).isClient || Number.isNaN(seconds[at])) continue;
-    if (nanoseconds[at] === noUnit) return times;
-    if (min < 0 || nsBetween(at, min) < 0) min = at;
-    if (max < 0 || nsBetween(at, max) > 0) max = at;
+  for (let index = 0; index < times.length; index++) {
+    if (!entries.shape(index).isClient || Number.isNaN(seconds[index])) continue;
+    if (nanoseconds[index] === noUnit) return times;
+    if (min < 0 || nsBetween(index, min) < 0) min = index;
+    if (max < 0 || nsBetween(index, max) > 0) max = index;
   }
   if (nsBetween(max, min) > maxNs) return times;
 
-  for (let at = 0; at < times.length; at++) if (nanoseconds[at] !== noUnit) times[at] = nsBetween(at, min);
+  for (let index = 0; index < times.length; index++)
+    if (nanoseconds[index] !== noUnit) times[index] = nsBetween(index, min);
   return times;
 }
 
 /**
- * Returns a comparator that sorts indices of entries by time. Returns null if that is no order of events: a client's event
- * has no time, or an operation ends before it begins or while its process is busy.
+ * Returns a comparator that sorts indices of entries by time. Returns null if that is no order of events: a client's
+ * event has no time, or an operation ends before it begins or while its process is busy.
  */
 export function orderOfTime(entries: Entries): ((left: number, right: number) => number) | null {
   const times = recordedTimes(entries);
-  const timeAt = (at = -1): number => (at < 0 ? NaN : (times[at] ?? NaN));
+  const timeAt = (index = -1): number => (index < 0 ? NaN : (times[index] ?? NaN));
   /** By entry: its order among the entries with the same time. */
   const ranks = new Int32Array(entries.length);
   /** By the first entry of an operation: the index of its second, or 0. */
   const ends = new Int32Array(entries.length);
   const operationsByProcess = new Map<number, number[]>();
 
-  for (let at = 0; at < entries.length; at++) {
-    const process = entries.process(at);
-    if (process === null) times[at] = Number.isNaN(timeAt(at)) ? timeAt(at - 1) || 0 : timeAt(at);
-    else if (Number.isNaN(timeAt(at))) return null;
+  for (let index = 0; index < entries.length; index++) {
+    const process = entries.process(index);
+    if (process === null) times[index] = Number.isNaN(timeAt(index)) ? timeAt(index - 1) || 0 : timeAt(index);
+    else if (Number.isNaN(timeAt(index))) return null;
     else {
       const ofProcess = operationsByProcess.get(process) ?? [];
       const last = ofProcess.at(-1);
       if (last === undefined) operationsByProcess.set(process, ofProcess);
-      if (entries.shape(at).type !== "invoke" && last !== undefined && ends[last] === 0) ends[last] = at;
-      else ofProcess.push(at);
+      if (entries.shape(index).type !== "invoke" && last !== undefined && ends[last] === 0) ends[last] = index;
+      else ofProcess.push(index);
     }
   }
 
   for (const ofProcess of operationsByProcess.values()) {
     const events: number[] = [];
-    for (const at of ofProcess.sort((left, right) => timeAt(left) - timeAt(right)))
-      if (ends[at] === 0) events.push(at);
-      else events.push(at, ends[at] ?? 0);
+    for (const index of ofProcess.sort((left, right) => timeAt(left) - timeAt(right)))
+      if (ends[index] === 0) events.push(index);
+      else events.push(index, ends[index] ?? 0);
     for (let position = 0, before = -1; position < events.length; before = events[position++] ?? 0) {
-      const at = events[position] ?? 0;
-      if (timeAt(at) < timeAt(before)) return null;
+      const index = events[position] ?? 0;
+      if (timeAt(index) < timeAt(before)) return null;
       // Operations that touch are concurrent, so at one time completions come as late as they can.
-      const isLast = entries.shape(at).type !== "invoke" && timeAt(events[position + 1]) !== timeAt(at);
-      if (isLast) ranks[at] = entries.length;
-      else ranks[at] = timeAt(before) === timeAt(at) ? (ranks[before] ?? 0) + 1 : 0;
+      const isLast = entries.shape(index).type !== "invoke" && timeAt(events[position + 1]) !== timeAt(index);
+      if (isLast) ranks[index] = entries.length;
+      else ranks[index] = timeAt(before) === timeAt(index) ? (ranks[before] ?? 0) + 1 : 0;
     }
   }
   return (left, right) => timeAt(left) - timeAt(right) || (ranks[left] ?? 0) - (ranks[right] ?? 0);
@@ -182,7 +187,7 @@ export function orderOfTime(entries: Entries): ((left: number, right: number) =>
  * Returns a function that converts these times to numbers. It subtracts the least of them if any is negative or too
  * large. Returns null if their range is too large even then.
  */
-export function fromFirst(times: readonly bigint[]): ((time: bigint) => TimeNs) | null {
+export function createTimeConverter(times: readonly bigint[]): ((time: bigint) => TimeNs) | null {
   const limit = BigInt(maxNs);
   let min = times[0] ?? 0n;
   let max = min;
@@ -197,8 +202,8 @@ export function fromFirst(times: readonly bigint[]): ((time: bigint) => TimeNs) 
 /** Overwrites `times` with line numbers, or with the numbers of the events if some share a line. */
 function lineTimes(entries: Entries, times: Float64Array): Pick<Clock, "clock" | "times"> {
   let isOnePerLine = true;
-  for (let at = 1; at < times.length; at++) isOnePerLine &&= entries.line(at) > entries.line(at - 1);
-  for (let at = 0; at < times.length; at++) times[at] = isOnePerLine ? entries.line(at) : at + 1;
+  for (let index = 1; index < times.length; index++) isOnePerLine &&= entries.line(index) > entries.line(index - 1);
+  for (let index = 0; index < times.length; index++) times[index] = isOnePerLine ? entries.line(index) : index + 1;
   return { clock: isOnePerLine ? "lines" : "events", times };
 }
 
@@ -207,16 +212,16 @@ const anyShape = () => true;
 /** Whether some operation ends after a later one has begun, by their lines. */
 function hasOverlap(entries: Entries): boolean {
   let latestCaller: number | null = null;
-  return entries.some(anyShape, (at) => {
-    if (entries.shape(at).type === "invoke") latestCaller = entries.process(at);
-    return entries.process(at) !== latestCaller;
+  return entries.some(anyShape, (index) => {
+    if (entries.shape(index).type === "invoke") latestCaller = entries.process(index);
+    return entries.process(index) !== latestCaller;
   });
 }
 
 /** Whether equal times stay equal. They do in a history of transactions, unless all its times are the same. */
 function keepsTies(entries: Entries, recorded: Float64Array): boolean {
-  const first = recorded.findIndex((_, at) => entries.shape(at).isClient);
-  const differs = (at: number): boolean => !Object.is(recorded[at], recorded[first]);
+  const first = recorded.findIndex((_, index) => entries.shape(index).isClient);
+  const differs = (index: number): boolean => !Object.is(recorded[index], recorded[first]);
   return first >= 0 && stepsOfCall(entries.at(first)) !== null && entries.some(anyShape, differs);
 }
 
@@ -224,8 +229,8 @@ function keepsTies(entries: Entries, recorded: Float64Array): boolean {
 function fitNemesis(entries: Entries, times: Float64Array): void {
   // Going backwards, each event of the nemesis knows the time of the event after it.
   let next = Number.MAX_SAFE_INTEGER;
-  for (let at = entries.length - 1; at >= 0; at--) {
-    if (!entries.shape(at).isClient) times[at] = Math.min(times[at] ?? 0, next);
-    next = times[at] ?? next;
+  for (let index = entries.length - 1; index >= 0; index--) {
+    if (!entries.shape(index).isClient) times[index] = Math.min(times[index] ?? 0, next);
+    next = times[index] ?? next;
   }
 }

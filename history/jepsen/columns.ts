@@ -9,13 +9,13 @@
 // A last column holds the error.
 import type { LeftOut, TornLine } from "../document.js";
 import { Scanner } from "../edn/scanner.js";
-import { Mistake } from "../edn/tokens.js";
+import { SyntaxMistake } from "../edn/tokens.js";
 import { MalformedHistory } from "../malformed.js";
 import { knownFunction } from "../meaning/functions.js";
 import { guardLimits } from "../read-file.js";
 import { partsOf, type Source } from "../source.js";
-import { Counted } from "./counted.js";
-import { entryTypes, functionNamed, isEntryType, Scanned, shapeOf, type Shape } from "./entry.js";
+import { LeftOutCounter } from "./counted.js";
+import { entryTypes, functionNamed, isEntryType, ScannedEvent, shapeOf, type Shape } from "./entry.js";
 
 /** The process, the type, the function, and the rest of the line. */
 const columns = /(?<=^|[\s[])(-?\d+|:nemesis)\s+(:[\w-]+)\s+(:\S+)([^]*)$/;
@@ -43,9 +43,12 @@ export function isHistoryText(text: string): boolean {
 }
 
 /** Receives each event. The cells of the event's value and error are in the scanner until the next one is read. */
-type OnEvent = (event: Scanned, line: number) => void;
+type OnEvent = (event: ScannedEvent, line: number) => void;
 
-/** Reads jepsen.log, or else history.txt. Returns what was left out, and any last line that was cut. Throws MalformedHistory. */
+/**
+ * Reads jepsen.log, or else history.txt. Returns what was left out, and any last line that was cut. Throws
+ * MalformedHistory.
+ */
 export function readColumns(source: Source, isLog: boolean, scanner: Scanner, onEvent: OnEvent) {
   const reader = new ColumnsReader(isLog, scanner, onEvent);
   let torn: TornLine | null = null;
@@ -75,8 +78,8 @@ export function readColumns(source: Source, isLog: boolean, scanner: Scanner, on
 class MisspeltEvent extends MalformedHistory {}
 
 /**
- * Whether a line that could not be parsed was probably meant as an event, and so must not be skipped silently. That is so
- * if it has two of the first three columns (process, type and function), or a type and the steps of a transaction.
+ * Whether a line that could not be parsed was probably meant as an event, and so must not be skipped silently. That is
+ * so if it has two of the first three columns (process, type and function), or a type and the steps of a transaction.
  */
 function resemblesEvent(message: string): boolean {
   if ([/\[\[:(?:r|w|append) /, /:(?:invoke|ok|fail|info)\b/].every((part) => part.test(message))) return true;
@@ -91,15 +94,15 @@ function resemblesEvent(message: string): boolean {
 class ColumnsReader {
   hasEvents = false;
   #hasClients = false;
-  readonly #event = new Scanned();
+  readonly #event = new ScannedEvent();
   /** The shapes so far: by the text of the function, and then by a number for the type, the columns and the process. */
   readonly #shapes = new Map<string, Shape[]>();
-  readonly #otherLines = new Counted("line that records no operation", "lines that record no operation");
-  readonly #repeated = new Counted(
+  readonly #otherLines = new LeftOutCounter("line that records no operation", "lines that record no operation");
+  readonly #repeated = new LeftOutCounter(
     "event that the log shows once more at its end",
     "events that the log shows once more at its end",
   );
-  readonly #printed = new Counted(
+  readonly #printed = new LeftOutCounter(
     "event that was printed at the end, not logged",
     "events that were printed at the end, not logged",
   );
@@ -118,7 +121,8 @@ class ColumnsReader {
   }
 
   read(line: string, lineNumber: number): void {
-    const malformed = (problem: string, at = lineNumber) => new MalformedHistory(problem, { line: at, column: 1 });
+    const malformed = (problem: string, index = lineNumber) =>
+      new MalformedHistory(problem, { line: index, column: 1 });
     const match = columns.exec(line);
     const prefix = match === null ? "" : line.slice(0, match.index).trim();
     if (match === null) {
@@ -190,13 +194,13 @@ class ColumnsReader {
     const { scanner } = this;
     scanner.loadText(text);
     try {
-      if (!scanner.first()) return 0;
+      if (!scanner.scanForm()) return 0;
     } catch (error) {
-      if (error instanceof Mistake) return null;
+      if (error instanceof SyntaxMistake) return null;
       throw error;
     }
 
-    const rest = scanner.at === scanner.end ? "" : scanner.bytes.toString("utf8", scanner.at, scanner.end);
+    const rest = scanner.offset === scanner.end ? "" : scanner.bytes.toString("utf8", scanner.offset, scanner.end);
     this.#event.starts[0] = 0;
     if (rest.trim() === "") return 1;
     this.#event.starts[1] = scanner.size;

@@ -2,7 +2,7 @@
 import type { LeftOut } from "../document.js";
 
 /** Counts the lines that a reader leaves out for one reason. */
-export class Counted {
+export class LeftOutCounter {
   #count = 0;
   /** The number of the first such line, or null if there is none yet. */
   first: number | null = null;
@@ -25,5 +25,5 @@ export class Counted {
 }
 
 /** Counts the operations that the user has asked to leave out, with `--function NAME=ignored`. */
-export const countIgnored = (): Counted =>
-  new Counted("operation of an ignored function", "operations of ignored functions");
+export const countIgnored = (): LeftOutCounter =>
+  new LeftOutCounter("operation of an ignored function", "operations of ignored functions");

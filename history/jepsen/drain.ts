@@ -10,15 +10,15 @@ import type { Calls, Call } from "./calls.js";
 import { itemsIn } from "./entry.js";
 
 /** The dequeues of a drain. Null stands for a dequeue whose outcome is unknown. */
-export type Answers = readonly ({ readonly input: DrainPlace; readonly output: Edn } | null)[];
+export type DrainDequeues = readonly ({ readonly input: DrainPlace; readonly output: Edn } | null)[];
 
 /**
  * The dequeues of each drain, by the index of its call. A drain that failed took nothing, and is left out. One that did
  * not finish gets an indeterminate dequeue for each element that it may have taken. `initial` lists the elements that
  * each queue has at first.
  */
-export function drainsIn(calls: Calls, initial: JsonValue = null): ReadonlyMap<number, Answers> {
-  const drains = new Map<number, Answers>();
+export function drainsIn(calls: Calls, initial: JsonValue = null): ReadonlyMap<number, DrainDequeues> {
+  const drains = new Map<number, DrainDequeues>();
   if (!calls.entries.some((shape) => shape.function === "drain")) return drains;
 
   const unfinished: Call[] = [];
@@ -32,17 +32,17 @@ export function drainsIn(calls: Calls, initial: JsonValue = null): ReadonlyMap<n
     const origin = { drain: drains.size, client: call.process ?? 0 };
     const answers = (items ?? [])
       .filter(({ kind }) => kind !== "nil")
-      .map((output, at) => ({ input: { ...origin, place: value?.kind === "set" ? 0 : at }, output }));
+      .map((output, index) => ({ input: { ...origin, place: value?.kind === "set" ? 0 : index }, output }));
     if (completion?.type === "ok" && value !== null)
       answers.push({ input: { ...origin, place: answers.length }, output: nil });
     else unfinished.push(operation);
-    drains.set(operation.at, answers);
+    drains.set(operation.index, answers);
   }
 
   const left = unfinished.length === 0 ? null : countLeftElements(calls, drains);
-  for (const { at, call } of unfinished) {
+  for (const { index, call } of unfinished) {
     const count = Math.max(1, (left?.get(textOf(call.key)) ?? 0) + (Array.isArray(initial) ? initial.length : 0));
-    drains.set(at, [...(drains.get(at) ?? []), ...Array.from({ length: count }, () => null)]);
+    drains.set(index, [...(drains.get(index) ?? []), ...Array.from({ length: count }, () => null)]);
   }
   return drains;
 }
@@ -50,17 +50,17 @@ export function drainsIn(calls: Calls, initial: JsonValue = null): ReadonlyMap<n
 const textOf = (form: Edn | null | undefined): string => printEdn(form ?? nil);
 
 /** For each key, how many elements no dequeue returned. An unfinished drain may have taken them all. */
-function countLeftElements(calls: Calls, drains: ReadonlyMap<number, Answers>): ReadonlyMap<string, number> {
+function countLeftElements(calls: Calls, drains: ReadonlyMap<number, DrainDequeues>): ReadonlyMap<string, number> {
   // By key and by element: how often it was enqueued, less how often it was dequeued.
   const queues = new Map<string, Map<string, number>>();
-  for (const { at, call, completion } of calls) {
+  for (const { index, call, completion } of calls) {
     const copies = queues.get(textOf(call.key)) ?? new Map<string, number>();
     queues.set(textOf(call.key), copies);
     const count = (value: Edn | null, change: number) =>
       copies.set(textOf(value), (copies.get(textOf(value)) ?? 0) + change);
     if (call.function === "enqueue" && completion?.type !== "fail") count(call.value, 1);
     if (call.function === "dequeue" && completion?.type === "ok") count(completion.value, -1);
-    for (const answer of drains.get(at) ?? []) count(answer?.output ?? null, -1);
+    for (const answer of drains.get(index) ?? []) count(answer?.output ?? null, -1);
   }
 
   const sumOf = (copies: ReadonlyMap<string, number>) =>

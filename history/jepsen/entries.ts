@@ -2,14 +2,15 @@
 //
 // What an event means depends on the whole file: for example, on whether its values are `[key value]` pairs. So the
 // reader first collects all events in an `EntryTable`, as columns of numbers and the cells (see edn/cells.ts) of their
-// values. It then passes over them several times through `Entries`, and makes an `Entry` object only where it needs one.
+// values. It then passes over them several times through `Entries`, and makes an `Entry` object only where it needs
+// one.
 import { endOf, type Edn } from "../edn/cells.js";
 import { ednToJson } from "../edn/values.js";
 import type { JsonValue } from "../operation.js";
 import type { Scanner } from "../edn/scanner.js";
 import { guardLimits } from "../read-file.js";
 import { PackedValues } from "../table/packed-values.js";
-import { entryOf, type Entry, type Scanned, type Shape } from "./entry.js";
+import { entryOf, type Entry, type ScannedEvent, type Shape } from "./entry.js";
 
 /** Each column has one number for each event. */
 type Columns = {
@@ -64,7 +65,7 @@ export class EntryTable {
   readonly #pages: Int32Array[] = [];
   /** The page that is being written or read, and the index of its next cell. */
   #page: Int32Array = new Int32Array(0);
-  #at = 0;
+  #nextCell = 0;
 
   constructor(
     readonly scanner: Scanner,
@@ -73,12 +74,12 @@ export class EntryTable {
   ) {}
 
   /** Adds the event whose cells are in the scanner. */
-  add({ shape, process, seconds, nanoseconds, starts }: Scanned, line: number, column: number): void {
+  add({ shape, process, seconds, nanoseconds, starts }: ScannedEvent, line: number, column: number): void {
     const { cells, size } = this.scanner;
-    if (this.#at + size > this.#page.length || this.#at >> pageBits > 0) {
+    if (this.#nextCell + size > this.#page.length || this.#nextCell >> pageBits > 0) {
       this.#page = new Int32Array(Math.max(size, 1 << pageBits));
       this.#pages.push(this.#page);
-      this.#at = 0;
+      this.#nextCell = 0;
     }
     if (shape.number < 0) shape.number = this.shapes.push(shape) - 1;
 
@@ -97,12 +98,12 @@ export class EntryTable {
     columns.line[event] = line;
     if (column > 1 && columns.indent.length === 0) columns.indent = newColumn(columns.line.length);
     if (column > 1) columns.indent[event] = column - 1;
-    columns.cells[event] = ((this.#pages.length - 1) << pageBits) + this.#at;
+    columns.cells[event] = ((this.#pages.length - 1) << pageBits) + this.#nextCell;
 
     const page = this.#page;
     for (let field = 0; field < shape.slots.length; field++)
-      for (let at = starts[shape.slots[field] ?? 0] ?? 0, end = endOf(cells, at); at < end; at++)
-        page[this.#at++] = cells[at] ?? 0;
+      for (let index = starts[shape.slots[field] ?? 0] ?? 0, end = endOf(cells, index); index < end; index++)
+        page[this.#nextCell++] = cells[index] ?? 0;
   }
 
   cellAt(start: number, offset: number): number {
@@ -112,14 +113,14 @@ export class EntryTable {
   /** Returns a function that gives one form after another, from the address `start` on. */
   formsFrom(start: number): () => Edn {
     this.#page = this.#pages[start >>> pageBits] ?? this.#page;
-    this.#at = start & ((1 << pageBits) - 1);
+    this.#nextCell = start & ((1 << pageBits) - 1);
     return this.#nextForm;
   }
 
   readonly #nextForm = (): Edn => {
-    const at = this.#at;
-    this.#at = endOf(this.#page, at);
-    return this.scanner.leaves.formAt(this.#page, at);
+    const index = this.#nextCell;
+    this.#nextCell = endOf(this.#page, index);
+    return this.scanner.leaves.formAt(this.#page, index);
   };
 }
 
@@ -141,32 +142,32 @@ export class Entries {
    * A view of the entries with these indices, in this order. `isInPlace` saves a copy by overwriting the columns, so
    * this view must not be used afterwards, and the indices must ascend.
    */
-  picked(indices: ArrayLike<number>, isInPlace = false): Entries {
+  pick(indices: ArrayLike<number>, isInPlace = false): Entries {
     const fill: Fill = (to, from) => {
-      for (let at = 0; at < to.length; at++) to[at] = from[indices[at] ?? 0] ?? 0;
+      for (let index = 0; index < to.length; index++) to[index] = from[indices[index] ?? 0] ?? 0;
     };
     return new Entries(this.table, resized(this.columns, indices.length, fill, isInPlace), indices.length, this.edits);
   }
 
   /** A view of the same entries with one more edit. */
-  edited(edit: Edit): Entries {
+  withEdit(edit: Edit): Entries {
     return new Entries(this.table, this.columns, this.length, [...this.edits, edit]);
   }
 
   /** Makes a new object for the entry with this index. */
-  at(at: number): Entry {
+  at(index: number): Entry {
     guardLimits();
     const { columns, edits } = this;
-    const shape = this.shape(at);
+    const shape = this.shape(index);
     // A read beyond the end of a typed array is slow.
-    const steps = (columns.steps.length > 0 && columns.steps[at]) || null;
+    const steps = (columns.steps.length > 0 && columns.steps[index]) || null;
     // Steps replace the value, so a line without other forms needs none.
     const needsNoForms = steps !== null && shape.hasValue && shape.slots.length === 1;
     const entry = entryOf(
       shape,
-      this.process(at),
-      this.place(at),
-      needsNoForms ? nilForm : this.table.formsFrom(columns.cells[at] ?? 0),
+      this.process(index),
+      this.place(index),
+      needsNoForms ? nilForm : this.table.formsFrom(columns.cells[index] ?? 0),
     );
     entry.steps = steps;
     for (let edit = 0; edit < edits.length; edit++) edits[edit]?.(entry);
@@ -174,13 +175,15 @@ export class Entries {
   }
 
   /** The shape of an entry as the file has it, without the edits. */
-  shape(at: number): Shape {
-    return this.table.shapes[this.columns.shape[at] ?? 0] as Shape;
+  shape(index: number): Shape {
+    return this.table.shapes[this.columns.shape[index] ?? 0] as Shape;
   }
 
-  /** A cell of an entry as the file has it, without the edits. The cells of the value come first, and then the key's. */
-  cell(at: number, offset: number): number {
-    return this.table.cellAt(this.columns.cells[at] ?? 0, offset);
+  /**
+   * A cell of an entry as the file has it, without the edits. The cells of the value come first, and then the key's.
+   */
+  cell(index: number, offset: number): number {
+    return this.table.cellAt(this.columns.cells[index] ?? 0, offset);
   }
 
   /** Whether the cell is an integer or a string. */
@@ -194,17 +197,19 @@ export class Entries {
   }
 
   /** The process of an entry, or null for the nemesis. */
-  process(at: number): number | null {
-    return this.shape(at).isClient ? (this.table.processes.unpack(this.columns.process[at] ?? 0) as number) : null;
+  process(index: number): number | null {
+    return this.shape(index).isClient
+      ? (this.table.processes.unpack(this.columns.process[index] ?? 0) as number)
+      : null;
   }
 
-  place(at: number): Entry["place"] {
+  place(index: number): Entry["place"] {
     const { indent } = this.columns;
-    return { line: this.line(at), column: indent.length === 0 ? 1 : (indent[at] ?? 0) + 1 };
+    return { line: this.line(index), column: indent.length === 0 ? 1 : (indent[index] ?? 0) + 1 };
   }
 
-  line(at: number): number {
-    return this.columns.line[at] ?? 0;
+  line(index: number): number {
+    return this.columns.line[index] ?? 0;
   }
 
   hasShape(fits: (shape: Shape) => boolean): boolean {
@@ -212,11 +217,11 @@ export class Entries {
   }
 
   /** Whether some entry of a client has a shape that `fits`, and an index for which `holds` is true. */
-  some(fits: (shape: Shape) => boolean, holds: (at: number) => boolean = () => true): boolean {
+  some(fits: (shape: Shape) => boolean, holds: (index: number) => boolean = () => true): boolean {
     const fitting = this.table.shapes.map((shape) => shape.isClient && fits(shape));
     if (!fitting.includes(true)) return false;
-    for (let at = 0; at < this.length; at++)
-      if (fitting[this.columns.shape[at] ?? 0] === true && holds(at)) return true;
+    for (let index = 0; index < this.length; index++)
+      if (fitting[this.columns.shape[index] ?? 0] === true && holds(index)) return true;
     return false;
   }
 
@@ -224,6 +229,6 @@ export class Entries {
   requireEdits(): void {
     if (this.edits.length === 0) return;
     new Entries(this.table, this.columns, this.length, this.edits.slice(0, -1)).requireEdits();
-    for (let at = 0; at < this.length; at++) this.at(at);
+    for (let index = 0; index < this.length; index++) this.at(index);
   }
 }

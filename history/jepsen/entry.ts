@@ -85,8 +85,10 @@ export function shapeOf(
 /** As `nanoseconds`, this marks a time whose unit is not known. `seconds` then holds the whole recorded number. */
 export const noUnit = -(2 ** 30);
 
-/** The event that has just been scanned, whose forms are still cells. A reader fills the same object again and again. */
-export class Scanned {
+/**
+ * The event that has just been scanned, whose forms are still cells. A reader fills the same object again and again.
+ */
+export class ScannedEvent {
   shape = shapeOf("info", "", false, new Map());
   process = 0;
   /**
@@ -104,10 +106,10 @@ const noFields: Entry["fields"] = [];
 /** Makes an entry. `formOf` is asked for the form in each of the shape's slots, in their order. */
 export function entryOf(shape: Shape, process: number | null, place: TextPlace, formOf: (slot: number) => Edn): Entry {
   const { type, function: name, names, slots } = shape;
-  let at = 0;
-  const value = shape.hasValue ? formOf(slots[at++] ?? 0) : null;
-  const key = shape.hasKey ? formOf(slots[at++] ?? 0) : null;
-  const fields = names.length === 0 ? noFields : names.map((field) => [field, formOf(slots[at++] ?? 0)] as const);
+  let index = 0;
+  const value = shape.hasValue ? formOf(slots[index++] ?? 0) : null;
+  const key = shape.hasKey ? formOf(slots[index++] ?? 0) : null;
+  const fields = names.length === 0 ? noFields : names.map((field) => [field, formOf(slots[index++] ?? 0)] as const);
   const error = names.length === 0 ? null : errorTextOf(fieldIn({ fields }, "error"));
   return { type, process, function: name, value, key, error, fields, place, steps: null };
 }
@@ -137,7 +139,7 @@ export function isFinal(entry: Entry): boolean {
   if (entry.fields.length === 0) return false;
   const flag = fieldIn(entry, "final?") ?? fieldIn(entry, "final");
   // `:f` is among the fields only if its name has "final" in it; see maps.ts.
-  return short(flag) === "true" || fieldIn(entry, "f") !== null;
+  return excerptOf(flag) === "true" || fieldIn(entry, "f") !== null;
 }
 
 export const entryTypes = ["invoke", "ok", "fail", "info"] as const satisfies readonly Entry["type"][];
@@ -147,7 +149,7 @@ export function isEntryType(name: string | null): name is Entry["type"] {
 }
 
 /** Whether the outcome is indeterminate. This includes a dequeue that does not report what it took. */
-export function leavesUnknown({ type, function: name, value }: Entry): boolean {
+export function isIndeterminate({ type, function: name, value }: Entry): boolean {
   return type === "info" || (type === "ok" && value === null && (name === "dequeue" || name === "drain"));
 }
 
@@ -169,6 +171,6 @@ export function pairOf(form: Edn | null): readonly [Edn, Edn] | null {
 }
 
 /** The beginning of a form's text, for messages. */
-export function short(form: Edn | null): string {
+export function excerptOf(form: Edn | null): string {
   return form === null ? "none" : printEdn(form).slice(0, 60);
 }

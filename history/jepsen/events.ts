@@ -1,13 +1,13 @@
 // The last stage of reading a Jepsen file: turns its paired entries into the events of a `History`.
 //
 // The `Interpreter` (meaning/understand.ts) decides what each operation means. Transactions bypass it, and so do the
-// plain reads and writes of integers that make up most of a long history (plain.ts). Events of the nemesis become notes.
-// Entries that carry no information are counted and left out.
+// plain reads and writes of integers that make up most of a long history (plain.ts). Events of the nemesis become
+// notes. Entries that carry no information are counted and left out.
 import type { Reading, TextPlace } from "../document.js";
 import { ednToJson } from "../edn/values.js";
 import type { CompleteEvent, InvokeEvent, RunnerEvent } from "../event.js";
 import { MalformedHistory, withEarlierMistakes } from "../malformed.js";
-import type { Meaning, Understanding } from "../meaning/stated.js";
+import type { Meaning, InterpreterOptions } from "../meaning/stated.js";
 import { Interpreter } from "../meaning/understand.js";
 import { Unjudged } from "../meaning/unjudged.js";
 import type { JsonValue, TimeNs } from "../operation.js";
@@ -19,12 +19,12 @@ import type { PackedValues } from "../table/packed-values.js";
 import { repeats } from "../transactions/ambiguities.js";
 import { transactionFunction, type MicroOperation } from "../transactions/micro-operation.js";
 import type { Call, Calls } from "./calls.js";
-import { Counted } from "./counted.js";
-import { drainsIn, type Answers } from "./drain.js";
+import { LeftOutCounter } from "./counted.js";
+import { drainsIn, type DrainDequeues } from "./drain.js";
 import { fieldIn, isFinal, type Entry } from "./entry.js";
 import { isTransaction } from "./keyed.js";
 import { plainLayoutOf, type PlainLayout } from "./plain.js";
-import { errorOf, extrasOf, keysRequired, outcomeOf, requireNote, statedBy } from "./stated.js";
+import { errorOf, extrasOf, createKeyCheck, outcomeOf, requireNote, statedBy } from "./stated.js";
 import { stepsOfCall, stepsOfEntry } from "./steps.js";
 import { requirePlainFields } from "./transaction-fields.js";
 
@@ -32,11 +32,11 @@ import { requirePlainFields } from "./transaction-fields.js";
 export function eventsOf(
   calls: Calls,
   times: Float64Array,
-  options: Understanding,
+  options: InterpreterOptions,
   keyed: Reading["keyed"],
   values: PackedValues,
 ) {
-  const { entries, partners, sessions, numbered } = calls;
+  const { entries, partners, sessions, processNumbers } = calls;
   const fields = new Unjudged(options.fields);
   const stated = {
     *[Symbol.iterator]() {
@@ -47,13 +47,16 @@ export function eventsOf(
   const overridesByKeyed = { unclear: { writeAnswer: "ignored" }, yes: { keyed: true }, no: {} } as const;
   const interpreterOptions = { ...options, ...overridesByKeyed[keyed] };
   const interpreter = new Interpreter(stated, interpreterOptions, fields);
-  const requireKey = keysRequired(keyed);
+  const requireKey = createKeyCheck(keyed);
   const builder = new HistoryWriter(calls, drainsIn(calls, options.initial), new History(values));
-  const silentReads = new Counted(
+  const silentReads = new LeftOutCounter(
     "read that was answered without a :value",
     "reads that were answered without a :value",
   );
-  const loneInfos = new Counted("event of type :info that ends no call", "events of type :info that end no call");
+  const loneInfos = new LeftOutCounter(
+    "event of type :info that ends no call",
+    "events of type :info that end no call",
+  );
 
   /** Decides what an operation means. The meaning is null for a read without `:value`, which has no information. */
   function interpret(operation: Call): Interpreted {
@@ -73,35 +76,35 @@ export function eventsOf(
 
   function build() {
     /** By session: its latest operation. */
-    const open: (Interpreted | null)[] = numbered.processes.map(() => null);
+    const open: (Interpreted | null)[] = processNumbers.processes.map(() => null);
     const layout = plainLayoutOf(entries, options.writeAnswer === undefined ? keyed : "unclear");
     const plain = new Uint8Array(entries.length);
 
-    for (let at = 0; at < entries.length; at++) {
-      const { type, isClient } = entries.shape(at);
-      const session = sessions[at] ?? 0;
+    for (let index = 0; index < entries.length; index++) {
+      const { type, isClient } = entries.shape(index);
+      const session = sessions[index] ?? 0;
       const isCall = isClient && type === "invoke";
-      const end = isCall ? (partners[at] ?? -1) : -1;
-      if (end >= 0 && layout.isPlain(at, end)) {
-        plain[at] = 1;
+      const end = isCall ? (partners[index] ?? -1) : -1;
+      if (end >= 0 && layout.isPlain(index, end)) {
+        plain[index] = 1;
         plain[end] = 1;
       }
-      if (plain[at] === 1) {
-        builder.addPlain(at, numbered.processes[session] ?? 0, layout, times[at] ?? 0);
+      if (plain[index] === 1) {
+        builder.addPlain(index, processNumbers.processes[session] ?? 0, layout, times[index] ?? 0);
         continue;
       }
 
       let interpreted: Interpreted | null = null;
-      if (isCall) interpreted = interpret(calls.at(at));
-      else if ((partners[at] ?? -1) >= 0) interpreted = open[session] ?? null;
+      if (isCall) interpreted = interpret(calls.at(index));
+      else if ((partners[index] ?? -1) >= 0) interpreted = open[session] ?? null;
       if (interpreted !== null) open[session] = isCall ? interpreted : null;
 
       // The operation already has the objects of both its entries.
       let knownEntry: Entry | null = null;
       if (interpreted !== null && isCall) knownEntry = interpreted.operation.call;
-      else if (interpreted !== null && interpreted.operation.at === partners[at])
+      else if (interpreted !== null && interpreted.operation.index === partners[index])
         knownEntry = interpreted.operation.completion;
-      const entry = knownEntry ?? entries.at(at);
+      const entry = knownEntry ?? entries.at(index);
 
       const isNote = !isClient || (interpreted === null && type === "info");
       if (isNote && (stepsOfEntry(entry) ?? []).length > 0)
@@ -112,9 +115,9 @@ export function eventsOf(
       } else if (interpreted === null || interpreted.meaning !== null)
         builder.add(
           entry,
-          isClient ? (numbered.processes[session] ?? entry.process) : null,
+          isClient ? (processNumbers.processes[session] ?? entry.process) : null,
           interpreted,
-          times[at] ?? 0,
+          times[index] ?? 0,
         );
       else if (isCall) silentReads.add(entry.place.line);
     }
@@ -125,7 +128,7 @@ export function eventsOf(
   // mistake of the file is the one that is reported.
   const unjudged = withEarlierMistakes(build, () => {
     for (const call of calls) transactionIn(call);
-    const requireKeyAgain = keysRequired(keyed);
+    const requireKeyAgain = createKeyCheck(keyed);
     const again = new Interpreter(stated, interpreterOptions);
     for (const call of calls) if (transactionIn(call) === null) requireKeyAgain(call);
     for (const call of calls) if (transactionIn(call) === null) statedBy(call, options.model);
@@ -160,7 +163,10 @@ function transactionIn({ call, completion }: Call): Meaning | null {
 function requireSameTransaction(called: readonly MicroOperation[], completion: Entry): void {
   requirePlainFields(completion, true);
   const steps = completion.type === "ok" ? [] : (stepsOfEntry(completion) ?? []);
-  if (steps.length > called.length || called.some((step, at) => at < steps.length && !repeats(step, steps[at])))
+  if (
+    steps.length > called.length ||
+    called.some((step, index) => index < steps.length && !repeats(step, steps[index]))
+  )
     throw new MalformedHistory("this completion has other steps than its call", completion.place);
 }
 
@@ -171,25 +177,27 @@ class HistoryWriter {
   /** By event: its line, and how far it is indented. `#indents` ends with the last event that is indented. */
   readonly #lines = new IntList();
   readonly #indents = new IntList();
-  readonly #placeOf = placesIn(this.#lines, this.#indents);
+  readonly #placeOf = createEventLocator(this.#lines, this.#indents);
   readonly #pairing = new Pairing(this.#placeOf);
   /** The first event that no sequential client can have recorded. Mistakes of meaning are reported before it. */
   #mistake: MalformedHistory | null = null;
 
   constructor(
     private readonly calls: Calls,
-    private readonly drains: ReadonlyMap<number, Answers>,
+    private readonly drains: ReadonlyMap<number, DrainDequeues>,
     private readonly packed: History,
   ) {}
 
-  /** Adds the event of an entry. `process` differs from the entry's if that went on after an indeterminate operation. */
+  /**
+   * Adds the event of an entry. `process` differs from the entry's if that went on after an indeterminate operation.
+   */
   add(entry: Entry, process: number | null, interpreted: Interpreted | null, time: TimeNs): void {
     if (process === null) {
       const detail = { nemesis: entry.function, type: entry.type, value: entry.value && ednToJson(entry.value) };
       return this.#add({ type: "runner", time, what: "note", detail }, entry);
     }
     const answers =
-      interpreted === null || this.drains.size === 0 ? undefined : this.drains.get(interpreted.operation.at);
+      interpreted === null || this.drains.size === 0 ? undefined : this.drains.get(interpreted.operation.index);
     if (interpreted !== null && answers !== undefined)
       return this.#addDrain(entry, interpreted.operation, process, answers, time);
 
@@ -219,18 +227,27 @@ class HistoryWriter {
   }
 
   /** Adds the event of a plain operation (see plain.ts) straight from its cells. */
-  addPlain(at: number, process: number, layout: PlainLayout, time: TimeNs): void {
+  addPlain(index: number, process: number, layout: PlainLayout, time: TimeNs): void {
     guardLimits();
     const { entries } = this.calls;
-    const { type, function: name } = entries.shape(at);
-    const key = layout.key === null ? null : entries.atom(entries.cell(at, layout.key));
+    const { type, function: name } = entries.shape(index);
+    const key = layout.key === null ? null : entries.atom(entries.cell(index, layout.key));
     // The value is the input in the call of a write, and the output in the completion of a read.
-    const value = (type === "invoke") === (name === "put") ? entries.cell(at, layout.value) : null;
+    const value = (type === "invoke") === (name === "put") ? entries.cell(index, layout.value) : null;
     const event =
       type === "invoke"
-        ? { type, time, process, thread: entries.process(at) ?? process, node: null, function: name, key, input: value }
+        ? {
+            type,
+            time,
+            process,
+            thread: entries.process(index) ?? process,
+            node: null,
+            function: name,
+            key,
+            input: value,
+          }
         : { type, time, process, function: name, key, output: value };
-    this.#add(event, { place: entries.place(at), steps: null });
+    this.#add(event, { place: entries.place(index), steps: null });
   }
 
   finish(): { readonly packed: History; readonly placeOf: (event: number) => TextPlace } {
@@ -239,11 +256,11 @@ class HistoryWriter {
   }
 
   /** Adds the calls or the completions of all dequeues of a drain; see drain.ts. */
-  #addDrain(entry: Entry, { at, call }: Call, process: number, answers: Answers, time: TimeNs): void {
-    const { nextProcess } = this.calls.numbered;
+  #addDrain(entry: Entry, { index, call }: Call, process: number, answers: DrainDequeues, time: TimeNs): void {
+    const { nextProcess } = this.calls.processNumbers;
     const processes =
-      this.#processes.get(at) ?? answers.map((_, position) => (position === 0 ? process : nextProcess(process)));
-    this.#processes.set(at, processes);
+      this.#processes.get(index) ?? answers.map((_, position) => (position === 0 ? process : nextProcess(process)));
+    this.#processes.set(index, processes);
     const common = { time, function: "dequeue", key: keyOf(call, null) };
     for (const [position, dequeueProcess] of processes.entries()) {
       const answer = answers[position] ?? null;
@@ -300,7 +317,7 @@ class HistoryWriter {
  * Returns a function that gives the line and column of an event by its number.
  * A closure inside a reader would keep all of the reader's objects alive, so it is made here.
  */
-export function placesIn(lines: IntList, indents: IntList): (event: number) => TextPlace {
+export function createEventLocator(lines: IntList, indents: IntList): (event: number) => TextPlace {
   return (event) => ({ line: lines.get(event) || 1, column: indents.get(event) + 1 });
 }
 

@@ -8,7 +8,7 @@ import type { Reading } from "../document.js";
 import { nilCell, pairCell, type Edn } from "../edn/cells.js";
 import { MalformedHistory } from "../malformed.js";
 import type { Entries } from "./entries.js";
-import { itemsIn, pairOf, short, untag, type Entry, type Shape } from "./entry.js";
+import { itemsIn, pairOf, excerptOf, untag, type Entry, type Shape } from "./entry.js";
 
 export interface Keyed {
   readonly keyed: Reading["keyed"];
@@ -21,9 +21,9 @@ export interface Keyed {
  * Separates keys from values. `requested` is the user's choice, if any. The returned entries throw MalformedHistory
  * when one is made that is a call without a key in a keyed history.
  */
-export function keysApart(entries: Entries, requested: boolean | undefined, isLog: boolean): Keyed {
-  const hasKey = (at: number): boolean => {
-    const { key, steps } = entries.at(at);
+export function separateKeys(entries: Entries, requested: boolean | undefined, isLog: boolean): Keyed {
+  const hasKey = (index: number): boolean => {
+    const { key, steps } = entries.at(index);
     return steps !== null || (key !== null && key.kind !== "nil");
   };
   if (entries.some((shape) => shape.hasKey || isLog, hasKey)) return { keyed: "yes", entries, warnings: [] };
@@ -31,11 +31,11 @@ export function keysApart(entries: Entries, requested: boolean | undefined, isLo
   const keyed = requested === undefined ? detectKeys(entries) : keyedAsRequested(requested);
   if (keyed !== "yes") return { keyed, entries, warnings: [] };
 
-  const separated = entries.edited(splitKey);
+  const separated = entries.withEdit(splitKey);
   if (!isVersioned(separated)) return { keyed, entries: separated, warnings: [] };
   return {
     keyed,
-    entries: separated.edited(dropVersion),
+    entries: separated.withEdit(dropVersion),
     warnings: ["each value has a version in front of it, which is not judged"],
   };
 }
@@ -51,27 +51,27 @@ function dropVersion(entry: Entry): void {
 const judgedByKey =
   /^(?:get|put|put-entry|change-entries|cas|append|delete|add|remove|contains|enqueue|dequeue|drain|acquire|release|inc|incr|increment)$/;
 
-/** These functions of sets, counters and the like never take a pair as their input, so a pair has a key. */
+/** The functions of sets, counters and the like never take a pair as their input, so a pair has a key. */
 const neverTakePairs = /^(?:(?:set|counter)-(?:add|get)|generate|lease-acquire|balances)$/;
 
 const callsOf = (names: RegExp) => (shape: Shape) => shape.type === "invoke" && names.test(shape.function);
 
 function detectKeys(entries: Entries): Reading["keyed"] {
-  if (entries.some(callsOf(neverTakePairs), (at) => pairOf(entries.at(at).value) !== null)) return "yes";
+  if (entries.some(callsOf(neverTakePairs), (index) => pairOf(entries.at(index).value) !== null)) return "yes";
 
   const signs = { keyed: false, plain: false, either: false };
   // To save time, only one call is examined for each outline: its shape, whether its value is a pair, and whether that
   // value ends in nil. This applies to values that are an integer or nil, or a simple pair that ends in one.
   const seen: (true | undefined)[] = [];
-  entries.some(callsOf(judgedByKey), (at) => {
-    const first = entries.cell(at, 0);
-    const last = first === pairCell && entries.isAtom(entries.cell(at, 1)) ? entries.cell(at, 2) : first;
-    const outline = 4 * entries.shape(at).number + (first === pairCell ? 2 : 0) + (last === nilCell ? 1 : 0);
+  entries.some(callsOf(judgedByKey), (index) => {
+    const first = entries.cell(index, 0);
+    const last = first === pairCell && entries.isAtom(entries.cell(index, 1)) ? entries.cell(index, 2) : first;
+    const outline = 4 * entries.shape(index).number + (first === pairCell ? 2 : 0) + (last === nilCell ? 1 : 0);
     if (last >= 0 || last === nilCell) {
       if (seen[outline]) return false;
       seen[outline] = true;
     }
-    const sign = signOf(entries.at(at));
+    const sign = signOf(entries.at(index));
     if (!signs[sign]) signs[sign] = true;
     return false;
   });
@@ -88,18 +88,24 @@ function splitKey(entry: Entry): void {
   // A completion may hold anything in place of its value, such as :timed-out.
   if (process === null || (pair === null && type !== "invoke")) return;
   if (pair === null && (name !== "get" || value === null || value.kind === "nil"))
-    throw new MalformedHistory(`a keyed value must be [key value], found ${short(value)}`, place);
+    throw new MalformedHistory(`a keyed value must be [key value], found ${excerptOf(value)}`, place);
   entry.key = pair === null ? value : pair[0];
   entry.value = pair === null ? null : pair[1];
 }
 
 /** etcd's tests write `[k [nil v]]` and read `[k [version v]]`. */
 function isVersioned(entries: Entries): boolean {
-  const isNil = (at: number, part: 0 | 1): boolean => pairOf(entries.at(at).value)?.[part].kind === "nil";
-  return !entries.some(callsOf(/^/), (at) => !isNil(at, 0)) && entries.some(callsOf(/^get$/), (at) => isNil(at, 1));
+  const isNil = (index: number, part: 0 | 1): boolean => pairOf(entries.at(index).value)?.[part].kind === "nil";
+  return (
+    !entries.some(callsOf(/^/), (index) => !isNil(index, 0)) &&
+    entries.some(callsOf(/^get$/), (index) => isNil(index, 1))
+  );
 }
 
-/** What one call suggests about keys. `either` means that its value may be a key with a value, or a value that is a pair. */
+/**
+ * What one call suggests about keys. `either` means that its value may be a key with a value, or a value that is a
+ * pair.
+ */
 function signOf({ function: name, value }: Entry): "keyed" | "plain" | "either" {
   const pair = isTransaction(value) ? null : pairOf(value);
   if (name === "cas") {

@@ -15,9 +15,12 @@ import type { JsonValue } from "../operation.js";
 import type { Open } from "../table/history.js";
 import type { PackedValues } from "../table/packed-values.js";
 import type { Entries } from "./entries.js";
-import { fieldIn, itemsIn, nameIn, pairOf, short, untag, type Entry } from "./entry.js";
+import { fieldIn, itemsIn, nameIn, pairOf, excerptOf, untag, type Entry } from "./entry.js";
 
-/** The function of such an operation. The input is a list of `LogStep`, and the output a `LogAnswer`, whatever the outcome. */
+/**
+ * The function of such an operation. The input is a list of `LogStep`, and the output a `LogAnswer`, whatever the
+ * outcome.
+ */
 export const logTransaction = "log-transaction";
 
 export type LogStep = readonly ["send", key: string, value: JsonValue] | readonly ["poll"];
@@ -74,25 +77,26 @@ const nameOf = (key: Edn): string => (key.kind === "string" ? key.value : printE
 const listIn = (form: Edn | null | undefined) => itemsIn(form ?? null, "vector", "list", "set") ?? [];
 const kindOf = (step: Edn | undefined): string | null => nameIn(listIn(step)[0] ?? null);
 const hasSteps = ({ function: name, value }: Entry): boolean =>
-  ["send", "poll"].includes(kindOf(listIn(value)[0]) ?? "") || (name === "txn" && short(value) === "[]");
+  ["send", "poll"].includes(kindOf(listIn(value)[0]) ?? "") || (name === "txn" && excerptOf(value) === "[]");
 const isAnswered = (step: Edn | undefined): boolean => (listIn(step)[1]?.kind ?? "nil") !== "nil";
 const newConsumer = (isMember = false): Consumer => ({ positions: new Map(), isMember, finalKeys: null });
 
 /**
  * Returns the entries as operations of logs, and packs their inputs and outputs into `values`. `entries` must not be
- * used afterwards. `hasFields` is false for the text formats, which record no seeks and rebalances. Throws MalformedHistory.
+ * used afterwards. `hasFields` is false for the text formats, which record no seeks and rebalances. Throws
+ * MalformedHistory.
  */
 export function asLog(entries: Entries, hasFields: boolean, values: PackedValues): Entries {
-  const stepsAt = (at: number) => listIn(entries.at(at).value);
-  const sends = (at: number) =>
-    entries.shape(at).type === "invoke" && stepsAt(at).some((step) => kindOf(step) === "send");
+  const stepsAt = (index: number) => listIn(entries.at(index).value);
+  const sends = (index: number) =>
+    entries.shape(index).type === "invoke" && stepsAt(index).some((step) => kindOf(step) === "send");
   let lastSend = entries.length - 1;
   while (lastSend >= 0 && !sends(lastSend)) lastSend--;
 
   // A client that keeps the answers of failed transactions has not run a poll that lacks one.
   const keepsAnswers = entries.some(
     ({ type }) => type === "fail",
-    (at) => stepsAt(at).some((step) => kindOf(step) === "poll" && isAnswered(step)),
+    (index) => stepsAt(index).some((step) => kindOf(step) === "poll" && isAnswered(step)),
   );
 
   const consumers = new Map<number, Consumer>();
@@ -102,10 +106,10 @@ export function asLog(entries: Entries, hasFields: boolean, values: PackedValues
   let count = 0;
   const packed = new Int32Array(entries.length);
   entries.columns.steps = packed;
-  for (let at = 0; at < entries.length; at++) {
-    const entry = entries.at(at);
+  for (let index = 0; index < entries.length; index++) {
+    const entry = entries.at(index);
     const { process, type } = entry;
-    if (process === null || !consumerFunctions.has(entry.function)) kept[count++] = at;
+    if (process === null || !consumerFunctions.has(entry.function)) kept[count++] = index;
     if (process === null) continue;
 
     const call = calls.get(process);
@@ -114,16 +118,16 @@ export function asLog(entries: Entries, hasFields: boolean, values: PackedValues
     calls.set(process, {});
     if (consumerFunctions.has(entry.function)) {
       if (type === "invoke") calls.set(process, { move: entry });
-      else consumers.set(process, consumerAfter(consumer, call?.move ?? entry, entry, hasFields, at > lastSend));
+      else consumers.set(process, consumerAfter(consumer, call?.move ?? entry, entry, hasFields, index > lastSend));
     } else if (type === "invoke" && hasSteps(entry)) {
       const steps = listIn(entry.value).map((step) => stepOf(step, entry));
       calls.set(process, { steps });
-      packed[at] = values.pack(steps);
+      packed[index] = values.pack(steps);
     } else if (type !== "invoke" && call?.steps !== undefined)
-      packed[at] = values.pack(answerOf(call.steps, entry, consumer, hasFields, keepsAnswers && type === "fail"));
+      packed[index] = values.pack(answerOf(call.steps, entry, consumer, hasFields, keepsAnswers && type === "fail"));
   }
 
-  return entries.picked(kept.subarray(0, count), true).edited((entry) => {
+  return entries.pick(kept.subarray(0, count), true).withEdit((entry) => {
     if (entry.steps === null) return;
     entry.function = logTransaction;
     entry.value = null;
@@ -148,7 +152,7 @@ function consumerAfter(
   const isMember = name === "subscribe";
   if (name === "crash" || type !== "ok") return newConsumer(isMember || consumer.isMember);
   const keys = listIn(call.value).map(nameOf);
-  const seeks = [call, end].some((entry) => short(fieldIn(entry, "seek-to-beginning?")) === "true");
+  const seeks = [call, end].some((entry) => excerptOf(fieldIn(entry, "seek-to-beginning?")) === "true");
 
   const positions = new Map<string, Position>();
   for (const key of keys) {
@@ -167,7 +171,7 @@ function stepOf(step: Edn, { place }: Entry): LogStep {
   const { 1: key, 2: value } = listIn(step);
   if (kindOf(step) === "send" && key !== undefined && value !== undefined)
     return ["send", nameOf(key), ednToJson(value)];
-  throw new MalformedHistory(`a step must be [:send key value] or [:poll], found ${short(step)}`, place);
+  throw new MalformedHistory(`a step must be [:send key value] or [:poll], found ${excerptOf(step)}`, place);
 }
 
 /**
@@ -187,9 +191,9 @@ function answerOf(
   const offsets: (number | null)[] = [];
   let polled: Map<string, LogBatch["pairs"][]> | undefined;
   let isPartial = false;
-  for (let at = 0; at < called.length; at++) {
-    const call = called[at] as LogStep;
-    const step = steps[at];
+  for (let index = 0; index < called.length; index++) {
+    const call = called[index] as LogStep;
+    const step = steps[index];
     if (step !== undefined && kindOf(step) !== call[0]) throw stepsDiffer(end);
     if (call[0] === "send") offsets.push(step === undefined ? null : offsetOf(step, call[1], call[2], end));
     else if (step === undefined || !isAnswered(step)) isPartial ||= !listsAllPolls;
@@ -219,7 +223,9 @@ function answerOf(
 const stepsDiffer = ({ place }: Entry) =>
   new MalformedHistory("this completion has other steps than its call: repeat each step, with its answer", place);
 
-/** The offset that a send has got, or null if it is not known. A send answers `[offset value]`, or repeats its value. */
+/**
+ * The offset that a send has got, or null if it is not known. A send answers `[offset value]`, or repeats its value.
+ */
 function offsetOf(step: Edn, key: string, value: JsonValue, end: Entry): number | null {
   const { 1: name, 2: answer = null } = listIn(step);
   const repeats = (form: Edn | null): boolean => form !== null && same(ednToJson(form), value);
@@ -227,7 +233,7 @@ function offsetOf(step: Edn, key: string, value: JsonValue, end: Entry): number 
   if (name === undefined || nameOf(name) !== key || !repeats(sent)) throw stepsDiffer(end);
   const offset = form === null ? null : ednToJson(form);
   if (offset !== null && !Number.isSafeInteger(offset))
-    throw new MalformedHistory(`an offset must be a whole number or nil, found ${short(form)}`, end.place);
+    throw new MalformedHistory(`an offset must be a whole number or nil, found ${excerptOf(form)}`, end.place);
   // Kafka's clients say -1 if they do not know the offset.
   return typeof offset === "number" && offset >= 0 ? offset : null;
 }
@@ -236,7 +242,7 @@ function offsetOf(step: Edn, key: string, value: JsonValue, end: Entry): number 
 function polledIn(step: Edn, { place }: Entry): readonly (readonly [string, LogBatch["pairs"]])[] {
   const map = untag(listIn(step)[1] ?? step);
   const malformed = () =>
-    new MalformedHistory(`a poll answers a map from keys to lists of [offset value], found ${short(map)}`, place);
+    new MalformedHistory(`a poll answers a map from keys to lists of [offset value], found ${excerptOf(map)}`, place);
   if (map.kind !== "map") throw malformed();
   return map.entries.map(([key, list]) => {
     const pairs = ednToJson(list) ?? [];
@@ -270,7 +276,7 @@ function batchesOf(
     const isMoved = rebalanced.includes(key);
     const runs = parts.length === 1 || isMoved || (isMember && !hasFields) ? parts : [parts.flat()];
     const before = positions.get(key);
-    const ofKey = runs.map((pairs, at): LogBatch => {
+    const ofKey = runs.map((pairs, index): LogBatch => {
       const first = pairs[0]?.[0] ?? 0;
       const next = (pairs.at(-1)?.[0] ?? 0) + 1;
       const old = positions.get(key);
@@ -278,8 +284,9 @@ function batchesOf(
       positions.set(key, { min, max: end.type === "ok" ? next : Math.max(old?.max ?? next, next) });
 
       if (old === undefined) return { key, from: null, pairs };
-      const position = at === 0 ? old.min : (runs[at - 1]?.at(-1)?.[0] ?? 0) + 1;
-      if (old.isUnclear === true || (at > 0 && !isMoved)) return { key, from: null, pairs, position, isUnclear: true };
+      const position = index === 0 ? old.min : (runs[index - 1]?.at(-1)?.[0] ?? 0) + 1;
+      if (old.isUnclear === true || (index > 0 && !isMoved))
+        return { key, from: null, pairs, position, isUnclear: true };
       const from = isMember || isMoved ? null : Math.min(Math.max(first, old.min), old.max);
       return from === position ? { key, from, pairs } : { key, from, pairs, position };
     });

@@ -9,7 +9,17 @@ import type { FormReader } from "../edn/forms.js";
 import { printEdn } from "../edn/values.js";
 import { MalformedHistory, ownHistoryHint } from "../malformed.js";
 import { plainName, type FieldMeaning } from "../meaning/fields.js";
-import { functionNamed, isEntryType, nameIn, noUnit, Scanned, shapeOf, short, untag, type Shape } from "./entry.js";
+import {
+  functionNamed,
+  isEntryType,
+  nameIn,
+  noUnit,
+  ScannedEvent,
+  shapeOf,
+  excerptOf,
+  untag,
+  type Shape,
+} from "./entry.js";
 import { isTransaction } from "./keyed.js";
 import { noProcess } from "./pairing.js";
 
@@ -35,7 +45,7 @@ function childOf(branch: Branch, index: number): Branch {
 }
 
 /** The current event of a file. Each shape is examined only once. */
-export class ScannedMap extends Scanned {
+export class ScannedMap extends ScannedEvent {
   /** The event's `:index`, or -1 if it has none. */
   index = -1;
   readonly #root = newBranch();
@@ -59,7 +69,7 @@ export class ScannedMap extends Scanned {
     const head = untagged(cells, 0);
     if (kindOf(cells[head]) !== kinds.map)
       throw this.#malformed(
-        `expected a map like {:type :invoke, :process 0, :f :read, …}, found ${short(this.forms.form())}`,
+        `expected a map like {:type :invoke, :process 0, :f :read, …}, found ${excerptOf(this.forms.form())}`,
       );
 
     // Note where each value begins, and follow the trie. `branch` becomes null for a map that the trie cannot hold.
@@ -67,15 +77,15 @@ export class ScannedMap extends Scanned {
     let count = 0;
     const end = endOf(cells, head);
     for (let key = head + 1; key < end;) {
-      const at = endOf(cells, key);
-      starts[count++] = at;
+      const index = endOf(cells, key);
+      starts[count++] = index;
       const name = cells[key] ?? 0;
       branch = branch === null || kindOf(name) !== kinds.leaf ? null : this.#childForKey(branch, name, key);
-      key = endOf(cells, at);
+      key = endOf(cells, index);
       if (branch === null || branch.name === null) continue;
 
-      const cell = cells[at] ?? 0;
-      const isInteger = cell >= 0 || (kindOf(cell) === kinds.long && Math.abs(cells[at + 1] ?? 0) < 1e6);
+      const cell = cells[index] ?? 0;
+      const isInteger = cell >= 0 || (kindOf(cell) === kinds.long && Math.abs(cells[index + 1] ?? 0) < 1e6);
       if (isInteger && branch.name === "process") branch = childOf(branch, 0);
       else branch = kindOf(cell) === kinds.leaf ? childOf(branch, 1 + (~cell >> 3)) : null;
     }
@@ -117,11 +127,11 @@ export class ScannedMap extends Scanned {
   }
 
   #readTime(cells: Int32Array, { time: slot, otherTimes }: Shape): void {
-    const at = slot < 0 ? 0 : (this.starts[slot] ?? 0);
-    const cell = cells[at] ?? 0;
+    const index = slot < 0 ? 0 : (this.starts[slot] ?? 0);
+    const cell = cells[index] ?? 0;
     if (cell >= 0 || kindOf(cell) === kinds.long) {
-      this.nanoseconds = cell >= 0 ? cell : (cells[at + 2] ?? 0);
-      const seconds = cell >= 0 ? 0 : (cells[at + 1] ?? 0);
+      this.nanoseconds = cell >= 0 ? cell : (cells[index + 2] ?? 0);
+      const seconds = cell >= 0 ? 0 : (cells[index + 1] ?? 0);
       // Jepsen writes -1 for no time.
       this.seconds = seconds === 0 && this.nanoseconds === -1 ? NaN : seconds;
       return;
@@ -136,7 +146,10 @@ export class ScannedMap extends Scanned {
     else this.nanoseconds = time === null ? 0 : noUnit;
   }
 
-  /** Checks the `count` fields of the map at the cell `head`, and returns its shape. Remembers that in `branch` if it can. */
+  /**
+   * Checks the `count` fields of the map at the cell `head`, and returns its shape. Remembers that in `branch` if it
+   * can.
+   */
   #examine(head: number, count: number, branch: Branch | null): Shape {
     const { leaves, cells } = this.forms.scanner;
     const keys = this.starts.slice(0, count).map((_, slot) => {
@@ -151,7 +164,7 @@ export class ScannedMap extends Scanned {
     const functionForm = field("f");
     const type = nameIn(typeForm);
     if (!isEntryType(type)) {
-      const found = `${short(typeForm)}${typeForm === null ? ownHistoryHint : ""}`;
+      const found = `${excerptOf(typeForm)}${typeForm === null ? ownHistoryHint : ""}`;
       throw malformed(`:type must be one of :invoke, :ok, :fail, :info, found ${found}`, "type");
     }
 
@@ -160,18 +173,18 @@ export class ScannedMap extends Scanned {
     // Other named processes only write notes, like the nemesis.
     const isClient = nameIn(processForm) !== "nemesis" && (type !== "info" || nameIn(processForm) === null);
     if (isClient && processForm !== null && (processForm.kind !== "number" || !Number.isSafeInteger(processForm.value)))
-      throw malformed(`:process must be an integer or :nemesis, found ${short(processForm)}`, "process");
+      throw malformed(`:process must be an integer or :nemesis, found ${excerptOf(processForm)}`, "process");
 
     // Elle's short form omits :f, because every operation is a transaction.
     const name =
       functionForm === null && (this.ofTransactions || isTransaction(field("value"))) ? "txn" : nameIn(functionForm);
-    if (isClient && name === null) throw malformed(`:f must be a keyword, found ${short(functionForm)}`, "f");
+    if (isClient && name === null) throw malformed(`:f must be a keyword, found ${excerptOf(functionForm)}`, "f");
     if (!isClient && type === "ok" && ["get", "put", "cas"].includes(functionNamed(name ?? "")))
-      throw malformed(`the :process of a ${name} must be an integer, found ${short(processForm)}`, "process");
+      throw malformed(`the :process of a ${name} must be an integer, found ${excerptOf(processForm)}`, "process");
 
     const functionName = functionNamed(name ?? (functionForm === null ? "" : printEdn(functionForm)));
     // The `:f` of a final read stays among the fields, where `isFinal` finds it.
-    if (functionName !== "get" || !/final/i.test(short(functionForm))) slots.delete("f");
+    if (functionName !== "get" || !/final/i.test(excerptOf(functionForm))) slots.delete("f");
     const shape = shapeOf(type, functionName, isClient, slots);
     if (branch !== null && (functionForm !== null || this.ofTransactions)) branch.shape = shape;
     return shape;
@@ -179,8 +192,8 @@ export class ScannedMap extends Scanned {
 
   #malformed(problem: string, slot?: number): MalformedHistory {
     const { forms } = this;
-    const at = slot === undefined ? null : forms.scanner.offsets[this.starts[slot] ?? 0];
-    return new MalformedHistory(problem, at === null ? forms.place : forms.placeAt(at ?? 0));
+    const index = slot === undefined ? null : forms.scanner.offsets[this.starts[slot] ?? 0];
+    return new MalformedHistory(problem, index === null ? forms.place : forms.placeAt(index ?? 0));
   }
 }
 
@@ -205,8 +218,8 @@ function renamed(slots: Map<string, number>, meanings: ReadonlyMap<string, Field
 }
 
 /**
- * The time in a form, or null if it has none. A bigint counts nanoseconds, and a number has no known unit. Jepsen writes
- * -1 for no time. Other negative times are real, because System.nanoTime has an arbitrary origin.
+ * The time in a form, or null if it has none. A bigint counts nanoseconds, and a number has no known unit. Jepsen
+ * writes -1 for no time. Other negative times are real, because System.nanoTime has an arbitrary origin.
  */
 function timeIn(form: Edn): bigint | number | null {
   if (form.kind === "number" && /^-?\d+N?$/.test(printEdn(form)))

@@ -22,7 +22,7 @@ export interface Client {
 }
 
 /** The process numbers that the sessions get in the history. */
-export interface Numbered {
+export interface ProcessNumbers {
   /** By session: its process number. Process 3 continues as 1003, then as 2003. */
   readonly processes: readonly number[];
   /** The first session that continues a process, with its old and its new number, for a warning. */
@@ -58,7 +58,7 @@ export class Pairing {
   }
 
   /** Numbers the sessions. Only the end of the file tells which numbers are free. */
-  finish(): Numbered {
+  finish(): ProcessNumbers {
     const sessions = this.#sessions;
     const nextProcess = numbersAbove([...this.clients.keys()]);
     // The first session of each process keeps its number.
@@ -67,14 +67,14 @@ export class Pairing {
       unused.size === 0
         ? [...sessions.keys()]
         : sessions.map((process) => (unused.delete(process) ? process : nextProcess(process)));
-    const session = sessions.findIndex((process, at) => process !== noProcess && process !== processes[at]);
+    const session = sessions.findIndex((process, index) => process !== noProcess && process !== processes[index]);
     const continued = session < 0 ? null : { session, from: sessions[session] ?? 0, to: processes[session] ?? 0 };
     return { processes, continued, nextProcess };
   }
 }
 
 /** Returns a function that gives out process numbers above all of `processes`. The last digits stay: 3 becomes 1003. */
-export function numbersAbove(processes: readonly number[]): Numbered["nextProcess"] {
+export function numbersAbove(processes: readonly number[]): ProcessNumbers["nextProcess"] {
   const greatest = processes.reduce((max, process) => Math.max(max, process), 0);
   const step = 10 ** Math.max(3, String(greatest).length);
   const used = new Map<number, number>();

@@ -21,11 +21,11 @@ export function plainLayoutOf(entries: Entries, keyed: Reading["keyed"]): PlainL
   const key = keyed === "yes" ? 1 : null;
   const value = inPairs ? 2 : 0;
 
-  const fits = (shape: Shape, at: number): boolean =>
+  const fits = (shape: Shape, index: number): boolean =>
     shape.names.length === 0 &&
     shape.hasValue &&
     shape.hasKey === hasKey &&
-    (!inPairs || entries.cell(at, 0) === pairCell);
+    (!inPairs || entries.cell(index, 0) === pairCell);
 
   const isPlain = (call: number, end: number): boolean => {
     const called = entries.shape(call);

@@ -21,22 +21,22 @@ import { ednToJson } from "../edn/values.js";
 import { MalformedHistory, orMalformed, withEarlierMistakes } from "../malformed.js";
 import { meaningsByName } from "../meaning/fields.js";
 import { ignoredFunction, isCounter } from "../meaning/functions.js";
-import type { Understanding } from "../meaning/stated.js";
+import type { InterpreterOptions } from "../meaning/stated.js";
 import type { Source } from "../source.js";
 import { PackedValues } from "../table/packed-values.js";
 import { transactionFunction } from "../transactions/micro-operation.js";
 import { transactionModelOf } from "../transactions/operations.js";
 import { Calls } from "./calls.js";
-import { clockOf, linesOrTimes, orderOfTime } from "./clock.js";
+import { clockOf, linesOrTimesAdvice, orderOfTime } from "./clock.js";
 import { readColumns } from "./columns.js";
 import { countIgnored } from "./counted.js";
 import { Entries, EntryTable } from "./entries.js";
-import { fieldIn, functionNamed, type Scanned, type Shape } from "./entry.js";
+import { fieldIn, functionNamed, type ScannedEvent, type Shape } from "./entry.js";
 import { eventsOf } from "./events.js";
-import { keysApart, type Keyed } from "./keyed.js";
+import { separateKeys, type Keyed } from "./keyed.js";
 import { asLog } from "./log.js";
 import { ScannedMap } from "./maps.js";
-import { asAdd, withElements } from "./stated.js";
+import { rewriteIncrement, normalizeDrain } from "./stated.js";
 
 export type JepsenFormat = "edn" | "json" | "jepsen-txt" | "jepsen-log";
 
@@ -63,17 +63,19 @@ export function readJepsen(source: Source, format: JepsenFormat, options: ReadOp
   return documentOf({ ...read, entries, format, values }, options);
 }
 
-const indicesOf = ({ length }: Entries): number[] => Array.from({ length }, (_, at) => at);
+const indicesOf = ({ length }: Entries): number[] => Array.from({ length }, (_, index) => index);
 
 function documentOf(file: ScannedFile, options: ReadOptions): HistoryDocument {
   const { entries: all } = file;
   // A history.edn from Minos starts with writes of the initial value, which are no operations: see edn/write-edn.ts.
   const isInitial = ({ names }: Shape): boolean => names.includes("minos/initial");
-  const recorded = all.hasShape(isInitial) ? all.picked(indicesOf(all).filter((at) => !isInitial(all.shape(at)))) : all;
+  const recorded = all.hasShape(isInitial)
+    ? all.pick(indicesOf(all).filter((index) => !isInitial(all.shape(index))))
+    : all;
 
   const ordered = options.order === "times" ? sortedByTime(recorded) : recorded;
-  const keys = keysApart(ordered, options.keyed, options.model === "offset-log");
-  const entries = keys.entries.edited(isCounter(options.model ?? "") ? asAdd : withElements);
+  const keys = separateKeys(ordered, options.keyed, options.model === "offset-log");
+  const entries = keys.entries.withEdit(isCounter(options.model ?? "") ? rewriteIncrement : normalizeDrain);
   return withEarlierMistakes(
     () => documentOfKeyed(file, { ...keys, entries }, options),
     () => entries.requireEdits(),
@@ -133,7 +135,7 @@ const readingAgain = (file: ScannedFile, options: ReadOptions) => (moreOptions: 
 /** Throws MalformedHistory if the times give no order. */
 function sortedByTime(entries: Entries): Entries {
   const order = orderOfTime(entries);
-  if (order !== null) return entries.picked(indicesOf(entries).sort(order));
+  if (order !== null) return entries.pick(indicesOf(entries).sort(order));
   throw new MalformedHistory(`${noOrder}: say --order lines`, entries.at(0).place);
 }
 
@@ -150,7 +152,7 @@ function ambiguityOf(file: ScannedFile, options: ReadOptions, place: TextPlace):
       place,
     );
   return {
-    problem: `line ${place.line}: :time runs backwards, and the verdict depends on the order: ${linesOrTimes}`,
+    problem: `line ${place.line}: :time runs backwards, and the verdict depends on the order: ${linesOrTimesAdvice}`,
     choices: [
       { when: "the lines are in the order of events", options: { order: "lines" } },
       { when: "the times are right", options: { order: "times" } },
@@ -165,7 +167,7 @@ function createCollector(scanner: Scanner, growth: () => number, { functions = {
   const names = new Map(Object.entries(functions).map(([from, to]) => [functionNamed(from), functionNamed(to)]));
   const ignored = countIgnored();
   return {
-    add(event: Scanned, line: number, column = 1): void {
+    add(event: ScannedEvent, line: number, column = 1): void {
       const { shape } = event;
       // A shape in the table has its new name already.
       const name = shape.number < 0 ? names.get(shape.function) : undefined;
@@ -221,9 +223,9 @@ function readMaps(source: Source, syntax: "edn" | "json", options: ReadOptions):
  * What a failed cas without a reason means, unless the user says. In jepsen.log it is a mismatch, except if reads or
  * writes fail without a reason too.
  */
-function defaultOfFailedCas(format: JepsenFormat, entries: Entries): Understanding["failedCas"] {
-  const lacksReason = (at: number): boolean => {
-    const { type, error, value } = entries.at(at);
+function defaultOfFailedCas(format: JepsenFormat, entries: Entries): InterpreterOptions["failedCas"] {
+  const lacksReason = (index: number): boolean => {
+    const { type, error, value } = entries.at(index);
     return type === "fail" && error === null && value?.kind !== "keyword" && value?.kind !== "string";
   };
   const isOtherFailure = (shape: Shape): boolean => shape.type === "fail" && shape.function !== "cas";

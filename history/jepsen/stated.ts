@@ -1,16 +1,17 @@
-// Turns a pair of Jepsen's entries into a `Stated`: the form in which all readers hand an operation to the `Interpreter`
-// (see meaning/stated.ts). This file also has the checks and edits of entries that only Jepsen's files need.
+// Turns a pair of Jepsen's entries into a `StatedOperation`: the form in which all readers hand an operation to the
+// `Interpreter` (see meaning/stated.ts). This file also has the checks and edits of entries that only Jepsen's files
+// need.
 import type { Reading } from "../document.js";
 import type { Edn } from "../edn/cells.js";
 import { ednToJson, objectOf, printEdn } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
-import { askAbout, KeySuspects, type Extra } from "../meaning/fields.js";
-import { isSet, knownFunction, writing } from "../meaning/functions.js";
-import type { Stated } from "../meaning/stated.js";
+import { fieldAdvice, KeySuspects, type Extra } from "../meaning/fields.js";
+import { isSet, knownFunction, writingFunctions } from "../meaning/functions.js";
+import type { StatedOperation } from "../meaning/stated.js";
 import { reasonIn } from "../meaning/reasons.js";
 import type { JsonValue, Outcome } from "../operation.js";
 import type { Call } from "./calls.js";
-import { itemsIn, leavesUnknown, pairOf, short, type Entry } from "./entry.js";
+import { itemsIn, isIndeterminate, pairOf, excerptOf, type Entry } from "./entry.js";
 
 const standardFields: ReadonlySet<string> = new Set(["f", "error", "node"]);
 const none: readonly Extra[] = [];
@@ -24,7 +25,7 @@ export function extrasOf(entry: Entry | null): readonly Extra[] {
 }
 
 /** What the file states about an operation. Throws MalformedHistory. */
-export function statedBy({ call, completion }: Call, model: string): Stated {
+export function statedBy({ call, completion }: Call, model: string): StatedOperation {
   const { function: name, value, process } = call;
   const outcome = outcomeOf(completion);
   const error = completion === null ? null : errorOf(completion, call);
@@ -32,7 +33,7 @@ export function statedBy({ call, completion }: Call, model: string): Stated {
   let input: JsonValue | undefined;
   if (value !== null) input = name === "cas" ? comparisonIn(value) : valueIn(value, name);
   if (name === "cas" && input === undefined)
-    throw new MalformedHistory(`a cas needs [from to] as its value, found ${short(value)}`, call.place);
+    throw new MalformedHistory(`a cas needs [from to] as its value, found ${excerptOf(value)}`, call.place);
 
   const called = extrasOf(call);
   const answered = extrasOf(completion);
@@ -40,7 +41,17 @@ export function statedBy({ call, completion }: Call, model: string): Stated {
   // A dequeue without a value is indeterminate, unless the value is in another field.
   const isSilent = completion?.type === "ok" && name === "dequeue" && form === null;
   const answer = form === null ? undefined : answerIn(form, name, model);
-  return { function: name, process, input, outcome: isSilent ? "ok" : outcome, answer, error, called, answered, place };
+  return {
+    function: name,
+    process,
+    input,
+    outcome: isSilent ? "ok" : outcome,
+    answer,
+    error,
+    callFields: called,
+    completionFields: answered,
+    place,
+  };
 }
 
 function answerIn(form: Edn, name: string, model: string): JsonValue {
@@ -55,7 +66,7 @@ function answerIn(form: Edn, name: string, model: string): JsonValue {
   // Maelstrom records the whole reply.
   const echo =
     name === "echo" && form.kind === "map"
-      ? form.entries.find(([field]) => /^(?::echo|"echo")$/.test(short(field)))
+      ? form.entries.find(([field]) => /^(?::echo|"echo")$/.test(excerptOf(field)))
       : undefined;
   if (echo !== undefined) return ednToJson(echo[1]);
   return (name === "cas" ? comparisonIn(form) : undefined) ?? valueIn(form, name);
@@ -97,7 +108,7 @@ function comparisonIn(form: Edn): JsonValue | undefined {
 }
 
 export function outcomeOf(completion: Entry | null): Outcome {
-  return completion === null || leavesUnknown(completion) || completion.type === "invoke" ? "info" : completion.type;
+  return completion === null || isIndeterminate(completion) || completion.type === "invoke" ? "info" : completion.type;
 }
 
 export function errorOf(completion: Entry, call: Entry | null): string | null {
@@ -107,12 +118,12 @@ export function errorOf(completion: Entry, call: Entry | null): string | null {
 /** Some tools write the reason in place of the value: `:info :write :timed-out`. */
 function reasonInValue({ type, value }: Entry, call: Entry | null): string | null {
   if ((type !== "fail" && type !== "info") || (value?.kind !== "keyword" && value?.kind !== "string")) return null;
-  if (short(value) === short(call?.value ?? null)) return null;
-  return value.kind === "string" ? value.value : short(value);
+  if (excerptOf(value) === excerptOf(call?.value ?? null)) return null;
+  return value.kind === "string" ? value.value : excerptOf(value);
 }
 
 /** Returns a check for each call in turn. The check refuses a call whose key is missing, or may be in another field. */
-export function keysRequired(keyed: Reading["keyed"]): (call: Call) => void {
+export function createKeyCheck(keyed: Reading["keyed"]): (call: Call) => void {
   const suspects = new KeySuspects();
   return ({ call, completion }) => {
     const lacksKey = (call.key ?? completion?.key ?? call.steps) === null;
@@ -123,18 +134,21 @@ export function keysRequired(keyed: Reading["keyed"]): (call: Call) => void {
       );
     for (const extra of keyed === "no" ? extrasOf(call) : none)
       if (suspects.take(extra, call.process))
-        throw new MalformedHistory(`the field "${extra[0]}" may be the key: ${askAbout(extra[0], "key")}`, call.place);
+        throw new MalformedHistory(
+          `the field "${extra[0]}" may be the key: ${fieldAdvice(extra[0], "key")}`,
+          call.place,
+        );
   };
 }
 
 /** An :info that ends no call is only a note, unless it tells of a write. Throws MalformedHistory in that case. */
 export function requireNote({ function: name, process, place }: Entry): void {
-  if (writing.has(name) || name === "dequeue" || name === "drain")
+  if (writingFunctions.has(name) || name === "dequeue" || name === "drain")
     throw new MalformedHistory(`process ${process} ends an indeterminate ${name} without a call; record one`, place);
 }
 
 /** An edit for histories of counters: an increment becomes an add, by default of 1. */
-export function asAdd(entry: Entry): void {
+export function rewriteIncrement(entry: Entry): void {
   const { type, function: name, value } = entry;
   if (name !== "inc" && name !== "incr" && name !== "increment") return;
   entry.function = "add";
@@ -145,16 +159,16 @@ export function asAdd(entry: Entry): void {
  * An edit for the completion of a drain. Tests have several ways to say that a drain took nothing, and each becomes an
  * `:ok` with an empty list. Throws MalformedHistory.
  */
-export function withElements(entry: Entry): void {
+export function normalizeDrain(entry: Entry): void {
   const { type, value, place } = entry;
   if (entry.function !== "drain" || (type !== "ok" && type !== "fail")) return;
   const items = itemsIn(value, "vector", "list", "set");
-  const word = value?.kind === "keyword" || value?.kind === "string" ? short(value) : null;
+  const word = value?.kind === "keyword" || value?.kind === "string" ? excerptOf(value) : null;
   if (type === "fail" && (items?.length ?? 0) > 0)
     throw new MalformedHistory("this drain failed, and yet it has elements: record it as :ok or :info", place);
 
   const isEmpty = reasonIn((type === "fail" ? entry.error : null) ?? word ?? "") === "empty";
   if (isEmpty) Object.assign(entry, { type: "ok", error: null, value: { kind: "vector", items: [] } });
   else if (type === "ok" && items === null && value !== null && value.kind !== "nil")
-    throw new MalformedHistory(`a drain answers the list of its elements, found ${short(value)}`, place);
+    throw new MalformedHistory(`a drain answers the list of its elements, found ${excerptOf(value)}`, place);
 }

@@ -4,7 +4,9 @@ import type { JsonValue } from "../operation.js";
 import { isMicroOperation, type MicroOperation } from "../transactions/micro-operation.js";
 import { itemsIn, nameIn, untag, type Entry } from "./entry.js";
 
-/** The steps in an entry's value, or null if that is not a list of known steps. As in Elle, `[:r k]` is a read of nil. */
+/**
+ * The steps in an entry's value, or null if that is not a list of known steps. As in Elle, `[:r k]` is a read of nil.
+ */
 export function stepsOfEntry({ value }: Pick<Entry, "value">): readonly MicroOperation[] | null {
   const steps = itemsIn(value, "vector", "list")?.map((step): JsonValue => {
     const [first = null, ...rest] = itemsIn(step, "vector", "list") ?? [];

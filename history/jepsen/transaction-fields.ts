@@ -4,11 +4,11 @@
 import type { Edn } from "../edn/cells.js";
 import { ednToJson } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
-import { askAbout, deniesSuccess, roleOf } from "../meaning/fields.js";
+import { fieldAdvice, deniesSuccess, roleOf } from "../meaning/fields.js";
 import { namesOutcome } from "../meaning/records.js";
 import { flagOf, reasonOf } from "../meaning/reasons.js";
 import { tellsMore } from "../transactions/ambiguities.js";
-import { nameIn, short, type Entry } from "./entry.js";
+import { nameIn, excerptOf, type Entry } from "./entry.js";
 import { noProcess } from "./pairing.js";
 import { stepsOfEntry } from "./steps.js";
 
@@ -38,15 +38,17 @@ export function requirePlainFields(entry: Entry, hasCall: boolean): void {
   for (const [name, form] of fields) {
     if (contradicts(type, name, form))
       throw refusal(
-        `this transaction ends with ${type}, but its field "${name}" says ${short(form)}: correct its :type, or ${askAbout(name)}`,
+        `this transaction ends with ${type}, but its field "${name}" says ${excerptOf(form)}: correct its :type, or ${fieldAdvice(name)}`,
       );
     if (process === noProcess && mayBeProcess(name, form))
-      throw refusal(`:process is missing, and the field "${name}" may be it: call it :process, or ${askAbout(name)}`);
+      throw refusal(
+        `:process is missing, and the field "${name}" may be it: call it :process, or ${fieldAdvice(name)}`,
+      );
 
     const stepsInField = stepsOfEntry({ value: form }) ?? [];
     if (stepsInField.length === 0) continue;
     const steps = stepsOfEntry(entry) ?? [];
     if ((type === "ok" || (!hasCall && steps.length === 0)) && tellsMore(stepsInField, steps))
-      throw refusal(`the field "${name}" has steps that :value lacks: ${askAbout(name, "value")}`);
+      throw refusal(`the field "${name}" has steps that :value lacks: ${fieldAdvice(name, "value")}`);
   }
 }

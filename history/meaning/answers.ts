@@ -17,7 +17,7 @@ import { flagOf, reasonIn, stringOf } from "./reasons.js";
  * - `value`: a positive number, an id such as "grant-81", or a map or a list without a sign of failure.
  * - `unclear`: anything else, such as 0, "", `:busy` or the text of an error.
  */
-export type Said = "yes" | "no" | "value" | "unclear";
+export type AnswerKind = "yes" | "no" | "value" | "unclear";
 
 /** Words that make a text an error instead of an id. */
 const errorWord = /^(?:err|error|exception|fail|failed|failure|denied|refused|rejected|busy|held|full|invalid|not)$/;
@@ -27,18 +27,18 @@ const plainWords = /^:?[a-z _-]+$/i;
 const grantWord = /^:?(?:acquired|granted|released|unlocked|(?!not?_)[a-z]+_ok)$/i;
 
 /** Classifies an answer. Nil is `unclear`, because only the other answers of its function show what it means. */
-export function saidBy(answer: JsonValue): Said {
+export function classifyAnswer(answer: JsonValue): AnswerKind {
   if (typeof answer === "boolean") return answer ? "yes" : "no";
   if (typeof answer === "number") return answer > 0 ? "value" : "unclear";
   if (Array.isArray(answer)) {
     const items = answer as readonly JsonValue[];
-    return items.some((item) => saidBy(item) === "no") ? "unclear" : saidBy(items[0] ?? null);
+    return items.some((item) => classifyAnswer(item) === "no") ? "unclear" : classifyAnswer(items[0] ?? null);
   }
   const fields = fieldsIn(answer);
   return fields === null ? classifyText(stringOf(answer) ?? "") : classifyFields(fields);
 }
 
-function classifyText(text: string): Said {
+function classifyText(text: string): AnswerKind {
   const reason = reasonIn(text);
   if (plainWords.test(text)) {
     if (flagOf(text) === false || reason === "refused") return "no";
@@ -53,8 +53,8 @@ function classifyText(text: string): Said {
   return isId && !isError ? "value" : "unclear";
 }
 
-function classifyFields(fields: readonly Extra[]): Said {
-  const flags = fields.filter(([name]) => roleOf(name) === "success").map(([, value]) => saidBy(value));
+function classifyFields(fields: readonly Extra[]): AnswerKind {
+  const flags = fields.filter(([name]) => roleOf(name) === "success").map(([, value]) => classifyAnswer(value));
   const signsOfFailure = fields.filter(([name, value]) => {
     const role = roleOf(name);
     const isOutcome = role === "status" || role === "value" || name === "type" || name === "reason";
@@ -71,7 +71,7 @@ function classifyFields(fields: readonly Extra[]): Said {
 const isFailure = (value: JsonValue): boolean =>
   stringOf(value) !== null &&
   reasonIn(stringOf(value) ?? "") !== "success" &&
-  !["yes", "value"].includes(saidBy(value));
+  !["yes", "value"].includes(classifyAnswer(value));
 
 /** A cache by EDN text. Maps such as the transfers of a bank repeat, and parsing one is slow. */
 const fieldsOfTexts = new Map<string, readonly Extra[]>();
@@ -95,7 +95,7 @@ export function fieldsIn(value: JsonValue | undefined): readonly Extra[] | null 
     if (fieldsOfTexts.size < 10_000 && edn.length < 200) fieldsOfTexts.set(edn, fields);
     return fields;
   } catch {
-    // It is an ordinary object with a field named "edn".
+    // The text is no EDN, so the value is an ordinary object with a field named "edn".
     return Object.entries(value);
   }
 }

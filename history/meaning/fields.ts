@@ -1,8 +1,9 @@
 // Guesses from the name of a field what it is for.
 //
-// Histories from other tools have fields that Minos does not define, such as `:error`, "Ok" or "ttl". Some of them change
-// what an operation means. So each name gets a role, such as `success` or `harmless`. A reader uses or refuses a field
-// whose role bears on the meaning, and ignores the others. The user can settle any field with `--field NAME=MEANING`.
+// Histories from other tools have fields that Minos does not define, such as `:error`, "Ok" or "ttl". Some of them
+// change what an operation means. So each name gets a role, such as `success` or `harmless`. A reader uses or refuses a
+// field whose role bears on the meaning, and ignores the others. The user can settle any field with `--field
+// NAME=MEANING`.
 import type { JsonValue } from "../operation.js";
 import { flagOf, reasonOf } from "./reasons.js";
 
@@ -51,7 +52,10 @@ export const wordsOf = (name: string): readonly string[] =>
 
 const roleCache = new Map<string, Role | null>();
 
-/** The role that a field's name suggests, or null if it suggests none. A unit after a time, as in "latencyMs", is ignored. */
+/**
+ * The role that a field's name suggests, or null if it suggests none. A unit after a time, as in "latencyMs", is
+ * ignored.
+ */
 export function roleOf(name: string): Role | null {
   let role = roleCache.get(name);
   if (role !== undefined) return role;
@@ -81,14 +85,14 @@ export function deniesSuccess([name, value]: Extra): boolean {
  * If the value `isMissing` altogether, any field that is not harmless may hold it. If it is recorded as null, only a
  * field with a name such as "result" may.
  */
-export function carrierIn(extras: readonly Extra[], isMissing: boolean): string | null {
+export function fieldHoldingValue(extras: readonly Extra[], isMissing: boolean): string | null {
   const suspects = extras.filter(([, value]) => isMissing || value !== null).map(([name]) => name);
   const named = suspects.find((name) => roleOf(name) === "value");
   return named ?? (isMissing ? suspects.find((name) => roleOf(name) !== "harmless") : null) ?? null;
 }
 
 /** The advice at the end of an error message: the options with which the user can say what a field means. */
-export function askAbout(name: string, ...meanings: readonly FieldMeaning[]): string {
+export function fieldAdvice(name: string, ...meanings: readonly FieldMeaning[]): string {
   const options = meanings.map((meaning) => `--field ${name}=${meaning}`);
   const ignored = `--field ${name}=ignored if it does not matter`;
   if (options.length === 0) return `say ${ignored}`;

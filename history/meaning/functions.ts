@@ -31,12 +31,12 @@ export function knownFunction(name: string): string | null {
 export const takesValue: ReadonlySet<string> = new Set(["put", "append", "add", "remove", "contains", "enqueue"]);
 
 /** Functions that change their object, and need no answer beside the outcome. */
-export const writing: ReadonlySet<string> = new Set(
+export const writingFunctions: ReadonlySet<string> = new Set(
   "put cas append delete add remove enqueue acquire release".split(" "),
 );
 
 /** The writes of the other models, which need no answer either. Those models refuse an unclear answer themselves. */
-export const acknowledging: ReadonlySet<string> = new Set(
+export const otherWritingFunctions: ReadonlySet<string> = new Set(
   "broadcast transfer set-add counter-add lease-release commit".split(" "),
 );
 

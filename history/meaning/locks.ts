@@ -1,20 +1,20 @@
 // What the values of a lock's calls and answers mean in the files of other tools.
 //
 // The value of an acquire may be the owner, or the name of one of several locks. The answer of a successful acquire, a
-// grant, may be an id, or a fencing token, which must rise from grant to grant. Where the file does not tell, the reader
-// returns an `Ambiguity`: a question that the user must answer if the verdict depends on it.
+// grant, may be an id, or a fencing token, which must rise from grant to grant. Where the file does not tell, the
+// reader returns an `Ambiguity`: a question that the user must answer if the verdict depends on it.
 import { canonical } from "../canonical.js";
 import type { Ambiguity } from "../document.js";
 import { orMalformed } from "../malformed.js";
 import type { JsonValue } from "../operation.js";
 import { fieldsIn, isErrorCode } from "./answers.js";
-import type { Stated, Understanding } from "./stated.js";
+import type { StatedOperation, InterpreterOptions } from "./stated.js";
 
 /**
  * Returns a test for whether the input of a release names an owner. It may instead name the grant that an acquire has
  * answered, or be a value of another kind than all owners. Neither shows who holds the lock.
  */
-export function ownersIn(acquires: readonly Stated[]): (input: JsonValue) => boolean {
+export function createOwnerTest(acquires: readonly StatedOperation[]): (input: JsonValue) => boolean {
   const owners = new Set(acquires.map(({ input = null }) => canonical(input)));
   const grants = new Set(acquires.map(({ answer = null }) => canonical(answer)));
   const kinds = new Set(acquires.flatMap(({ input = null }) => kindOf(input) ?? []));
@@ -36,9 +36,12 @@ function kindOf(value: JsonValue): string | null {
  * Asks whether the values of the acquires are owners or names of locks. They are plainly owners if each process keeps
  * to one value, or if no two processes share one.
  */
-export function ambiguityOfNames(acquires: readonly Stated[], { keyed }: Understanding): Ambiguity | undefined {
+export function ambiguityOfNames(
+  acquires: readonly StatedOperation[],
+  { keyed }: InterpreterOptions,
+): Ambiguity | undefined {
   const calls = keyed === undefined ? acquires : [];
-  const countDistinct = (valueOf: (call: Stated) => JsonValue) =>
+  const countDistinct = (valueOf: (call: StatedOperation) => JsonValue) =>
     new Set(calls.map((call) => canonical(valueOf(call)))).size;
   const pairs = countDistinct(({ process, input = null }) => [process, input]);
   if (pairs === countDistinct(({ process }) => process) || pairs === countDistinct(({ input = null }) => input))
@@ -60,11 +63,16 @@ export function tokenIn(answer: JsonValue | undefined): number | null {
  * Whether all acquires answer only HTTP status codes, or no number at all. A fencing token may be 409 too, but then the
  * other tokens are no status codes.
  */
-export const answersOnlyCodes = (acquires: readonly Stated[]): boolean =>
+export const answersOnlyCodes = (acquires: readonly StatedOperation[]): boolean =>
   acquires.every(({ answer = null }) => isErrorCode(answer) || /^(?:null|20[0-4])$/.test(`${tokenIn(answer)}`));
 
-/** Asks whether the numbers that the grants answer are fencing tokens or ids. A number that never changes is no token. */
-export function ambiguityOfTokens(acquires: readonly Stated[], options: Understanding): Ambiguity | undefined {
+/**
+ * Asks whether the numbers that the grants answer are fencing tokens or ids. A number that never changes is no token.
+ */
+export function ambiguityOfTokens(
+  acquires: readonly StatedOperation[],
+  options: InterpreterOptions,
+): Ambiguity | undefined {
   const grants = acquires.filter(
     ({ outcome, input, answer }) => outcome === "ok" && answer !== input && tokenIn(answer) !== null,
   );

@@ -4,11 +4,11 @@
 // field `success: false` contradicts itself, and to ignore the field could cause a false verdict. So a field that bears
 // on the meaning is used or refused. Most functions here return the text of a problem, or null if there is none.
 import { canonical } from "../canonical.js";
-import { answering, jsonToEdn } from "../edn/values.js";
+import { answeringFunctions, jsonToEdn } from "../edn/values.js";
 import type { CompleteEvent } from "../event.js";
 import { outcomes, type JsonValue, type Operation } from "../operation.js";
-import { fieldsIn, saidBy } from "./answers.js";
-import { carrierIn, deniesSuccess, roleOf, type Extra } from "./fields.js";
+import { fieldsIn, classifyAnswer } from "./answers.js";
+import { fieldHoldingValue, deniesSuccess, roleOf, type Extra } from "./fields.js";
 import { takesValue } from "./functions.js";
 import { reasonIn } from "./reasons.js";
 import { Unjudged } from "./unjudged.js";
@@ -48,7 +48,8 @@ export function namesOutcome([name, value]: Extra): boolean {
 
 /** The problem of a field `name` that has no value, if that value may be in one of the `extras`. */
 export function misplaced(name: string, value: unknown, extras: readonly Extra[]): string | null {
-  const carrier = extras.length === 0 || (value ?? null) !== null ? null : carrierIn(extras, value === undefined);
+  const carrier =
+    extras.length === 0 || (value ?? null) !== null ? null : fieldHoldingValue(extras, value === undefined);
   return carrier === null ? null : `\`${name}\` has no value, and \`${carrier}\` has one; move it, or remove the field`;
 }
 
@@ -68,7 +69,7 @@ export function contradictionIn(event: Fields): string | null {
   if (type !== "ok") return null;
 
   const extras = extrasOf(event, ofEvents);
-  const isRead = answering.includes(String(event["function"]));
+  const isRead = answeringFunctions.includes(String(event["function"]));
   return againstSuccess(event, extras) ?? (isRead ? misplaced("output", event["output"], extras) : null);
 }
 
@@ -106,7 +107,7 @@ export function refusedAnswer({ function: functionName, input, outcome, output }
       return `no model judges the field "${name}" of its answer; use "status", "observed" or "previous", or remove it`;
   }
 
-  const answerKind = saidBy(fields === undefined ? output : Object.fromEntries(fields));
+  const answerKind = classifyAnswer(fields === undefined ? output : Object.fromEntries(fields));
   // A counter may answer its new value, and any write may repeat its input.
   const isTotal = typeof output === "number" && functionName.endsWith("add");
   if (answerKind === "yes" || answerKind === "value" || isTotal || canonical(output) === canonical(input)) return null;
@@ -129,7 +130,9 @@ export function unjudgedIn(records: readonly object[]) {
   return unjudged.result();
 }
 
-/** Gives `unjudged` the fields of an event or an operation that no model judges. `place` names the record in messages. */
+/**
+ * Gives `unjudged` the fields of an event or an operation that no model judges. `place` names the record in messages.
+ */
 export function takeRecord(unjudged: Unjudged, record: Fields, place: string, others = extrasOf(record, recordFields)) {
   const { type, outcome = type, function: name, input = null, output = null } = record;
   if (typeof name !== "string" || outcome === "fail") return;

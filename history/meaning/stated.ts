@@ -1,16 +1,16 @@
 // The input and the output of the `Interpreter` (understand.ts). Each reader of another tool's files turns an operation
-// into a `Stated`, which is what the file says about it, and gets back a `Meaning`, which is what goes into the history.
-// This file also has the errors with which an unclear operation is refused.
+// into a `StatedOperation`, which is what the file says about it, and gets back a `Meaning`, which is what goes into
+// the history. This file also has the errors with which an unclear operation is refused.
 import type { HistoryDocument, ReadOptions, TextPlace } from "../document.js";
 import { jsonToEdn } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue, Outcome } from "../operation.js";
 import { isBlank } from "./answers.js";
-import { askAbout, carrierIn, deniesSuccess, roleOf, type Extra } from "./fields.js";
+import { fieldAdvice, fieldHoldingValue, deniesSuccess, roleOf, type Extra } from "./fields.js";
 import { flagOf, reasonIn } from "./reasons.js";
 
 /** An operation as its file states it. A value that the file lacks is undefined. */
-export interface Stated {
+export interface StatedOperation {
   readonly function: string;
   readonly process: number | null;
   /** The value of the call. For a cas it is `{expected, new}`. */
@@ -20,9 +20,9 @@ export interface Stated {
   readonly answer: JsonValue | undefined;
   readonly error: string | null;
   /** The further fields of the call. */
-  readonly called: readonly Extra[];
+  readonly callFields: readonly Extra[];
   /** The further fields of the completion. */
-  readonly answered: readonly Extra[];
+  readonly completionFields: readonly Extra[];
   readonly place: TextPlace;
 }
 
@@ -34,7 +34,7 @@ export interface Meaning {
 }
 
 /** The options that decide what operations mean. */
-export interface Understanding extends Pick<ReadOptions, "initial" | "writeAnswer" | "fields" | "keyed"> {
+export interface InterpreterOptions extends Pick<ReadOptions, "initial" | "writeAnswer" | "fields" | "keyed"> {
   readonly model: string;
   /** Whether a failed cas without another reason means a failed comparison. */
   readonly failedCas: "unknown-reason" | "mismatch";
@@ -43,9 +43,9 @@ export interface Understanding extends Pick<ReadOptions, "initial" | "writeAnswe
 }
 
 /** The beginning of a value's EDN text, for messages. */
-export const shown = (value: JsonValue | undefined): string => jsonToEdn(value ?? null).slice(0, 60);
+export const valueExcerpt = (value: JsonValue | undefined): string => jsonToEdn(value ?? null).slice(0, 60);
 /** An error that points to the operation's line. */
-export const refusal = ({ place }: Stated, problem: string) => new MalformedHistory(problem, place);
+export const refusal = ({ place }: StatedOperation, problem: string) => new MalformedHistory(problem, place);
 /** The value of the field with the name `wanted`, or undefined. */
 export const valueOf = (extras: readonly Extra[], wanted: string) => extras.find(([name]) => name === wanted)?.[1];
 
@@ -54,36 +54,37 @@ export const isFalsy = (answer: JsonValue): boolean =>
   answer === null || isBlank(answer) || flagOf(answer) === false || (typeof answer === "number" && answer < 0);
 
 /** Refuses an operation that ends with ok, if one of its fields says otherwise. */
-export function requireSuccess(stated: Stated): void {
-  const { error, answered } = stated;
-  const denial = error !== null && reasonIn(error) !== "success" ? ["error", error] : answered.find(deniesSuccess);
+export function requireSuccess(stated: StatedOperation): void {
+  const { error, completionFields } = stated;
+  const denial =
+    error !== null && reasonIn(error) !== "success" ? ["error", error] : completionFields.find(deniesSuccess);
   if (denial === undefined) return;
   const [name = "", value] = denial;
   throw refusal(
     stated,
-    `this operation ends with ok, but its field "${name}" says ${shown(value)}: record it as fail or info, or ${askAbout(name)}`,
+    `this operation ends with ok, but its field "${name}" says ${valueExcerpt(value)}: record it as fail or info, or ${fieldAdvice(name)}`,
   );
 }
 
 /** Like `requireSuccess`, for a write. Also refuses a field that may be the write's result, and that says no. */
-export function requireAcknowledgement(stated: Stated): void {
-  const { function: name, answered } = stated;
+export function requireAcknowledgement(stated: StatedOperation): void {
+  const { function: name, completionFields } = stated;
   requireSuccess(stated);
   // Under the name of a result, or in place of the value, `false` may say that nothing was written.
   const [denying] =
-    answered.find(([field, value]) => {
+    completionFields.find(([field, value]) => {
       const isResult = roleOf(field) === "value" || (roleOf(field) === null && stated.answer === undefined);
       return isResult && (value === false || deniesSuccess(["status", value]));
     }) ?? [];
   if (denying !== undefined)
     throw refusal(
       stated,
-      `the field "${denying}" may say that this ${name} failed: ${askAbout(denying, "value", "success")}`,
+      `the field "${denying}" may say that this ${name} failed: ${fieldAdvice(denying, "value", "success")}`,
     );
 }
 
 /** The refusal of an answer that may mean several things. */
-export function unclear(stated: Stated): MalformedHistory {
+export function unclearAnswerError(stated: StatedOperation): MalformedHistory {
   const { function: name, input, answer } = stated;
   const possibleResults: Readonly<Record<string, string>> = {
     put: "the value before it",
@@ -93,7 +94,7 @@ export function unclear(stated: Stated): MalformedHistory {
     remove: "whether the set changed",
   };
 
-  const problem = `this ${name} is called with ${shown(input)} and answers ${shown(answer)}`;
+  const problem = `this ${name} is called with ${valueExcerpt(input)} and answers ${valueExcerpt(answer)}`;
   if (name === "acquire" || name === "release" || answer === null) {
     const adviceForNo =
       isFalsy(answer ?? null) && possibleResults[name] === undefined
@@ -113,9 +114,9 @@ export function unclear(stated: Stated): MalformedHistory {
 }
 
 /** The refusal of an operation that needs a value and has none. */
-export function lacksValue(stated: Stated): MalformedHistory {
-  const carrier = carrierIn([...stated.called, ...stated.answered], true);
+export function missingValueError(stated: StatedOperation): MalformedHistory {
+  const carrier = fieldHoldingValue([...stated.callFields, ...stated.completionFields], true);
   const advice =
-    carrier === null ? "record one in its call" : `it has the field "${carrier}": ${askAbout(carrier, "value")}`;
+    carrier === null ? "record one in its call" : `it has the field "${carrier}": ${fieldAdvice(carrier, "value")}`;
   return refusal(stated, `this ${stated.function} has no value; ${advice}`);
 }

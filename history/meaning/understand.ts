@@ -1,37 +1,44 @@
 // Decides what the operations of another tool's file mean.
 //
 // Tests record the same thing in many ways. A read that finds nothing may be `:ok` with nil, or `:fail` with the error
-// `:not-found`. A write that did not happen may be `:fail`, or `:ok` with the answer `false`. The `Interpreter` turns what
-// a file states (see stated.ts) into the input, outcome and output that Minos' models expect. Where that is not certain,
-// it refuses the file, and names the option with which the user can say what is meant.
+// `:not-found`. A write that did not happen may be `:fail`, or `:ok` with the answer `false`. The `Interpreter` turns
+// what a file states (see stated.ts) into the input, outcome and output that Minos' models expect. Where that is not
+// certain, it refuses the file, and names the option with which the user can say what is meant.
 //
 // The readers of all such formats pass through here, so that one rule holds for all: a field that bears on the meaning
 // is used or refused. Fields named `minos/…` are those that Minos itself writes into history.edn.
 import { canonical, same } from "../canonical.js";
-import { answering } from "../edn/values.js";
+import { answeringFunctions } from "../edn/values.js";
 import { fieldOf } from "../field-of.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue } from "../operation.js";
 import { guardLimits } from "../read-file.js";
 import { some, filter } from "../table/sequence.js";
-import { fieldsIn, idIn, isBlank, isErrorCode, saidBy, type Said } from "./answers.js";
-import { askAbout, carrierIn, deniesSuccess, roleOf } from "./fields.js";
-import { acknowledging, isCounter, nothingIn, takesValue, writing } from "./functions.js";
-import { ambiguityOfNames, ambiguityOfTokens, ownersIn, answersOnlyCodes, tokenIn } from "./locks.js";
+import { fieldsIn, idIn, isBlank, isErrorCode, classifyAnswer, type AnswerKind } from "./answers.js";
+import { fieldAdvice, fieldHoldingValue, deniesSuccess, roleOf } from "./fields.js";
+import { otherWritingFunctions, isCounter, nothingIn, takesValue, writingFunctions } from "./functions.js";
+import { ambiguityOfNames, ambiguityOfTokens, createOwnerTest, answersOnlyCodes, tokenIn } from "./locks.js";
 import { flagOf, reasonIn, stringOf, type Reason } from "./reasons.js";
-import { foundBy, isChosen, isComposite, isErrorFor, mismatch, writtenIn } from "./writes.js";
+import {
+  valueFoundByCas,
+  isWrittenValue,
+  isComposite,
+  isErrorInsteadOfValue,
+  mismatch,
+  writtenValuesIn,
+} from "./writes.js";
 import {
   isFalsy,
-  lacksValue,
+  missingValueError,
   refusal,
   requireAcknowledgement,
   requireSuccess,
-  shown,
-  unclear,
+  valueExcerpt,
+  unclearAnswerError,
   valueOf,
   type Meaning,
-  type Stated,
-  type Understanding,
+  type StatedOperation,
+  type InterpreterOptions,
 } from "./stated.js";
 import { Unjudged } from "./unjudged.js";
 
@@ -41,69 +48,74 @@ const mayRepeat: ReadonlySet<string> = new Set(["echo", "send", "poll"]);
 /** Takes the operations of one file in turn. The methods throw MalformedHistory. */
 export class Interpreter {
   #hasAcquires = false;
-  #acquireList: readonly Stated[] | null = null;
+  #acquireList: readonly StatedOperation[] | null = null;
   /** Whether some write names its value only in its completion. */
   #callsLackValues = false;
   /** An indeterminate write whose value is nil. */
-  #infoWithoutValue: Stated | null = null;
+  #infoWithoutValue: StatedOperation | null = null;
   // The next four are facts about the whole file, which are computed when a rule first needs them.
   #observesTotals: boolean | null = null;
   #hasOnlyCodes: boolean | null = null;
   #written: ReadonlySet<string> | null = null;
   #isOwner: ((input: JsonValue) => boolean) | null = null;
   /** By function: the kinds of its answers, apart from nil and from those that repeat the call. */
-  readonly #answerKinds = new Map<string, Set<Said>>();
+  readonly #answerKinds = new Map<string, Set<AnswerKind>>();
   /** What a read of nil stands for in the model, such as 0 for a counter. */
   readonly #emptyValue: JsonValue;
 
   /** `all` are the operations that `take` will get. Some rules need to look at all of them. */
   constructor(
-    private readonly all: Iterable<Stated>,
-    private readonly options: Understanding,
+    private readonly all: Iterable<StatedOperation>,
+    private readonly options: InterpreterOptions,
     private readonly unjudged = new Unjudged(options.fields),
   ) {
     this.#emptyValue = nothingIn(options.model);
   }
 
   /** The meaning of the next operation, or null for a read that says nothing. */
-  take(stated: Stated): Meaning | null {
+  take(stated: StatedOperation): Meaning | null {
     guardLimits();
     const meaning = this.#meaningOf(stated);
-    const { function: name, input = null, answer = null, called, answered, place } = stated;
+    const { function: name, input = null, answer = null, callFields, completionFields, place } = stated;
     this.#hasAcquires ||= name === "acquire";
 
     // Hand the fields that no model will see to `unjudged`, which warns of those that may matter.
-    const hasFields = called.length + answered.length > 0 || isComposite(input) || isComposite(answer);
+    const hasFields = callFields.length + completionFields.length > 0 || isComposite(input) || isComposite(answer);
     if (!hasFields || meaning?.outcome === "fail") return meaning;
     const isAnswerJudged =
-      meaning === null || same(answer, meaning.input) || (writing.has(name) && meaning.output !== null);
+      meaning === null || same(answer, meaning.input) || (writingFunctions.has(name) && meaning.output !== null);
     // A call may hold nil in place of its answer.
-    const extras = called.length === 0 ? answered : called.filter(([, value]) => value !== null).concat(answered);
+    const extras =
+      callFields.length === 0
+        ? completionFields
+        : callFields.filter(([, value]) => value !== null).concat(completionFields);
     this.unjudged.take(name, extras, input, isAnswerJudged ? null : answer, `line ${place.line}`);
     return meaning;
   }
 
-  #meaningOf(stated: Stated): Meaning | null {
+  #meaningOf(stated: StatedOperation): Meaning | null {
     const { function: name, input = null, outcome, answer = null } = stated;
     if (outcome === "fail") return this.#meaningOfFailure(stated);
-    if (answering.includes(name)) return this.#meaningOfRead(stated);
-    if (writing.has(name)) return this.#meaningOfWrite(stated);
+    if (answeringFunctions.includes(name)) return this.#meaningOfRead(stated);
+    if (writingFunctions.has(name)) return this.#meaningOfWrite(stated);
     if (outcome === "info") return { input, outcome, output: null };
 
     requireSuccess(stated);
-    const recordedOutput = valueOf(stated.answered, "minos/output");
+    const recordedOutput = valueOf(stated.completionFields, "minos/output");
     if (recordedOutput !== undefined) return { input, outcome, output: recordedOutput };
 
     const repeats = same(answer, input) && !mayRepeat.has(name);
-    const answerKind = acknowledging.has(name) && (answer === null || !repeats) ? this.#answerKindOf(stated) : "value";
+    const answerKind =
+      otherWritingFunctions.has(name) && (answer === null || !repeats) ? this.#answerKindOf(stated) : "value";
     // An add that changes nothing answers false too.
     if (answerKind === "no" && name !== "set-add") return { input, outcome: "fail", output: null };
-    if (acknowledging.has(name) && this.options.writeAnswer === "ignored") return { input, outcome, output: null };
+    if (otherWritingFunctions.has(name) && this.options.writeAnswer === "ignored")
+      return { input, outcome, output: null };
 
     if (this.#mayMeanFailure(name, answer, answerKind))
       throw refusal(
         stated,
-        `this ${name} ends with ok, but answers ${shown(answer)}, which may mean that it failed: record it as fail or info`,
+        `this ${name} ends with ok, but answers ${valueExcerpt(answer)}, which may mean that it failed: record it as fail or info`,
       );
 
     // The function may be one of a user's own model, so its answer is passed on.
@@ -112,7 +124,7 @@ export class Interpreter {
   }
 
   /** Whether the answer of an operation that ends with ok may be the test's way to say that it failed. */
-  #mayMeanFailure(name: string, answer: JsonValue, answerKind: Said): boolean {
+  #mayMeanFailure(name: string, answer: JsonValue, answerKind: AnswerKind): boolean {
     if (name === "generate")
       return isBlank(answer) || answer === -1 || ["unknown", "refused"].includes(this.#reasonInAnswer(answer));
     if (name === "lease-acquire") return typeof answer === "number" && answer <= 0;
@@ -120,13 +132,13 @@ export class Interpreter {
   }
 
   /** What the answer says, in the light of the other answers of its function. */
-  #answerKindOf({ function: name, answer, place }: Stated): Said {
+  #answerKindOf({ function: name, answer, place }: StatedOperation): AnswerKind {
     if (answer === undefined) return "yes";
     if (isErrorCode(answer)) {
       this.#hasOnlyCodes ??= answersOnlyCodes(this.#acquires);
       if (this.#hasOnlyCodes) return "unclear";
     }
-    if (answer !== null && answer !== "") return saidBy(answer);
+    if (answer !== null && answer !== "") return classifyAnswer(answer);
 
     let otherKinds = this.#answerKinds.get(name);
     if (otherKinds === undefined) {
@@ -134,7 +146,7 @@ export class Interpreter {
       this.#answerKinds.set(name, otherKinds);
       for (const { function: otherName, outcome, input = null, answer: otherAnswer = null } of this.all)
         if (otherName === name && outcome === "ok" && otherAnswer !== null && !same(otherAnswer, input))
-          otherKinds.add(saidBy(otherAnswer));
+          otherKinds.add(classifyAnswer(otherAnswer));
     }
 
     // Many clients answer nil for no, as Redis does for a SET NX. A client that answers false for no does not.
@@ -145,7 +157,7 @@ export class Interpreter {
     return "no";
   }
 
-  get #acquires(): readonly Stated[] {
+  get #acquires(): readonly StatedOperation[] {
     this.#acquireList ??= [...filter(this.all, ({ function: name }) => name === "acquire")];
     return this.#acquireList;
   }
@@ -167,13 +179,14 @@ export class Interpreter {
   }
 
   /** Some failures are answers: the queue was empty, the key had no value, the comparison failed. */
-  #meaningOfFailure(stated: Stated): Meaning {
-    const { function: name, input = null, error, answered } = stated;
+  #meaningOfFailure(stated: StatedOperation): Meaning {
+    const { function: name, input = null, error, completionFields } = stated;
     if (name === "cas") return this.#meaningOfFailedCas(stated);
     if (name !== "get" && name !== "dequeue") return { input, outcome: "fail", output: null };
 
     const reason =
-      error ?? answered.flatMap(([field, value]) => (roleOf(field) === "harmless" ? [] : (stringOf(value) ?? [])))[0];
+      error ??
+      completionFields.flatMap(([field, value]) => (roleOf(field) === "harmless" ? [] : (stringOf(value) ?? [])))[0];
     const found = reason === undefined ? null : reasonIn(reason);
     // If the keys start with a value, a test may read before it has created them.
     const isNothing = name === "dequeue" ? found === "empty" : found === "absent" && !this.#startsWithValue();
@@ -185,44 +198,53 @@ export class Interpreter {
     return (this.options.initial ?? null) !== null;
   }
 
-  #meaningOfFailedCas({ input = null, error, answered }: Stated): Meaning {
-    const observed = valueOf(answered, "observed");
+  #meaningOfFailedCas({ input = null, error, completionFields }: StatedOperation): Meaning {
+    const observed = valueOf(completionFields, "observed");
     const seen = observed === undefined ? {} : { observed };
-    const status = stringOf(valueOf(answered, "minos/status"))?.slice(1);
+    const status = stringOf(valueOf(completionFields, "minos/status"))?.slice(1);
     if (status === "mismatch" || status === "not-found") return { input, outcome: "ok", output: { status, ...seen } };
 
     if (observed !== undefined) return { input, outcome: "ok", output: { status: "mismatch", observed } };
     const isCompared = error === null || reasonIn(error) === "mismatch";
-    const isMismatch = isCompared && (this.options.failedCas === "mismatch" || foundBy(input, answered) !== undefined);
-    return isMismatch ? mismatch(input, answered) : { input, outcome: "fail", output: null };
+    const isMismatch =
+      isCompared && (this.options.failedCas === "mismatch" || valueFoundByCas(input, completionFields) !== undefined);
+    return isMismatch ? mismatch(input, completionFields) : { input, outcome: "fail", output: null };
   }
 
-  #meaningOfRead(stated: Stated): Meaning | null {
-    const { function: name, outcome, answer, error, answered } = stated;
+  #meaningOfRead(stated: StatedOperation): Meaning | null {
+    const { function: name, outcome, answer, error, completionFields } = stated;
     const input = name === "get" ? null : (stated.input ?? null);
     if (outcome !== "ok") return { input, outcome, output: null };
-    if (name === "contains" && stated.input === undefined) throw lacksValue(stated);
+    if (name === "contains" && stated.input === undefined) throw missingValueError(stated);
 
     const answerReason = this.#reasonInAnswer(answer);
     if (answerReason === "unknown" || answerReason === "refused")
-      throw refusal(stated, `this read ends with ok, but answers ${shown(answer)}: record it as fail or info`);
+      throw refusal(stated, `this read ends with ok, but answers ${valueExcerpt(answer)}: record it as fail or info`);
     if (name === "dequeue" && (answer ?? null) !== null && isFalsy(answer ?? null) && !this.#isWritten(answer ?? null))
-      throw refusal(stated, `this dequeue answers ${shown(answer)}: record nil if the queue was empty`);
+      throw refusal(stated, `this dequeue answers ${valueExcerpt(answer)}: record nil if the queue was empty`);
 
     const isNil = (answer ?? null) === null || answerReason === (name === "dequeue" ? "empty" : "absent");
     const saysNil = isNil && ["absent", "empty"].includes(reasonIn(error ?? ""));
     if (!saysNil) requireSuccess(stated);
-    const carrier = isNil ? carrierIn(answered, answer === undefined) : null;
+    const carrier = isNil ? fieldHoldingValue(completionFields, answer === undefined) : null;
     if (carrier !== null)
-      throw refusal(stated, `this read has no value, but the field "${carrier}": ${askAbout(carrier, "value")}`);
+      throw refusal(stated, `this read has no value, but the field "${carrier}": ${fieldAdvice(carrier, "value")}`);
 
     if (answer === undefined && name === "get" && (stated.input ?? null) !== null)
-      throw refusal(stated, `the call of this read has the value ${shown(stated.input)}, and its answer has none`);
+      throw refusal(
+        stated,
+        `the call of this read has the value ${valueExcerpt(stated.input)}, and its answer has none`,
+      );
     // A dequeue that does not report what it took may have taken anything.
     if (answer === undefined && !saysNil) return name === "dequeue" ? { input, outcome: "info", output: null } : null;
-    const denial = isNil ? undefined : answered.find(([field, value]) => roleOf(field) === "found" && value === false);
+    const denial = isNil
+      ? undefined
+      : completionFields.find(([field, value]) => roleOf(field) === "found" && value === false);
     if (denial !== undefined)
-      throw refusal(stated, `this read returns ${shown(answer)}, but "${denial[0]}" is false: ${askAbout(denial[0])}`);
+      throw refusal(
+        stated,
+        `this read returns ${valueExcerpt(answer)}, but "${denial[0]}" is false: ${fieldAdvice(denial[0])}`,
+      );
 
     if (!isNil) return { input, outcome, output: answer ?? null };
     return { input, outcome, output: name === "get" ? this.#emptyValue : null };
@@ -239,40 +261,41 @@ export class Interpreter {
   }
 
   #isWritten(value: JsonValue): boolean {
-    this.#written ??= writtenIn(this.all, this.options.initial ?? null);
+    this.#written ??= writtenValuesIn(this.all, this.options.initial ?? null);
     return this.#written.has(canonical(value));
   }
 
-  #meaningOfWrite(stated: Stated): Meaning {
-    const { function: name, outcome, answer = null, answered } = stated;
+  #meaningOfWrite(stated: StatedOperation): Meaning {
+    const { function: name, outcome, answer = null, completionFields } = stated;
     if (name === "acquire" || name === "release") return this.#meaningOfLock(stated);
     const input =
       takesValue.has(name) && (stated.input ?? null) === null ? this.#valueChosenLater(stated) : (stated.input ?? null);
 
     const [condition] =
-      stated.called.find(
+      stated.callFields.find(
         ([field, value]) => roleOf(field) === "condition" && value !== null && flagOf(value) !== false,
       ) ?? [];
     if (condition !== undefined)
-      throw refusal(stated, `no model knows the field "${condition}" of this ${name}: ${askAbout(condition)}`);
+      throw refusal(stated, `no model knows the field "${condition}" of this ${name}: ${fieldAdvice(condition)}`);
 
     const { writeAnswer } = this.options;
     const repeats = answer === null || same(answer, input);
     if (outcome === "info") {
-      if (repeats || isErrorFor(input, answer) || writeAnswer === "ignored" || writeAnswer === "result")
+      if (repeats || isErrorInsteadOfValue(input, answer) || writeAnswer === "ignored" || writeAnswer === "result")
         return { input, outcome, output: null };
       if (writeAnswer === "written") return { input: answer, outcome, output: null };
-      throw unclear(stated);
+      throw unclearAnswerError(stated);
     }
 
     const isDenied =
-      name === "cas" && answered.some(([field, value]) => roleOf(field) === "success" && value === false);
-    if (isDenied || (name === "cas" && reasonIn(stated.error ?? "") === "mismatch")) return mismatch(input, answered);
+      name === "cas" && completionFields.some(([field, value]) => roleOf(field) === "success" && value === false);
+    if (isDenied || (name === "cas" && reasonIn(stated.error ?? "") === "mismatch"))
+      return mismatch(input, completionFields);
     requireAcknowledgement(stated);
     return this.#meaningOfOkWrite(stated, input, repeats);
   }
 
-  #meaningOfLock(stated: Stated): Meaning {
+  #meaningOfLock(stated: StatedOperation): Meaning {
     const { function: name, outcome, input: statedInput = null, answer = null, place } = stated;
     const { writeAnswer } = this.options;
     const input = name === "acquire" || this.#namesOwner(statedInput) ? statedInput : null;
@@ -283,20 +306,23 @@ export class Interpreter {
     // A lock that is taken may answer with its holder, or with an empty grant such as `{:token nil}`.
     const isHolder = stringOf(answer) !== null && this.#isWritten(answer);
     const isEmpty = name === "acquire" && fieldsIn(answer)?.every(([, value]) => isFalsy(value)) === true;
-    const mayBeTaken = isHolder || (isEmpty && saidBy(answer) === "value");
-    let answerKind: Said = "yes";
+    const mayBeTaken = isHolder || (isEmpty && classifyAnswer(answer) === "value");
+    let answerKind: AnswerKind = "yes";
     if (!isEcho) answerKind = mayBeTaken ? "unclear" : this.#answerKindOf(stated);
     if (answerKind === "no" || (answerKind === "unclear" && writeAnswer === "result" && isFalsy(answer)))
       return { input, outcome: "fail", output: null };
 
-    const recordedOutput = valueOf(stated.answered, "minos/output") ?? null;
+    const recordedOutput = valueOf(stated.completionFields, "minos/output") ?? null;
     if (name === "acquire" && writeAnswer === "token") {
       const token = tokenIn(recordedOutput ?? answer);
       if (token !== null) return { input, outcome, output: { token } };
-      throw refusal(stated, `this acquire answers ${shown(answer)}, which is no token: record a refusal as fail`);
+      throw refusal(
+        stated,
+        `this acquire answers ${valueExcerpt(answer)}, which is no token: record a refusal as fail`,
+      );
     }
     if (writeAnswer === "written" && answer !== null) return { input: answer, outcome, output: recordedOutput };
-    if (answerKind === "unclear" && writeAnswer !== "ignored") throw unclear(stated);
+    if (answerKind === "unclear" && writeAnswer !== "ignored") throw unclearAnswerError(stated);
     if (
       (answerKind === "value" || (!isEcho && Array.isArray(answer))) &&
       writeAnswer !== "ignored" &&
@@ -305,20 +331,20 @@ export class Interpreter {
       this.unjudged.note(
         name,
         () =>
-          `the answers of acquire, such as ${shown(answer)} on line ${place.line}, count only as grants: say --write-answer token if they are fencing tokens`,
+          `the answers of acquire, such as ${valueExcerpt(answer)} on line ${place.line}, count only as grants: say --write-answer token if they are fencing tokens`,
       );
     return { input, outcome, output: recordedOutput };
   }
 
   /** Whether the input of a release names the owner of the lock. */
   #namesOwner(input: JsonValue): boolean {
-    this.#isOwner ??= ownersIn(this.#acquires);
+    this.#isOwner ??= createOwnerTest(this.#acquires);
     return this.#isOwner(input);
   }
 
   /** The meaning of a write that ends with ok. `repeats` says that its answer is nil, or repeats its input. */
-  #meaningOfOkWrite(stated: Stated, input: JsonValue, repeats: boolean): Meaning {
-    const { function: name, outcome, answer = null, answered } = stated;
+  #meaningOfOkWrite(stated: StatedOperation, input: JsonValue, repeats: boolean): Meaning {
+    const { function: name, outcome, answer = null, completionFields } = stated;
     const { writeAnswer } = this.options;
     const succeeded: Meaning = { input, outcome, output: this.#outputIn(stated) };
     if (writeAnswer === "result" && stated.answer !== undefined && !(name === "cas" && repeats))
@@ -332,40 +358,42 @@ export class Interpreter {
       answer !== null && (typeof answer === "boolean" ? typeof input === "boolean" : this.#isWritten(answer));
     if (answerKind === "yes" && !mayBeValue) return succeeded;
     // An add, a remove or a delete that changes nothing answers false too.
-    if (answerKind !== "no" || mayBeValue || ["add", "remove", "delete"].includes(name)) throw unclear(stated);
+    if (answerKind !== "no" || mayBeValue || ["add", "remove", "delete"].includes(name))
+      throw unclearAnswerError(stated);
     const isCompared = name === "cas" && flagOf(answer) === false;
-    return isCompared ? mismatch(input, answered) : { input, outcome: "fail", output: null };
+    return isCompared ? mismatch(input, completionFields) : { input, outcome: "fail", output: null };
   }
 
   /** The value of a write whose call has none. A client may choose it while the write runs. */
-  #valueChosenLater(stated: Stated): JsonValue {
-    const { function: name, input, outcome, answer = null, called, answered } = stated;
+  #valueChosenLater(stated: StatedOperation): JsonValue {
+    const { function: name, input, outcome, answer = null, callFields, completionFields } = stated;
     // An add without an amount may count by one, and answer the new value.
-    const isValue = isChosen(answer);
+    const isValue = isWrittenValue(answer);
     if (isValue && name === "add" && isCounter(this.options.model) && this.options.writeAnswer !== "written")
       throw refusal(
         stated,
-        `this add has no amount and answers ${shown(answer)}: say --write-answer written if that is the amount`,
+        `this add has no amount and answers ${valueExcerpt(answer)}: say --write-answer written if that is the amount`,
       );
     if (isValue && this.options.writeAnswer !== "result" && this.options.writeAnswer !== "ignored") {
       this.#callsLackValues = true;
       return answer;
     }
-    if (input === undefined || carrierIn([...called, ...answered], false) !== null) throw lacksValue(stated);
+    if (input === undefined || fieldHoldingValue([...callFields, ...completionFields], false) !== null)
+      throw missingValueError(stated);
     if (outcome === "info") this.#infoWithoutValue ??= stated;
     return null;
   }
 
   /** The output of a write, from fields such as `:observed` and `:previous`. */
-  #outputIn(stated: Stated): JsonValue {
-    const { function: name, answered } = stated;
-    if (answered.length === 0) return name === "cas" ? { status: "ok" } : null;
-    const observed = valueOf(answered, "observed");
+  #outputIn(stated: StatedOperation): JsonValue {
+    const { function: name, completionFields } = stated;
+    if (completionFields.length === 0) return name === "cas" ? { status: "ok" } : null;
+    const observed = valueOf(completionFields, "observed");
     if (name === "cas") return observed === undefined ? { status: "ok" } : { status: "ok", observed };
 
-    const recordedOutput = valueOf(answered, "minos/output");
+    const recordedOutput = valueOf(completionFields, "minos/output");
     if (recordedOutput !== undefined) return recordedOutput;
-    const previous = valueOf(answered, "previous");
+    const previous = valueOf(completionFields, "previous");
     if (previous !== undefined) return { previous };
 
     if (name === "add" && typeof observed === "number" && isCounter(this.options.model)) {
@@ -376,9 +404,10 @@ export class Interpreter {
       );
     }
 
-    const [previousField] = answered.find(([field, value]) => roleOf(field) === "previous" && value !== null) ?? [];
+    const [previousField] =
+      completionFields.find(([field, value]) => roleOf(field) === "previous" && value !== null) ?? [];
     if (previousField !== undefined && (name === "put" || name === "delete"))
-      throw refusal(stated, `this write has the field "${previousField}": ${askAbout(previousField, "previous")}`);
+      throw refusal(stated, `this write has the field "${previousField}": ${fieldAdvice(previousField, "previous")}`);
     return null;
   }
 
@@ -390,14 +419,15 @@ export class Interpreter {
     const hasAdd = (holds: (total: JsonValue | undefined, input: JsonValue | undefined) => boolean): boolean =>
       some(
         this.all,
-        ({ function: name, input, answered }) => name === "add" && holds(valueOf(answered, "observed"), input),
+        ({ function: name, input, completionFields }) =>
+          name === "add" && holds(valueOf(completionFields, "observed"), input),
       );
     this.#observesTotals ??= hasAdd((total, input) => total === input) && !hasAdd((total) => total === 0);
     return this.#observesTotals;
   }
 
   /** With `--write-answer result`, the answer is the old value, the new total, or whether anything changed. */
-  #meaningWithResult(stated: Stated, succeeded: Meaning, answer: JsonValue): Meaning {
+  #meaningWithResult(stated: StatedOperation, succeeded: Meaning, answer: JsonValue): Meaning {
     const { function: name } = stated;
     const { input } = succeeded;
     const flag = typeof answer === "boolean" ? answer : null;

@@ -1,18 +1,21 @@
 // Tells the user about fields that may matter, but that no model judges.
 //
-// Each reader hands over the fields that it does not pass on to the model. An unknown field causes a warning. Some fields
-// could even explain a violation: a write with a `:ttl` may vanish from a correct system. Such a field causes an
+// Each reader hands over the fields that it does not pass on to the model. An unknown field causes a warning. Some
+// fields could even explain a violation: a write with a `:ttl` may vanish from a correct system. Such a field causes an
 // `Ambiguity`, which turns a violation into an unknown verdict until the user says that the field does not matter.
 import type { Ambiguity, ReadOptions } from "../document.js";
 import type { JsonValue } from "../operation.js";
-import { fieldsIn, saidBy } from "./answers.js";
+import { fieldsIn, classifyAnswer } from "./answers.js";
 import { meaningsByName, plainName, roleOf, wordsOf, type Extra } from "./fields.js";
-import { acknowledging, takesValue, writing } from "./functions.js";
+import { otherWritingFunctions, takesValue, writingFunctions } from "./functions.js";
 import { flagOf, reasonOf, stringOf } from "./reasons.js";
 
 /** With a field that has one of these words in its name, a correct system may drop what was written. */
 const expiring = /^(?:ttl|expir[a-z]+|lease|lifetime|retention|evict[a-z]*|dry)$/;
-/** By function: with a field of such a name, a correct system may reorder messages, share a lock or answer from the past. */
+/**
+ * By function: with a field of such a name, a correct system may reorder messages, share a lock or answer from the
+ * past.
+ */
 const weakening: ReadonlyMap<string, RegExp> = new Map([
   ["enqueue", /^(?:priority|prio|delay(?:ed)?|visib[a-z]+|deliver|schedul[a-z]+|dedup[a-z]*|group|capacity|maxlen)$/],
   ["acquire", /^(?:mode|shared?|exclusive|read(?:only)?|permits?|capacity|reentrant|recursive|force|steal)$/],
@@ -44,9 +47,14 @@ function mayExplain([name, value]: Extra, functionName: string): boolean {
   const role = roleOf(name);
   const words = weakening.get(functionName);
   if (words !== undefined && hasWord(name, words)) return true;
-  if (!writing.has(functionName) && !acknowledging.has(functionName) && !/^(?:txn|transaction)$/.test(functionName))
+  if (
+    !writingFunctions.has(functionName) &&
+    !otherWritingFunctions.has(functionName) &&
+    !/^(?:txn|transaction)$/.test(functionName)
+  )
     return false;
-  const mayBeNo = role === "status" || (/^(?:result|response|reply)$/i.test(name) && saidBy(value) === "unclear");
+  const mayBeNo =
+    role === "status" || (/^(?:result|response|reply)$/i.test(name) && classifyAnswer(value) === "unclear");
   return hasWord(name, expiring) || role === "condition" || mayBeNo;
 }
 
@@ -68,8 +76,8 @@ export class Unjudged {
   /** By name: the place of its first use. */
   readonly #fields = new Map<string, string>();
   /**
-   * By name and function: the words that a field has had as its value, so that each is examined only once. The first set
-   * is for a field of the event, and the second for a field within its value.
+   * By name and function: the words that a field has had as its value, so that each is examined only once. The first
+   * set is for a field of the event, and the second for a field within its value.
    */
   readonly #seen = new Map<string, Map<string, readonly [Set<unknown>, Set<unknown>]>>();
   readonly #meaningsFromUser: ReadonlyMap<string, unknown>;
@@ -88,7 +96,7 @@ export class Unjudged {
    */
   take(name: string, extras: readonly Extra[], input: JsonValue, answer: JsonValue, place: string): void {
     for (const extra of extras) this.#takeField(extra, false, name, place);
-    if (!writing.has(name) && !acknowledging.has(name) && name !== "lease-acquire") return;
+    if (!writingFunctions.has(name) && !otherWritingFunctions.has(name) && name !== "lease-acquire") return;
     // A model compares written values as a whole.
     if (!takesValue.has(name) && name !== "cas")
       for (const field of fieldsIn(input) ?? [])

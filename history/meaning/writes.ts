@@ -1,55 +1,55 @@
-// Helpers of the `Interpreter` (understand.ts) for writes: which values a history writes, and what the answer of a write
-// says about its value.
+// Helpers of the `Interpreter` (understand.ts) for writes: which values a history writes, and what the answer of a
+// write says about its value.
 import { canonical, same } from "../canonical.js";
 import { fieldOf } from "../field-of.js";
 import type { JsonValue } from "../operation.js";
-import { saidBy } from "./answers.js";
+import { classifyAnswer } from "./answers.js";
 import { roleOf, type Extra } from "./fields.js";
 import { takesValue } from "./functions.js";
 import { reasonIn, stringOf } from "./reasons.js";
-import { type Meaning, type Stated } from "./stated.js";
+import { type Meaning, type StatedOperation } from "./stated.js";
 
 export const isComposite = (value: unknown): boolean => typeof value === "object" && value !== null;
 
 /**
- * The canonical texts of all values that a history writes. An answer such as "timeout" is an ordinary value if it is among
- * them. A positive number never looks like an error, so those are left out.
+ * The canonical texts of all values that a history writes. An answer such as "timeout" is an ordinary value if it is
+ * among them. A positive number never looks like an error, so those are left out.
  */
-export function writtenIn(all: Iterable<Stated>, initial: JsonValue): ReadonlySet<string> {
+export function writtenValuesIn(all: Iterable<StatedOperation>, initial: JsonValue): ReadonlySet<string> {
   const written = new Set([initial].flat().map(canonical));
   const add = (value: JsonValue = null) => (typeof value === "number" && value > 0) || written.add(canonical(value));
   for (const { function: name, input, answer = null } of all) {
     if (name === "cas") for (const field of ["new", "expected"]) add(fieldOf(input, field));
     else if (name === "acquire") add(input);
-    else if (takesValue.has(name)) add(input ?? (isChosen(answer) ? answer : null));
+    else if (takesValue.has(name)) add(input ?? (isWrittenValue(answer) ? answer : null));
   }
   return written;
 }
 
 /** Whether the answer of a write without a value is what it wrote, and not its outcome. */
-export function isChosen(answer: JsonValue): boolean {
+export function isWrittenValue(answer: JsonValue): boolean {
   const text = stringOf(answer);
   if (text === null) return answer !== null && typeof answer !== "boolean";
-  return saidBy(answer) !== "yes" && !["unknown", "refused"].includes(reasonIn(text));
+  return classifyAnswer(answer) !== "yes" && !["unknown", "refused"].includes(reasonIn(text));
 }
 
 /** Whether an indeterminate write has an error in place of its value: `{:code 7}`, `[:timeout 5]`, `false`. */
-export function isErrorFor(input: JsonValue, answer: JsonValue): boolean {
+export function isErrorInsteadOfValue(input: JsonValue, answer: JsonValue): boolean {
   if (Array.isArray(answer)) return !Array.isArray(input) && stringOf((answer as readonly JsonValue[])[0]) !== null;
   return typeof answer !== typeof input && typeof answer !== "number";
 }
 
 /**
- * The value that a failed cas has found, or undefined if the file does not say. If the recorded value is the expected one,
- * it can only come from a later read, and so does not count.
+ * The value that a failed cas has found, or undefined if the file does not say. If the recorded value is the expected
+ * one, it can only come from a later read, and so does not count.
  */
-export function foundBy(input: JsonValue, answered: readonly Extra[]): JsonValue | undefined {
+export function valueFoundByCas(input: JsonValue, answered: readonly Extra[]): JsonValue | undefined {
   const [, found] = answered.find(([name]) => roleOf(name) === "observed") ?? [];
   return found === undefined || found === null || same(found, fieldOf(input, "expected") ?? null) ? undefined : found;
 }
 
 /** The meaning of a cas whose comparison failed. To the models, that is an answer, so its outcome is ok. */
 export function mismatch(input: JsonValue, answered: readonly Extra[]): Meaning {
-  const observed = foundBy(input, answered);
+  const observed = valueFoundByCas(input, answered);
   return { input, outcome: "ok", output: { status: "mismatch", ...(observed === undefined ? {} : { observed }) } };
 }

@@ -2,14 +2,14 @@
 //
 // Each program defines its own struct for inputs, and often names the function only by a number. The meaning of such a
 // number is guessed from Porcupine's examples, and the file is refused if its data contradicts the guess.
-import { short } from "../jepsen/entry.js";
+import { excerptOf } from "../jepsen/entry.js";
 import { MalformedHistory } from "../malformed.js";
 import { knownFunction, takesValue } from "../meaning/functions.js";
 import type { JsonValue } from "../operation.js";
-import { isZero, jsonOf, take, type Fields, type Names, type Recorded } from "./record.js";
+import { isZero, jsonOf, take, type Fields, type FieldNames, type RecordedOperation } from "./record.js";
 
 /** What an operation's "Input" asks for. A part that the input lacks is undefined. */
-export interface Asked {
+export interface ParsedInput {
   readonly function: string;
   /** The number or boolean from which the function was guessed. */
   readonly guessedFrom: string | null;
@@ -21,12 +21,18 @@ export interface Asked {
   readonly others: Fields;
 }
 
-/** Common names for the two values of a cas. Go writes these fields in all inputs of the same struct, not only in a cas. */
+/**
+ * Common names for the two values of a cas. Go writes these fields in all inputs of the same struct, not only in a cas.
+ */
 const fromNames = ["from", "expected", "expect", "old", "oldvalue", "compare", "arg1"];
 const toNames = ["to", "new", "newvalue", "swap", "arg2"];
 
 /** `functions` maps the file's names of functions to those that the user has given. Throws MalformedHistory. */
-export function askedBy({ input: form, place }: Recorded, names: Names, functions: ReadonlyMap<string, string>): Asked {
+export function parseInput(
+  { input: form, place }: RecordedOperation,
+  names: FieldNames,
+  functions: ReadonlyMap<string, string>,
+): ParsedInput {
   const others = names.fieldsOf(form);
   const op =
     jsonOf(take(others, "op", "operation", "optype", "type", "kind", "f", "function", "method", "name")) ?? null;
@@ -44,7 +50,7 @@ export function askedBy({ input: form, place }: Recorded, names: Names, function
   if (name === null || name === "drain") {
     const advice = word === "" ? "" : `; say what it means, as in --function ${word}=delete`;
     throw new MalformedHistory(
-      `expected an "Input" with an "Op" that is read, write, cas or append (or its number in Porcupine's examples), found ${short(form)}${advice}`,
+      `expected an "Input" with an "Op" that is read, write, cas or append (or its number in Porcupine's examples), found ${excerptOf(form)}${advice}`,
       place,
     );
   }
@@ -53,7 +59,7 @@ export function askedBy({ input: form, place }: Recorded, names: Names, function
   const version = jsonOf(take(others, "version"));
   const input = name === "cas" ? comparisonIn(others) : jsonOf(take(others, "value", "val", "v", "arg1", "arg"));
   if (name === "cas" && input === undefined)
-    throw new MalformedHistory(`a cas needs the fields "Old" and "New", found ${short(form)}`, place);
+    throw new MalformedHistory(`a cas needs the fields "Old" and "New", found ${excerptOf(form)}`, place);
 
   // Drop the fields of the struct that this function does not use.
   for (const unused of [...fromNames, ...toNames, "value"])
@@ -67,8 +73,13 @@ function comparisonIn(fields: Fields): JsonValue | undefined {
   return from === undefined || to === undefined ? undefined : { expected: from, new: to };
 }
 
-/** A clause that says why the guess of this operation's function is wrong, or null. `answer` is the value of its output. */
-export function againstGuess({ function: name, input, others }: Asked, answer: JsonValue | undefined): string | null {
+/**
+ * A clause that says why the guess of this operation's function is wrong, or null. `answer` is the value of its output.
+ */
+export function objectionToGuess(
+  { function: name, input, others }: ParsedInput,
+  answer: JsonValue | undefined,
+): string | null {
   if (name === "get") return isZero(input) || input === answer ? null : "it is given a value";
   if (name === "append" && isZero(input)) return "it appends nothing";
   if (name === "append" && fromNames.some((field) => others.has(field))) return "it compares a value";

@@ -1,15 +1,15 @@
-// Reads the "Output" of an operation in Porcupine's format. Each program defines its own struct for outputs, with flags,
-// errors and statuses beside the value. The role of each field is guessed from its name (see meaning/fields.ts).
+// Reads the "Output" of an operation in Porcupine's format. Each program defines its own struct for outputs, with
+// flags, errors and statuses beside the value. The role of each field is guessed from its name (see meaning/fields.ts).
 import type { TextPlace } from "../document.js";
 import { ednToJson } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
-import { askAbout, plainName, roleOf } from "../meaning/fields.js";
+import { fieldAdvice, plainName, roleOf } from "../meaning/fields.js";
 import { flagOf, reasonOf, saysFailed, type Reason } from "../meaning/reasons.js";
 import type { JsonValue } from "../operation.js";
-import { jsonOf, take, type Field, type Fields, type Names, type Recorded } from "./record.js";
+import { jsonOf, take, type Field, type Fields, type FieldNames, type RecordedOperation } from "./record.js";
 
 /** What an operation's "Output" says. */
-export interface Answered {
+export interface ParsedOutput {
   /** Undefined if the output has no value. */
   readonly value: JsonValue | undefined;
   readonly version: JsonValue | undefined;
@@ -23,7 +23,7 @@ export interface Answered {
     readonly name: string;
     readonly isSet: boolean;
     /** The user has said, with `--field`, that the flag means "it succeeded". */
-    readonly isTold: boolean;
+    readonly isConfirmedByUser: boolean;
   } | null;
   /** A flag such as `Exists`. Null if there is none. */
   readonly found: boolean | null;
@@ -32,14 +32,17 @@ export interface Answered {
 }
 
 /** Reads the output, and the flags and errors that stand beside it in the record. Throws MalformedHistory. */
-export function answeredBy({ output, others: besideOutput, place }: Recorded, names: Names): Answered {
+export function parseOutput(
+  { output, others: besideOutput, place }: RecordedOperation,
+  names: FieldNames,
+): ParsedOutput {
   const others = names.fieldsOf(output);
   const value = output?.kind === "map" ? jsonOf(take(others, "value", "val", "v")) : jsonOf(output);
   const version = jsonOf(take(others, "version"));
 
   let reason: Reason = "success";
   let error: string | null = null;
-  let success: Answered["success"] = null;
+  let success: ParsedOutput["success"] = null;
   let found: boolean | null = null;
   let failed: Field | null = null;
 
@@ -59,7 +62,7 @@ export function answeredBy({ output, others: besideOutput, place }: Recorded, na
         const flag = isSet(field, place);
         // Of `Ok` and `Swapped`, the one that is false tells more.
         if (flag !== null && success?.isSet !== false)
-          success = { name: field.name, isSet: flag, isTold: plainName(field.name) !== name };
+          success = { name: field.name, isSet: flag, isConfirmedByUser: plainName(field.name) !== name };
       } else continue;
 
       fields.delete(name);
@@ -86,7 +89,7 @@ function reasonIn({ name, form }: Field, role: "error" | "status", place: TextPl
   if (reason !== "other") return reason;
   if (role === "error") return "unknown";
   throw new MalformedHistory(
-    `the "${name}" ${JSON.stringify(value).slice(0, 60)} is not known: ${askAbout(name, "error", "success")}`,
+    `the "${name}" ${JSON.stringify(value).slice(0, 60)} is not known: ${fieldAdvice(name, "error", "success")}`,
     place,
   );
 }
@@ -94,5 +97,5 @@ function reasonIn({ name, form }: Field, role: "error" | "status", place: TextPl
 function isSet({ name, form }: Field, place: TextPlace): boolean | null {
   const flag = flagOf(ednToJson(form));
   if (flag !== null || form.kind === "nil") return flag;
-  throw new MalformedHistory(`"${name}" must be true or false: correct it, or ${askAbout(name)}`, place);
+  throw new MalformedHistory(`"${name}" must be true or false: correct it, or ${fieldAdvice(name)}`, place);
 }

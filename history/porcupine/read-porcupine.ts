@@ -1,11 +1,12 @@
 // Reads Porcupine's operations as Go writes them in JSON, in a list or one per line:
 // {"ClientId":0,"Input":{"Op":1,"Key":"x","Value":"a"},"Call":10,"Output":{"Value":""},"Return":20}
-// It also reads ordered events, which are paired by Id:
+// The reader also takes ordered events, which are paired by Id:
 //   {"ClientId":0,"Kind":false,"Value":{"Op":1,"Key":"x","Value":"a"},"Id":0}
 //
-// Each program defines its own inputs and outputs. This reader knows the shapes of Porcupine's examples, ignores the case
-// of names, and asks the user about everything else. An operation passes through record.ts (its times and client),
-// input.ts and output.ts (its fields), stated.ts (what those say in the light of the whole file), and the `Interpreter`.
+// Each program defines its own inputs and outputs. This reader knows the shapes of Porcupine's examples, ignores the
+// case of names, and asks the user about everything else. An operation passes through record.ts (its times and client),
+// input.ts and output.ts (its fields), stated.ts (what those say in the light of the whole file), and the
+// `Interpreter`.
 import {
   historyDocument,
   type Ambiguity,
@@ -16,9 +17,9 @@ import {
 import type { Edn } from "../edn/cells.js";
 import { FormReader } from "../edn/forms.js";
 import type { Timed } from "../event-shape.js";
-import { fromFirst } from "../jepsen/clock.js";
+import { createTimeConverter } from "../jepsen/clock.js";
 import { countIgnored } from "../jepsen/counted.js";
-import { placesIn } from "../jepsen/events.js";
+import { createEventLocator } from "../jepsen/events.js";
 import { numbersAbove } from "../jepsen/pairing.js";
 import { MalformedHistory, orMalformed } from "../malformed.js";
 import { meaningsByName } from "../meaning/fields.js";
@@ -32,14 +33,14 @@ import type { Source } from "../source.js";
 import { History } from "../table/history.js";
 import { IntList } from "../table/int-list.js";
 import { itemAt, lazySequence } from "../table/sequence.js";
-import { askedBy } from "./input.js";
-import { answeredBy } from "./output.js";
-import { inStage, isZero, Names, recordOf, recordsOfEvents, type Recorded } from "./record.js";
-import { parsedOf, Statements, type Parsed } from "./stated.js";
+import { parseInput } from "./input.js";
+import { parseOutput } from "./output.js";
+import { mapAsStage, isZero, FieldNames, recordOf, recordsOfEvents, type RecordedOperation } from "./record.js";
+import { parsedOf, FileConventions, type ParsedOperation } from "./stated.js";
 
 /** An operation whose meaning has been decided. */
 interface Interpreted {
-  readonly record: Parsed["record"];
+  readonly record: ParsedOperation["record"];
   readonly function: string;
   readonly key: JsonValue;
   readonly error: string | null;
@@ -56,7 +57,7 @@ export function isPorcupine(text: string): boolean {
 /** Throws MalformedHistory. */
 export function readPorcupine(source: Source, options: ReadOptions): HistoryDocument {
   const reader = new FormReader(source, "json");
-  const names = new Names(meaningsByName(options.fields));
+  const names = new FieldNames(meaningsByName(options.fields));
   const functions = new Map(Object.entries(options.functions ?? {}));
 
   const hasForms = reader.next();
@@ -65,35 +66,41 @@ export function readPorcupine(source: Source, options: ReadOptions): HistoryDocu
   const forms = hasForms ? formsFrom(reader) : [];
   const records = isEvents
     ? recordsOfEvents(forms, names)
-    : inStage(forms, ([form, place]) => recordOf(form, place, names));
+    : mapAsStage(forms, ([form, place]) => recordOf(form, place, names));
 
   const ignored = countIgnored();
-  const parse = (record: Recorded): Parsed | null => {
-    const asked = askedBy(record, names, functions);
-    if (asked.function !== ignoredFunction) return parsedOf(record, asked, answeredBy(record, names));
+  const parse = (record: RecordedOperation): ParsedOperation | null => {
+    const request = parseInput(record, names, functions);
+    if (request.function !== ignoredFunction) return parsedOf(record, request, parseOutput(record, names));
     ignored.add(record.place.line);
     return null;
   };
-  const all = [...inStage(records, parse)].filter((operation) => operation !== null);
+  const all = [...mapAsStage(records, parse)].filter((operation) => operation !== null);
 
   const { torn, warnings } = reader;
   const readAgain = (more: ReadOptions): HistoryDocument => readPorcupine(source, { ...options, ...more });
-  const hasAppends = all.some(({ asked }) => asked.function === "append");
+  const hasAppends = all.some(({ request }) => request.function === "append");
   const model = options.model ?? (hasAppends ? "kv-append" : "cas-register");
   const defaultInitial = hasAppends ? "" : null;
-  const statements = new Statements(all, options.writeAnswer === "result");
+  const statements = new FileConventions(all, options.writeAnswer === "result");
 
   /** Decides what all operations mean, given what a read without a value means, and what the status "failed" does. */
   const interpret = (emptyRead: "absent" | "failed", failed: "fail" | "info") => {
-    const stated = lazySequence(all.length, (at) => statements.of(itemAt(all, at), emptyRead, failed));
+    const stated = lazySequence(all.length, (index) => statements.statedOf(itemAt(all, index), emptyRead, failed));
     // A first pass finds the outputs that are wrong, which are reported before those that are only unclear.
-    for (let at = 0; at < all.length; at++) stated.at(at);
+    for (let index = 0; index < all.length; index++) stated.at(index);
     const interpreter = new Interpreter(stated, { ...options, model, failedCas: "unknown-reason", readAgain });
     const operations: Interpreted[] = [];
-    for (const [at, { record, asked, answered }] of all.entries()) {
-      const meaning = interpreter.take(itemAt(stated, at));
+    for (const [index, { record, request, response }] of all.entries()) {
+      const meaning = interpreter.take(itemAt(stated, index));
       if (meaning !== null)
-        operations.push({ record, function: asked.function, key: asked.key ?? null, error: answered.error, meaning });
+        operations.push({
+          record,
+          function: request.function,
+          key: request.key ?? null,
+          error: response.error,
+          meaning,
+        });
     }
     return { operations, unjudged: interpreter.finish() };
   };
@@ -122,11 +129,11 @@ export function readPorcupine(source: Source, options: ReadOptions): HistoryDocu
   const strict = interpret(options.emptyRead ?? "absent", "fail");
   const emptyRead = options.emptyRead === undefined ? statements.firstEmptyRead : null;
   const versions = versionsIn(all, strict.operations);
-  const failed = all.find(({ asked, answered }) => answered.failedIn !== null && asked.function !== "get");
+  const failed = all.find(({ request, response }) => response.failedIn !== null && request.function !== "get");
   if (emptyRead === null && failed === undefined && versions.length === 0) return documentOf(strict);
 
-  // The file has several readings. The document has the one that requires the least, and the ambiguity offers the one that
-  // requires the most. If the verdicts on these two agree, so do those on all readings between them.
+  // The file has several readings. The document has the one that requires the least, and the ambiguity offers the one
+  // that requires the most. If the verdicts on these two agree, so do those on all readings between them.
   const readStrictest = () =>
     orMalformed(() => documentOf({ ...strict, operations: [...strict.operations, ...versions] }));
   const ambiguities = [
@@ -147,8 +154,8 @@ function* formsFrom(reader: FormReader): Generator<readonly [Edn, TextPlace]> {
   while (reader.next());
 }
 
-function ambiguityOfFailure({ record, answered }: Parsed): Omit<Ambiguity, "other"> {
-  const name = answered.failedIn ?? "";
+function ambiguityOfFailure({ record, response }: ParsedOperation): Omit<Ambiguity, "other"> {
+  const name = response.failedIn ?? "";
   return {
     problem: `line ${record.place.line}: "${name}" says that an operation failed, and the verdict depends on what that means: say --field ${name}=success if it did not happen, or --field ${name}=error if it may have`,
     choices: [
@@ -159,7 +166,7 @@ function ambiguityOfFailure({ record, answered }: Parsed): Omit<Ambiguity, "othe
 }
 
 /** The question about reads without a value, or else about the versions of puts. */
-function ambiguityOf(emptyRead: Parsed | null, hasVersions: boolean): Omit<Ambiguity, "other"> {
+function ambiguityOf(emptyRead: ParsedOperation | null, hasVersions: boolean): Omit<Ambiguity, "other"> {
   const versions = 'a put may need its "Version" to match, and by that rule the history is not valid';
   const ignoring = { when: "versions do not matter", options: { fields: { Version: "ignored" } } } as const;
   if (emptyRead === null)
@@ -174,28 +181,29 @@ function ambiguityOf(emptyRead: Parsed | null, hasVersions: boolean): Omit<Ambig
   };
 }
 
-const namesVersion = ({ asked }: Parsed): boolean => asked.function === "put" && typeof asked.version === "number";
-const isVersionDropped = (all: readonly Parsed[]): boolean =>
-  !all.some(namesVersion) && all.some(({ asked, answered }) => !isZero(asked.version ?? answered.version));
+const namesVersion = ({ request }: ParsedOperation): boolean =>
+  request.function === "put" && typeof request.version === "number";
+const isVersionDropped = (all: readonly ParsedOperation[]): boolean =>
+  !all.some(namesVersion) && all.some(({ request, response }) => !isZero(request.version ?? response.version));
 const versionsNotJudged = 'the field "Version" was not judged, because no put names the version that it replaces';
 
 /**
- * If puts name the version that they replace, the versions of each key are a register of their own. Returns the operations
- * on those registers: a read for each get, and a cas to the next version for each put.
+ * If puts name the version that they replace, the versions of each key are a register of their own. Returns the
+ * operations on those registers: a read for each get, and a cas to the next version for each put.
  */
-function versionsIn(all: readonly Parsed[], operations: readonly Interpreted[]): readonly Interpreted[] {
+function versionsIn(all: readonly ParsedOperation[], operations: readonly Interpreted[]): readonly Interpreted[] {
   if (!all.some(namesVersion)) return [];
   const parsed = new Map(all.map((operation) => [operation.record, operation]));
   // A key without a value has the version 0.
   const asValue = (version: number): number | null => (version === 0 ? null : version);
   return operations.flatMap((operation): readonly Interpreted[] => {
-    const { asked, answered } = parsed.get(operation.record) ?? {};
+    const { request, response } = parsed.get(operation.record) ?? {};
     const { outcome } = operation.meaning;
     const key = ["version of", operation.key];
-    if (operation.function === "get" && outcome === "ok" && typeof answered?.version === "number")
-      return [{ ...operation, key, meaning: { input: null, outcome, output: asValue(answered.version) } }];
-    if (operation.function !== "put" || typeof asked?.version !== "number" || outcome === "fail") return [];
-    const input = { expected: asValue(asked.version), new: asked.version + 1 };
+    if (operation.function === "get" && outcome === "ok" && typeof response?.version === "number")
+      return [{ ...operation, key, meaning: { input: null, outcome, output: asValue(response.version) } }];
+    if (operation.function !== "put" || typeof request?.version !== "number" || outcome === "fail") return [];
+    const input = { expected: asValue(request.version), new: request.version + 1 };
     return [
       {
         ...operation,
@@ -209,7 +217,7 @@ function versionsIn(all: readonly Parsed[], operations: readonly Interpreted[]):
 
 /** Packs the events in time order. Calls come first on ties, so touching intervals are concurrent. */
 function toHistory(operations: readonly Interpreted[]) {
-  const timeOf = fromFirst(
+  const timeOf = createTimeConverter(
     operations.flatMap(({ record: { call, returned } }) => (returned === null ? [call] : [call, returned])),
   );
   if (timeOf === null)
@@ -226,8 +234,8 @@ function toHistory(operations: readonly Interpreted[]) {
     }))
     .sort((left, right) => left.from - right.from);
 
-  // Porcupine ignores the ids of clients, so a program may use one id for all. An id whose answered operations overlap is
-  // no sequential client, and its operations get processes of their own.
+  // Porcupine ignores the ids of clients, so a program may use one id for all. An id whose answered operations overlap
+  // is no sequential client, and its operations get processes of their own.
   const sharedIds = new Set<number>();
   const answeredUntil = new Map<number, number>();
   for (const { operation, from, to } of inOrder) {
@@ -239,7 +247,7 @@ function toHistory(operations: readonly Interpreted[]) {
   const packed = new History();
   const lines = new IntList();
   const indents = new IntList();
-  const placeOf = placesIn(lines, indents);
+  const placeOf = createEventLocator(lines, indents);
   const pairing = new Pairing(placeOf);
   const append = (event: Timed, { line, column }: TextPlace): void => {
     guardLimits();

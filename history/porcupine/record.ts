@@ -1,13 +1,13 @@
 // Reads the outer part of an operation in Porcupine's format: its client, its times, and its input and output as forms.
 //
-// The reader removes each field that it uses from a map of `Fields`. Whatever is left in the end must be harmless, which
-// stated.ts checks.
+// The reader removes each field that it uses from a map of `Fields`. Whatever is left in the end must be harmless,
+// which stated.ts checks.
 import type { TextPlace } from "../document.js";
 import type { Edn } from "../edn/cells.js";
 import { ednToJson, printEdn } from "../edn/values.js";
-import { short } from "../jepsen/entry.js";
+import { excerptOf } from "../jepsen/entry.js";
 import { MalformedHistory, orMalformed } from "../malformed.js";
-import { askAbout, plainName, type FieldMeaning } from "../meaning/fields.js";
+import { fieldAdvice, plainName, type FieldMeaning } from "../meaning/fields.js";
 import type { JsonValue } from "../operation.js";
 import { guardLimits } from "../read-file.js";
 
@@ -21,7 +21,7 @@ export interface Field {
 export type Fields = Map<string, Field>;
 
 /** One operation as the file records it. */
-export interface Recorded {
+export interface RecordedOperation {
   readonly place: TextPlace;
   readonly client: number;
   /** The time of the call. */
@@ -36,7 +36,7 @@ export interface Recorded {
 }
 
 /** Indexes the fields of objects by their plain names, and applies the user's `--field` options. */
-export class Names {
+export class FieldNames {
   /** A cache of plain names. */
   readonly #plain = new Map<string, string>();
 
@@ -75,7 +75,9 @@ export function take(fields: Fields, ...names: readonly string[]): Edn | null {
   return null;
 }
 
-/** Whether a value is one of Go's zero values. Go writes every field of a struct, even one that a program has not set. */
+/**
+ * Whether a value is one of Go's zero values. Go writes every field of a struct, even one that a program has not set.
+ */
 export function isZero(value: JsonValue | undefined): boolean {
   return value === undefined || value === null || value === "" || value === 0 || value === false;
 }
@@ -83,7 +85,7 @@ export function isZero(value: JsonValue | undefined): boolean {
 export const jsonOf = (form: Edn | null): JsonValue | undefined => (form === null ? undefined : ednToJson(form));
 
 /** Reads one operation. Throws MalformedHistory. */
-export function recordOf(form: Edn, place: TextPlace, names: Names): Recorded {
+export function recordOf(form: Edn, place: TextPlace, names: FieldNames): RecordedOperation {
   const others = names.fieldsOf(form);
   const input = take(others, "input");
   const output = take(others, "output");
@@ -94,7 +96,7 @@ export function recordOf(form: Edn, place: TextPlace, names: Names): Recorded {
   const isOpen = end === null ? output === null || output.kind === "nil" : end.kind === "nil";
   if (input === null || call === null || (returned === null && !isOpen))
     throw new MalformedHistory(
-      `expected {"ClientId":…,"Input":…,"Call":…,"Output":…,"Return":…} with integers as times, found ${short(form)}`,
+      `expected {"ClientId":…,"Input":…,"Call":…,"Output":…,"Return":…} with integers as times, found ${excerptOf(form)}`,
       place,
     );
   if (returned !== null && returned < call)
@@ -115,56 +117,60 @@ export function recordOf(form: Edn, place: TextPlace, names: Names): Recorded {
 }
 
 /** Pairs events into operations. Their times are the positions of the events, from 1. Throws MalformedHistory. */
-export function recordsOfEvents(forms: Iterable<readonly [Edn, TextPlace]>, names: Names): Iterable<Recorded> {
-  const records = new Map<string, Recorded>();
+export function recordsOfEvents(
+  forms: Iterable<readonly [Edn, TextPlace]>,
+  names: FieldNames,
+): Iterable<RecordedOperation> {
+  const records = new Map<string, RecordedOperation>();
   let latest = -Infinity;
   let time = 0n;
   const pair = ([form, place]: readonly [Edn, TextPlace]): void => {
     const others = names.fieldsOf(form);
     const id = take(others, "id");
-    const kind = short(take(others, "kind"));
+    const kind = excerptOf(take(others, "kind"));
     const value = take(others, "value");
     const client = clientIn(others);
     const isReturn = /^(?:true|1|"return.*)$/i.test(kind);
     if (id === null || (!isReturn && (value === null || !/^(?:false|0|"(?:call|invoke).*)$/i.test(kind))))
-      throw new MalformedHistory(`expected {"ClientId":…,"Kind":…,"Value":…,"Id":…}, found ${short(form)}`, place);
+      throw new MalformedHistory(`expected {"ClientId":…,"Kind":…,"Value":…,"Id":…}, found ${excerptOf(form)}`, place);
 
     const stamp = others.get("time") ?? others.get("timestamp") ?? others.get("ts");
     if (stamp?.form.kind === "number") {
       if (Number(printEdn(stamp.form)) < latest)
         throw new MalformedHistory(
-          `"${stamp.name}" runs backwards: sort the events by it, or ${askAbout(stamp.name)}`,
+          `"${stamp.name}" runs backwards: sort the events by it, or ${fieldAdvice(stamp.name)}`,
           place,
         );
       latest = Number(printEdn(stamp.form));
     }
 
-    const known = records.get(short(id));
+    const known = records.get(excerptOf(id));
     time += 1n;
     if (isReturn && known?.returned === null)
-      records.set(short(id), {
+      records.set(excerptOf(id), {
         ...known,
         returned: time,
         output: value,
         others: new Map([...known.others, ...others]),
       });
     else if (!isReturn && known === undefined && value !== null)
-      records.set(short(id), { place, client, call: time, returned: null, input: value, output: null, others });
+      records.set(excerptOf(id), { place, client, call: time, returned: null, input: value, output: null, others });
     else
       throw new MalformedHistory(
-        `the "Id" ${short(id)} must belong to one call, and to at most one later return`,
+        `the "Id" ${excerptOf(id)} must belong to one call, and to at most one later return`,
         place,
       );
   };
-  Array.from(inStage(forms, pair));
+  Array.from(mapAsStage(forms, pair));
   return records.values();
 }
 
 /**
  * Maps items one by one, as one stage of a pipeline. If `map` throws MalformedHistory, the remaining items are still
- * pulled before that error is thrown. So a mistake that an earlier stage finds, such as one of syntax, is reported first.
+ * pulled before that error is thrown. So a mistake that an earlier stage finds, such as one of syntax, is reported
+ * first.
  */
-export function* inStage<Item, Result>(items: Iterable<Item>, map: (item: Item) => Result): Generator<Result> {
+export function* mapAsStage<Item, Result>(items: Iterable<Item>, map: (item: Item) => Result): Generator<Result> {
   let result: Result | MalformedHistory | undefined;
   for (const item of items) {
     guardLimits();

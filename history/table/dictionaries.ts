@@ -19,8 +19,8 @@ export class Keys {
     const known = numbers.get(name);
     if (known !== undefined) return known;
 
-    // A copy is stored, because the caller may change its object later. The copy lacks undefined fields, so it may equal a
-    // known key even though the original does not.
+    // A copy is stored, because the caller may change its object later. The copy lacks undefined fields, so it may
+    // equal a known key even though the original does not.
     const copy = typeof key === "string" ? key : (JSON.parse(JSON.stringify(key)) as JsonValue);
     const number = (isScalar ? copy : canonical(copy)) === name ? this.list.push(copy) - 1 : this.numberOf(copy);
     numbers.set(name, number);
@@ -29,14 +29,14 @@ export class Keys {
 }
 
 /** The parts of a call that take only a few different values, and are therefore stored together as one number. */
-export interface Kind {
+export interface CallKind {
   readonly function: string;
   readonly node: string | null;
   readonly phase: Phase | undefined;
 }
 
-export class Kinds {
-  readonly list: Kind[] = [];
+export class CallKinds {
+  readonly list: CallKind[] = [];
   readonly #byFunction = new Map<string, Map<string | null, number[]>>();
 
   /** The index in `list` of the combination of a function's name, a node and a phase. A new one is added. */

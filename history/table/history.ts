@@ -1,13 +1,13 @@
 // A history in memory, in about 90 bytes for each operation. As objects, an operation and its two events take 600.
 //
-// Each operation is a row of numbers (rows.ts), whose values are packed (packed-values.ts). `History` makes the objects of
-// operations and events on demand. Methods such as `callNs(index)` give a single field without making any object, so a
-// pass over millions of operations should use those. An `index` counts operations, and a `position` counts events.
+// Each operation is a row of numbers (rows.ts), whose values are packed (packed-values.ts). `History` makes the objects
+// of operations and events on demand. Methods such as `callNs(index)` give a single field without making any object, so
+// a pass over millions of operations should use those. An `index` counts operations, and a `position` counts events.
 import { countWhile } from "../../common/index.js";
 import type { CompleteEvent, HistoryEvent, InvokeEvent, Phase } from "../event.js";
 import { outcomes, type JsonValue, type Operation, type Outcome, type TimeNs } from "../operation.js";
 import { operationsOf } from "../operations.js";
-import { Keys, Kinds, type Kind } from "./dictionaries.js";
+import { Keys, CallKinds, type CallKind } from "./dictionaries.js";
 import { IntList } from "./int-list.js";
 import { packedNull, PackedValues, type Packed } from "./packed-values.js";
 import { field, Rows, time } from "./rows.js";
@@ -19,7 +19,7 @@ export interface KeyPart {
   readonly operations: Picked<Operation>;
 }
 
-const noKind: Kind = { function: "", node: null, phase: undefined };
+const noKind: CallKind = { function: "", node: null, phase: undefined };
 /** An operation without a completion has the outcome `info`. */
 const openOutcome = outcomes.indexOf("info");
 /** The number of attempts shares a field with the outcome, and is capped to fit. */
@@ -31,10 +31,10 @@ export class History implements Sequence<Operation> {
   readonly others: HistoryEvent[] = [];
   readonly #rows = new Rows();
   readonly #keys = new Keys();
-  readonly #kinds = new Kinds();
+  readonly #kinds = new CallKinds();
   /**
-   * For each event: twice its operation's index for a call, and 1 more for a completion. For any other event: the bitwise
-   * complement of its index in `others`.
+   * For each event: twice its operation's index for a call, and 1 more for a completion. For any other event: the
+   * bitwise complement of its index in `others`.
    */
   readonly #order = new IntList();
   /** The open operation of each process. */
@@ -76,7 +76,10 @@ export class History implements Sequence<Operation> {
     return copy;
   }
 
-  /** The number of a key, for `addCall`. A new key is added to `keys`, so ask only for keys that are used, in that order. */
+  /**
+   * The number of a key, for `addCall`. A new key is added to `keys`, so ask only for keys that are used, in that
+   * order.
+   */
   keyNumberOf(key: JsonValue): number {
     return this.#keys.numberOf(key);
   }
@@ -87,8 +90,8 @@ export class History implements Sequence<Operation> {
   }
 
   /**
-   * Appends a call without making an object, and returns its index. `kind` and `key` are numbers from `kindNumberOf` and
-   * `keyNumberOf`. `lag` is the packed time, in nanoseconds, by which the call came after its intended start.
+   * Appends a call without making an object, and returns its index. `kind` and `key` are numbers from `kindNumberOf`
+   * and `keyNumberOf`. `lag` is the packed time, in nanoseconds, by which the call came after its intended start.
    */
   addCall(timeNs: TimeNs, process: number, thread: number, kind: number, key: number, input: Packed, lag = packedNull) {
     const rows = this.#rows;
@@ -257,7 +260,9 @@ export class History implements Sequence<Operation> {
     return countWhile(this.length, (index) => this.callNs(index) <= timeNs);
   }
 
-  /** The number of operations that overlap a closed interval. An indeterminate one is open until its client gives up. */
+  /**
+   * The number of operations that overlap a closed interval. An indeterminate one is open until its client gives up.
+   */
   openBetween(fromNs: TimeNs, untilNs: TimeNs): number {
     const { others } = this;
     const events = countWhile(this.#order.length, (position) => this.#timeAt(position) < fromNs);
@@ -317,7 +322,7 @@ export class History implements Sequence<Operation> {
     else this.#open.set(event.process, undefined);
   }
 
-  #kind(index: number): Kind {
+  #kind(index: number): CallKind {
     return this.#kinds.list[this.#rows.int(index, field.kind)] ?? noKind;
   }
 

@@ -18,12 +18,12 @@ export class IntList {
   }
 
   /** Returns 0 for an index beyond the end. */
-  get(place: number): number {
-    return this.#pages[place >> pageBits]?.[place & (pageLength - 1)] ?? 0;
+  get(index: number): number {
+    return this.#pages[index >> pageBits]?.[index & (pageLength - 1)] ?? 0;
   }
 
-  set(place: number, value: number): void {
-    const page = this.#pages[place >> pageBits];
-    if (page !== undefined) page[place & (pageLength - 1)] = value;
+  set(index: number, value: number): void {
+    const page = this.#pages[index >> pageBits];
+    if (page !== undefined) page[index & (pageLength - 1)] = value;
   }
 }

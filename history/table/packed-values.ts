@@ -1,6 +1,6 @@
 // Stores JSON values as 32-bit integers in typed arrays, which the garbage collector need not visit. The value
-// `{ expected: 3, new: 9 }` takes 20 bytes. Only leaves stay JavaScript values: strings, booleans, and those numbers that
-// are negative, large or no integers.
+// `{ expected: 3, new: 9 }` takes 20 bytes. Only leaves stay JavaScript values: strings, booleans, and those numbers
+// that are negative, large or no integers.
 import type { JsonValue } from "../operation.js";
 import { IntList } from "./int-list.js";
 
@@ -66,7 +66,7 @@ export class PackedValues {
     if (cells.length + items.length >= maxCells) throw new RangeError("the values of a history exceed 4 GiB");
     const start = cells.reserve(1 + items.length);
     cells.set(start, 2 * items.length + (isList ? 0 : 1));
-    for (let at = 0; at < items.length; at++) cells.set(start + 1 + at, this.pack(items[at] ?? null));
+    for (let index = 0; index < items.length; index++) cells.set(start + 1 + index, this.pack(items[index] ?? null));
     return ~(2 * start + 1);
   }
 
@@ -77,14 +77,14 @@ export class PackedValues {
     if ((head & 1) === 0) {
       // oxlint-disable-next-line unicorn/no-new-array -- a list that grows reserves room for 17 items; most have two
       const list = new Array<JsonValue>(head >> 1);
-      for (let at = 0; at < list.length; at++) list[at] = this.unpack(cells.get(start + 1 + at));
+      for (let index = 0; index < list.length; index++) list[index] = this.unpack(cells.get(start + 1 + index));
       return list;
     }
 
     let object: Record<string, JsonValue> = {};
-    for (let at = start + 1; at < end; at += 2) {
-      const name = this.unpack(cells.get(at)) as string;
-      const item = this.unpack(cells.get(at + 1));
+    for (let index = start + 1; index < end; index += 2) {
+      const name = this.unpack(cells.get(index)) as string;
+      const item = this.unpack(cells.get(index + 1));
       if (setCommonField(object, name, item)) continue;
       // An assignment to this name would set the prototype.
       if (name === "__proto__") object = { ...object, [name]: item };

@@ -20,7 +20,9 @@ export const field = {
   returnEvent: 13,
   /** Function, node and phase. */
   kind: 14,
-  /** The outcome in the lowest two bits. The other bits are the number of attempts plus 1, or 0 if that is not known. */
+  /**
+   * The outcome in the lowest two bits. The other bits are the number of attempts plus 1, or 0 if that is not known.
+   */
   ending: 15,
 } as const;
 

@@ -20,8 +20,8 @@ export class Picked<Item> implements Sequence<Item> {
     this.length = places.length;
   }
 
-  at(place: number): Item | undefined {
-    const from = this.places[place];
+  at(index: number): Item | undefined {
+    const from = this.places[index];
     return from === undefined ? undefined : this.all.at(from);
   }
 
@@ -44,16 +44,16 @@ export function sequenceOf<Item>(lengthOf: () => number, at: Sequence<Item>["at"
 }
 
 export function* itemsOf<Item>(items: Pick<Sequence<Item>, "length" | "at">): Generator<Item> {
-  for (let place = 0; place < items.length; place++) {
-    const item = items.at(place);
+  for (let index = 0; index < items.length; index++) {
+    const item = items.at(index);
     if (item !== undefined) yield item;
   }
 }
 
 /** The item at an index that must exist. */
-export function itemAt<Item>(items: Sequence<Item>, place: number): Item {
-  const item = place < 0 ? undefined : items.at(place);
-  if (item === undefined) throw new Error(`invariant: a sequence of ${items.length} items has none at ${place}`);
+export function itemAt<Item>(items: Sequence<Item>, index: number): Item {
+  const item = index < 0 ? undefined : items.at(index);
+  if (item === undefined) throw new Error(`invariant: a sequence of ${items.length} items has none at ${index}`);
   return item;
 }
 
@@ -86,25 +86,25 @@ export const some = <Item>(items: Iterable<Item>, holds: (item: Item) => boolean
 
 /** Like `findLast`. */
 export function findLast<Item>(items: Sequence<Item>, holds: (item: Item) => boolean): Item | undefined {
-  const reversed = lazySequence(items.length, (place) => itemAt(items, items.length - 1 - place));
+  const reversed = lazySequence(items.length, (index) => itemAt(items, items.length - 1 - index));
   return find(reversed, holds);
 }
 
 /** A sequence that makes an item anew whenever it is read. */
-export function lazySequence<Item>(length: number, make: (place: number) => Item): Sequence<Item> {
-  const at = (place: number): Item | undefined => (place < length ? make(place) : undefined);
+export function lazySequence<Item>(length: number, make: (index: number) => Item): Sequence<Item> {
+  const at = (index: number): Item | undefined => (index < length ? make(index) : undefined);
   return sequenceOf(() => length, at);
 }
 
 /** Like an array's `filter`, but it keeps only the indices of the items. */
 export function pickWhere<Item>(items: Sequence<Item>, holds: (item: Item) => boolean): Picked<Item> {
-  const places = placesBelow(items.length).filter((place) => holds(itemAt(items, place)));
+  const places = placesBelow(items.length).filter((index) => holds(itemAt(items, index)));
   return new Picked(items, places);
 }
 
 /** The numbers from 0 to `length - 1`. */
 export function placesBelow(length: number): Int32Array {
   const places = new Int32Array(length);
-  for (let place = 0; place < length; place++) places[place] = place;
+  for (let index = 0; index < length; index++) places[index] = index;
   return places;
 }

@@ -6,16 +6,20 @@ import type { Atom } from "../transactions/interning.js";
 import type { Sessions } from "./sessions.js";
 
 /**
- * Whether the beginning of a file looks like dbcop's format, which has no signature. It begins with an id, four small counts
- * and a small length, so the upper halves of those five numbers are zero.
+ * Whether the beginning of a file looks like dbcop's format, which has no signature. It begins with an id, four small
+ * counts and a small length, so the upper halves of those five numbers are zero.
  */
 export function isDbcop(head: Buffer): boolean {
   return (
-    head.length >= 48 && [12, 20, 28, 36, 44].every((at) => head.readUInt32LE(at) === 0) && head.readUInt32LE(8) > 0
+    head.length >= 48 &&
+    [12, 20, 28, 36, 44].every((offset) => head.readUInt32LE(offset) === 0) &&
+    head.readUInt32LE(8) > 0
   );
 }
 
-/** Reads dbcop's format: five parameters and three strings, and then lists of sessions, of transactions and of steps. */
+/**
+ * Reads dbcop's format: five parameters and three strings, and then lists of sessions, of transactions and of steps.
+ */
 export function readDbcop(source: Source, sessions: Sessions): void {
   const file = new Cursor(source, sessions, "little", "");
   sessions.describePlace = byteDescriber(null);
@@ -33,9 +37,12 @@ export function readDbcop(source: Source, sessions: Sessions): void {
     );
 }
 
-/** Reads one transaction. Each step ends with a flag for its success. Returns whether it committed although a step failed. */
+/**
+ * Reads one transaction. Each step ends with a flag for its success. Returns whether it committed although a step
+ * failed.
+ */
 function readDbcopTransaction(file: Cursor, session: number, sessions: Sessions): boolean {
-  const start = file.at;
+  const start = file.offset;
   const transaction = sessions.begin(session, "fail", start);
   // The failed writes of a transaction are collected in a second transaction, which counts as aborted.
   let aborted = -1;
@@ -58,7 +65,10 @@ function readDbcopTransaction(file: Cursor, session: number, sessions: Sessions)
   return hasFailure;
 }
 
-/** Whether a file begins like a log of Cobra: the start of a transaction and a further record, with bytes that no text has. */
+/**
+ * Whether a file begins like a log of Cobra: the start of a transaction and a further record, with bytes that no text
+ * has.
+ */
 export function isCobraLog(head: Buffer): boolean {
   const start = head.toString("latin1", 0, 34);
   return /^S.{8}[RWC]/s.test(start) && start.includes("\0");
@@ -68,8 +78,8 @@ export function isCobraLog(head: Buffer): boolean {
 const cobraUnwritten = [0xbebeebee, 0xdeadbeef];
 
 /**
- * Reads Cobra's logs, one for each session. A transaction is a record `S` (start), records `R` (read) and `W` (write), and a
- * record `C` (commit). A log has only hashes of values, so the id of a write stands for its value.
+ * Reads Cobra's logs, one for each session. A transaction is a record `S` (start), records `R` (read) and `W` (write),
+ * and a record `C` (commit). A log has only hashes of values, so the id of a write stands for its value.
  */
 export function readCobra(logs: readonly (readonly [name: string, source: Source])[], sessions: Sessions): void {
   const { atoms } = sessions;
@@ -86,7 +96,7 @@ export function readCobra(logs: readonly (readonly [name: string, source: Source
   for (const [session, [name, source]] of logs.entries()) {
     const file = new Cursor(source, sessions, "big", `${name}, `);
     while (!file.isAtEnd()) {
-      const transaction = sessions.begin(session, "info", file.at);
+      const transaction = sessions.begin(session, "info", file.offset);
       file.letter("S");
       const id = file.integer();
       let record = "";
@@ -105,7 +115,10 @@ export function readCobra(logs: readonly (readonly [name: string, source: Source
   }
 }
 
-/** Returns the function that says where a transaction begins. `files` has the name of each session's file, if there are several. */
+/**
+ * Returns the function that says where a transaction begins. `files` has the name of each session's file, if there are
+ * several.
+ */
 function byteDescriber(files: readonly string[] | null): Sessions["describePlace"] {
   return (byte, session) => `${files === null ? "" : `${files[session]}, `}byte ${byte}`;
 }
@@ -113,7 +126,7 @@ function byteDescriber(files: readonly string[] | null): Sessions["describePlace
 /** Reads the numbers of a binary file one after another. The methods throw MalformedHistory. */
 class Cursor {
   /** The offset in the file of the next byte. */
-  at = 0;
+  offset = 0;
   /** The part of the file that is in memory, which begins at the offset `#viewStart`. */
   #view: DataView = new DataView(new ArrayBuffer(0));
   #viewStart = 0;
@@ -126,51 +139,51 @@ class Cursor {
   ) {}
 
   isAtEnd(): boolean {
-    return this.at === this.source.size;
+    return this.offset === this.source.size;
   }
 
   /** Passes some bytes, and returns their offset in `#view`. This may replace `#view`, so read that only afterwards. */
   skip(count: number): number {
-    if (this.at + count > this.source.size) throw this.malformed("the file ends inside a record", 0);
-    if (this.at + count > this.#viewStart + this.#view.byteLength) {
-      this.#viewStart = this.at;
-      const bytes = bytesOf(this.source, this.at, 2 ** 16);
+    if (this.offset + count > this.source.size) throw this.malformed("the file ends inside a record", 0);
+    if (this.offset + count > this.#viewStart + this.#view.byteLength) {
+      this.#viewStart = this.offset;
+      const bytes = bytesOf(this.source, this.offset, 2 ** 16);
       this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     }
-    this.at += count;
-    return this.at - count - this.#viewStart;
+    this.offset += count;
+    return this.offset - count - this.#viewStart;
   }
 
   integer(): Atom {
-    const at = this.skip(8);
+    const offset = this.skip(8);
     const isLittle = this.endian === "little";
-    if (this.#view.getInt32(isLittle ? at + 4 : at) !== 0)
-      return this.sessions.integer(this.#view.getBigInt64(at, isLittle));
-    return this.sessions.atoms.of(this.#view.getUint32(isLittle ? at : at + 4, isLittle));
+    if (this.#view.getInt32(isLittle ? offset + 4 : offset) !== 0)
+      return this.sessions.integer(this.#view.getBigInt64(offset, isLittle));
+    return this.sessions.atoms.of(this.#view.getUint32(isLittle ? offset : offset + 4, isLittle));
   }
 
   length(): number {
     const length = this.integer();
-    if (length < 0 || length > this.source.size - this.at)
+    if (length < 0 || length > this.source.size - this.offset)
       throw this.malformed("a length exceeds the rest of the file", 8);
     return length;
   }
 
   flag(): boolean {
-    const at = this.skip(1);
-    const byte = this.#view.getUint8(at);
+    const offset = this.skip(1);
+    const byte = this.#view.getUint8(offset);
     if (byte > 1) throw this.malformed(`expected 0 or 1, found ${byte}`, 1);
     return byte === 1;
   }
 
   letter(allowed: string): string {
-    const at = this.skip(1);
-    const letter = String.fromCharCode(this.#view.getUint8(at));
+    const offset = this.skip(1);
+    const letter = String.fromCharCode(this.#view.getUint8(offset));
     if (allowed.includes(letter)) return letter;
     throw this.malformed(`expected a record ${allowed.split("").join(" or ")}, found ${JSON.stringify(letter)}`, 1);
   }
 
   malformed(problem: string, bytesBack: number): MalformedHistory {
-    return new MalformedHistory(`${this.prefix}byte ${this.at - bytesBack}: ${problem}`);
+    return new MalformedHistory(`${this.prefix}byte ${this.offset - bytesBack}: ${problem}`);
   }
 }

@@ -46,28 +46,28 @@ export class CellAtoms {
     readonly atoms: Atoms,
   ) {}
 
-  /** The atom of the form that begins at `cells[at]`. */
-  at(cells: Int32Array, at: number): Atom {
-    const cell = cells[at] ?? 0;
+  /** The atom of the form that begins at `cells[index]`. */
+  at(cells: Int32Array, index: number): Atom {
+    const cell = cells[index] ?? 0;
     if (cell >= 0) return cell;
-    if (kindOf(cell) !== kinds.leaf) return this.atoms.of(ednToJson(this.leaves.formAt(cells, at)));
+    if (kindOf(cell) !== kinds.leaf) return this.atoms.of(ednToJson(this.leaves.formAt(cells, index)));
 
     const leaf = ~cell >> 3;
     while (this.#atoms.length <= leaf) this.#atoms.push(null);
     const known = this.#atoms[leaf] ?? null;
     if (known !== null) return known;
-    const atom = this.atoms.of(ednToJson(this.leaves.formAt(cells, at)));
+    const atom = this.atoms.of(ednToJson(this.leaves.formAt(cells, index)));
     this.#atoms[leaf] = atom;
     return atom;
   }
 
-  /** The code of the action that the form at `cells[at]` names, or -1 if it names none. */
-  actionAt(cells: Int32Array, at: number): number {
-    if (kindOf(cells[at]) !== kinds.leaf) return -1;
-    const leaf = ~(cells[at] ?? 0) >> 3;
+  /** The code of the action that the form at `cells[index]` names, or -1 if it names none. */
+  actionAt(cells: Int32Array, index: number): number {
+    if (kindOf(cells[index]) !== kinds.leaf) return -1;
+    const leaf = ~(cells[index] ?? 0) >> 3;
     const known = this.#actions[leaf];
     if (known !== undefined) return known;
-    const action = actionNamed(nameIn(this.leaves.formAt(cells, at)));
+    const action = actionNamed(nameIn(this.leaves.formAt(cells, index)));
     this.#actions[leaf] = action;
     return action;
   }
@@ -82,8 +82,8 @@ export class Steps {
   readonly cells: Atom[] = [];
 
   /**
-   * Fills this object from the form that begins at `forms[value]`, where `value` is -1 if the event has none. Accepts the
-   * same steps as `stepsOfEntry`. Returns `areRecorded`.
+   * Fills this object from the form that begins at `forms[value]`, where `value` is -1 if the event has none. Accepts
+   * the same steps as `stepsOfEntry`. Returns `areRecorded`.
    */
   read(forms: Int32Array, value: number, atoms: CellAtoms): boolean {
     const list = value < 0 ? -1 : untagged(forms, value);
@@ -92,8 +92,8 @@ export class Steps {
 
     let count = 0;
     let size = 0;
-    for (let at = list + 1; at < end && this.areRecorded; at = endOf(forms, at)) {
-      size = this.#readStep(forms, at, size, atoms);
+    for (let index = list + 1; index < end && this.areRecorded; index = endOf(forms, index)) {
+      size = this.#readStep(forms, index, size, atoms);
       this.areRecorded = size >= 0;
       count++;
     }
@@ -125,29 +125,30 @@ export class Steps {
     cells[size++] = version;
     cells[size++] = 0;
     if (from === end) cells[size++] = nullAtom;
-    for (let at = hasList ? from + 1 : from; at < to; at++) {
-      const cell = forms[at] ?? 0;
+    for (let index = hasList ? from + 1 : from; index < to; index++) {
+      const cell = forms[index] ?? 0;
       // Nil has the same number as a cell and as an atom.
-      cells[size++] = cell >= nilCell ? cell : atoms.at(forms, at);
-      if (cell < nilCell) at = endOf(forms, at) - 1;
+      cells[size++] = cell >= nilCell ? cell : atoms.at(forms, index);
+      if (cell < nilCell) index = endOf(forms, index) - 1;
     }
     cells[start + nextStepPart] = size;
     return size;
   }
 
   /**
-   * Whether these steps include those of a shorter or equally long list, in their order. The other list may leave a value,
-   * or the key of a read, open as nil. If only the other list has the version of a write, that is copied to this one.
+   * Whether these steps include those of a shorter or equally long list, in their order. The other list may leave a
+   * value, or the key of a read, open as nil. If only the other list has the version of a write, that is copied to this
+   * one.
    */
   include({ count, cells: fewer }: Steps): boolean {
     const { cells } = this;
     let found = 0;
     let from = 0;
-    for (let step = 0, at = 0; step < this.count && found < count; at = cells[at + nextStepPart] ?? 0) {
+    for (let step = 0, index = 0; step < this.count && found < count; index = cells[index + nextStepPart] ?? 0) {
       step++;
-      if (!isSameStep(cells, at, fewer, from)) continue;
-      if (cells[at + versionPart] === nullAtom && !isRead(cells[at]))
-        cells[at + versionPart] = fewer[from + versionPart] ?? nullAtom;
+      if (!isSameStep(cells, index, fewer, from)) continue;
+      if (cells[index + versionPart] === nullAtom && !isRead(cells[index]))
+        cells[index + versionPart] = fewer[from + versionPart] ?? nullAtom;
       from = fewer[from + nextStepPart] ?? 0;
       found++;
     }
@@ -157,10 +158,10 @@ export class Steps {
   countWrites(): number {
     const { cells } = this;
     let writes = 0;
-    let at = 0;
+    let index = 0;
     for (let step = 0; step < this.count; step++) {
-      if (!isRead(cells[at])) writes++;
-      at = cells[at + nextStepPart] ?? 0;
+      if (!isRead(cells[index])) writes++;
+      index = cells[index + nextStepPart] ?? 0;
     }
     return writes;
   }
@@ -168,44 +169,47 @@ export class Steps {
   /** Whether a write has the value nil, which may stand for one that the client chose later. */
   hasOpenValue(): boolean {
     const { cells } = this;
-    let at = 0;
+    let index = 0;
     for (let step = 0; step < this.count; step++) {
-      if (!isRead(cells[at]) && cells[at + valuePart] === nullAtom) return true;
-      at = cells[at + nextStepPart] ?? 0;
+      if (!isRead(cells[index]) && cells[index + valuePart] === nullAtom) return true;
+      index = cells[index + nextStepPart] ?? 0;
     }
     return false;
   }
 
   /**
-   * Tells the builder from the writes whether the keys are registers or lists. The builder must know that before it gets a
-   * read that returns a list, because a register may hold a list too.
+   * Tells the builder from the writes whether the keys are registers or lists. The builder must know that before it
+   * gets a read that returns a list, because a register may hold a list too.
    */
   tellModel(builder: TransactionHistoryBuilder): void {
     const { cells } = this;
-    let at = 0;
+    let index = 0;
     for (let step = 0; step < this.count; step++) {
-      if (cells[at] === actions.w) builder.expect("rw-register");
-      else if (cells[at] === actions.append) builder.expect("list-append");
-      at = cells[at + nextStepPart] ?? 0;
+      if (cells[index] === actions.w) builder.expect("rw-register");
+      else if (cells[index] === actions.append) builder.expect("list-append");
+      index = cells[index + nextStepPart] ?? 0;
     }
   }
 
-  /** Adds the steps to the builder's latest completion. `rank` is the version of each write that has none of its own. */
+  /**
+   * Adds the steps to the builder's latest completion. `rank` is the version of each write that has none of its own.
+   */
   addTo(builder: TransactionHistoryBuilder, rank?: Version): void {
     const { cells } = this;
-    let at = 0;
+    let index = 0;
     for (let step = 0; step < this.count; step++) {
-      const action = cells[at];
-      const key = cells[at + keyPart] ?? nullAtom;
-      const version = cells[at + versionPart] ?? nullAtom;
-      const next = cells[at + nextStepPart] ?? 0;
-      if (action === actions.readList) builder.readList(key, cells, at + valuePart, next);
-      else if (action === actions.r) builder.read(key, cells[at + valuePart] ?? nullAtom);
-      else builder.write(action === actions.w ? "rw-register" : "list-append", key, cells[at + valuePart] ?? nullAtom);
+      const action = cells[index];
+      const key = cells[index + keyPart] ?? nullAtom;
+      const version = cells[index + versionPart] ?? nullAtom;
+      const next = cells[index + nextStepPart] ?? 0;
+      if (action === actions.readList) builder.readList(key, cells, index + valuePart, next);
+      else if (action === actions.r) builder.read(key, cells[index + valuePart] ?? nullAtom);
+      else
+        builder.write(action === actions.w ? "rw-register" : "list-append", key, cells[index + valuePart] ?? nullAtom);
 
       if (version !== nullAtom) builder.setVersion(builder.atoms.valueAt(version) as Version);
       else if (rank !== undefined && action === actions.w) builder.setVersion(rank);
-      at = next;
+      index = next;
     }
   }
 }
@@ -215,10 +219,10 @@ const isRead = (action: Atom | undefined): boolean => action === actions.r || ac
 /** Whether an atom equals another one, which may be nil to leave it open. */
 const fits = (atom: Atom | undefined, open: Atom | undefined): boolean => atom === open || open === nullAtom;
 
-/** Whether the step at `cells[at]` is the one at `fewer[from]`, apart from what that leaves open. */
-function isSameStep(cells: readonly Atom[], at: number, fewer: readonly Atom[], from: number): boolean {
-  if (isRead(fewer[from])) return isRead(cells[at]) && fits(cells[at + keyPart], fewer[from + keyPart]);
-  if (cells[at] !== fewer[from] || cells[at + keyPart] !== fewer[from + keyPart]) return false;
-  if (!fits(cells[at + valuePart], fewer[from + valuePart])) return false;
-  return cells[at + versionPart] === nullAtom || fits(cells[at + versionPart], fewer[from + versionPart]);
+/** Whether the step at `cells[index]` is the one at `fewer[from]`, apart from what that leaves open. */
+function isSameStep(cells: readonly Atom[], index: number, fewer: readonly Atom[], from: number): boolean {
+  if (isRead(fewer[from])) return isRead(cells[index]) && fits(cells[index + keyPart], fewer[from + keyPart]);
+  if (cells[index] !== fewer[from] || cells[index + keyPart] !== fewer[from + keyPart]) return false;
+  if (!fits(cells[index + valuePart], fewer[from + valuePart])) return false;
+  return cells[index + versionPart] === nullAtom || fits(cells[index + versionPart], fewer[from + versionPart]);
 }

@@ -1,9 +1,9 @@
 // Builds transactions from Jepsen's calls and completions as they arrive, without keeping the events.
 //
-// A file either has a call for each transaction, or only completions, as in Elle's examples. The class also works out how
-// far the file's times can be trusted, and notices transactions that may have committed without saying what they write.
-// With such a transaction, a read of a value that nobody wrote proves no bug, so the file is refused instead.
-import { AscendingClock, linesOrTimes } from "../jepsen/clock.js";
+// A file either has a call for each transaction, or only completions, as in Elle's examples. The class also works out
+// how far the file's times can be trusted, and notices transactions that may have committed without saying what they
+// write. With such a transaction, a read of a value that nobody wrote proves no bug, so the file is refused instead.
+import { AscendingClock, linesOrTimesAdvice } from "../jepsen/clock.js";
 import { noProcess, Pairing, type Client } from "../jepsen/pairing.js";
 import { MalformedHistory } from "../malformed.js";
 import type { Outcome } from "../operation.js";
@@ -15,7 +15,10 @@ import type { TransactionHistory } from "../transactions/transaction-history.js"
 import { Steps, type JepsenEvent } from "./jepsen-event.js";
 import { Places } from "./places.js";
 
-/** If the first time is later than this, or negative, all times count from the first event. That keeps them exact and positive. */
+/**
+ * If the first time is later than this, or negative, all times count from the first event. That keeps them exact and
+ * positive.
+ */
 const maxSeconds = 4_000_000;
 
 /** A position is the number of an event in the file, from 1. The methods throw MalformedHistory, without a place. */
@@ -40,7 +43,9 @@ export class JepsenPairing {
   #hasOverlap = false;
   /** The position of an event that may have committed and whose writes the file lacks, or -1. */
   #withUnknownWrites = -1;
-  /** The position of a transaction that may have committed, and of which only the writes in its call are known, or -1. */
+  /**
+   * The position of a transaction that may have committed, and of which only the writes in its call are known, or -1.
+   */
   #withOnlyCalledWrites = -1;
   /** Whether some completion has more writes than its call, as when a client chooses its writes from its reads. */
   #callsLackWrites = false;
@@ -55,8 +60,8 @@ export class JepsenPairing {
   #hasLateClient = false;
 
   /**
-   * `warn` adds a warning about the current event. `ranks` gives the writes of a transaction a version, by the :index of its
-   * completion. `order` is "lines" if the user says that the lines are in the order of events.
+   * `warn` adds a warning about the current event. `ranks` gives the writes of a transaction a version, by the :index
+   * of its completion. `order` is "lines" if the user says that the lines are in the order of events.
    */
   constructor(
     private readonly builder: TransactionHistoryBuilder,
@@ -71,7 +76,7 @@ export class JepsenPairing {
   }
 
   /** Notes that the event at this position was cut short. In a file without calls, no other event has its writes. */
-  lose(position: number): void {
+  noteCutEvent(position: number): void {
     if (!this.#hasCalls) this.#withUnknownWrites = position;
   }
 
@@ -192,11 +197,11 @@ export class JepsenPairing {
     // Replace sessions by process numbers, and times that cannot be trusted by positions.
     const { process, callNs, returnNs } = history;
     const { processes } = this.#pairing.finish();
-    for (let at = 0; at < history.count; at++) {
-      process[at] = processes[process[at] ?? 0] ?? 0;
+    for (let index = 0; index < history.count; index++) {
+      process[index] = processes[process[index] ?? 0] ?? 0;
       if (time === "nanoseconds") continue;
-      callNs[at] = this.#positions[2 * at] ?? 0;
-      if (returnNs[at] !== Infinity) returnNs[at] = this.#positions[2 * at + 1] ?? 0;
+      callNs[index] = this.#positions[2 * index] ?? 0;
+      if (returnNs[index] !== Infinity) returnNs[index] = this.#positions[2 * index + 1] ?? 0;
     }
     return { history, warnings };
   }
@@ -211,14 +216,18 @@ export class JepsenPairing {
     const hasTimes = !this.#lacksTime && this.clock.hasUnit && this.clock.nowNs > this.#firstNs;
     if (this.clock.lateCount === 0) return [hasTimes ? "nanoseconds" : "order"];
     if (this.order === undefined && !this.clock.isRace(this.#hasOverlap)) {
-      if (this.#hasLateClient) throw new MalformedHistory(`the times of a process run backwards: ${linesOrTimes}`);
-      return ["none", `real time is unknown, because lines and times disagree: ${linesOrTimes}`];
+      if (this.#hasLateClient)
+        throw new MalformedHistory(`the times of a process run backwards: ${linesOrTimesAdvice}`);
+      return ["none", `real time is unknown, because lines and times disagree: ${linesOrTimesAdvice}`];
     }
     return [hasTimes && this.clock.isReliable ? "nanoseconds" : "order", "the order of lines holds"];
   }
 }
 
-/** Returns the function that says where a transaction stands in the file. Where events share lines, `positions` tells them apart. */
+/**
+ * Returns the function that says where a transaction stands in the file. Where events share lines, `positions` tells
+ * them apart.
+ */
 function placeNames(places: Places, positions: Int32Array | null): (transaction: number) => string {
   return (transaction) => {
     const [index, line] = places.at(transaction);

@@ -1,12 +1,12 @@
 // Reads a Jepsen history of transactions from EDN or JSON into a `TransactionHistory`.
 //
-// Unlike the general reader in history/jepsen, this one takes a single pass and keeps no events, so it can read files with
-// millions of transactions. It makes an `Entry` object only for an event whose further fields need a closer look.
+// Unlike the general reader in history/jepsen, this one takes a single pass and keeps no events, so it can read files
+// with millions of transactions. It makes an `Entry` object only for an event whose further fields need a closer look.
 import type { TransactionsRead } from "../document.js";
 import { endOf, isList, kindOf, nilCell, untagged } from "../edn/cells.js";
 import * as kinds from "../edn/kinds.js";
 import { FormReader } from "../edn/forms.js";
-import { entryOf, fieldIn, noUnit, short } from "../jepsen/entry.js";
+import { entryOf, fieldIn, noUnit, excerptOf } from "../jepsen/entry.js";
 import { ScannedMap } from "../jepsen/maps.js";
 import { noProcess } from "../jepsen/pairing.js";
 import { extrasOf } from "../jepsen/stated.js";
@@ -40,7 +40,10 @@ export class JepsenReader {
   /** By shape and field: the values that have passed the checks. */
   readonly #checkedValues: Set<number | string>[][] = [];
 
-  /** `ranks` and `order` are those of `JepsenPairing`, and `meanings` are the user's names for fields. Throws MalformedHistory. */
+  /**
+   * `ranks` and `order` are those of `JepsenPairing`, and `meanings` are the user's names for fields. Throws
+   * MalformedHistory.
+   */
   constructor(
     source: Source,
     syntax: "edn" | "json",
@@ -66,7 +69,7 @@ export class JepsenReader {
     }
 
     const leftOut = forms.torn === null ? [] : [{ count: 1, why: "line that was cut short", line: forms.torn.line }];
-    if (forms.torn !== null) this.#pairing.lose(forms.count + 1);
+    if (forms.torn !== null) this.#pairing.noteCutEvent(forms.count + 1);
     const { history, warnings } = this.#pairing.finish();
     const lineWarnings = [...this.#warnings].map(
       ([message, { line, count }]) => `line ${line}${count > 1 ? ` and ${count - 1} more` : ""}: ${message}`,
@@ -85,16 +88,16 @@ export class JepsenReader {
     if (index >= 0) this.#checkIndex(index);
 
     const { cells } = forms.scanner;
-    const at = shape.hasValue ? (map.starts[shape.slots[0] ?? 0] ?? 0) : -1;
-    const hasSteps = event.steps.read(cells, at, this.#atoms);
+    const position = shape.hasValue ? (map.starts[shape.slots[0] ?? 0] ?? 0) : -1;
+    const hasSteps = event.steps.read(cells, position, this.#atoms);
     if (!shape.isClient || shape.hasKey || !this.#areFieldsKnown(cells)) this.#checkFields();
     if (!shape.isClient) return;
 
     // A failure may have its reason in place of the steps, which its call has then.
     const isFailure = shape.type === "fail" || shape.type === "info";
-    if (!hasSteps && at >= 0 && cells[at] !== nilCell && !(isFailure && this.#pairing.isWaiting(process)))
+    if (!hasSteps && position >= 0 && cells[position] !== nilCell && !(isFailure && this.#pairing.isWaiting(process)))
       throw new MalformedHistory(
-        `expected steps like [:r key value], [:w key value] or [:append key element], found ${short(map.formOf(shape.slots[0] ?? 0))}`,
+        `expected steps like [:r key value], [:w key value] or [:append key element], found ${excerptOf(map.formOf(shape.slots[0] ?? 0))}`,
       );
 
     event.type = shape.type;
@@ -109,8 +112,8 @@ export class JepsenReader {
   }
 
   /**
-   * Whether each further field has a value like one that an earlier event of this shape had, so that the slow checks of the
-   * fields can be skipped. Remembers the new values.
+   * Whether each further field has a value like one that an earlier event of this shape had, so that the slow checks of
+   * the fields can be skipped. Remembers the new values.
    */
   #areFieldsKnown(cells: Int32Array): boolean {
     const { shape, starts, process } = this.#map;
@@ -120,21 +123,21 @@ export class JepsenReader {
 
     let areKnown = process !== noProcess;
     for (let field = 0; field < names.length; field++) {
-      const at = starts[slots[slots.length - names.length + field] ?? 0] ?? 0;
-      const cell = cells[at] ?? 0;
-      const end = endOf(cells, at);
+      const index = starts[slots[slots.length - names.length + field] ?? 0] ?? 0;
+      const cell = cells[index] ?? 0;
+      const end = endOf(cells, index);
       const role = roleOf(names[field] ?? "");
       const isNumber = cell > 1 || kindOf(cell) === kinds.long;
       const isValueIrrelevant =
         role === "harmless" || (role === "error" && type !== "ok") || (role === null && isNumber);
 
       // Whether steps say more than :value depends on the whole event.
-      const list = untagged(cells, at);
+      const list = untagged(cells, index);
       if (isList(cells[list]) && list + 1 < end && isList(cells[untagged(cells, list + 1)])) areKnown = false;
 
-      const isSingleCell = cell === nilCell || cell === 0 || cell === 1 || (!isValueIrrelevant && end === at + 1);
+      const isSingleCell = cell === nilCell || cell === 0 || cell === 1 || (!isValueIrrelevant && end === index + 1);
       let value: number | string = cell;
-      if (!isSingleCell) value = isValueIrrelevant ? "any" : cells.subarray(at, end).join();
+      if (!isSingleCell) value = isValueIrrelevant ? "any" : cells.subarray(index, end).join();
       const checked = this.#checkedValues[shape.number]?.[field];
       if (checked?.has(value) === true) continue;
       areKnown = false;

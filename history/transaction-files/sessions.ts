@@ -1,6 +1,6 @@
-// Collects the transactions of the formats of dbcop, Cobra, Plume and AWDIT. These have sessions (clients) that read and
-// write registers, but no clock. Their steps may come in any order, so they are kept here until the file has been read, and
-// only then go to the `TransactionHistoryBuilder`.
+// Collects the transactions of the formats of dbcop, Cobra, Plume and AWDIT. These have sessions (clients) that read
+// and write registers, but no clock. Their steps may come in any order, so they are kept here until the file has been
+// read, and only then go to the `TransactionHistoryBuilder`.
 import type { TransactionsRead } from "../document.js";
 import { integerOf } from "../edn/values.js";
 import type { JsonValue, Outcome } from "../operation.js";
@@ -24,7 +24,9 @@ export class Sessions {
   readonly #places = new Places();
   /** Three numbers for each transaction: its session, and the indices in `#cells` of its first and last step, or 0. */
   #rows = new Int32Array(3 * 256);
-  /** Four numbers for each step: 1 if it writes, its key, its value, and the index of its transaction's next step, or 0. */
+  /**
+   * Four numbers for each step: 1 if it writes, its key, its value, and the index of its transaction's next step, or 0.
+   */
   #cells = new Int32Array(1024);
   /** The used length of `#cells`. The first four stay empty, so that the index 0 can mean "none". */
   #size = 4;

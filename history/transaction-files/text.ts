@@ -1,5 +1,5 @@
-// Reads two text formats for transactions on registers: that of the checker AWDIT (github.com/lassemoldrup/AWDIT), and that
-// of the checker Plume, which AWDIT reads too.
+// Reads two text formats for transactions on registers: that of the checker AWDIT (github.com/lassemoldrup/AWDIT), and
+// that of the checker Plume, which AWDIT reads too.
 import { MalformedHistory } from "../malformed.js";
 import { nullAtom, Numbering, type Atom } from "../transactions/interning.js";
 import * as ascii from "../ascii.js";
@@ -49,9 +49,12 @@ export function readPlume(source: Source, sessions: Sessions): void {
 /** Reads the tokens of a text one after another. The methods throw MalformedHistory. */
 class Cursor {
   line = 1;
-  #at = 0;
+  #nextByte = 0;
   #lineStart = 0;
-  /** The whole lines that are in memory, and their offset in the source. `#at` and `#lineStart` are offsets in them. */
+  /**
+   * The whole lines that are in memory, and their offset in the source. `#nextByte` and `#lineStart` are offsets in
+   * them.
+   */
   #bytes: Buffer = Buffer.alloc(0);
   #offset = 0;
   readonly #parts: ReturnType<typeof partsOf>;
@@ -68,27 +71,27 @@ class Cursor {
   /** Goes on to the next line that is not blank. Returns false at the end of the text. */
   nextLine(): boolean {
     for (;;) {
-      for (; this.#peek() === ascii.newline; this.#at++) this.line++;
-      this.#lineStart = this.#at;
-      if (this.#at < this.#bytes.length) return true;
+      for (; this.#peek() === ascii.newline; this.#nextByte++) this.line++;
+      this.#lineStart = this.#nextByte;
+      if (this.#nextByte < this.#bytes.length) return true;
       const part = this.#parts.next();
       if (part.done === true) return false;
       ({ bytes: this.#bytes, offset: this.#offset } = part.value);
-      this.#at = this.#offset === 0 && this.#bytes.toString("utf8", 0, 3) === "\uFEFF" ? 3 : 0;
+      this.#nextByte = this.#offset === 0 && this.#bytes.toString("utf8", 0, 3) === "\uFEFF" ? 3 : 0;
     }
   }
 
   /** Passes a run of this character, and returns whether there was any. */
   takeAll(letter: string): boolean {
-    const from = this.#at;
-    while (this.#bytes[this.#at] === letter.charCodeAt(0)) this.#at++;
-    return this.#at > from;
+    const from = this.#nextByte;
+    while (this.#bytes[this.#nextByte] === letter.charCodeAt(0)) this.#nextByte++;
+    return this.#nextByte > from;
   }
 
   /** Passes this character, which must come next. */
   skip(letter: string): this {
     if (this.#peek() !== letter.charCodeAt(0)) throw this.#unexpected();
-    this.#at++;
+    this.#nextByte++;
     return this;
   }
 
@@ -102,24 +105,24 @@ class Cursor {
   integer(): Atom {
     const bytes = this.#bytes;
     const signLength = this.#peek() === ascii.minus ? 1 : 0;
-    const from = this.#at;
-    let at = from + signLength;
+    const from = this.#nextByte;
+    let offset = from + signLength;
     let value = 0;
-    for (let byte = bytes[at] ?? 0; byte >= ascii.zero && byte <= ascii.nine; byte = bytes[++at] ?? 0)
+    for (let byte = bytes[offset] ?? 0; byte >= ascii.zero && byte <= ascii.nine; byte = bytes[++offset] ?? 0)
       value = (10 * value + byte - ascii.zero) | 0;
-    if (at === from + signLength || at > from + 20) throw this.#unexpected();
-    this.#at = at;
+    if (offset === from + signLength || offset > from + 20) throw this.#unexpected();
+    this.#nextByte = offset;
     // Up to nine digits are their own atom.
-    return signLength === 0 && at <= from + 9
+    return signLength === 0 && offset <= from + 9
       ? value
-      : this.sessions.integer(BigInt(bytes.toString("latin1", from, at)));
+      : this.sessions.integer(BigInt(bytes.toString("latin1", from, offset)));
   }
 
   /** The next byte after spaces, tabs and carriage returns. */
   #peek(): number {
-    let byte = this.#bytes[this.#at] ?? 0;
+    let byte = this.#bytes[this.#nextByte] ?? 0;
     while (byte === ascii.space || byte === ascii.tab || byte === ascii.carriageReturn)
-      byte = this.#bytes[++this.#at] ?? 0;
+      byte = this.#bytes[++this.#nextByte] ?? 0;
     return byte;
   }
 
@@ -129,7 +132,7 @@ class Cursor {
       .split("\n");
     return new MalformedHistory(
       `expected ${this.expected}, found ${JSON.stringify(found)}`,
-      placeIn(this.source, this.#offset + this.#at),
+      placeIn(this.source, this.#offset + this.#nextByte),
     );
   }
 }

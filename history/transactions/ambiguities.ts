@@ -1,5 +1,5 @@
-// Checks that all readers of transactions share. A file may give the steps of a transaction twice, in the call and in the
-// completion or in another field, and these must agree. A file may also lack the writes of a transaction.
+// Checks that all readers of transactions share. A file may give the steps of a transaction twice, in the call and in
+// the completion or in another field, and these must agree. A file may also lack the writes of a transaction.
 import { asWritten, canonical, same } from "../canonical.js";
 import { MalformedHistory } from "../malformed.js";
 import type { MicroOperation } from "./micro-operation.js";
@@ -22,8 +22,8 @@ export function tellsMore(candidate: readonly MicroOperation[], steps: readonly 
 }
 
 /**
- * Throws MalformedHistory if a read returns a value that no step writes. That would normally be a violation. But the caller
- * knows of a transaction, named by `suspect`, that may have committed without saying what it writes.
+ * Throws MalformedHistory if a read returns a value that no step writes. That would normally be a violation. But the
+ * caller knows of a transaction, named by `suspect`, that may have committed without saying what it writes.
  */
 export function requireWriters(history: TransactionHistory, suspect: string): void {
   const { isWrite, firstValue, values } = history;

@@ -32,7 +32,9 @@ type StepColumns = Pick<TransactionHistory, "firstStep" | "isWrite" | "key" | "f
 export class TransactionHistoryBuilder {
   readonly atoms = new Atoms();
   #model: TransactionModel | null;
-  /** If the builder has inferred from a read that the keys are registers: the value of that read, for an error message. */
+  /**
+   * If the builder has inferred from a read that the keys are registers: the value of that read, for an error message.
+   */
   #decidingRead: Atom | null = null;
   readonly #initial: Atom;
   readonly #keys = new Numbering();
@@ -130,7 +132,7 @@ export class TransactionHistoryBuilder {
     if (this.#model === "rw-register") return this.read(key, this.atoms.ofList(elements.slice(from, to)));
     this.#model = "list-append";
     const keyNumber = this.#addStep(0, key);
-    for (let at = from; at < to; at++) this.#addValue(keyNumber, elements[at] ?? 0);
+    for (let index = from; index < to; index++) this.#addValue(keyNumber, elements[index] ?? 0);
   }
 
   /** Gives a version to the value of the last step, if that step was kept and has a value. */
@@ -242,8 +244,8 @@ function reordered(stored: StepColumns, order: Int32Array): StepColumns {
     for (let step = stored.firstStep[position] ?? 0; step < (stored.firstStep[position + 1] ?? 0); step++) {
       isWrite[steps] = stored.isWrite[step] ?? 0;
       key[steps] = stored.key[step] ?? 0;
-      for (let at = stored.firstValue[step] ?? 0, end = stored.firstValue[step + 1] ?? 0; at < end; at++)
-        values[filled++] = stored.values[at] ?? 0;
+      for (let index = stored.firstValue[step] ?? 0, end = stored.firstValue[step + 1] ?? 0; index < end; index++)
+        values[filled++] = stored.values[index] ?? 0;
       firstValue[++steps] = filled;
     }
     firstStep[transaction + 1] = steps;

@@ -1,8 +1,12 @@
-// A column is a typed array with one number for each transaction, step or value. A full one is replaced by a larger copy.
+// A column is a typed array with one number for each transaction, step or value. A full one is replaced by a larger
+// copy.
 
 type Column = Int32Array | Float64Array | Uint8Array;
 
-/** A copy with four times the room. That wastes little, because the operating system gives memory only to pages that are written. */
+/**
+ * A copy with four times the room. That wastes little, because the operating system gives memory only to pages that are
+ * written.
+ */
 export function grown<Kind extends Column>(column: Kind): Kind {
   const larger = new (column.constructor as new (length: number) => Kind)(4 * column.length);
   larger.set(column);

@@ -6,7 +6,9 @@ import { canonical } from "../canonical.js";
 import type { JsonValue } from "../operation.js";
 import { grown } from "./column.js";
 
-/** A JSON value as a 32-bit integer. Integers from 0 to below 2^31 stand for themselves, and other values are negative. */
+/**
+ * A JSON value as a 32-bit integer. Integers from 0 to below 2^31 stand for themselves, and other values are negative.
+ */
 export type Atom = number;
 export const nullAtom: Atom = -1;
 
@@ -39,8 +41,8 @@ export class Atoms {
 }
 
 /**
- * Numbers pairs of a group and an atom from 0, in the order of their first use. The group of a value is its key, so that
- * equal values of different keys get different numbers. This is a hash table with chaining, in typed arrays.
+ * Numbers pairs of a group and an atom from 0, in the order of their first use. The group of a value is its key, so
+ * that equal values of different keys get different numbers. This is a hash table with chaining, in typed arrays.
  */
 export class Numbering {
   count = 0;

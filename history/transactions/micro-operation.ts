@@ -34,7 +34,10 @@ export function isVersion(value: JsonValue | undefined): value is Version {
   return Number.isFinite(value) || digitsOf(value) !== null;
 }
 
-/** The two kinds of keys: lists that transactions append to, and registers that they overwrite. Workloads have the same names. */
+/**
+ * The two kinds of keys: lists that transactions append to, and registers that they overwrite. Workloads have the same
+ * names.
+ */
 export const transactionModels = ["list-append", "rw-register"] as const;
 
 export const isTransactionModel = (model: string): boolean => transactionModels.some((known) => known === model);

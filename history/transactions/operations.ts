@@ -47,7 +47,7 @@ export function transactionsOf(operations: readonly Operation[], options: Operat
     options.model ?? modelOfSteps(steps.find((ofTransaction) => modelOfSteps(ofTransaction) !== null) ?? []);
   if (model !== null) builder.expect(model);
 
-  for (const [at, operation] of sorted.entries())
+  for (const [index, operation] of sorted.entries())
     withLocation(operation, () => {
       const { process, outcome, callNs } = operation;
       if (!Number.isSafeInteger(process)) throw new MalformedHistory("its process must be an integer");
@@ -61,7 +61,7 @@ export function transactionsOf(operations: readonly Operation[], options: Operat
       busyUntilNs.set(process, outcome === "info" ? callNs : returnNs);
 
       builder.complete(builder.call(process, callNs), outcome, returnNs);
-      for (const step of steps[at] ?? []) builder.step(step);
+      for (const step of steps[index] ?? []) builder.step(step);
     });
 
   const { time = "nanoseconds", placeOf } = options;
@@ -70,7 +70,8 @@ export function transactionsOf(operations: readonly Operation[], options: Operat
 
   // A write of null may stand for a value that the client chose later.
   const withOpenWrite = sorted.find(
-    ({ outcome }, at) => outcome === "info" && steps[at]?.some(([action, , value]) => action !== "r" && value === null),
+    ({ outcome }, index) =>
+      outcome === "info" && steps[index]?.some(([action, , value]) => action !== "r" && value === null),
   );
   if (withOpenWrite !== undefined) requireWriters(history, `operation ${withOpenWrite.index}`);
   return history;
@@ -82,10 +83,10 @@ function recordedSteps({ function: name, input, output, outcome }: Operation): r
   const called = microOperationsIn(input);
   if (outcome !== "ok") return called;
   const answered = microOperationsIn(output);
-  if (answered.length !== called.length || !called.every((step, at) => repeats(step, answered[at])))
+  if (answered.length !== called.length || !called.every((step, index) => repeats(step, answered[index])))
     throw new MalformedHistory("its answer has other steps than its call");
   // A write may have its version in the call.
-  return answered.map((step, at) => (step[0] === "w" && step.length === 3 ? (called[at] ?? step) : step));
+  return answered.map((step, index) => (step[0] === "w" && step.length === 3 ? (called[index] ?? step) : step));
 }
 
 /** A transaction's steps. A read of the initial value shows `history.initial`, or an empty list. */

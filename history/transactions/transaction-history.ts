@@ -21,13 +21,16 @@ export interface TransactionHistory {
   readonly model: TransactionModel;
   /** The number of transactions. */
   readonly count: number;
-  /** By transaction: its client. A client's transactions are in order, but an `info` may take effect after its later ones. */
+  /**
+   * By transaction: its client. A client's transactions are in order, but an `info` may take effect after its later
+   * ones.
+   */
   readonly process: Float64Array;
   /** By transaction: one of `outcomeCodes`. */
   readonly outcome: Uint8Array;
   /**
-   * What `callNs` and `returnNs` mean. With `order`, they only order the events. With `none`, they say nothing about the
-   * order of different clients' transactions.
+   * What `callNs` and `returnNs` mean. With `order`, they only order the events. With `none`, they say nothing about
+   * the order of different clients' transactions.
    */
   readonly time: "nanoseconds" | "order" | "none";
   readonly callNs: Float64Array;

@@ -1,7 +1,7 @@
 // Collects the database's version numbers of values, for the `TransactionHistoryBuilder`.
 //
-// The checker only needs to compare versions, and wants them as doubles. But the timestamps of hybrid logical clocks have
-// more digits than a double holds. If any version is that long, all versions are replaced by their ranks.
+// The checker only needs to compare versions, and wants them as doubles. But the timestamps of hybrid logical clocks
+// have more digits than a double holds. If any version is that long, all versions are replaced by their ranks.
 import { exactNumber } from "../exact-number.js";
 import { MalformedHistory } from "../malformed.js";
 import { grown } from "./column.js";
@@ -14,7 +14,10 @@ export class Versions {
   /** By value: the digits of a version that is no double. */
   readonly #digits: (string | undefined)[] = [];
 
-  /** Gives a version to the value with this number. Throws MalformedHistory, without a place, if it has another one already. */
+  /**
+   * Gives a version to the value with this number. Throws MalformedHistory, without a place, if it has another one
+   * already.
+   */
   set(value: number, version: Version): void {
     const digits = typeof version === "number" ? undefined : exactNumber(digitsOf(version) ?? "");
     const rounded = this.#roundedUpTo(value);
@@ -44,15 +47,18 @@ export class Versions {
     };
   }
 
-  /** By value: the rank of its version. Rounding keeps the order, so only versions with the same double need their digits. */
+  /**
+   * By value: the rank of its version. Rounding keeps the order, so only versions with the same double need their
+   * digits.
+   */
   #ranks(rounded: Float64Array): Float64Array {
     const compare = (one: number, other: number): number =>
       (rounded[one] ?? 0) - (rounded[other] ?? 0) || compareNear(this.#exactDigitsOf(one), this.#exactDigitsOf(other));
     const numbered = [...rounded.keys()].filter((value) => !Number.isNaN(rounded[value])).sort(compare);
     const ranks = new Float64Array(rounded.length).fill(NaN);
-    for (const [at, value] of numbered.entries()) {
-      const before = numbered[at - 1];
-      ranks[value] = before !== undefined && compare(before, value) === 0 ? (ranks[before] ?? 0) : at;
+    for (const [index, value] of numbered.entries()) {
+      const before = numbered[index - 1];
+      ranks[value] = before !== undefined && compare(before, value) === 0 ? (ranks[before] ?? 0) : index;
     }
     return ranks;
   }

@@ -12,7 +12,7 @@ import {
   componentsOf,
   kinds,
   kindsOf,
-  peel,
+  topologicalOrder,
   positionsIn,
   splitGraph,
   type Components,
@@ -32,7 +32,9 @@ interface Region {
   readonly admits: (start: number, vertex: number, isAfterRw: boolean) => boolean;
 }
 
-/** A budget without limits on time and memory. It ends after `configurations` units of work, such as visited vertices. */
+/**
+ * A budget without limits on time and memory. It ends after `configurations` units of work, such as visited vertices.
+ */
 export function workBudget(configurations: number): Budget {
   const zero = (): number => 0;
   return new Budget({ configurations }, zero, zero);
@@ -67,14 +69,14 @@ export class CycleFinder {
   }
 
   #search(shape: CycleShape, mask: number, budget: Budget): Hop[][] {
-    const { of, sizes } = this.components(mask);
+    const { componentOf, sizes } = this.components(mask);
     if (sizes.length === 0) return [];
 
     const region = this.#regionOf(shape, mask);
     const starts: number[] = [];
     for (let start = 0; start < this.graph.firstHelper; start++)
-      if (of[start] !== -1 && region.isStart(start)) starts.push(start);
-    starts.sort((one, other) => (sizes[of[one] ?? 0] ?? 0) - (sizes[of[other] ?? 0] ?? 0));
+      if (componentOf[start] !== -1 && region.isStart(start)) starts.push(start);
+    starts.sort((one, other) => (sizes[componentOf[one] ?? 0] ?? 0) - (sizes[componentOf[other] ?? 0] ?? 0));
 
     this.#paths ??= new PathFinder(this.graph);
     const paths = this.#paths;
@@ -89,7 +91,8 @@ export class CycleFinder {
       const rule: PathRule = {
         shape,
         mask,
-        admits: (vertex, isAfterRw) => of[vertex] === of[start] && region.admits(start, vertex, isAfterRw),
+        admits: (vertex, isAfterRw) =>
+          componentOf[vertex] === componentOf[start] && region.admits(start, vertex, isAfterRw),
       };
       const walk =
         cycles.length === 0
@@ -107,8 +110,8 @@ export class CycleFinder {
   #regionOf(shape: CycleShape, mask: number): Region {
     if (shape === "G-single") return regionOfSingles(this.graph, mask);
     if (shape !== "G-nonadjacent") return { isStart: () => true, admits: () => true };
-    const { of } = componentsOf(splitGraph(this.graph, mask, this.firstRwHelper));
-    return { isStart: (transaction) => of[2 * transaction] !== -1, admits: () => true };
+    const { componentOf } = componentsOf(splitGraph(this.graph, mask, this.firstRwHelper));
+    return { isStart: (transaction) => componentOf[2 * transaction] !== -1, admits: () => true };
   }
 }
 
@@ -118,7 +121,7 @@ export class CycleFinder {
  */
 function regionOfSingles(graph: Graph, mask: number): Region {
   const { firstHelper, vertexCount, firstEdge, nextEdge, target, kind } = graph;
-  const order = peel(graph, mask & ~kinds.rw);
+  const order = topologicalOrder(graph, mask & ~kinds.rw);
   if (order === null) return { isStart: () => false, admits: () => false };
   const position = positionsIn(order);
 
@@ -145,9 +148,9 @@ function regionOfSingles(graph: Graph, mask: number): Region {
  */
 function firstLoopOf(walk: readonly Hop[]): readonly Hop[] {
   const hopLeaving = new Map<number, number>();
-  for (const [at, { from, to }] of walk.entries()) {
-    hopLeaving.set(from, at);
-    if (hopLeaving.has(to)) return walk.slice(hopLeaving.get(to), at + 1);
+  for (const [index, { from, to }] of walk.entries()) {
+    hopLeaving.set(from, index);
+    if (hopLeaving.has(to)) return walk.slice(hopLeaving.get(to), index + 1);
   }
   return walk;
 }
@@ -178,5 +181,7 @@ export function shapeOf(edges: readonly Edge[]): CycleShape {
   const rwCount = edges.filter(({ kind }) => kind === "rw").length;
   if (rwCount === 0) return edges.some(({ kind }) => kind === "wr") ? "G1c" : "G0";
   if (rwCount === 1) return "G-single";
-  return edges.some(({ kind }, at) => kind === "rw" && edges.at(at - 1)?.kind === "rw") ? "G2-item" : "G-nonadjacent";
+  return edges.some(({ kind }, index) => kind === "rw" && edges.at(index - 1)?.kind === "rw")
+    ? "G2-item"
+    : "G-nonadjacent";
 }

@@ -31,7 +31,7 @@ export interface Cycle {
    */
   readonly support: readonly number[];
   /** True if the cycle assumes one of several possible orders of writes. `support` shows that the others fail too. */
-  readonly isOneCase?: boolean;
+  readonly assumesOrder?: boolean;
   /** Whether the assumed order of writes follows from session order or real time, even if no edge is of that kind. */
   readonly precedence?: Precedence;
 }

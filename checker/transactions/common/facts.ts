@@ -7,7 +7,9 @@
 import { outcomeCodes, type TransactionHistory } from "../../../history/index.js";
 import type { Flaw, FlawName } from "./flaws.js";
 
-/** What a step is within its transaction. Only external and repeated reads and final writes concern other transactions. */
+/**
+ * What a step is within its transaction. Only external and repeated reads and final writes concern other transactions.
+ */
 export const roles = {
   /** A read of a key after an own write of it. */
   ownRead: 0,
@@ -32,7 +34,7 @@ export function factsOf(history: TransactionHistory): Facts {
  * The facts under the assumption that every indeterminate (`info`) transaction failed.
  * Returns the same object if no read shows a write of such a transaction.
  */
-export function withoutInfos(facts: Facts): Facts {
+export function withInfosFailed(facts: Facts): Facts {
   const { history } = facts;
   const isOk = (transaction: number): boolean => history.outcome[transaction] === outcomeCodes.ok;
   if (facts.committed.every((isCommitted, transaction) => isCommitted === 0 || isOk(transaction))) return facts;
@@ -69,7 +71,7 @@ class FactFinder {
   /** By value: the step that wrote it. */
   readonly writeOf: Int32Array;
   /** By value: the first read that shows it. */
-  readonly readOf: Int32Array;
+  readonly firstReadOf: Int32Array;
   /** By transaction: 1 for `ok`, and for an `info` of which a read shows a write. */
   readonly committed: Uint8Array;
   /**
@@ -107,7 +109,7 @@ class FactFinder {
     this.transactionOf = new Int32Array(steps);
     this.role = new Uint8Array(steps);
     this.writeOf = emptyColumn(valueCount);
-    this.readOf = emptyColumn(valueCount);
+    this.firstReadOf = emptyColumn(valueCount);
     this.committed = new Uint8Array(count);
     this.longestRead = emptyColumn(keyCount);
     this.#ownWriteBefore = emptyColumn(steps);
@@ -196,23 +198,29 @@ class FactFinder {
     const longestStart = longest < 0 ? 0 : (firstValue[longest] ?? 0);
     const commonLength = Math.min(length, (firstValue[longest + 1] ?? 0) - longestStart);
 
-    let at = 0;
-    while (at < commonLength && values[start + at] === values[longestStart + at]) at++;
-    if (at < commonLength) {
-      const writeInLongest = this.writeOf[values[longestStart + at] ?? 0] ?? -1;
-      this.#addFlaw("incompatible orders", longest, read, writeInLongest, this.writeOf[values[start + at] ?? 0] ?? -1);
+    let index = 0;
+    while (index < commonLength && values[start + index] === values[longestStart + index]) index++;
+    if (index < commonLength) {
+      const writeInLongest = this.writeOf[values[longestStart + index] ?? 0] ?? -1;
+      this.#addFlaw(
+        "incompatible orders",
+        longest,
+        read,
+        writeInLongest,
+        this.writeOf[values[start + index] ?? 0] ?? -1,
+      );
     }
 
-    if (at < length) this.longestRead[key] = read;
-    for (; at < length; at++) {
-      const element = values[start + at] ?? 0;
+    if (index < length) this.longestRead[key] = read;
+    for (; index < length; index++) {
+      const element = values[start + index] ?? 0;
       const write = this.#checkValue(read, element);
-      if (this.#showsBefore(start, at, element)) this.#addFlaw("duplicate append", read, write);
-      else this.#position[element] = at;
+      if (this.#showsBefore(start, index, element)) this.#addFlaw("duplicate append", read, write);
+      else this.#position[element] = index;
 
       if (write < 0 || this.committed[this.transactionOf[write] ?? 0] === 0) continue;
       const before = this.#ownWriteBefore[write] ?? -1;
-      if (before >= 0 && !this.#showsBefore(start, at, lastValueOf(this.history, before)))
+      if (before >= 0 && !this.#showsBefore(start, index, lastValueOf(this.history, before)))
         this.#addFlaw(`appends out of order${this.#isOk(write) ? "" : " or aborted"}`, read, write, before);
     }
   }
@@ -221,17 +229,17 @@ class FactFinder {
     return this.history.outcome[this.transactionOf[step] ?? 0] === outcomeCodes.ok;
   }
 
-  /** Whether the list that begins at `values[start]` has `element` within its first `at` elements. */
-  #showsBefore(start: number, at: number, element: number): boolean {
+  /** Whether the list that begins at `values[start]` has `element` within its first `index` elements. */
+  #showsBefore(start: number, index: number, element: number): boolean {
     const position = this.#position[element] ?? -1;
-    return position >= 0 && position < at && this.history.values[start + position] === element;
+    return position >= 0 && position < index && this.history.values[start + position] === element;
   }
 
   /** Checks that a value was written by a transaction that did not fail. Returns the step that wrote it, or -1. */
   #checkValue(read: number, value: number): number {
     const write = this.writeOf[value] ?? -1;
-    if (this.readOf[value] !== -1) return write;
-    this.readOf[value] = read;
+    if (this.firstReadOf[value] !== -1) return write;
+    this.firstReadOf[value] = read;
 
     if (write < 0) this.#addFlaw("value from nowhere", read);
     else if (this.history.outcome[this.transactionOf[write] ?? 0] === outcomeCodes.fail)
@@ -243,8 +251,8 @@ class FactFinder {
   /** A read must not show a value that its own transaction writes only later. */
   #checkFuture(read: number, finalWrite: number): void {
     const { firstValue, values } = this.history;
-    for (let at = firstValue[read] ?? 0, end = firstValue[read + 1] ?? 0; at < end; at++) {
-      const write = this.writeOf[values[at] ?? 0] ?? -1;
+    for (let index = firstValue[read] ?? 0, end = firstValue[read + 1] ?? 0; index < end; index++) {
+      const write = this.writeOf[values[index] ?? 0] ?? -1;
       if (write > read && write <= finalWrite) this.#addFlaw("future read", read, write);
     }
   }
@@ -253,16 +261,16 @@ class FactFinder {
   #checkOwnWrites(read: number): number {
     const { firstValue, values } = this.history;
     const start = firstValue[read] ?? 0;
-    let at = (firstValue[read + 1] ?? 0) - 1;
-    for (let ownWrite = this.#ownWriteBefore[read] ?? -1; ownWrite >= 0; at--) {
-      const shown = at < start ? -1 : (this.writeOf[values[at] ?? 0] ?? -1);
+    let index = (firstValue[read + 1] ?? 0) - 1;
+    for (let ownWrite = this.#ownWriteBefore[read] ?? -1; ownWrite >= 0; index--) {
+      const shown = index < start ? -1 : (this.writeOf[values[index] ?? 0] ?? -1);
       if (shown !== ownWrite) {
         this.#addFlaw("own write unseen", read, ownWrite, shown);
         break;
       }
       ownWrite = this.#isList ? (this.#ownWriteBefore[ownWrite] ?? -1) : -1;
     }
-    return at < start ? -1 : (values[at] ?? -1);
+    return index < start ? -1 : (values[index] ?? -1);
   }
 
   /** Notes the read of a transaction that goes on to overwrite `version`. Only one transaction may do so. */

@@ -10,14 +10,14 @@ import type { CycleShape, Precedence } from "./levels.js";
 
 /**
  * The kinds of edges. Each is one bit, so that a number (a `mask`) is a set of kinds.
- * An `onward` edge leaves a helper, and counts as part of the edge that led to the helper.
+ * A `continuation` edge leaves a helper, and counts as part of the edge that led to the helper.
  */
-export const kinds = { ww: 1, wr: 2, rw: 4, process: 8, realtime: 16, onward: 32 } as const;
+export const kinds = { ww: 1, wr: 2, rw: 4, process: 8, realtime: 16, continuation: 32 } as const;
 export const allKinds = 63;
 
 /** The mask of the kinds of edges that cycles of this shape and precedence may have. */
 export function kindsOf(shape: CycleShape, precedence: Precedence): number {
-  let mask = kinds.ww | kinds.onward;
+  let mask = kinds.ww | kinds.continuation;
   if (shape !== "G0") mask |= kinds.wr;
   if (shape !== "G0" && shape !== "G1c") mask |= kinds.rw;
   if (precedence !== "none") mask |= kinds.process;
@@ -109,9 +109,9 @@ export function addRealTime(graph: Pick<Graph, "add">, { history, committed }: F
       graph.add(returns[returned++] ?? 0, moment + 1, kinds.realtime);
     if (returned > before) {
       moment += 1;
-      if (moment > firstMoment) graph.add(moment - 1, moment, kinds.onward);
+      if (moment > firstMoment) graph.add(moment - 1, moment, kinds.continuation);
     }
-    if (moment >= firstMoment) graph.add(moment, called, kinds.onward);
+    if (moment >= firstMoment) graph.add(moment, called, kinds.continuation);
   }
 }
 
@@ -131,7 +131,7 @@ export function splitGraph(graph: Graph, mask: number, firstRwHelper: number): G
   const { firstHelper: count, vertexCount, firstEdge, nextEdge, target, kind } = graph;
   const split = new Graph(2 * count, count + vertexCount, graph.edgeCount + 2 * count);
   for (let from = 0; from < vertexCount; from++) {
-    if (from < count) split.add(2 * from, 2 * from + 1, kinds.onward);
+    if (from < count) split.add(2 * from, 2 * from + 1, kinds.continuation);
     for (let edge = firstEdge[from] ?? -1; edge >= 0; edge = nextEdge[edge] ?? -1) {
       const bit = kind[edge] ?? 0;
       if ((bit & mask) === 0) continue;
@@ -150,7 +150,7 @@ export function splitGraph(graph: Graph, mask: number, firstRwHelper: number): G
  * Sorts all vertices topologically, by removing those without predecessors (Kahn, 1962). Returns null if the
  * edges of `mask` have a cycle. The order stays close to that of the transactions' numbers.
  */
-export function peel(graph: Graph, mask = allKinds): Int32Array | null {
+export function topologicalOrder(graph: Graph, mask = allKinds): Int32Array | null {
   const { firstHelper, vertexCount, firstEdge, nextEdge, target, kind } = graph;
   const predecessorsLeft = countPredecessors(graph, mask);
   const order = new Int32Array(vertexCount);
@@ -185,7 +185,7 @@ function countPredecessors({ vertexCount, edgeCount, target, kind }: Graph, mask
 /** By vertex: its position in an order of all vertices. */
 export function positionsIn(order: Int32Array): Int32Array {
   const positions = new Int32Array(order.length);
-  for (let at = 0; at < order.length; at++) positions[order[at] ?? 0] = at;
+  for (let index = 0; index < order.length; index++) positions[order[index] ?? 0] = index;
   return positions;
 }
 
@@ -199,8 +199,8 @@ export function moveToEnd(
 ): void {
   const moved: number[] = [];
   let free = first;
-  for (let at = first; at <= last; at++) {
-    const vertex = order[at] ?? 0;
+  for (let index = first; index <= last; index++) {
+    const vertex = order[index] ?? 0;
     if (isMoved(vertex)) moved.push(vertex);
     else {
       position[vertex] = free;
@@ -216,7 +216,7 @@ export function moveToEnd(
 
 export interface Components {
   /** By vertex: its component, or -1 if it is on no cycle. */
-  readonly of: Int32Array;
+  readonly componentOf: Int32Array;
   /** By component: the number of its vertices. */
   readonly sizes: readonly number[];
   /** By visited vertex: a number that is equal within a component, and falls along each edge between components. */
@@ -229,7 +229,7 @@ export interface Components {
  */
 export function componentsOf(graph: Graph, mask = allKinds, within?: Components): Components {
   const { vertexCount, nextEdge, target, kind } = graph;
-  const of = emptyColumn(vertexCount);
+  const componentOf = emptyColumn(vertexCount);
   const sizes: number[] = [];
   // By vertex: the next of its edges to follow.
   const unexplored = graph.firstEdge.slice();
@@ -243,14 +243,14 @@ export function componentsOf(graph: Graph, mask = allKinds, within?: Components)
   const path: number[] = [];
 
   for (let root = 0; root < graph.firstHelper; root++) {
-    if (lowest[root] === 0 && within?.of[root] !== -1) path.push(root);
+    if (lowest[root] === 0 && within?.componentOf[root] !== -1) path.push(root);
     while (path.length > 0) {
       const vertex = path[path.length - 1] ?? 0;
       let low = lowest[vertex] || stack.push(vertex);
       let edge = unexplored[vertex] ?? -1;
       for (; edge >= 0; edge = nextEdge[edge] ?? -1) {
         const to = target[edge] ?? 0;
-        if (((kind[edge] ?? 0) & mask) === 0 || within?.of[to] === -1) continue;
+        if (((kind[edge] ?? 0) & mask) === 0 || within?.componentOf[to] === -1) continue;
         if (lowest[to] === 0) break;
         low = Math.min(low, lowest[to] ?? 0);
       }
@@ -262,11 +262,11 @@ export function componentsOf(graph: Graph, mask = allKinds, within?: Components)
         rank += 1;
         while (stack.length >= low) {
           const member = stack.pop() ?? 0;
-          of[member] = component;
+          componentOf[member] = component;
           lowest[member] = rank;
         }
       }
     }
   }
-  return { of, sizes, rank: lowest };
+  return { componentOf, sizes, rank: lowest };
 }

@@ -48,7 +48,7 @@ export const levelRules: Readonly<Record<IsolationLevel, LevelRule>> = {
     precedence: "process",
     implies: ["serializable", "strong-session-snapshot-isolation"],
   },
-  // These two differ only in reads with predicates, which the histories do not have.
+  // The next two levels differ only in reads with predicates, which the histories do not have.
   serializable: { forbids: "G2-item", precedence: "none", implies: ["repeatable-read", "snapshot-isolation"] },
   "repeatable-read": { forbids: "G2-item", precedence: "none", implies: ["serializable"] },
   "strong-snapshot-isolation": {

@@ -7,7 +7,9 @@ import type { Budget } from "../../common/budget.js";
 import { kinds, type Graph } from "./graph.js";
 import type { CycleShape } from "./levels.js";
 
-/** A dependency of one transaction on another, perhaps through helper vertices. `edge` is its first edge in the graph. */
+/**
+ * A dependency of one transaction on another, perhaps through helper vertices. `edge` is its first edge in the graph.
+ */
 export interface Hop {
   readonly from: number;
   readonly to: number;
@@ -48,7 +50,7 @@ export class PathFinder {
     const { firstHelper, firstEdge, nextEdge, target, kind } = this.graph;
     // After an edge of `forbiddingKind`, no rw edge may follow for as long as the path takes edges of `keepingKinds`.
     const forbiddingKind = shape === "G2-item" ? 0 : kinds.rw;
-    const keepingKinds = shape === "G-single" ? mask : kinds.onward;
+    const keepingKinds = shape === "G-single" ? mask : kinds.continuation;
     const search = ++this.#searches;
     this.#search[2 * start] = search;
 

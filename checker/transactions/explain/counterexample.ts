@@ -16,8 +16,8 @@ import { Describer } from "./describer.js";
 /** Throws CertificateMismatch if the verifier finds that the small history satisfies the level. */
 export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
   const { history, transactionOf } = facts;
-  const say = new Describer(facts, finding.named);
-  const { name, message, edges } = finding.describe(say);
+  const describer = new Describer(facts, finding.named);
+  const { name, message, edges } = finding.describe(describer);
 
   const steps = grouped(
     [...neededSteps(facts, finding)].sort((one, other) => one - other),
@@ -41,7 +41,7 @@ export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
     key: keyOf(edge.fromStep),
     fromStep: positionOf(edge.fromStep),
     toStep: positionOf(edge.toStep),
-    reason: say.reason(edge),
+    reason: describer.reason(edge),
   }));
 
   const transactions = [...kept].map(([transaction, keptSteps]) => toShownTransaction(history, transaction, keptSteps));
@@ -73,14 +73,14 @@ export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
  * The steps of a finding, and two kinds of steps without which it would not stand alone: the write of each register
  * value that is read, and for each indeterminate transaction a read that proves that it committed.
  */
-function neededSteps({ history, transactionOf, writeOf, readOf }: Facts, finding: Finding): ReadonlySet<number> {
+function neededSteps({ history, transactionOf, writeOf, firstReadOf }: Facts, finding: Finding): ReadonlySet<number> {
   const steps = new Set(finding.steps);
   const reads = finding.steps.filter((step) => history.isWrite[step] === 0);
   const writes = reads.flatMap((read) => Array.from(valuesOf(history, read), (value) => writeOf[value] ?? -1));
   if (history.model === "rw-register") for (const write of writes) if (write >= 0) steps.add(write);
   const proved = new Set(writes.filter((write) => steps.has(write)).map((write) => transactionOf[write]));
 
-  const firstRead = (write: number): number => readOf[lastValueOf(history, write)] ?? -1;
+  const firstRead = (write: number): number => firstReadOf[lastValueOf(history, write)] ?? -1;
 
   for (const transaction of new Set([...finding.named, ...[...steps].map((step) => transactionOf[step] ?? 0)])) {
     if (outcomes[history.outcome[transaction] ?? 0] !== "info" || proved.has(transaction)) continue;
@@ -102,7 +102,7 @@ function toShownTransaction(history: TransactionHistory, index: number, kept: re
     outcome,
     callNs: hasClock ? (history.callNs[index] ?? 0) : null,
     returnNs: hasClock && outcome !== "info" ? (history.returnNs[index] ?? 0) : null,
-    steps: allSteps.filter((_, at) => kept.includes((history.firstStep[index] ?? 0) + at)),
+    steps: allSteps.filter((_, position) => kept.includes((history.firstStep[index] ?? 0) + position)),
     omittedSteps: allSteps.length - kept.length,
   };
 }

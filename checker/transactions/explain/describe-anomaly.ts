@@ -18,44 +18,44 @@ export interface Description {
 }
 
 /** By flaw: its sentence, without capital and full stop. The arguments are the steps that `flawRules` lists. */
-const flawClauses: Readonly<Record<FlawName, (say: Describer, ...steps: number[]) => string>> = {
-  "value from nowhere": (say, read) => {
-    const { history, writeOf } = say.facts;
+const flawClauses: Readonly<Record<FlawName, (describer: Describer, ...steps: number[]) => string>> = {
+  "value from nowhere": (describer, read) => {
+    const { history, writeOf } = describer.facts;
     const value = show(history.valueAt(valuesOf(history, read).find((element) => writeOf[element] === -1) ?? 0));
     // In Go and other languages, a map returns 0 for a missing key.
-    const hint = value === "0" && !say.isList ? ". A key without a value must be read as null, not as 0" : "";
-    return `${say.by(read)} read ${value} from ${say.key(read)}, but no transaction ${say.wrote} that value${hint}`;
+    const hint = value === "0" && !describer.isList ? ". A key without a value must be read as null, not as 0" : "";
+    return `${describer.transactionOfStep(read)} read ${value} from ${describer.key(read)}, but no transaction ${describer.writeVerb} that value${hint}`;
   },
-  "duplicate append": (say, read, write) =>
-    `${say.by(read)} saw ${say.value(write)} more than once in ${say.key(read)}, but ${say.by(write)} appended it only once`,
-  "incompatible orders": (say, read, otherRead, write, otherWrite) =>
-    `${say.by(read)} saw ${say.value(write)} in ${say.key(read)} at the position where ${say.by(otherRead)} saw ${say.value(otherWrite)}, but a list only grows at its end`,
-  "own write unseen": (say, read, write) =>
-    `${say.by(read)} read ${say.key(read)} as ${say.answer(read)} after the same transaction ${say.wrote} ${say.value(write)} to it` +
-    (valuesOf(say.facts.history, read).includes(lastValueOf(say.facts.history, write))
+  "duplicate append": (describer, read, write) =>
+    `${describer.transactionOfStep(read)} saw ${describer.value(write)} more than once in ${describer.key(read)}, but ${describer.transactionOfStep(write)} appended it only once`,
+  "incompatible orders": (describer, read, otherRead, write, otherWrite) =>
+    `${describer.transactionOfStep(read)} saw ${describer.value(write)} in ${describer.key(read)} at the position where ${describer.transactionOfStep(otherRead)} saw ${describer.value(otherWrite)}, but a list only grows at its end`,
+  "own write unseen": (describer, read, write) =>
+    `${describer.transactionOfStep(read)} read ${describer.key(read)} as ${describer.answer(read)} after the same transaction ${describer.writeVerb} ${describer.value(write)} to it` +
+    (valuesOf(describer.facts.history, read).includes(lastValueOf(describer.facts.history, write))
       ? ": the list must end with its own appends, in their order"
       : ""),
-  "future read": (say, read, write) =>
-    `${say.by(read)} read ${say.value(write)} from ${say.key(read)} before the same transaction ${say.wrote} it`,
-  "appends out of order": (say, read, write, earlier) =>
-    `${say.by(read)} saw ${say.value(write)} in ${say.key(read)} without ${say.value(earlier)} before it, but ${say.by(write)} appended ${say.value(earlier)} first, in the same transaction`,
-  "appends out of order or aborted": (say, ...steps) =>
-    `${flawClauses["appends out of order"](say, ...steps)}: either that transaction failed, or its appends are out of order`,
-  "aborted read": (say, read, write) =>
-    `${say.by(read)} saw ${say.whoseEffect(write)}, but the transaction of that ${say.write} failed`,
-  "intermediate read": (say, read, write, later) =>
-    `${say.by(read)} saw ${say.whoseEffect(write)}, but not the same transaction's later ${say.write} of ${say.value(later)}`,
-  "lost update": (say, read, write, otherRead, otherWrite) =>
-    `${say.by(read)} and ${say.by(otherRead)} both read ${say.key(read)} as ${say.answer(read)} and then ${say.wrote} to it (${say.value(write)} and ${say.value(otherWrite)}): both committed, but neither read shows the other's ${say.write}`,
-  "non-repeatable read": (say, read, again, write) =>
-    `${say.by(read)} read ${say.key(read)} as ${say.answer(read)} and then as ${say.answer(again)} in one transaction: only one of the reads shows ${say.whoseEffect(write)}`,
+  "future read": (describer, read, write) =>
+    `${describer.transactionOfStep(read)} read ${describer.value(write)} from ${describer.key(read)} before the same transaction ${describer.writeVerb} it`,
+  "appends out of order": (describer, read, write, earlier) =>
+    `${describer.transactionOfStep(read)} saw ${describer.value(write)} in ${describer.key(read)} without ${describer.value(earlier)} before it, but ${describer.transactionOfStep(write)} appended ${describer.value(earlier)} first, in the same transaction`,
+  "appends out of order or aborted": (describer, ...steps) =>
+    `${flawClauses["appends out of order"](describer, ...steps)}: either that transaction failed, or its appends are out of order`,
+  "aborted read": (describer, read, write) =>
+    `${describer.transactionOfStep(read)} saw ${describer.writeWithClient(write)}, but the transaction of that ${describer.writeNoun} failed`,
+  "intermediate read": (describer, read, write, later) =>
+    `${describer.transactionOfStep(read)} saw ${describer.writeWithClient(write)}, but not the same transaction's later ${describer.writeNoun} of ${describer.value(later)}`,
+  "lost update": (describer, read, write, otherRead, otherWrite) =>
+    `${describer.transactionOfStep(read)} and ${describer.transactionOfStep(otherRead)} both read ${describer.key(read)} as ${describer.answer(read)} and then ${describer.writeVerb} to it (${describer.value(write)} and ${describer.value(otherWrite)}): both committed, but neither read shows the other's ${describer.writeNoun}`,
+  "non-repeatable read": (describer, read, again, write) =>
+    `${describer.transactionOfStep(read)} read ${describer.key(read)} as ${describer.answer(read)} and then as ${describer.answer(again)} in one transaction: only one of the reads shows ${describer.writeWithClient(write)}`,
 };
 
-export function describeFlaw(say: Describer, flaw: Flaw): Description {
+export function describeFlaw(describer: Describer, flaw: Flaw): Description {
   return {
     name: flaw.name,
-    message: asMessage(flawClauses[flaw.name](say, ...flaw.steps)),
-    edges: edgesOf(say, flaw),
+    message: asMessage(flawClauses[flaw.name](describer, ...flaw.steps)),
+    edges: edgesOf(describer, flaw),
   };
 }
 
@@ -75,85 +75,90 @@ function edgesOf({ facts }: Describer, { name, steps }: Flaw): readonly Edge[] {
 }
 
 /** Describes a cycle of a known form. The arguments are its edges, in order. */
-type Pattern = (say: Describer, ...edges: Edge[]) => readonly [name: string, clause: string];
+type Pattern = (describer: Describer, ...edges: Edge[]) => readonly [name: string, clause: string];
 
 function isOneKey({ facts: { history } }: Describer, first: Edge, second: Edge): boolean {
   return history.key[first.fromStep] === history.key[second.fromStep];
 }
 
 /** A read misses a write that an earlier read has seen. */
-const missedAfterSeen: Pattern = (say, missed, seen, order) => {
-  const seenText = missed.toStep === seen.fromStep ? "it" : `the same transaction's ${say.effect(seen.fromStep)}`;
-  const effect = `${say.actor(missed.from)} missed ${say.whoseEffect(missed.toStep)}`;
+const missedAfterSeen: Pattern = (describer, missed, seen, order) => {
+  const seenText =
+    missed.toStep === seen.fromStep ? "it" : `the same transaction's ${describer.writePhrase(seen.fromStep)}`;
+  const effect = `${describer.clientWithLocation(missed.from)} missed ${describer.writeWithClient(missed.toStep)}`;
   // Only in one list, and with a certain commit, does this cycle always break the level monotonic-reads.
-  const isCertain = say.facts.history.outcome[seen.from] === outcomeCodes.ok;
-  const name = say.isList && isCertain && isOneKey(say, missed, seen) ? "non-monotonic read" : "causality violation";
+  const isCertain = describer.facts.history.outcome[seen.from] === outcomeCodes.ok;
+  const name =
+    describer.isList && isCertain && isOneKey(describer, missed, seen) ? "non-monotonic read" : "causality violation";
   return order.kind === "process"
-    ? [name, `${effect}, although ${say.actor(seen.to)} had seen ${seenText} before`]
-    : ["stale read", `${effect} ${say.gap(order, "after")} ${say.actor(seen.to)} had seen ${seenText}`];
+    ? [name, `${effect}, although ${describer.clientWithLocation(seen.to)} had seen ${seenText} before`]
+    : [
+        "stale read",
+        `${effect} ${describer.timeGap(order, "after")} ${describer.clientWithLocation(seen.to)} had seen ${seenText}`,
+      ];
 };
 
 /** A write took effect before one that had been acknowledged earlier. */
-const writesReversed: Pattern = (say, { fromStep: later, toStep: earlier }, order) => {
-  const cause = `${say.whoseEffect(earlier)} was acknowledged ${say.gap(order, "before")} ${say.actor(order.to)} began to ${say.write} ${say.value(later)}`;
-  return say.isList && say.facts.readOf[lastValueOf(say.facts.history, earlier)] === -1
+const writesReversed: Pattern = (describer, { fromStep: later, toStep: earlier }, order) => {
+  const cause = `${describer.writeWithClient(earlier)} was acknowledged ${describer.timeGap(order, "before")} ${describer.clientWithLocation(order.to)} began to ${describer.writeNoun} ${describer.value(later)}`;
+  return describer.isList && describer.facts.firstReadOf[lastValueOf(describer.facts.history, earlier)] === -1
     ? [
         "lost append",
-        `a read of ${say.key(later)} shows ${say.value(later)} but not ${say.value(earlier)}, although ${cause}`,
+        `a read of ${describer.key(later)} shows ${describer.value(later)} but not ${describer.value(earlier)}, although ${cause}`,
       ]
     : [
         "reordered writes",
-        `the value ${say.value(later)} reached ${say.key(later)} before ${say.value(earlier)}, although ${cause}`,
+        `the value ${describer.value(later)} reached ${describer.key(later)} before ${describer.value(earlier)}, although ${cause}`,
       ];
 };
 
 /** A read shows a write whose transaction began only later. */
-const seenTooEarly: Pattern = (say, seen, order) => [
+const seenTooEarly: Pattern = (describer, seen, order) => [
   "read from the future",
-  `${say.actor(seen.to)} saw ${say.whoseEffect(seen.fromStep)} ${say.gap(order, "before")} the transaction of that ${say.write} began`,
+  `${describer.clientWithLocation(seen.to)} saw ${describer.writeWithClient(seen.fromStep)} ${describer.timeGap(order, "before")} the transaction of that ${describer.writeNoun} began`,
 ];
 
 /** The cycles that have a sentence of their own, by the kinds of their edges. */
 const patterns: Readonly<Record<string, Pattern>> = {
-  "rw wr": (say, missed, seen) =>
-    isOneKey(say, missed, seen)
+  "rw wr": (describer, missed, seen) =>
+    isOneKey(describer, missed, seen)
       ? [
           "non-repeatable read",
-          `${say.who(missed.from)} saw ${say.whoseEffect(seen.fromStep)}, but the same transaction also ${say.staleRead(missed)}`,
+          `${describer.transaction(missed.from)} saw ${describer.writeWithClient(seen.fromStep)}, but the same transaction also ${describer.staleRead(missed)}`,
         ]
       : [
           "read skew",
-          `${say.who(missed.from)} saw ${say.whoseEffect(seen.fromStep)}, but not the same transaction's ${say.effect(missed.toStep)}`,
+          `${describer.transaction(missed.from)} saw ${describer.writeWithClient(seen.fromStep)}, but not the same transaction's ${describer.writePhrase(missed.toStep)}`,
         ],
-  "rw ww": (say, missed, followed) => [
-    isOneKey(say, missed, followed) ? "lost update" : "read skew",
-    `${say.who(missed.from)} missed ${say.whoseEffect(missed.toStep)}, but its own ${say.effect(followed.toStep)} came after that transaction's ${say.value(followed.fromStep)}`,
+  "rw ww": (describer, missed, followed) => [
+    isOneKey(describer, missed, followed) ? "lost update" : "read skew",
+    `${describer.transaction(missed.from)} missed ${describer.writeWithClient(missed.toStep)}, but its own ${describer.writePhrase(followed.toStep)} came after that transaction's ${describer.value(followed.fromStep)}`,
   ],
-  "rw rw": (say, first, second) => [
-    isOneKey(say, first, second) ? "lost update" : "write skew",
-    `${say.who(first.from)} missed ${say.whoseEffect(first.toStep)}, and ${say.who(second.from)} missed ${say.whoseEffect(second.toStep)}: neither transaction can have come first`,
+  "rw rw": (describer, first, second) => [
+    isOneKey(describer, first, second) ? "lost update" : "write skew",
+    `${describer.transaction(first.from)} missed ${describer.writeWithClient(first.toStep)}, and ${describer.transaction(second.from)} missed ${describer.writeWithClient(second.toStep)}: neither transaction can have come first`,
   ],
-  "rw realtime": (say, missed, order) => [
+  "rw realtime": (describer, missed, order) => [
     "stale read",
-    `${say.actor(missed.from)} ${say.staleRead(missed)}, ${say.gap(order, "after")} ${say.client(missed.to)}'s ${say.write} of ${say.value(missed.toStep)}${say.at(missed.to)} had been acknowledged`,
+    `${describer.clientWithLocation(missed.from)} ${describer.staleRead(missed)}, ${describer.timeGap(order, "after")} ${describer.client(missed.to)}'s ${describer.writeNoun} of ${describer.value(missed.toStep)}${describer.location(missed.to)} had been acknowledged`,
   ],
-  "rw process": (say, missed) => [
+  "rw process": (describer, missed) => [
     "own write missed",
-    `${say.actor(missed.from)} ${say.staleRead(missed)} after its own ${say.write} of ${say.value(missed.toStep)}${say.at(missed.to)} had been acknowledged`,
+    `${describer.clientWithLocation(missed.from)} ${describer.staleRead(missed)} after its own ${describer.writeNoun} of ${describer.value(missed.toStep)}${describer.location(missed.to)} had been acknowledged`,
   ],
   "rw wr process": missedAfterSeen,
   "rw wr realtime": missedAfterSeen,
-  "rw process wr": (say, missed, _, seen) => [
+  "rw process wr": (describer, missed, _, seen) => [
     "causality violation",
-    `${say.who(missed.from)} saw ${say.whoseEffect(seen.fromStep)}, but not that client's earlier ${say.effect(missed.toStep)}${say.at(missed.to)}`,
+    `${describer.transaction(missed.from)} saw ${describer.writeWithClient(seen.fromStep)}, but not that client's earlier ${describer.writePhrase(missed.toStep)}${describer.location(missed.to)}`,
   ],
-  "rw wr rw wr": (say, missed, otherSeen, otherMissed, seen) => [
+  "rw wr rw wr": (describer, missed, otherSeen, otherMissed, seen) => [
     "long fork",
-    `${say.who(missed.from)} saw ${say.whoseEffect(seen.fromStep)} but not ${say.whoseEffect(missed.toStep)}, and ${say.who(otherSeen.to)} saw ${say.whoseEffect(otherSeen.fromStep)} but not ${say.whoseEffect(otherMissed.toStep)}: they disagree on which transaction came first`,
+    `${describer.transaction(missed.from)} saw ${describer.writeWithClient(seen.fromStep)} but not ${describer.writeWithClient(missed.toStep)}, and ${describer.transaction(otherSeen.to)} saw ${describer.writeWithClient(otherSeen.fromStep)} but not ${describer.writeWithClient(otherMissed.toStep)}: they disagree on which transaction came first`,
   ],
-  "wr wr": (say, first, second) => [
+  "wr wr": (describer, first, second) => [
     "circular information flow",
-    `${say.who(first.from)} saw ${say.whoseEffect(second.fromStep)}, and ${say.who(first.to)} saw ${say.whoseEffect(first.fromStep)}: neither transaction can have come first`,
+    `${describer.transaction(first.from)} saw ${describer.writeWithClient(second.fromStep)}, and ${describer.transaction(first.to)} saw ${describer.writeWithClient(first.fromStep)}: neither transaction can have come first`,
   ],
   "ww process": writesReversed,
   "ww realtime": writesReversed,
@@ -164,18 +169,21 @@ const patterns: Readonly<Record<string, Pattern>> = {
 /** A sentence spells out a cycle up to this length. */
 const maxClauses = 4;
 
-export function describeCycle(say: Describer, { edges: cycle, support, isOneCase = false }: Cycle): Description {
-  const rotations = isOneCase || cycle.length > maxClauses ? 0 : cycle.length;
+export function describeCycle(
+  describer: Describer,
+  { edges: cycle, support, assumesOrder = false }: Cycle,
+): Description {
+  const rotations = assumesOrder || cycle.length > maxClauses ? 0 : cycle.length;
   for (let first = 0; first < rotations; first++) {
     const edges = rotated(cycle, first);
-    const described = patterns[edges.map(({ kind }) => kind).join(" ")]?.(say, ...edges);
+    const described = patterns[edges.map(({ kind }) => kind).join(" ")]?.(describer, ...edges);
     if (described !== undefined) return { name: described[0], message: asMessage(described[1]), edges };
   }
 
-  if (isOneCase) {
+  if (assumesOrder) {
     const message = asMessage(
-      disagreementOf(say, cycle, support) ??
-        `every order of the ${say.write}s makes a cycle. In one order, ${cycleText(say, cycle)}`,
+      disagreementOf(describer, cycle, support) ??
+        `every order of the ${describer.writeNoun}s makes a cycle. In one order, ${cycleText(describer, cycle)}`,
     );
     return { name: "conflicting writes", message, edges: cycle };
   }
@@ -185,7 +193,7 @@ export function describeCycle(say: Describer, { edges: cycle, support, isOneCase
   const subject = edges.length === 2 ? "Neither of two" : `None of ${edges.length}`;
   return {
     name: nameOf(edges),
-    message: `${subject} transactions can have come first: ${cycleText(say, edges)}.`,
+    message: `${subject} transactions can have come first: ${cycleText(describer, edges)}.`,
     edges,
   };
 }
@@ -194,16 +202,17 @@ export function describeCycle(say: Describer, { edges: cycle, support, isOneCase
 const maxStepsOfDisagreement = 6;
 
 /** The clause for sessions that meet two values of one register in opposite orders, or null. */
-function disagreementOf(say: Describer, edges: readonly Edge[], steps: readonly number[]): string | null {
-  if (say.isList || steps.length > maxStepsOfDisagreement || edges.every(({ kind }) => kind !== "process")) return null;
+function disagreementOf(describer: Describer, edges: readonly Edge[], steps: readonly number[]): string | null {
+  if (describer.isList || steps.length > maxStepsOfDisagreement || edges.every(({ kind }) => kind !== "process"))
+    return null;
 
-  const { history, transactionOf } = say.facts;
+  const { history, transactionOf } = describer.facts;
   if (new Set(steps.map((step) => history.key[step])).size > 1) return null;
-  const client = (step: number): string => say.client(transactionOf[step] ?? 0);
+  const client = (step: number): string => describer.client(transactionOf[step] ?? 0);
   const isSame = (step: number, otherStep: number): boolean =>
     lastValueOf(history, step) === lastValueOf(history, otherStep);
   const actionText = (step: number): string =>
-    `${history.isWrite[step] === 1 ? "wrote" : "read"} ${say.value(step)}${say.atStep(step)}`;
+    `${history.isWrite[step] === 1 ? "wrote" : "read"} ${describer.value(step)}${describer.locationOfStep(step)}`;
 
   const pairs = steps.flatMap((first) =>
     steps
@@ -215,20 +224,22 @@ function disagreementOf(say: Describer, edges: readonly Edge[], steps: readonly 
     const opposite = pairs.find((pair) => isSame(pair.first, next) && isSame(pair.next, first));
     if (opposite === undefined) continue;
     return client(first) === client(opposite.first)
-      ? `${client(first)} saw an old value of ${say.key(first)} return: it ${actionText(first)}, then ${actionText(next)}, and then ${actionText(opposite.next)}`
-      : `two clients disagree on the order of the writes to ${say.key(first)}: ${text}, but ${opposite.text}`;
+      ? `${client(first)} saw an old value of ${describer.key(first)} return: it ${actionText(first)}, then ${actionText(next)}, and then ${actionText(opposite.next)}`
+      : `two clients disagree on the order of the writes to ${describer.key(first)}: ${text}, but ${opposite.text}`;
   }
   return null;
 }
 
 /** Lists the dependencies of a short cycle. Of a long one, it gives the first and counts the rest. */
-function cycleText(say: Describer, edges: readonly Edge[]): string {
+function cycleText(describer: Describer, edges: readonly Edge[]): string {
   const clauses = edges
     .slice(0, edges.length > maxClauses ? 1 : undefined)
-    .map((edge) => `${say.who(edge.from)} ${say.reason(edge)}`);
+    .map((edge) => `${describer.transaction(edge.from)} ${describer.reason(edge)}`);
   if (edges.length > maxClauses)
-    clauses.push(`${edges.length - 1} more dependencies lead back to ${say.who(edges[0]?.from ?? 0)}`);
-  return clauses.map((clause, at) => (at > 0 && at === clauses.length - 1 ? `and ${clause}` : clause)).join(", ");
+    clauses.push(`${edges.length - 1} more dependencies lead back to ${describer.transaction(edges[0]?.from ?? 0)}`);
+  return clauses
+    .map((clause, index) => (index > 0 && index === clauses.length - 1 ? `and ${clause}` : clause))
+    .join(", ");
 }
 
 function nameOf(edges: readonly Edge[]): string {

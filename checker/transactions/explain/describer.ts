@@ -13,8 +13,8 @@ const lastElements = 4;
 export class Describer {
   readonly isList: boolean;
   /** The noun and the past tense for a write: "append" and "appended" for lists, "write" and "wrote" for registers. */
-  readonly write: string;
-  readonly wrote: string;
+  readonly writeNoun: string;
+  readonly writeVerb: string;
 
   /** `named` are the transactions that the text must tell apart. */
   constructor(
@@ -22,8 +22,8 @@ export class Describer {
     private readonly named: readonly number[],
   ) {
     this.isList = facts.history.model === "list-append";
-    this.write = this.isList ? "append" : "write";
-    this.wrote = this.isList ? "appended" : "wrote";
+    this.writeNoun = this.isList ? "append" : "write";
+    this.writeVerb = this.isList ? "appended" : "wrote";
   }
 
   /** `client 3`. */
@@ -32,33 +32,33 @@ export class Describer {
   }
 
   /** ` (line 12)`, or nothing if the history has no file. */
-  at(transaction: number): string {
+  location(transaction: number): string {
     const { placeOf } = this.facts.history;
     return placeOf === null ? "" : ` (${placeOf(transaction)})`;
   }
 
   /** ` (line 12)` for the transaction of a step. */
-  atStep(step: number): string {
-    return this.at(this.facts.transactionOf[step] ?? 0);
+  locationOfStep(step: number): string {
+    return this.location(this.facts.transactionOf[step] ?? 0);
   }
 
   /** `client 3 (line 12)`, where the rest of the sentence tells the client's transactions apart. */
-  actor(transaction: number): string {
-    return this.client(transaction) + this.at(transaction);
+  clientWithLocation(transaction: number): string {
+    return this.client(transaction) + this.location(transaction);
   }
 
   /** `client 3 (line 12)`. Without a file: `client 3's transaction 17` if the text has several of that client. */
-  who(transaction: number): string {
+  transaction(transaction: number): string {
     const { process, placeOf } = this.facts.history;
     const isAlone = this.named.every((named) => named === transaction || process[named] !== process[transaction]);
     return isAlone || placeOf !== null
-      ? this.actor(transaction)
+      ? this.clientWithLocation(transaction)
       : `${this.client(transaction)}'s transaction ${transaction}`;
   }
 
-  /** The same text as `who`, for the transaction of a step. */
-  by(step: number): string {
-    return this.who(this.facts.transactionOf[step] ?? 0);
+  /** The same text as `transaction`, for the transaction of a step. */
+  transactionOfStep(step: number): string {
+    return this.transaction(this.facts.transactionOf[step] ?? 0);
   }
 
   key(step: number): string {
@@ -73,13 +73,13 @@ export class Describer {
   }
 
   /** `append of 7 to x`. */
-  effect(write: number): string {
-    return `${this.write} of ${this.value(write)} to ${this.key(write)}`;
+  writePhrase(write: number): string {
+    return `${this.writeNoun} of ${this.value(write)} to ${this.key(write)}`;
   }
 
   /** `client 3's append of 7 to x (line 12)`. */
-  whoseEffect(write: number): string {
-    return `${this.client(this.facts.transactionOf[write] ?? 0)}'s ${this.effect(write)}${this.atStep(write)}`;
+  writeWithClient(write: number): string {
+    return `${this.client(this.facts.transactionOf[write] ?? 0)}'s ${this.writePhrase(write)}${this.locationOfStep(write)}`;
   }
 
   /** What a read returned: `empty`, `[1, 2]` or `7`. */
@@ -100,7 +100,7 @@ export class Describer {
   }
 
   /** `3 ms before`: the time from one transaction's return to the call of another, if known. */
-  gap({ from, to, kind }: Edge, preposition: "before" | "after"): string {
+  timeGap({ from, to, kind }: Edge, preposition: "before" | "after"): string {
     const { time, callNs, returnNs } = this.facts.history;
     if (time !== "nanoseconds" || kind !== "realtime") return preposition;
     const ms = ((callNs[to] ?? 0) - (returnNs[from] ?? 0)) / 1e6;
@@ -112,13 +112,15 @@ export class Describer {
   /** What `from` did that puts it before `to`. */
   reason(edge: Edge): string {
     const { to, kind, fromStep, toStep } = edge;
-    if (kind === "process") return `ended before the same client began transaction ${to}${this.at(to)}`;
-    if (kind === "realtime") return `ended ${this.gap(edge, "before")} ${this.who(to)} began`;
+    if (kind === "process") return `ended before the same client began transaction ${to}${this.location(to)}`;
+    if (kind === "realtime") return `ended ${this.timeGap(edge, "before")} ${this.transaction(to)} began`;
 
     const earlierAction =
-      kind === "rw" ? `read ${this.key(fromStep)}` : `${this.wrote} ${this.value(fromStep)} to ${this.key(fromStep)}`;
-    const laterAction = kind === "wr" ? "read it" : `${this.wrote} ${this.value(toStep)}`;
-    return `${earlierAction} before ${this.who(to)} ${laterAction}`;
+      kind === "rw"
+        ? `read ${this.key(fromStep)}`
+        : `${this.writeVerb} ${this.value(fromStep)} to ${this.key(fromStep)}`;
+    const laterAction = kind === "wr" ? "read it" : `${this.writeVerb} ${this.value(toStep)}`;
+    return `${earlierAction} before ${this.transaction(to)} ${laterAction}`;
   }
 }
 

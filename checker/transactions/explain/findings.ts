@@ -20,7 +20,7 @@ export interface Finding {
   readonly named: readonly number[];
   /** The steps that prove the finding. */
   readonly steps: readonly number[];
-  describe(say: Describer): Description;
+  describe(describer: Describer): Description;
 }
 
 /** Flaws and shapes of cycles by severity. The flaws that break every level are not listed, and so come first. */
@@ -44,7 +44,7 @@ export function findingOfFlaw({ transactionOf }: Facts, flaw: Flaw, level: Isola
     rank: [0, 0, worstFirst.indexOf(flaw.name)],
     named: flaw.steps.map((step) => transactionOf[step] ?? 0),
     steps: flaw.steps,
-    describe: (say) => describeFlaw(say, flaw),
+    describe: (describer) => describeFlaw(describer, flaw),
   };
 }
 
@@ -53,7 +53,7 @@ export function findingOfCycle(cycle: Cycle, level: IsolationLevel): Finding {
   const shape = shapeOf(edges);
 
   // If the cycle is one of several cases, the other cases may need all the precedence that the level has.
-  const assumed = cycle.precedence ?? (cycle.isOneCase === true ? levelRules[level].precedence : "none");
+  const assumed = cycle.precedence ?? (cycle.assumesOrder === true ? levelRules[level].precedence : "none");
   const isNeeded = (candidate: string): boolean =>
     candidate === assumed || edges.some(({ kind }) => kind === candidate);
   const precedence = precedences.findLast(isNeeded) ?? "none";
@@ -63,7 +63,7 @@ export function findingOfCycle(cycle: Cycle, level: IsolationLevel): Finding {
     level,
     rank: [
       precedences.indexOf(precedence),
-      Number(cycle.isOneCase === true),
+      Number(cycle.assumesOrder === true),
       worstFirst.indexOf(shape),
       edges.length,
       cycle.support.length,
@@ -72,7 +72,7 @@ export function findingOfCycle(cycle: Cycle, level: IsolationLevel): Finding {
     steps: [...edges.flatMap(({ fromStep, toStep }) => [fromStep, toStep]), ...cycle.support].filter(
       (step) => step >= 0,
     ),
-    describe: (say) => describeCycle(say, { ...cycle, edges }),
+    describe: (describer) => describeCycle(describer, { ...cycle, edges }),
   };
 }
 
@@ -83,7 +83,9 @@ export function findingOfCycle(cycle: Cycle, level: IsolationLevel): Finding {
 export function distinctFindings(facts: Facts, findings: readonly Finding[]): readonly Finding[] {
   const taken = new Set<string | number>();
   return findings
-    .toSorted((one, other) => one.rank.map((part, at) => part - (other.rank[at] ?? 0)).find((part) => part !== 0) ?? 0)
+    .toSorted(
+      (one, other) => one.rank.map((part, index) => part - (other.rank[index] ?? 0)).find((part) => part !== 0) ?? 0,
+    )
     .filter((finding) => {
       const marks = [finding.class, ...finding.named];
       if (marks.some((mark) => taken.has(mark))) return false;

@@ -21,14 +21,14 @@ export interface Accesses extends Facts {
   /** The reads that follow a write of the same key in their own transaction. */
   readonly ownReads: readonly number[];
   /** By step of a read: the write that it shows, or -1 for the initial value. */
-  readonly shown: Int32Array;
+  readonly shownWrite: Int32Array;
 }
 
 export function accessesOf(facts: Facts): Accesses {
   const { history, role, committed, transactionOf, writeOf } = facts;
   const writes = new Int32Array(role.length);
   const reads = new Int32Array(role.length);
-  const shown = new Int32Array(role.length);
+  const shownWrite = new Int32Array(role.length);
   const isVersion = (step: number): boolean =>
     role[step] === roles.finalWrite && committed[transactionOf[step] ?? 0] === 1;
   const ownReads: number[] = [];
@@ -40,12 +40,18 @@ export function accessesOf(facts: Facts): Accesses {
     if (history.isWrite[step] === 1) continue;
     const value = lastValueOf(history, step);
     const write = value < 0 ? -1 : (writeOf[value] ?? -1);
-    shown[step] = write;
+    shownWrite[step] = write;
     if (value >= 0 && !isVersion(write)) continue;
     if (role[step] === roles.ownRead) ownReads.push(step);
     else reads[readCount++] = step;
   }
-  return { ...facts, writes: writes.subarray(0, writeCount), reads: reads.subarray(0, readCount), ownReads, shown };
+  return {
+    ...facts,
+    writes: writes.subarray(0, writeCount),
+    reads: reads.subarray(0, readCount),
+    ownReads,
+    shownWrite,
+  };
 }
 
 /** Numbers that are sorted into groups. Group g has the `items` from index `first[g]` to before `first[g + 1]`. */
@@ -58,17 +64,17 @@ export interface Groups {
 export function groupsOf(unsorted: Int32Array, groupOf: Int32Array | Uint8Array, groupCount: number): Groups {
   const first = new Int32Array(groupCount + 1);
   const items = new Int32Array(unsorted.length);
-  for (let at = 0; at < unsorted.length; at++) {
-    const group = groupOf[unsorted[at] ?? 0] ?? 0;
+  for (let index = 0; index < unsorted.length; index++) {
+    const group = groupOf[unsorted[index] ?? 0] ?? 0;
     first[group] = (first[group] ?? 0) + 1;
   }
   for (let group = 0; group < groupCount; group++) first[group + 1] = (first[group + 1] ?? 0) + (first[group] ?? 0);
 
-  for (let at = unsorted.length - 1; at >= 0; at--) {
-    const group = groupOf[unsorted[at] ?? 0] ?? 0;
+  for (let index = unsorted.length - 1; index >= 0; index--) {
+    const group = groupOf[unsorted[index] ?? 0] ?? 0;
     const slot = (first[group] ?? 0) - 1;
     first[group] = slot;
-    items[slot] = unsorted[at] ?? 0;
+    items[slot] = unsorted[index] ?? 0;
   }
   return { first, items };
 }
@@ -84,14 +90,14 @@ export function lastBelow(ascending: Int32Array, from: number, to: number, limit
 }
 
 /** The database's version number of a write, or NaN. */
-export function numberOf({ history }: Facts, write: number): number {
+export function versionNumberOf({ history }: Facts, write: number): number {
   return history.version?.[lastValueOf(history, write)] ?? NaN;
 }
 
 /** The pairs of writes that are neighbours by their version numbers, the earlier one first. */
-export function* numberedPairs(accesses: Accesses): Generator<readonly [number, number]> {
+export function* pairsByVersionNumber(accesses: Accesses): Generator<readonly [number, number]> {
   if (accesses.history.version === null) return;
-  const number = (write: number): number => numberOf(accesses, write);
+  const number = (write: number): number => versionNumberOf(accesses, write);
   const numberedWrites = [...accesses.writes].filter((write) => !Number.isNaN(number(write)));
   numberedWrites.sort((one, other) => number(one) - number(other));
   for (const writes of grouped(numberedWrites, (write) => accesses.history.key[write]).values()) {
@@ -128,7 +134,7 @@ export function knownGraph(
   vertices = oneVertexEach(accesses),
   helpers = 0,
 ): ProofGraph {
-  const { reads, shown, transactionOf } = accesses;
+  const { reads, shownWrite, transactionOf } = accesses;
   const { count } = accesses.history;
   const { snapshot, commit } = vertices;
   const firstMoment = vertices.count + helpers;
@@ -140,13 +146,13 @@ export function knownGraph(
     graph.link(from < count ? (commit[from] ?? 0) : from, to < count ? (snapshot[to] ?? 0) : to);
 
   if (vertices.count > count) snapshot.forEach((vertex, transaction) => graph.link(vertex, commit[transaction] ?? 0));
-  for (let at = 0, end = forbids === "G0" ? 0 : reads.length; at < end; at++) {
-    const read = reads[at] ?? 0;
-    if (shown[read] !== -1) linkSteps(shown[read] ?? 0, read);
+  for (let index = 0, end = forbids === "G0" ? 0 : reads.length; index < end; index++) {
+    const read = reads[index] ?? 0;
+    if (shownWrite[read] !== -1) linkSteps(shownWrite[read] ?? 0, read);
   }
   if (precedence !== "none") addSessions({ add }, accesses);
   if (precedence === "realtime") addRealTime({ add }, accesses, firstMoment);
-  for (const [earlier, later] of numberedPairs(accesses)) linkSteps(earlier, later);
+  for (const [earlier, later] of pairsByVersionNumber(accesses)) linkSteps(earlier, later);
   return graph;
 }
 

@@ -7,7 +7,8 @@
 //   chain a:  T1 writes 1  →  T2 reads 1, writes 2  →  T3 reads 2, writes 3
 //   chain b:  T4 writes 7  →  T5 reads 7, writes 8
 //
-// Chains of one key cannot interleave. So a search need only find out whether all of a precedes all of b, or the reverse.
+// Chains of one key cannot interleave. So a search need only find out whether all of a precedes all of b, or the
+// reverse.
 import { placesBelow } from "../../../history/index.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import { emptyColumn, lastValueOf, roles } from "../common/facts.js";
@@ -23,7 +24,9 @@ import {
 } from "./accesses.js";
 import type { ProofGraph } from "./proof-graph.js";
 
-/** The edge that an order of two chains implies: if chain a precedes chain b, vertex `from[a]` precedes vertex `to[b]`. */
+/**
+ * The edge that an order of two chains implies: if chain a precedes chain b, vertex `from[a]` precedes vertex `to[b]`.
+ */
 export interface Link {
   readonly from: Int32Array;
   readonly to: Int32Array;
@@ -61,11 +64,11 @@ export class Chains {
     readonly accesses: Accesses,
     requirement: Requirement,
   ) {
-    const { history, shown, role } = accesses;
+    const { history, shownWrite, role } = accesses;
     const { key, keyCount } = history;
-    const versionCount = shown.length + keyCount;
+    const versionCount = shownWrite.length + keyCount;
     const reads = accesses.reads.filter((read) => role[read] === roles.externalRead);
-    this.versionOf = shown.map((write, read) => (write < 0 ? shown.length + (key[read] ?? 0) : write));
+    this.versionOf = shownWrite.map((write, read) => (write < 0 ? shownWrite.length + (key[read] ?? 0) : write));
     this.#reads = groupsOf(reads, this.versionOf, versionCount);
     this.chainOf = emptyColumn(versionCount);
     this.next = emptyColumn(versionCount);
@@ -73,7 +76,7 @@ export class Chains {
 
     const heads = this.#joinUpdates(reads);
     this.count = heads.length;
-    for (let initial = shown.length; initial < versionCount; initial++) heads.push(initial);
+    for (let initial = shownWrite.length; initial < versionCount; initial++) heads.push(initial);
     this.#head = new Int32Array(heads);
     this.key = this.#head.map((head, chain) => (chain < this.count ? (key[head] ?? 0) : chain - this.count));
     const tails = this.#head.map((head, chain) => this.#markChain(head, chain));
@@ -95,7 +98,9 @@ export class Chains {
     this.#linkInitialValues();
   }
 
-  /** The vertex of a step's transaction in `column`, which has snapshots or commits. Returns -1 for an initial value. */
+  /**
+   * The vertex of a step's transaction in `column`, which has snapshots or commits. Returns -1 for an initial value.
+   */
   vertexOf(column: Int32Array, step: number): number {
     const { transactionOf } = this.accesses;
     return step < transactionOf.length ? (column[transactionOf[step] ?? 0] ?? 0) : -1;
@@ -124,10 +129,10 @@ export class Chains {
     const { history, writes, transactionOf } = this.accesses;
     const lastRead = emptyColumn(history.keyCount);
     const blind: number[] = [];
-    let at = 0;
+    let index = 0;
     for (const write of writes) {
-      for (; at < reads.length && (reads[at] ?? 0) < write; at++)
-        lastRead[history.key[reads[at] ?? 0] ?? 0] = reads[at] ?? 0;
+      for (; index < reads.length && (reads[index] ?? 0) < write; index++)
+        lastRead[history.key[reads[index] ?? 0] ?? 0] = reads[index] ?? 0;
       const read = lastRead[history.key[write] ?? 0] ?? -1;
       if (read < 0 || transactionOf[read] !== transactionOf[write]) blind.push(write);
       else {
@@ -154,8 +159,8 @@ export class Chains {
     return versions.map((version) => {
       if (this.#readCount(version) === 0) return this.vertexOf(commit, version);
       if (this.#readCount(version) === 1) return this.vertexOf(snapshot, items[first[version] ?? 0] ?? 0);
-      for (let at = first[version] ?? 0; at < (first[version + 1] ?? 0); at++)
-        this.graph.link(this.vertexOf(snapshot, items[at] ?? 0), helper, items[at]);
+      for (let index = first[version] ?? 0; index < (first[version + 1] ?? 0); index++)
+        this.graph.link(this.vertexOf(snapshot, items[index] ?? 0), helper, items[index]);
       return helper++;
     });
   }
@@ -183,12 +188,12 @@ export class Chains {
 }
 
 /**
- * Numbers the vertices in the order in which they probably happened, which `peel` stays close to.
+ * Numbers the vertices in the order in which they probably happened, which `topologicalOrder` stays close to.
  * This guess only affects the speed. A transaction without writes is best placed as early as its
  * edges allow.
  */
 function likelyOrder(accesses: Accesses, hasSnapshots: boolean): Vertices {
-  const { history, writes, transactionOf, readOf } = accesses;
+  const { history, writes, transactionOf, firstReadOf } = accesses;
   const { callNs, returnNs } = history.time === "none" ? evenPace(accesses) : history;
   const verticesEach = hasSnapshots ? 2 : 1;
   const times = new Float64Array(verticesEach * history.count).fill(-Number.MAX_VALUE);
@@ -196,7 +201,7 @@ function likelyOrder(accesses: Accesses, hasSnapshots: boolean): Vertices {
 
   for (const write of writes) {
     const writer = transactionOf[write] ?? 0;
-    const read = readOf[lastValueOf(history, write)] ?? -1;
+    const read = firstReadOf[lastValueOf(history, write)] ?? -1;
     if (read >= 0) commitNs[writer] = Math.min(commitNs[writer] ?? 0, returnNs[transactionOf[read] ?? 0] ?? 0);
     times[verticesEach * writer] = (returnNs[writer] === Infinity ? commitNs : callNs)[writer] ?? 0;
     times[verticesEach * writer + verticesEach - 1] = commitNs[writer] ?? 0;

@@ -13,7 +13,7 @@ import { factsOf, lastValueOf } from "../common/facts.js";
 import { cycleShapes, levelRules, needsSearch, precedences, type Precedence } from "../common/levels.js";
 import { versionEngine } from "../versions/engine.js";
 import { versionsOf } from "../versions/versions.js";
-import { accessesOf, knownGraph, numberOf, type Accesses, type Requirement } from "./accesses.js";
+import { accessesOf, knownGraph, versionNumberOf, type Accesses, type Requirement } from "./accesses.js";
 import { decide } from "./decide.js";
 import { decideGuarantee } from "./session-guarantees.js";
 
@@ -47,18 +47,20 @@ export function cycleOfCore(whole: Accesses, level: IsolationLevel, core: readon
       })),
       support: steps,
       precedence,
-      isOneCase: !isEvident(part, edges),
+      assumesOrder: !isEvident(part, edges),
     }));
 }
 
-/** Drops ever smaller runs of steps while the rest still breaks the level, and finds the weakest precedence it needs. */
+/**
+ * Drops ever smaller runs of steps while the rest still breaks the level, and finds the weakest precedence it needs.
+ */
 function shrinkCore(
   whole: Accesses,
   level: IsolationLevel,
   core: readonly number[],
 ): { steps: number[]; precedence: Precedence } {
   const rule = levelRules[level];
-  const sourceOf = (step: number): number => (whole.history.isWrite[step] === 1 ? -1 : (whole.shown[step] ?? -1));
+  const sourceOf = (step: number): number => (whole.history.isWrite[step] === 1 ? -1 : (whole.shownWrite[step] ?? -1));
   const breaks = (candidate: readonly number[], precedence: Precedence, budget: Budget): boolean =>
     withinBudget(() => {
       budget.spend(candidate.length);
@@ -95,7 +97,7 @@ function partOf(whole: Accesses, steps: readonly number[]): Accesses {
     for (const step of ownSteps) {
       const value = lastValueOf(history, step);
       builder.step([history.isWrite[step] === 1 ? "w" : "r", history.key[step] ?? 0, value < 0 ? null : value]);
-      if (!Number.isNaN(numberOf(whole, step))) builder.setVersion(numberOf(whole, step));
+      if (!Number.isNaN(versionNumberOf(whole, step))) builder.setVersion(versionNumberOf(whole, step));
     }
   }
   return accessesOf(factsOf(builder.finish(history.time)));
@@ -108,18 +110,18 @@ function withMildestOrder(part: Accesses, requirement: Requirement): Accesses {
   const avoidable = cycleShapes.slice(0, cycleShapes.indexOf(forbidden));
 
   // If no order avoids even G0, the database's own numbers are at fault.
-  let sortKeyOf = (write: number): number => numberOf(part, write) || 0;
+  let sortKeyOf = (write: number): number => versionNumberOf(part, write) || 0;
   for (const forbids of avoidable.toReversed()) {
     const decision = decide(part, { forbids, precedence: requirement.precedence }, workBudget(maxWork));
     if (decision.holds !== true) continue;
-    const commits = new Map(Array.from(decision.order ?? [], (transaction, at) => [transaction, at]));
+    const commits = new Map(Array.from(decision.order ?? [], (transaction, index) => [transaction, index]));
     sortKeyOf = (write) => commits.get(transactionOf[write] ?? 0) ?? 0;
     break;
   }
 
   const version = new Float64Array(history.valueCount);
-  for (const [at, write] of writes.toSorted((one, other) => sortKeyOf(one) - sortKeyOf(other)).entries())
-    version[lastValueOf(history, write)] = at + 1;
+  for (const [index, write] of writes.toSorted((one, other) => sortKeyOf(one) - sortKeyOf(other)).entries())
+    version[lastValueOf(history, write)] = index + 1;
   return { ...part, history: { ...history, version } };
 }
 
@@ -127,7 +129,7 @@ function withMildestOrder(part: Accesses, requirement: Requirement): Accesses {
 function isEvident(part: Accesses, edges: readonly Edge[]): boolean {
   const graph = knownGraph(part, { forbids: "G1c", precedence: part.history.time === "none" ? "process" : "realtime" });
   return edges.every(({ kind, fromStep, to }) => {
-    const earlier = kind === "ww" ? fromStep : kind === "rw" ? (part.shown[fromStep] ?? -1) : -1;
+    const earlier = kind === "ww" ? fromStep : kind === "rw" ? (part.shownWrite[fromStep] ?? -1) : -1;
     return earlier < 0 || graph.path(part.transactionOf[earlier] ?? 0, to) !== null;
   });
 }

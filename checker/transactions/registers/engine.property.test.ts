@@ -12,7 +12,7 @@ import { flawRules } from "../common/flaws.js";
 import { implies, levelRules } from "../common/levels.js";
 import { versionEngine } from "../versions/engine.js";
 import { versionsOf } from "../versions/versions.js";
-import { accessesOf, numberOf } from "./accesses.js";
+import { accessesOf, versionNumberOf } from "./accesses.js";
 import { registerEngine } from "./engine.js";
 
 /** Reads of any write, with sessions, all outcomes and a few version numbers. */
@@ -63,7 +63,7 @@ function puzzle(random: Random): TransactionHistory {
 function ordersOf(facts: Facts, writes: readonly number[]): number[][] {
   if (writes.length === 0) return [[]];
   return writes
-    .filter((first) => !writes.some((other) => numberOf(facts, other) < numberOf(facts, first)))
+    .filter((first) => !writes.some((other) => versionNumberOf(facts, other) < versionNumberOf(facts, first)))
     .flatMap((first) =>
       ordersOf(
         facts,

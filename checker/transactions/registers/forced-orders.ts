@@ -5,7 +5,7 @@
 // compared. The search finds the other forced orders when it needs them.
 import { placesBelow } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
-import { peel, positionsIn, type Graph } from "../common/graph.js";
+import { topologicalOrder, positionsIn, type Graph } from "../common/graph.js";
 import { groupsOf, lastBelow } from "./accesses.js";
 import type { Chains } from "./chains.js";
 
@@ -89,7 +89,7 @@ export class ForcedOrders {
   derive(budget: Budget): Int32Array | null {
     const { graph } = this.chains;
     for (;;) {
-      const order = peel(graph);
+      const order = topologicalOrder(graph);
       if (order === null) return null;
       const { edgeCount } = graph;
       this.#ancestors.compute(order);
@@ -108,13 +108,13 @@ export class ForcedOrders {
     const ascending = items.map((chain) => begins[chain] ?? 0);
 
     this.openPairs = 0;
-    for (let at = 0; at < count; at++) {
-      const chain = items[at] ?? 0;
+    for (let index = 0; index < count; index++) {
+      const chain = items[index] ?? 0;
       const from = first[key[chain] ?? 0] ?? 0;
       const end = first[(key[chain] ?? 0) + 1] ?? 0;
-      const last = lastBelow(ascending, at, end, (position[rw.from[chain] ?? 0] ?? 0) + 1);
+      const last = lastBelow(ascending, index, end, (position[rw.from[chain] ?? 0] ?? 0) + 1);
       this.#orderBefore(chain, items, Math.max(from, last + 1 - maxCompared), last);
-      if (at > from && !this.#mustPrecede(items[at - 1] ?? 0, chain)) this.openPairs += 1;
+      if (index > from && !this.#mustPrecede(items[index - 1] ?? 0, chain)) this.openPairs += 1;
     }
   }
 
@@ -132,8 +132,8 @@ export class ForcedOrders {
   #orderBefore(chain: number, candidates: Int32Array, first: number, last: number): void {
     const { graph, links, rw } = this.chains;
     const ancestors = this.#ancestors;
-    for (let at = last, found = 0, implied = 0; at >= first && implied < maxImplied; at--) {
-      const candidate = candidates[at] ?? 0;
+    for (let index = last, found = 0, implied = 0; index >= first && implied < maxImplied; index--) {
+      const candidate = candidates[index] ?? 0;
       if (candidate === chain || !this.#mustPrecede(candidate, chain)) continue;
       let nearer = 0;
       while (nearer < found && !ancestors.reaches(rw.to[candidate], this.#earlier[nearer])) nearer++;

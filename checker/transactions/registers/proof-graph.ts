@@ -52,12 +52,12 @@ export class ProofGraph extends Graph {
 
   /** Adds an edge with its two notes. Until the first `explainNext`, the notes are the steps behind the edge. */
   link(from: number, to: number, firstNote = -1, secondNote = -1): void {
-    const at = 3 * this.edgeCount;
-    if (at === this.#notes.length) this.#notes = grown(this.#notes);
-    this.#notes[at] = from;
-    this.#notes[at + 1] = firstNote;
-    this.#notes[at + 2] = secondNote;
-    this.add(from, to, kinds.onward);
+    const index = 3 * this.edgeCount;
+    if (index === this.#notes.length) this.#notes = grown(this.#notes);
+    this.#notes[index] = from;
+    this.#notes[index + 1] = firstNote;
+    this.#notes[index + 2] = secondNote;
+    this.add(from, to, kinds.continuation);
   }
 
   /** Says how to explain the edges that are added from now on. */
@@ -135,13 +135,13 @@ export class ProofGraph extends Graph {
   }
 
   #shortCycle(): number[] {
-    const { of } = componentsOf(this);
+    const { componentOf } = componentsOf(this);
     let shortest: number[] = [];
     for (let edge = this.edgeCount - 1, starts = 0; edge >= 0 && starts < furtherStarts; edge--) {
       const from = this.sourceOf(edge);
       const to = this.target[edge] ?? 0;
       // Every cycle has an edge that leads to a smaller number.
-      if (from < to || of[from] === -1 || of[from] !== of[to]) continue;
+      if (from < to || componentOf[from] === -1 || componentOf[from] !== componentOf[to]) continue;
       const back = this.path(to, from, starts++ === 0 ? {} : { maxVisits: furtherVisits });
       if (back !== null && (starts === 1 || back.length < shortest.length)) shortest = [edge, ...back];
     }

@@ -15,7 +15,9 @@ import { ProofGraph, type Grounds } from "./proof-graph.js";
 /** Two chains of one key, in an order. */
 export type Pair = readonly [earlier: number, later: number];
 
-/** Why the replay fails. Every solution orders at least one pair as in `remedies`, which lists the most promising first. */
+/**
+ * Why the replay fails. Every solution orders at least one pair as in `remedies`, which lists the most promising first.
+ */
 export interface Obstacle extends Grounds {
   readonly remedies: readonly Pair[];
 }
@@ -75,8 +77,8 @@ export class Schedule {
     const { count, key } = this.chains;
     for (this.#rewind(this.#cursor); this.#cursor < this.order.length; this.#cursor++) {
       const vertex = this.order[this.#cursor] ?? 0;
-      for (let at = first[vertex] ?? 0; at < (first[vertex + 1] ?? 0); at++) {
-        const chain = items[at] ?? 0;
+      for (let index = first[vertex] ?? 0; index < (first[vertex + 1] ?? 0); index++) {
+        const chain = items[index] ?? 0;
         const before = this.#current[key[chain] ?? 0] ?? 0;
         if (before < count && this.overlap(before, chain) > 0) return this.#separate(before, chain);
         this.enter(before, chain);
@@ -172,8 +174,8 @@ export class ParallelSchedule extends Schedule {
 
   protected override obstacleAt(reader: number): Obstacle | null {
     const { first, items } = this.#reads;
-    for (let at = first[reader] ?? 0; at < (first[reader + 1] ?? 0); at++) {
-      const obstacle = this.#missedDependency(reader, items[at] ?? 0);
+    for (let index = first[reader] ?? 0; index < (first[reader + 1] ?? 0); index++) {
+      const obstacle = this.#missedDependency(reader, items[index] ?? 0);
       if (obstacle !== null) return obstacle;
     }
     return null;

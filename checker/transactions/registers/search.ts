@@ -1,16 +1,18 @@
 // Searches for an order of the chains of versions (see chains.ts) as a SAT solver would, by conflict-driven clause
 // learning (Marques-Silva and Sakallah, "GRASP", 1999). A literal says that one chain precedes another.
 //
-// The search replays the schedule (see schedule.ts) up to its first obstacle, guesses an order that removes it, and adds
-// the edges of that order to the graph. If they close a cycle, it learns a clause that rules out the guesses behind the
-// cycle, and jumps back. A pair of chains becomes a variable only when it obstructs the replay. A jump back removes edges
-// but keeps the schedule, so it loses no progress elsewhere in the history.
+// The search replays the schedule (see schedule.ts) up to its first obstacle, guesses an order that removes it, and
+// adds the edges of that order to the graph. If they close a cycle, it learns a clause that rules out the guesses
+// behind the cycle, and jumps back. A pair of chains becomes a variable only when it obstructs the replay. A jump back
+// removes edges but keeps the schedule, so it loses no progress elsewhere in the history.
 import type { Budget } from "../../common/budget.js";
 import { getOrCreate } from "../../common/values.js";
 import type { Grounds } from "./proof-graph.js";
 import type { Pair, Schedule } from "./schedule.js";
 
-/** Every solution makes one of the `literals` true. That follows from the grounds, and from the clauses in `parents`. */
+/**
+ * Every solution makes one of the `literals` true. That follows from the grounds, and from the clauses in `parents`.
+ */
 interface Clause extends Grounds {
   readonly literals: Literal[];
   readonly parents: readonly Clause[];
@@ -94,20 +96,22 @@ export class Search {
   }
 
   /** The number of the first edge that the literal at this index of the trail adds to the graph. */
-  #edgeAt(place: number): number {
-    return this.#givenEdges + place * this.schedule.chains.links.length;
+  #edgeAt(index: number): number {
+    return this.#givenEdges + index * this.schedule.chains.links.length;
   }
 
   #jumpBack(depth: number): void {
-    const place = this.#guesses[depth];
-    if (place === undefined) return;
-    for (const literal of this.#trail.splice(place)) literal.depth = -1;
+    const index = this.#guesses[depth];
+    if (index === undefined) return;
+    for (const literal of this.#trail.splice(index)) literal.depth = -1;
     this.#guesses.length = depth;
-    this.#applied = place;
-    this.schedule.chains.graph.truncate(this.#edgeAt(place));
+    this.#applied = index;
+    this.schedule.chains.graph.truncate(this.#edgeAt(index));
   }
 
-  /** Applies the new literals of the trail (unit propagation). Returns a clause whose literals are all false, if any. */
+  /**
+   * Applies the new literals of the trail (unit propagation). Returns a clause whose literals are all false, if any.
+   */
   #propagate(): Clause | null {
     for (; ; this.#applied++) {
       const literal = this.#trail[this.#applied];
@@ -143,7 +147,7 @@ export class Search {
       const refutedSlot = literals[0] === refuted ? 0 : 1;
       const otherWatched = literals[1 - refutedSlot] ?? refuted;
       if (conflict !== null || otherWatched.depth >= 0) return true;
-      const free = literals.findIndex(({ isFalse }, at) => at > 1 && !isFalse);
+      const free = literals.findIndex(({ isFalse }, index) => index > 1 && !isFalse);
       if (free >= 0) {
         const replacement = literals[free] ?? refuted;
         literals[refutedSlot] = replacement;
@@ -170,8 +174,8 @@ export class Search {
     };
 
     include(conflict);
-    for (let place = this.#trail.length - 1; atLastDepth.size > 1; place--) {
-      const literal = this.#trail[place];
+    for (let index = this.#trail.length - 1; atLastDepth.size > 1; index--) {
+      const literal = this.#trail[index];
       if (literal?.cause && atLastDepth.delete(literal.opposite)) include(literal.cause);
     }
 

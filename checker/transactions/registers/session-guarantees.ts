@@ -7,8 +7,8 @@
 import type { IsolationLevel } from "../../common/isolation.js";
 import { grouped } from "../../common/values.js";
 import { emptyColumn } from "../common/facts.js";
-import { componentsOf, peel } from "../common/graph.js";
-import { groupsOf, lastBelow, numberedPairs, sessionsFrom, type Accesses } from "./accesses.js";
+import { componentsOf, topologicalOrder } from "../common/graph.js";
+import { groupsOf, lastBelow, pairsByVersionNumber, sessionsFrom, type Accesses } from "./accesses.js";
 import { ProofGraph, type Decision } from "./proof-graph.js";
 
 /** In `accesses`, no indeterminate transaction may count as committed. */
@@ -35,7 +35,7 @@ export function decideGuarantee(accesses: Accesses, level: IsolationLevel): Deci
 
 /** Puts each write after the versions of its key that its client read or wrote before. */
 function followClients(accesses: Accesses, graph: ProofGraph): void {
-  const { history, reads, writes, shown, transactionOf } = accesses;
+  const { history, reads, writes, shownWrite, transactionOf } = accesses;
   const steps = [...new Int32Array([...reads, ...writes]).sort()];
   for (const session of grouped(steps, (step) => history.process[transactionOf[step] ?? 0]).values())
     for (const ofKey of grouped(session, (step) => history.key[step]).values()) {
@@ -43,27 +43,27 @@ function followClients(accesses: Accesses, graph: ProofGraph): void {
       for (const step of ofKey) {
         if (history.isWrite[step] === 1)
           for (const version of known.splice(0, Infinity, step)) graph.link(version, step);
-        else if (shown[step] !== -1) known.push(shown[step] ?? 0);
+        else if (shownWrite[step] !== -1) known.push(shownWrite[step] ?? 0);
       }
     }
 }
 
 /** Looks for a contradiction. With `mayRepeat`, the later step may have the same version as the earlier one. */
 function decideGraph(graph: ProofGraph, mayRepeat: boolean): Decision {
-  if (!mayRepeat) return peel(graph) === null ? graph.refutedByCycle() : { holds: true, order: null };
+  if (!mayRepeat) return topologicalOrder(graph) === null ? graph.refutedByCycle() : { holds: true, order: null };
 
   // A read may show the same version again, so a cycle counts only if it has two versions.
-  const { of, sizes } = componentsOf(graph);
+  const { componentOf, sizes } = componentsOf(graph);
   const member = emptyColumn(sizes.length);
   for (let version = 0; version < graph.firstHelper; version++) {
-    if (of[version] === -1) continue;
-    const earlierMember = member[of[version] ?? 0] ?? -1;
+    if (componentOf[version] === -1) continue;
+    const earlierMember = member[componentOf[version] ?? 0] ?? -1;
     if (earlierMember >= 0)
       return graph.refutedBy(() => ({
         steps: [],
         edges: [...(graph.path(version, earlierMember) ?? []), ...(graph.path(earlierMember, version) ?? [])],
       }));
-    member[of[version] ?? 0] = version;
+    member[componentOf[version] ?? 0] = version;
   }
   return { holds: true, order: null };
 }
@@ -73,17 +73,17 @@ function decideGraph(graph: ProofGraph, mayRepeat: boolean): Decision {
  * That helper follows the versions of all such steps of its session and key so far.
  */
 function graphOfVersions(accesses: Accesses, earlier: Int32Array, later: Int32Array): ProofGraph {
-  const { history, transactionOf, shown, writes, previousInSession } = accesses;
+  const { history, transactionOf, shownWrite, writes, previousInSession } = accesses;
   const { count, keyCount, key, isWrite } = history;
-  const initialOf = (step: number): number => shown.length + (key[step] ?? 0);
+  const initialOf = (step: number): number => shownWrite.length + (key[step] ?? 0);
   const versionOf = (step: number): number => {
     if (isWrite[step] === 1) return step;
-    return shown[step] === -1 ? initialOf(step) : (shown[step] ?? 0);
+    return shownWrite[step] === -1 ? initialOf(step) : (shownWrite[step] ?? 0);
   };
-  const firstHelper = shown.length + keyCount;
-  const graph = new ProofGraph(firstHelper, firstHelper + earlier.length, 2 * shown.length);
+  const firstHelper = shownWrite.length + keyCount;
+  const graph = new ProofGraph(firstHelper, firstHelper + earlier.length, 2 * shownWrite.length);
   for (const write of writes) graph.link(initialOf(write), write);
-  for (const [earlierWrite, laterWrite] of numberedPairs(accesses))
+  for (const [earlierWrite, laterWrite] of pairsByVersionNumber(accesses))
     graph.link(earlierWrite, laterWrite, earlierWrite, laterWrite);
 
   const sessions = sessionsFrom(previousInSession);
@@ -91,17 +91,17 @@ function graphOfVersions(accesses: Accesses, earlier: Int32Array, later: Int32Ar
   const { first, items } = groupsOf(earlier, sessionOf, count);
 
   const latest = emptyColumn(keyCount);
-  let at = 0;
+  let index = 0;
   for (const step of groupsOf(later, sessionOf, count).items) {
     const start = first[sessionOf[step] ?? 0] ?? 0;
     const firstStepOfTransaction = history.firstStep[transactionOf[step] ?? 0] ?? 0;
     const end = lastBelow(items, start, first[(sessionOf[step] ?? 0) + 1] ?? 0, firstStepOfTransaction);
-    for (at = Math.max(at, start); at <= end; at++) {
-      const past = items[at] ?? 0;
+    for (index = Math.max(index, start); index <= end; index++) {
+      const past = items[index] ?? 0;
       const before = latest[key[past] ?? 0] ?? -1;
-      graph.link(versionOf(past), firstHelper + at, past);
-      if (before >= start) graph.link(firstHelper + before, firstHelper + at);
-      latest[key[past] ?? 0] = at;
+      graph.link(versionOf(past), firstHelper + index, past);
+      if (before >= start) graph.link(firstHelper + before, firstHelper + index);
+      latest[key[past] ?? 0] = index;
     }
     const before = latest[key[step] ?? 0] ?? -1;
     if (before >= start) graph.link(firstHelper + before, versionOf(step), step);

@@ -6,12 +6,12 @@
 // graph has no cycle with these edges. A source of a transaction is a transaction from which it reads a value.
 import type { Budget } from "../../common/budget.js";
 import { emptyColumn, roles, stepsIn } from "../common/facts.js";
-import { peel, positionsIn } from "../common/graph.js";
+import { topologicalOrder, positionsIn } from "../common/graph.js";
 import {
   groupsOf,
   knownGraph,
   lastBelow,
-  numberedPairs,
+  pairsByVersionNumber,
   sessionsFrom,
   type Accesses,
   type Requirement,
@@ -23,19 +23,19 @@ import type { Decision } from "./proof-graph.js";
 type MustSee = (read: number, write: number) => void;
 
 export function decideWeakLevel(accesses: Accesses, requirement: Requirement, budget: Budget): Decision {
-  const { history, transactionOf, shown, committed } = accesses;
+  const { history, transactionOf, shownWrite, committed } = accesses;
   const graph = knownGraph(accesses, requirement);
-  let order = peel(graph);
+  let order = topologicalOrder(graph);
   if (order !== null && requirement.mustSee !== undefined) {
     // The edges of version numbers are the newest. They make no write visible, so an explanation must not use them.
-    const before = graph.edgeCount - [...numberedPairs(accesses)].length;
+    const before = graph.edgeCount - [...pairsByVersionNumber(accesses)].length;
     graph.explainNext((read, write) => {
       const reader = transactionOf[read] ?? 0;
       const writer = transactionOf[write] ?? 0;
       if (requirement.mustSee === "past")
         return { steps: [read, write], edges: graph.path(writer, reader, { before }) ?? [] };
       const showing = stepsIn(history, reader).find(
-        (step) => history.isWrite[step] === 0 && transactionOf[shown[step] ?? -1] === writer,
+        (step) => history.isWrite[step] === 0 && transactionOf[shownWrite[step] ?? -1] === writer,
       );
       return { steps: [read, write, showing ?? -1], edges: [] };
     });
@@ -43,15 +43,15 @@ export function decideWeakLevel(accesses: Accesses, requirement: Requirement, bu
     const mustSee: MustSee = (read, write) => {
       const writer = transactionOf[write] ?? 0;
       // No write precedes the initial value, so this rw edge closes a cycle.
-      if (shown[read] === -1) graph.link(transactionOf[read] ?? 0, writer, read, write);
-      else graph.link(writer, transactionOf[shown[read] ?? 0] ?? 0, read, write);
+      if (shownWrite[read] === -1) graph.link(transactionOf[read] ?? 0, writer, read, write);
+      else graph.link(writer, transactionOf[shownWrite[read] ?? 0] ?? 0, read, write);
     };
 
     const previous = requirement.precedence === "none" ? emptyColumn(history.count) : accesses.previousInSession;
     if (requirement.mustSee !== "past")
       reportWritesOfSources(accesses, mustSee, requirement.mustSee === "sources", budget);
-    else new CausalPast(accesses, previous, order, mustSee).see(budget);
-    order = peel(graph);
+    else new CausalPast(accesses, previous, order, mustSee).reportWrites(budget);
+    order = topologicalOrder(graph);
   }
 
   if (order === null) return graph.refutedByCycle();
@@ -60,7 +60,9 @@ export function decideWeakLevel(accesses: Accesses, requirement: Requirement, bu
   return { holds: true, order: items.subarray(first[1]) };
 }
 
-/** A source with more than this many steps for each read of its reader is searched by bisection, and not step by step. */
+/**
+ * A source with more than this many steps for each read of its reader is searched by bisection, and not step by step.
+ */
 const longSource = 16;
 
 /**
@@ -68,7 +70,7 @@ const longSource = 16;
  * counts only from the first read that shows it. With it, a source also counts for the reads before that one.
  */
 function reportWritesOfSources(accesses: Accesses, mustSee: MustSee, bindsEarlier: boolean, budget: Budget): void {
-  const { history, reads, writes, shown, transactionOf, role } = accesses;
+  const { history, reads, writes, shownWrite, transactionOf, role } = accesses;
   const { count, keyCount, key, firstStep } = history;
   const readOfKey = emptyColumn(keyCount);
   /** By index in `reads`: the index of the previous read of the same key. */
@@ -79,8 +81,8 @@ function reportWritesOfSources(accesses: Accesses, mustSee: MustSee, bindsEarlie
     byKey ??= groupsOf(writes, key, keyCount);
     const { first, items } = byKey;
     const from = first[key[read] ?? 0] ?? 0;
-    const at = lastBelow(items, from, first[(key[read] ?? 0) + 1] ?? 0, firstStep[source + 1] ?? 0);
-    if (at >= from && transactionOf[items[at] ?? 0] === source) mustSee(read, items[at] ?? 0);
+    const index = lastBelow(items, from, first[(key[read] ?? 0) + 1] ?? 0, firstStep[source + 1] ?? 0);
+    if (index >= from && transactionOf[items[index] ?? 0] === source) mustSee(read, items[index] ?? 0);
   };
 
   for (let from = 0, to = 0; from < reads.length; from = to) {
@@ -90,14 +92,14 @@ function reportWritesOfSources(accesses: Accesses, mustSee: MustSee, bindsEarlie
       readOfKey[key[reads[to] ?? 0] ?? 0] = to;
     }
 
-    for (let at = from; at < to; at++) {
-      const write = shown[reads[at] ?? 0] ?? -1;
+    for (let index = from; index < to; index++) {
+      const write = shownWrite[reads[index] ?? 0] ?? -1;
       const source = write < 0 ? -1 : (transactionOf[write] ?? 0);
       if (source < 0 || lastReader[source] === reader) continue;
       lastReader[source] = reader;
 
       const end = firstStep[source + 1] ?? 0;
-      const bound = bindsEarlier ? from : at;
+      const bound = bindsEarlier ? from : index;
       if (end - (firstStep[source] ?? 0) > longSource * (to - from)) {
         for (let readIndex = bound; readIndex < to; readIndex++) bisect(reads[readIndex] ?? 0, source);
         continue;
@@ -146,14 +148,14 @@ class CausalPast {
     order: Int32Array,
     private readonly mustSee: MustSee,
   ) {
-    const { history, reads, writes, shown, transactionOf } = accesses;
+    const { history, reads, writes, shownWrite, transactionOf } = accesses;
     const { count, keyCount, key } = history;
     this.#position = positionsIn(order).map((position) => position + 1);
     const positionOfStep = gather(transactionOf, this.#position);
     this.#previous = gather(gather(order, previous), this.#position);
     this.#reads = groupsOf(reads, positionOfStep, count + 1);
     this.#key = gather(this.#reads.items, key);
-    this.#source = gather(gather(this.#reads.items, shown), positionOfStep);
+    this.#source = gather(gather(this.#reads.items, shownWrite), positionOfStep);
     const sessionOfStep = gather(transactionOf, sessionsFrom(previous));
     this.#writes = groupsOf(groupsOf(writes, key, keyCount).items, sessionOfStep, count);
     this.#writer = gather(this.#writes.items, positionOfStep);
@@ -162,18 +164,18 @@ class CausalPast {
     this.#to = new Int32Array(keyCount);
   }
 
-  see(budget: Budget): void {
+  reportWrites(budget: Budget): void {
     const { count, key } = this.accesses.history;
     const { first, items } = this.#writes;
     for (let session = 0; session < count; session++) {
       if (first[session] === first[session + 1]) continue;
       this.#clock.fill(0);
       this.#to.fill(0);
-      for (let at = first[session] ?? 0; at < (first[session + 1] ?? 0); at++) {
-        const written = key[items[at] ?? 0] ?? 0;
-        if (this.#to[written] === 0) this.#from[written] = at;
-        this.#to[written] = at + 1;
-        this.#clock[this.#writer[at] ?? 0] = this.#writer[at] ?? 0;
+      for (let index = first[session] ?? 0; index < (first[session + 1] ?? 0); index++) {
+        const written = key[items[index] ?? 0] ?? 0;
+        if (this.#to[written] === 0) this.#from[written] = index;
+        this.#to[written] = index + 1;
+        this.#clock[this.#writer[index] ?? 0] = this.#writer[index] ?? 0;
       }
       for (let position = this.#position[session] ?? 0; position <= count; position++) this.#visit(position);
       budget.spend(count >> 4);
@@ -194,9 +196,9 @@ class CausalPast {
       if (known === latest) continue;
       const key = this.#key[read] ?? 0;
       const from = this.#from[key] ?? 0;
-      const at = lastBelow(this.#writer, from, this.#to[key] ?? 0, latest + 1);
-      if (at >= from && (this.#writer[at] ?? 0) > known)
-        this.mustSee(this.#reads.items[read] ?? 0, this.#writes.items[at] ?? 0);
+      const index = lastBelow(this.#writer, from, this.#to[key] ?? 0, latest + 1);
+      if (index >= from && (this.#writer[index] ?? 0) > known)
+        this.mustSee(this.#reads.items[read] ?? 0, this.#writes.items[index] ?? 0);
     }
   }
 }
@@ -204,6 +206,7 @@ class CausalPast {
 /** The entry of `column` at each index, and 0 at -1. */
 function gather(indices: Int32Array, column: Int32Array): Int32Array {
   const entries = new Int32Array(indices.length);
-  for (let at = 0; at < indices.length; at++) if (indices[at] !== -1) entries[at] = column[indices[at] ?? 0] ?? 0;
+  for (let index = 0; index < indices.length; index++)
+    if (indices[index] !== -1) entries[index] = column[indices[index] ?? 0] ?? 0;
   return entries;
 }

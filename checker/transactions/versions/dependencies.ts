@@ -1,8 +1,8 @@
 // Builds the graph of dependencies for a history whose order of versions is known (see versions.ts).
 //
-// A ww edge leads from the writer of a version to the writer of the next, a wr edge from a writer to its readers, and an
-// rw edge from a reader to the writer of the next version. To save memory, the graph holds only the kinds of its edges.
-// `cycleOf` finds the steps behind the few edges of a cycle again.
+// A ww edge leads from the writer of a version to the writer of the next, a wr edge from a writer to its readers, and
+// an rw edge from a reader to the writer of the next version. To save memory, the graph holds only the kinds of its
+// edges. `cycleOf` finds the steps behind the few edges of a cycle again.
 import { grouped } from "../../common/values.js";
 import type { Cycle, Edge } from "../common/engine.js";
 import { lastValueOf, roles, stepsIn } from "../common/facts.js";
@@ -19,9 +19,9 @@ export function firstRwHelperOf({ facts }: Versions): number {
 }
 
 export function graphOf(versions: Versions): Graph {
-  const { facts, place } = versions;
+  const { facts, versionIndex } = versions;
   const { count, keyCount, time } = facts.history;
-  const graph = new Graph(count, firstRwHelperOf(versions) + keyCount, 4 * count + 2 * place.length);
+  const graph = new Graph(count, firstRwHelperOf(versions) + keyCount, 4 * count + 2 * versionIndex.length);
   if (time !== "none") addRealTime(graph, facts, count);
   addSessions(graph, facts);
   addReads(graph, versions);
@@ -32,21 +32,21 @@ export function graphOf(versions: Versions): Graph {
 function addWrites(graph: Graph, versions: Versions, key: number): void {
   const first = versions.firstWrite[key] ?? 0;
   const unseen = versions.firstUnseen[key] ?? 0;
-  for (let at = first, end = versions.firstWrite[key + 1] ?? 0; at < end; at++) {
-    const before = Math.min(at, unseen) - 1;
-    if (before >= first) graph.add(writerAt(versions, before), writerAt(versions, at), kinds.ww);
-    if (at >= unseen) graph.add(firstRwHelperOf(versions) + key, writerAt(versions, at), kinds.onward);
+  for (let index = first, end = versions.firstWrite[key + 1] ?? 0; index < end; index++) {
+    const before = Math.min(index, unseen) - 1;
+    if (before >= first) graph.add(writerAt(versions, before), writerAt(versions, index), kinds.ww);
+    if (index >= unseen) graph.add(firstRwHelperOf(versions) + key, writerAt(versions, index), kinds.continuation);
   }
 }
 
 /** Adds the wr and rw edges. A read after an own write adds none, because the write has the same neighbours. */
 function addReads(graph: Graph, versions: Versions): void {
-  const { facts, firstWrite, firstUnseen, place } = versions;
+  const { facts, firstWrite, firstUnseen, versionIndex } = versions;
   const { role, transactionOf, history } = facts;
   const lastWriter = new Int32Array(history.keyCount).fill(-1);
   const isUpdated = new Uint8Array(history.keyCount);
-  for (let step = place.length - 1; step >= 0; step--) {
-    const missed = place[step] ?? -1;
+  for (let step = versionIndex.length - 1; step >= 0; step--) {
+    const missed = versionIndex[step] ?? -1;
     const key = history.key[step] ?? 0;
     const transaction = transactionOf[step] ?? 0;
     if (role[step] === roles.finalWrite) lastWriter[key] = transaction;
@@ -59,22 +59,22 @@ function addReads(graph: Graph, versions: Versions): void {
       // The helper would lead this reader back to itself. A second such reader has a flaw, which
       // already breaks every level that counts rw edges.
       isUpdated[key] = 1;
-      for (let at = missed; at < (firstWrite[key + 1] ?? 0); at++)
-        graph.add(transaction, writerAt(versions, at), kinds.rw);
+      for (let index = missed; index < (firstWrite[key + 1] ?? 0); index++)
+        graph.add(transaction, writerAt(versions, index), kinds.rw);
     }
   }
 }
 
 /** Finds two steps that put `from` before `to`. Their versions need not be neighbours. */
 export function conflictOf(
-  { facts: { history }, place }: Versions,
+  { facts: { history }, versionIndex }: Versions,
   from: number,
   to: number,
   kind: Edge["kind"],
 ): Edge | null {
   const stepsOf = (transaction: number, action: string | undefined): number[] =>
     stepsIn(history, transaction).filter(
-      (step) => place[step] !== -1 && history.isWrite[step] === Number(action === "w"),
+      (step) => versionIndex[step] !== -1 && history.isWrite[step] === Number(action === "w"),
     );
   const later = grouped(stepsOf(to, kind[1]), (step) => history.key[step]);
   const min = kind === "rw" ? 0 : 1;
@@ -82,7 +82,7 @@ export function conflictOf(
 
   for (const fromStep of stepsOf(from, kind[0])) {
     for (const toStep of later.get(history.key[fromStep]) ?? []) {
-      const distance = (place[toStep] ?? 0) - (place[fromStep] ?? 0);
+      const distance = (versionIndex[toStep] ?? 0) - (versionIndex[fromStep] ?? 0);
       if (distance >= min && distance <= max) return { from, to, kind, fromStep, toStep };
     }
   }
@@ -144,9 +144,9 @@ function withShortcuts(versions: Versions, cycle: readonly Edge[]): readonly Edg
 }
 
 /** Adds the reads that show the order of a cycle's appends. */
-export function withProof({ facts: { history, readOf, longestRead } }: Versions, edges: readonly Edge[]): Cycle {
+export function withProof({ facts: { history, firstReadOf, longestRead } }: Versions, edges: readonly Edge[]): Cycle {
   if (history.model === "rw-register") return { edges, support: [] };
-  const firstRead = (write: number): number => readOf[lastValueOf(history, write)] ?? -1;
+  const firstRead = (write: number): number => firstReadOf[lastValueOf(history, write)] ?? -1;
   const support = edges
     .filter(({ kind, fromStep }) => kind === "ww" && firstRead(fromStep) >= 0)
     .map(({ toStep }) => (firstRead(toStep) >= 0 ? firstRead(toStep) : (longestRead[history.key[toStep] ?? 0] ?? 0)));

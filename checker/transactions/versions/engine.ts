@@ -4,7 +4,7 @@ import { withinBudget } from "../../common/budget.js";
 import { getOrCreate } from "../../common/values.js";
 import { CycleFinder, workBudget } from "../common/cycles.js";
 import type { Answer, Cycle, Engine } from "../common/engine.js";
-import { kinds, kindsOf, peel, splitGraph } from "../common/graph.js";
+import { kinds, kindsOf, topologicalOrder, splitGraph } from "../common/graph.js";
 import { cycleShapes, levelRules, precedences, type CycleShape, type Precedence } from "../common/levels.js";
 import { cycleOf, firstRwHelperOf, graphOf } from "./dependencies.js";
 import { MissedWrites } from "./missed-writes.js";
@@ -42,11 +42,11 @@ export function versionEngine(versions: Versions): Engine {
 
     if (forbids === "G-nonadjacent") {
       const split = splitGraph(graph, mask, firstRwHelperOf(versions));
-      const order = peel(split);
+      const order = topologicalOrder(split);
       return order === null ? broken : withTransactionOrder(separateWriters(versions, split, order, budget), 2);
     }
 
-    const order = peel(graph, forbids === "G-single" ? mask & ~kinds.rw : mask);
+    const order = topologicalOrder(graph, forbids === "G-single" ? mask & ~kinds.rw : mask);
     if (order === null) return broken;
     if (forbids === "G-single")
       return finder.find(forbids, precedence, budget).length > 0
@@ -69,8 +69,8 @@ function upTo<Item>(items: readonly Item[], last: Item): readonly Item[] {
 
 function committedIn(order: Int32Array, committed: Uint8Array, width: 1 | 2): Int32Array {
   let length = 0;
-  for (let at = 0; at < order.length; at++) {
-    const transaction = (order[at] ?? 0) >> (width - 1);
+  for (let index = 0; index < order.length; index++) {
+    const transaction = (order[index] ?? 0) >> (width - 1);
     if (transaction < committed.length && committed[transaction] === 1) order[length++] = transaction;
   }
   return order.slice(0, length);

@@ -38,14 +38,14 @@ export class MissedWrites {
     this.#position = positionsIn(order);
     this.#earliestUnseen = versions.firstUnseen.map((first, key) => {
       let earliest = order.length;
-      for (let at = first; at < (versions.firstWrite[key + 1] ?? 0); at++)
-        earliest = Math.min(earliest, this.#positionAt(at));
+      for (let index = first; index < (versions.firstWrite[key + 1] ?? 0); index++)
+        earliest = Math.min(earliest, this.#positionAt(index));
       return earliest;
     });
     this.#read = emptyColumn(keyCount);
     this.#reader = emptyColumn(count);
     this.#next = new Int32Array(count);
-    this.#nextRead = new Int32Array(versions.place.length);
+    this.#nextRead = new Int32Array(versions.versionIndex.length);
     this.#shownBy = new Int32Array(count);
     this.#shownWrite = new Int32Array(count);
   }
@@ -65,18 +65,18 @@ export class MissedWrites {
     return null;
   }
 
-  #positionAt(place: number): number {
-    return this.#position[writerAt(this.versions, place)] ?? 0;
+  #positionAt(index: number): number {
+    return this.#position[writerAt(this.versions, index)] ?? 0;
   }
 
   /** Indexes a transaction's reads by key. Returns the least position of a writer that the transaction misses. */
   #noteReads(reader: number): number {
-    const { place, firstUnseen } = this.versions;
+    const { versionIndex, firstUnseen } = this.versions;
     const { history } = this.versions.facts;
     let earliest = this.#position.length;
     for (let step = (history.firstStep[reader + 1] ?? 0) - 1; step >= (history.firstStep[reader] ?? 0); step--) {
       const key = history.key[step] ?? 0;
-      const missed = place[step] ?? -1;
+      const missed = versionIndex[step] ?? -1;
       if (history.isWrite[step] === 1 || missed < 0) continue;
       this.#nextRead[step] = this.#read[key] ?? -1;
       this.#read[key] = step;
@@ -88,9 +88,12 @@ export class MissedWrites {
     return earliest;
   }
 
-  /** Adds the direct predecessors of `transaction` to the reader's `past`, unless they lie before the position `earliest`. */
+  /**
+   * Adds the direct predecessors of `transaction` to the reader's `past`, unless they lie before the position
+   * `earliest`.
+   */
   #addSources(reader: number, transaction: number, earliest: number, past: number[]): void {
-    const { place, writes, firstWrite } = this.versions;
+    const { versionIndex, writes, firstWrite } = this.versions;
     const { history, previousInSession } = this.versions.facts;
     const add = (source: number, read = -1, write = -1): void => {
       if (source === reader || this.#reader[source] === reader) return;
@@ -105,23 +108,23 @@ export class MissedWrites {
     if (previous >= 0 && (this.#position[previous] ?? 0) >= earliest) add(previous);
     for (let step = history.firstStep[transaction] ?? 0; step < (history.firstStep[transaction + 1] ?? 0); step++) {
       if (history.isWrite[step] === 1) continue;
-      const last = (place[step] ?? 0) - 1;
+      const last = (versionIndex[step] ?? 0) - 1;
       const first = Math.max(firstWrite[history.key[step] ?? 0] ?? 0, history.model === "list-append" ? 0 : last);
-      for (let at = last; at >= first && this.#positionAt(at) >= earliest; at--)
-        add(writerAt(this.versions, at), step, writes[at]);
+      for (let index = last; index >= first && this.#positionAt(index) >= earliest; index--)
+        add(writerAt(this.versions, index), step, writes[index]);
     }
   }
 
   /** The rw edge for a write of `writer` that `reader` misses, or null if it misses none. */
   #missedWrite(reader: number, writer: number): Edge | null {
-    const { place } = this.versions;
+    const { versionIndex } = this.versions;
     const { history } = this.versions.facts;
     const first = history.firstStep[reader] ?? 0;
     const bound = this.mustSee === "earlier sources" ? (this.#shownBy[writer] ?? 0) : first;
     for (let step = history.firstStep[writer] ?? 0; step < (history.firstStep[writer + 1] ?? 0); step++) {
       if (history.isWrite[step] === 0) continue;
       for (let read = this.#read[history.key[step] ?? 0] ?? -1; read >= first; read = this.#nextRead[read] ?? -1)
-        if (read >= bound && (place[step] ?? -1) >= (place[read] ?? 0))
+        if (read >= bound && (versionIndex[step] ?? -1) >= (versionIndex[read] ?? 0))
           return { from: reader, to: writer, kind: "rw", fromStep: read, toStep: step };
     }
     return null;

@@ -1,6 +1,7 @@
 // Checks the four session guarantees of Terry and others (1994), where the order of versions is known.
 //
-// Each guarantee says that a client's later step on a key must not fall behind its earlier one in the order of versions:
+// Each guarantee says that a client's later step on a key must not fall behind its earlier one in the order of
+// versions:
 //
 //   guarantee             earlier   later
 //   read-your-writes      write     read
@@ -18,7 +19,7 @@ import type { Versions } from "./versions.js";
  * No indeterminate transaction may count as committed.
  */
 export function brokenGuarantee(versions: Versions, level: IsolationLevel): Cycle | null {
-  const { place } = versions;
+  const { versionIndex } = versions;
   const { history, committed, previousInSession } = versions.facts;
   const { count, keyCount, firstStep, isWrite, key } = history;
   const earlierWrites = Number(level === "read-your-writes" || level === "monotonic-writes");
@@ -31,7 +32,7 @@ export function brokenGuarantee(versions: Versions, level: IsolationLevel): Cycl
   const lowest = emptyColumn(keyCount);
   const sessionOf = emptyColumn(keyCount);
   const lowestVersionIndex = (session: number, step: number): number =>
-    sessionOf[key[step] ?? 0] === session ? (place[lowest[key[step] ?? 0] ?? 0] ?? 0) : Infinity;
+    sessionOf[key[step] ?? 0] === session ? (versionIndex[lowest[key[step] ?? 0] ?? 0] ?? 0) : Infinity;
 
   for (let session = count - 1; session >= 0; session--) {
     if (committed[session] === 0 || isDone[session] === 1) continue;
@@ -39,14 +40,17 @@ export function brokenGuarantee(versions: Versions, level: IsolationLevel): Cycl
       isDone[transaction] = 1;
       const end = firstStep[transaction + 1] ?? 0;
       for (let step = firstStep[transaction] ?? 0; step < end; step++)
-        if (isWrite[step] === earlierWrites && lowestVersionIndex(session, step) < (place[step] ?? -1) + minDistance)
+        if (
+          isWrite[step] === earlierWrites &&
+          lowestVersionIndex(session, step) < (versionIndex[step] ?? -1) + minDistance
+        )
           return cycleThrough(versions, step, lowest[key[step] ?? 0] ?? 0);
 
       for (let step = firstStep[transaction] ?? 0; step < end; step++) {
         if (
           isWrite[step] !== laterWrites ||
-          place[step] === -1 ||
-          lowestVersionIndex(session, step) < (place[step] ?? 0)
+          versionIndex[step] === -1 ||
+          lowestVersionIndex(session, step) < (versionIndex[step] ?? 0)
         )
           continue;
         lowest[key[step] ?? 0] = step;
@@ -60,7 +64,9 @@ export function brokenGuarantee(versions: Versions, level: IsolationLevel): Cycl
 function cycleThrough(versions: Versions, earlier: number, later: number): Cycle {
   const { isWrite, model } = versions.facts.history;
   const shown =
-    model === "list-append" && isWrite[later] === 1 ? later : versions.writes[(versions.place[earlier] ?? 0) - 1];
+    model === "list-append" && isWrite[later] === 1
+      ? later
+      : versions.writes[(versions.versionIndex[earlier] ?? 0) - 1];
   const write = isWrite[earlier] === 1 ? earlier : (shown ?? 0);
   const edges = [
     edgeOfSteps(versions.facts, "wr", write, earlier),

@@ -7,7 +7,15 @@
 import type { Budget } from "../../common/budget.js";
 import { grouped } from "../../common/values.js";
 import { edgeOfSteps, type Answer, type Edge } from "../common/engine.js";
-import { allKinds, componentsOf, kinds, moveToEnd, peel, positionsIn, type Graph } from "../common/graph.js";
+import {
+  allKinds,
+  componentsOf,
+  kinds,
+  moveToEnd,
+  topologicalOrder,
+  positionsIn,
+  type Graph,
+} from "../common/graph.js";
 import { PathFinder, type Hop } from "../common/paths.js";
 import { edgeOf, withProof } from "./dependencies.js";
 import type { Versions } from "./versions.js";
@@ -53,7 +61,7 @@ function solve(versions: Versions, problem: Problem, budget: Budget): Answer {
       ...withProof(versions, edges).support,
     ];
     return {
-      causes: new Set(path.map(({ edge }) => edge - firstChosenEdge).filter((at) => at >= 0)),
+      causes: new Set(path.map(({ edge }) => edge - firstChosenEdge).filter((index) => index >= 0)),
       steps: new Set(steps),
       edges,
     };
@@ -71,7 +79,7 @@ function solve(versions: Versions, problem: Problem, budget: Budget): Answer {
           const latest = Math.max(-1, ...causes);
           const cause = choices[latest];
           if (cause === undefined)
-            return { holds: false, cycles: () => [{ edges, support: [...steps], isOneCase: true }] };
+            return { holds: false, cycles: () => [{ edges, support: [...steps], assumesOrder: true }] };
           causes.delete(latest);
           undoFrom(latest);
           choice = cause;
@@ -121,7 +129,7 @@ export function separateWriters(versions: Versions, graph: Graph, order: Int32Ar
     const path = paths.find(2 * to, 2 * from + 1, { shape: "G2-item", mask: allKinds, admits }, budget);
     if (path !== null)
       return path
-        .filter(({ kind }) => kind !== kinds.onward)
+        .filter(({ kind }) => kind !== kinds.continuation)
         .map((hop) => ({ ...hop, from: hop.from >> 1, to: hop.to >> 1 }));
 
     budget.spend(Math.max(0, last - first) >> 4);
@@ -142,9 +150,9 @@ function* overlapsIn(versions: Versions, position: Int32Array, budget: Budget): 
     hasChanged = false;
     for (const appends of rivals) {
       appends.sort((one, other) => commitOf(one) - commitOf(other));
-      for (let at = 1; at < appends.length; at++) {
-        const earlier = appends[at - 1] ?? 0;
-        const later = appends[at] ?? 0;
+      for (let index = 1; index < appends.length; index++) {
+        const earlier = appends[index - 1] ?? 0;
+        const later = appends[index] ?? 0;
         if (commitOf(earlier) < snapshotOf(later) || commitOf(later) < snapshotOf(earlier)) continue;
         hasChanged = true;
         yield edgeOfSteps(versions.facts, "ww", earlier, later);
@@ -163,9 +171,9 @@ export function orderWriters(versions: Versions, graph: Graph, mask: number, bud
   const pairs: Edge[] = [];
   for (const rivals of rivalsOf(versions)) {
     for (const appends of grouped(rivals, (step) => rank[versions.facts.transactionOf[step] ?? 0]).values()) {
-      for (const [at, later] of appends.entries()) {
-        budget.spend(at);
-        for (const earlier of appends.slice(0, at)) pairs.push(edgeOfSteps(versions.facts, "ww", earlier, later));
+      for (const [index, later] of appends.entries()) {
+        budget.spend(index);
+        for (const earlier of appends.slice(0, index)) pairs.push(edgeOfSteps(versions.facts, "ww", earlier, later));
       }
     }
   }
@@ -178,7 +186,7 @@ export function orderWriters(versions: Versions, graph: Graph, mask: number, bud
     return path;
   };
   const order = (): Int32Array | null =>
-    peel(graph, mask & ~kinds.rw)?.sort((one, other) => (rank[other] ?? 0) - (rank[one] ?? 0)) ?? null;
+    topologicalOrder(graph, mask & ~kinds.rw)?.sort((one, other) => (rank[other] ?? 0) - (rank[one] ?? 0)) ?? null;
   const remove = ({ from }: Edge): void => graph.removeNewest(from);
   return solve(versions, { graph, nextPair: (choices) => pairs[choices], add, remove, order }, budget);
 }

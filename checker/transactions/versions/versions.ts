@@ -22,7 +22,7 @@ export interface Versions {
    * So a write comes before the steps of its key with a larger index. All unseen appends of a key share one index.
    * A write that made no version, and a register's read of such a write, have -1.
    */
-  readonly place: Int32Array;
+  readonly versionIndex: Int32Array;
 }
 
 /** Returns null for registers, unless each committed write has a version number of its own. */
@@ -33,16 +33,16 @@ export function versionsOf(facts: Facts): Versions | null {
     facts,
     ...writesByKey(facts),
     firstUnseen: new Int32Array(keyCount),
-    place: emptyColumn(facts.role.length),
+    versionIndex: emptyColumn(facts.role.length),
   };
   if (model === "list-append") for (let key = 0; key < keyCount; key++) orderList(versions, key);
   else if (!orderRegisters(versions)) return null;
-  placeOtherSteps(versions);
+  indexOtherSteps(versions);
   return versions;
 }
 
 /** Groups the writes by key. A key's unseen appends come last. */
-function writesByKey({ history, role, committed, transactionOf, writeOf, readOf }: Facts) {
+function writesByKey({ history, role, committed, transactionOf, writeOf, firstReadOf }: Facts) {
   const { key, keyCount, valueCount } = history;
   const isList = history.model === "list-append";
   const firstWrite = new Int32Array(keyCount + 1);
@@ -51,7 +51,7 @@ function writesByKey({ history, role, committed, transactionOf, writeOf, readOf 
 
   for (let value = 0; value < valueCount; value++) {
     const step = writeOf[value] ?? -1;
-    const isShown = isList && readOf[value] !== -1;
+    const isShown = isList && firstReadOf[value] !== -1;
     if (step < 0 || committed[transactionOf[step] ?? 0] === 0 || (!isShown && role[step] !== roles.finalWrite))
       continue;
     const next = (key[step] ?? 0) + 1;
@@ -73,58 +73,59 @@ function writesByKey({ history, role, committed, transactionOf, writeOf, readOf 
 }
 
 /** Orders a key's appends as its longest read shows them. */
-function orderList({ facts, writes, firstWrite, firstUnseen, place }: Versions, key: number): void {
+function orderList({ facts, writes, firstWrite, firstUnseen, versionIndex }: Versions, key: number): void {
   const { firstValue, values } = facts.history;
   const read = facts.longestRead[key] ?? -1;
   let next = firstWrite[key] ?? 0;
-  for (let at = read < 0 ? 0 : (firstValue[read] ?? 0), end = firstValue[read + 1] ?? 0; at < end; at++) {
-    const write = facts.writeOf[values[at] ?? 0] ?? 0;
+  for (let index = read < 0 ? 0 : (firstValue[read] ?? 0), end = firstValue[read + 1] ?? 0; index < end; index++) {
+    const write = facts.writeOf[values[index] ?? 0] ?? 0;
     if (facts.committed[facts.transactionOf[write] ?? 0] !== 1) continue;
-    place[write] = next;
+    versionIndex[write] = next;
     writes[next++] = write;
   }
   firstUnseen[key] = next;
 }
 
 /** Sorts each key's writes by their version numbers. Returns false if those leave the order of two writes open. */
-function orderRegisters({ facts: { history }, writes, firstWrite, firstUnseen, place }: Versions): boolean {
-  const numbers = new Float64Array(place.length);
+function orderRegisters({ facts: { history }, writes, firstWrite, firstUnseen, versionIndex }: Versions): boolean {
+  const numbers = new Float64Array(versionIndex.length);
   for (const write of writes) numbers[write] = history.version?.[lastValueOf(history, write)] ?? NaN;
   firstUnseen.set(firstWrite.subarray(1));
   for (let key = 0; key < history.keyCount; key++) {
     const first = firstWrite[key] ?? 0;
     const end = firstUnseen[key] ?? 0;
     sortByTime(writes, numbers, first, end);
-    for (let at = first; at < end; at++) {
-      const write = writes[at] ?? 0;
-      if (at > first && !((numbers[writes[at - 1] ?? 0] ?? NaN) < (numbers[write] ?? NaN))) return false;
-      place[write] = at;
+    for (let index = first; index < end; index++) {
+      const write = writes[index] ?? 0;
+      if (index > first && !((numbers[writes[index - 1] ?? 0] ?? NaN) < (numbers[write] ?? NaN))) return false;
+      versionIndex[write] = index;
     }
   }
   return true;
 }
 
 /** Gives a `versionIndex` to the reads, and to the appends that no read shows. */
-function placeOtherSteps({ facts, firstWrite, firstUnseen, place }: Versions): void {
+function indexOtherSteps({ facts, firstWrite, firstUnseen, versionIndex }: Versions): void {
   const { history, committed, transactionOf, writeOf } = facts;
   const { key, isWrite, firstValue, values } = history;
   const isList = history.model === "list-append";
-  for (let step = 0; step < place.length; step++) {
-    if (place[step] !== -1 || committed[transactionOf[step] ?? 0] === 0) continue;
+  for (let step = 0; step < versionIndex.length; step++) {
+    if (versionIndex[step] !== -1 || committed[transactionOf[step] ?? 0] === 0) continue;
     if (isWrite[step] === 1) {
-      if (isList) place[step] = firstUnseen[key[step] ?? 0] ?? 0;
+      if (isList) versionIndex[step] = firstUnseen[key[step] ?? 0] ?? 0;
       continue;
     }
     const start = firstValue[step] ?? 0;
     const end = firstValue[step + 1] ?? 0;
     let seen = -1;
-    for (let at = end - 1; at >= start && seen < 0; at--) seen = place[writeOf[values[at] ?? 0] ?? 0] ?? -1;
-    if (seen >= 0) place[step] = seen + 1;
-    else if (isList || start === end) place[step] = firstWrite[key[step] ?? 0] ?? 0;
+    for (let index = end - 1; index >= start && seen < 0; index--)
+      seen = versionIndex[writeOf[values[index] ?? 0] ?? 0] ?? -1;
+    if (seen >= 0) versionIndex[step] = seen + 1;
+    else if (isList || start === end) versionIndex[step] = firstWrite[key[step] ?? 0] ?? 0;
   }
 }
 
 /** The transaction of the write at an index of `writes`. */
-export function writerAt({ facts, writes }: Versions, place: number): number {
-  return facts.transactionOf[writes[place] ?? 0] ?? 0;
+export function writerAt({ facts, writes }: Versions, index: number): number {
+  return facts.transactionOf[writes[index] ?? 0] ?? 0;
 }
