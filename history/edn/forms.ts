@@ -142,6 +142,7 @@ export class FormReader {
     throw new MalformedHistory("expected JSON", placeIn(this.source, offset));
   }
 
+  /** Passes the bracket that closes the innermost of `openers`, or throws if there is another one. */
   #closeBracket(openers: string): void {
     const { scanner } = this;
     const opener = openers.charAt(0);

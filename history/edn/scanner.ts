@@ -269,6 +269,7 @@ export class Scanner {
     }
   }
 
+  /** Whether the text ends at this offset, or has a closing bracket there. */
   #endsItems(offset: number): boolean {
     const byte = this.bytes[offset];
     return offset >= this.end || byte === ascii.closeVector || byte === ascii.closeMap || byte === ascii.closeList;

@@ -212,6 +212,7 @@ export class Entries {
     return this.columns.line[index] ?? 0;
   }
 
+  /** Whether any event of the whole table, of a client or not, has a shape that `fits`. */
   hasShape(fits: (shape: Shape) => boolean): boolean {
     return this.table.shapes.some(fits);
   }

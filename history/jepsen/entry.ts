@@ -130,6 +130,7 @@ export function nameIn(form: Edn | null): string | null {
   return form?.kind === "string" ? form.value.replace(/^:/, "") : null;
 }
 
+/** Minos' name for a function. A name that Minos does not know stays as it is. */
 export function functionNamed(name: string): string {
   return knownFunction(name) ?? name;
 }

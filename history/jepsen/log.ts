@@ -255,6 +255,7 @@ export const isLogPairs = (pairs: JsonValue | undefined): pairs is LogBatch["pai
   Array.isArray(pairs) &&
   pairs.every((pair) => Array.isArray(pair) && pair.length > 1 && Number.isSafeInteger(pair[0]));
 
+/** The keys that a consumer group has moved, from one item of an event's `:rebalance-log`. */
 function keysOfRebalance(form: Edn): readonly string[] {
   const event = untag(form);
   return event.kind === "map" ? listIn(event.entries.find(([name]) => nameIn(name) === "keys")?.[1]).map(nameOf) : [];

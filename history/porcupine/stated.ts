@@ -114,6 +114,7 @@ export class FileConventions {
     return reason !== "success" || found === false || (success?.isSet === false && this.#flagApplies.reads);
   }
 
+  /** The outcome and the answer of a get or a dequeue that has returned. */
   #read(operation: ParsedOperation, emptyRead: "absent" | "failed"): readonly [Outcome, JsonValue | undefined] {
     const { record, request, response } = operation;
     const { value, reason, found, success } = response;
@@ -130,6 +131,7 @@ export class FileConventions {
     return emptyRead === "absent" ? ["ok", null] : [request.function === "get" ? "fail" : "info", undefined];
   }
 
+  /** The outcome and the answer of any other operation that has returned. */
   #write(operation: ParsedOperation): readonly [Outcome, JsonValue | undefined] {
     const { value, reason, success } = operation.response;
     const { function: name } = operation.request;

@@ -162,6 +162,7 @@ class Cursor {
     return this.sessions.atoms.of(this.#view.getUint32(isLittle ? offset : offset + 4, isLittle));
   }
 
+  /** Reads a count or a length, which cannot exceed the rest of the file. */
   length(): number {
     const length = this.integer();
     if (length < 0 || length > this.source.size - this.offset)
@@ -176,6 +177,7 @@ class Cursor {
     return byte === 1;
   }
 
+  /** Reads one byte, which must be one of the `allowed` letters. */
   letter(allowed: string): string {
     const offset = this.skip(1);
     const letter = String.fromCharCode(this.#view.getUint8(offset));
@@ -183,6 +185,7 @@ class Cursor {
     throw this.malformed(`expected a record ${allowed.split("").join(" or ")}, found ${JSON.stringify(letter)}`, 1);
   }
 
+  /** An error about the bytes that begin `bytesBack` before the current offset. */
   malformed(problem: string, bytesBack: number): MalformedHistory {
     return new MalformedHistory(`${this.prefix}byte ${this.offset - bytesBack}: ${problem}`);
   }

@@ -83,6 +83,7 @@ export class TransactionHistoryBuilder {
     return this.#count++;
   }
 
+  /** Ends a transaction. The steps that are added next belong to it. */
   complete(transaction: number, outcome: Outcome, returnNs: number): void {
     this.#keepsReads = outcome === "ok";
     if (outcome === "ok") this.#outcome[transaction] = outcomeCodes.ok;

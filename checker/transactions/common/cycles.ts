@@ -107,6 +107,7 @@ export class CycleFinder {
     return cycles;
   }
 
+  /** Narrows the search to the part of the graph in which a cycle of this shape can lie. */
   #regionOf(shape: CycleShape, mask: number): Region {
     if (shape === "G-single") return regionOfSingles(this.graph, mask);
     if (shape !== "G-nonadjacent") return { isStart: () => true, admits: () => true };

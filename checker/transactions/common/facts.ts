@@ -48,10 +48,12 @@ export function lastValueOf({ firstValue, values }: TransactionHistory, step: nu
   return end > (firstValue[step] ?? 0) ? (values[end - 1] ?? -1) : -1;
 }
 
+/** The numbers of all values of a step: one for a write, and the elements for a read of a list. */
 export function valuesOf({ firstValue, values }: TransactionHistory, step: number): Int32Array {
   return values.subarray(firstValue[step], firstValue[step + 1]);
 }
 
+/** The numbers of the steps of a transaction. */
 export function stepsIn({ firstStep }: TransactionHistory, transaction: number): number[] {
   const steps: number[] = [];
   for (let step = firstStep[transaction] ?? 0; step < (firstStep[transaction + 1] ?? 0); step++) steps.push(step);

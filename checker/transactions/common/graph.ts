@@ -115,6 +115,7 @@ export function addRealTime(graph: Pick<Graph, "add">, { history, committed }: F
   }
 }
 
+/** The indices below `count` at which `column` holds `wanted`. */
 function indicesOf(column: Uint8Array, wanted: number, count: number): Int32Array {
   const indices = new Int32Array(count);
   let length = 0;

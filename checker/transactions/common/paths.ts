@@ -88,6 +88,7 @@ export class PathFinder {
     return this.#search[2 * vertex] === this.#searches;
   }
 
+  /** Follows the states back from the goal to the start, and returns the hops in forward order. */
   #trace(start: number, lastState: number, lastEdge: number): Hop[] {
     const { firstHelper, target, kind } = this.graph;
     const hops: Hop[] = [];

@@ -48,6 +48,7 @@ export function findingOfFlaw({ transactionOf }: Facts, flaw: Flaw, level: Isola
   };
 }
 
+/** The class of a cycle is its shape, with the suffix `-process` or `-realtime` if it needs that order. */
 export function findingOfCycle(cycle: Cycle, level: IsolationLevel): Finding {
   const edges = joinSessions(cycle.edges, "process");
   const shape = shapeOf(edges);

@@ -99,6 +99,7 @@ export class ForcedOrders {
     }
   }
 
+  /** One round: sorts the chains of each key by where they begin, and compares each with those shortly before it. */
   #compareChains(): void {
     const { count, key, rw, accesses } = this.chains;
     const { position } = this.#ancestors;
@@ -118,6 +119,7 @@ export class ForcedOrders {
     }
   }
 
+  /** Whether putting `later` before `earlier` would close a cycle. */
   #mustPrecede(earlier: number, later: number): boolean {
     const { rw, ww } = this.chains;
     return (

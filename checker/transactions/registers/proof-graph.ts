@@ -148,6 +148,7 @@ export class ProofGraph extends Graph {
     return shortest;
   }
 
+  /** Explains edges by steps and older edges, again and again, until only steps are left. */
   #stepsBehind(grounds: Grounds): number[] {
     const steps = new Set(grounds.steps);
     const edges = new Set(grounds.edges);

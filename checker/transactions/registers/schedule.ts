@@ -89,6 +89,7 @@ export class Schedule {
     return null;
   }
 
+  /** A further check of each replayed vertex, which only `ParallelSchedule` needs. */
   protected obstacleAt(_vertex: number): Obstacle | null {
     return null;
   }
@@ -108,6 +109,7 @@ export class Schedule {
     this.#replayed.pop();
   }
 
+  /** Undoes the replay from this position on. */
   #rewind(position: number): void {
     if (position > this.#cursor) return;
     this.budget.spend((this.#cursor - position) >> 3);

@@ -100,6 +100,7 @@ export class Search {
     return this.#givenEdges + index * this.schedule.chains.links.length;
   }
 
+  /** Undoes all guesses after the first `depth`, with all that followed from them. */
   #jumpBack(depth: number): void {
     const index = this.#guesses[depth];
     if (index === undefined) return;
@@ -121,6 +122,9 @@ export class Search {
     }
   }
 
+  /**
+   * Adds the edges of a true literal to the graph. If one would close a cycle, returns the clause that forbids that.
+   */
   #addEdges({ earlier, later, opposite }: Literal): Clause | null {
     const { graph, links } = this.schedule.chains;
     const firstGuessed = this.#edgeAt(this.#guesses[0] ?? 0);
@@ -183,6 +187,7 @@ export class Search {
     return { literals, parents, steps: none, edges: none };
   }
 
+  /** Jumps back to where the clause has only one open literal, and makes that literal true. */
   #learn(clause: Clause): void {
     const [first, second] = clause.literals;
     this.#jumpBack(second?.opposite.depth ?? 0);

@@ -29,6 +29,7 @@ export function graphOf(versions: Versions): Graph {
   return graph;
 }
 
+/** Adds the ww edges of a key, and the edges from the key's helper to its unseen appends. */
 function addWrites(graph: Graph, versions: Versions, key: number): void {
   const first = versions.firstWrite[key] ?? 0;
   const unseen = versions.firstUnseen[key] ?? 0;

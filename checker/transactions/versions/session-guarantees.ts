@@ -61,6 +61,7 @@ export function brokenGuarantee(versions: Versions, level: IsolationLevel): Cycl
   return null;
 }
 
+/** The cycle that shows how the step `later` falls behind the step `earlier` of the same client. */
 function cycleThrough(versions: Versions, earlier: number, later: number): Cycle {
   const { isWrite, model } = versions.facts.history;
   const shown =
