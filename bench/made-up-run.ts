@@ -98,7 +98,7 @@ function faultEvents(): readonly HistoryEvent[] {
       kind: "kill",
       spec: { kind: "kill" },
       targets: [`n${(fault % 6) + 1}`],
-      evidence: null,
+      evidence: {},
     } as const;
     return [
       { ...common, stage: "requested", time: at(0.39) },

@@ -98,25 +98,26 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /its volume/,
   ],
   "relay-bypassed": [
-    faultsEnding("confirmed-on", "unconfirmed", { bypassed: true, reason: "its library dials others" }),
+    faultsEnding("confirmed-on", "unconfirmed", {
+      no_effect: { cause: "relay-bypassed", message: "its library dials others" },
+    }),
     /no fault affected a connection that the clients use: its library dials others/,
     /dial only the addresses that it is given/,
   ],
   "links-unused": [
-    faultsEnding("confirmed-on", "unconfirmed", { unused_links: ["n1"] }),
+    faultsEnding("confirmed-on", "unconfirmed", { links: { n1: { unused: true } } }),
     /no fault affected a link that the system uses/,
     /bypass the proxies/,
   ],
   "no-leader-known": [
     faultsEnding("requested", "void", {
-      reason: "group 0 has no leader that its members agree on",
-      cause: "no-leader",
+      no_effect: { cause: "no-leader", message: "group 0 has no leader that its members agree on" },
     }),
     /skipped: group 0 has no leader/,
     /`status` name the same leader/,
   ],
   "fault-not-ended": [
-    faultsEnding("confirmed-off", "unconfirmed", { not_ready: { n1: "refused" } }),
+    faultsEnding("confirmed-off", "unconfirmed", { nodes: { n1: { not_ready: "refused" } } }),
     /n1 was not ready/,
     /did not come back/,
   ],
@@ -125,16 +126,18 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
     /n2 answered nothing/,
     /--recovery-bound/,
   ],
-  "fault-unconfirmed": [faultsEnding("confirmed-on", "unconfirmed", null), /never confirmed/, /which faults work/],
+  "fault-unconfirmed": [faultsEnding("confirmed-on", "unconfirmed", {}), /never confirmed/, /which faults work/],
   "fault-not-begun": [
-    faultsEnding("requested", "void", { reason: "n1: not running" }),
+    faultsEnding("requested", "void", { no_effect: { cause: "no-target", message: "n1: not running" } }),
     /skipped: n1: not running/,
     /aim the fault/,
   ],
   "answered-while-down": [
     {
       events: run.events.map((event) =>
-        event.type === "fault" && event.kind === "kill" ? { ...event, evidence: { n1: { state: "exited" } } } : event,
+        event.type === "fault" && event.kind === "kill"
+          ? { ...event, evidence: { nodes: { n1: { state: "exited" } } } as const }
+          : event,
       ),
     },
     /succeeded while their node was down/,
@@ -183,7 +186,10 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
   ],
   "runner-busy": [
     {
-      ...withEvent(noting("dropped-arrivals", { count: 5000 }), noting("lag", { busy_share: 0.97 })),
+      ...withEvent(
+        noting("dropped-arrivals", { count: 5000 }),
+        noting("runner-load", { lag_p99_ms: 1, busy_share: 0.97 }),
+      ),
       ...withRequirements({ completed_operations: 1000 }),
     },
     /Minos itself was the limit: it was busy for 97 % of the load, and it sent \d+ of 5\d+ operations/,
@@ -211,7 +217,7 @@ const cases: Record<Cause, readonly [change: Change, why: RegExp, advice: RegExp
   "checker-limit": [{ budget: { configurations: 1 }, engine: "wing-gong" }, /budget ran out/, /--checker-time/],
   "old-version": [
     {
-      ...faultsEnding("confirmed-off", "unconfirmed", null),
+      ...faultsEnding("confirmed-off", "unconfirmed", {}),
       others: [
         saying({ valid: "unknown", unknown: [{ code: "vacuous", cause: "old-version", message: "n1 runs 1.0" }] }),
       ],
@@ -344,8 +350,8 @@ test("an unavailable system names the node that did not come back, and is unknow
   const full = {
     type: "runner",
     time: endNs + 6e9,
-    what: "note",
-    detail: { unknown: { cause: "disk-full", why: "no room" } },
+    what: "outside-cause",
+    detail: { cause: "disk-full", why: "no room" },
   } as const;
   expect(judged({ events: [...events, full], checker }).unknown[0]?.cause).toBe("disk-full");
 });
@@ -353,14 +359,21 @@ test("an unavailable system names the node that did not come back, and is unknow
 test("starved nodes never hide a wrong answer", () => {
   const { events } = wholeRun({ operations: 240, bug: "stale-reads" });
   const endedNs = Math.max(...events.map((event) => ("time" in event ? event.time : 0)));
-  const always = noting("lag", { node: "n2", waited_ms: 1e6 }, endedNs + 6e9);
+  const always = noting("node-starved", { node: "n2", waited_ms: 1e6, ran_ms: 1 }, endedNs + 6e9);
   expect(judged({ events: [...events, always] }).violations[0]?.class).toBe("stale read");
 });
 
 test("a short wait, or one under a fault on that node, does not explain an unavailable group", () => {
   expect(judged(starving(servingNothing, 300)).violations[0]?.class).toBe("unavailable");
-  const limit = { type: "fault", time: endNs + 1, fault: 2, stage: "requested", kind: "limit-cpu", spec: {} } as const;
-  const events = [...servingNothing.events, { ...limit, targets: ["n2"], evidence: null }];
+  const limit = {
+    type: "fault",
+    time: endNs + 1,
+    fault: 2,
+    stage: "requested",
+    kind: "limit-cpu",
+    spec: { kind: "limit-cpu" },
+  } as const;
+  const events = [...servingNothing.events, { ...limit, targets: ["n2"], evidence: {} }];
   expect(judged(starving({ ...servingNothing, events })).violations[0]?.class).toBe("unavailable");
 });
 

@@ -15,6 +15,7 @@ import {
   onlyJson,
   operationsOf,
   outcomes,
+  problemOfEvent,
   takesValue,
   unclearDequeue,
   type Extra,
@@ -132,7 +133,6 @@ export function asJson(value: unknown): JsonValue {
 const needed = ["process", "function", "callNs", "returnNs"] as const;
 const optional = ["index", "key", "input", "output", "outcome", "error", "node", "callEvent", "returnEvent"];
 const known: ReadonlySet<string> = new Set([...needed, ...optional]);
-const otherEvents: readonly unknown[] = ["header", "phase", "fault", "node", "runner"];
 const reads: readonly unknown[] = ["get", "dequeue", "contains"];
 const isOutcome = (value: unknown): boolean => outcomes.some((outcome) => outcome === value);
 const list = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(", ");
@@ -151,7 +151,12 @@ class Given {
     this.#noun = "event";
     const fields: Fields = { ...event };
     const { type } = fields;
-    if (otherEvents.includes(type)) return event;
+    if (event.type === "header" || event.type === "phase") return event;
+    if (event.type === "fault" || event.type === "node" || event.type === "runner") {
+      const problem = problemOfEvent(event);
+      if (problem !== null) throw this.#bad(index, problem);
+      return event;
+    }
     if (type !== "invoke" && !isOutcome(type))
       throw this.#bad(index, `\`type\` must be "invoke", "ok", "fail" or "info", found ${String(type)}`);
     if (typeof fields["function"] !== "string") throw this.#bad(index, "`function` is missing");

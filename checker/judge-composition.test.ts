@@ -9,6 +9,7 @@ import type { NodeDecisions } from "./common/judge-input.js";
 import { anyModel } from "./common/model.js";
 import { runnerEvent, smallCas, smallGet as get, smallPut as put, smallRun } from "./testing/small-run.js";
 import { second, judged, names, reported, reasons, end, valid, simple, add } from "./testing/judged.js";
+import { nodeEvent } from "../history/testing/node-events.js";
 
 describe("the checkers", () => {
   const always = ["crash", "stats", "strength", "vacuity"];
@@ -124,12 +125,11 @@ describe("the search for a linearization", () => {
   });
 
   test("receives the leader changes, at which writes get lost", () => {
-    const node = (what: "leader-change" | "started", time: number) =>
-      ({ type: "node", time, node: "n1", what, expected: true, detail: null }) as const;
+    const node = (what: "leader-change" | "started", time: number) => nodeEvent(what, "n1", time);
     expect(classOf(true, [node("leader-change", 5 * second)])).toBe("lost write of k");
     expect(classOf(true, [node("started", 5 * second)])).toBe("resurrected write of k");
     expect(classOf(true, [node("leader-change", 60 * second)])).toBe("resurrected write of k");
-    expect(classOf(true, [runnerEvent(5 * second, "note", null)])).toBe("resurrected write of k");
+    expect(classOf(true, [runnerEvent(5 * second, "note", "")])).toBe("resurrected write of k");
   });
 });
 
@@ -138,7 +138,9 @@ test("a write that no final read shows is lost only if the system had settled", 
   const phase: HistoryEvent = { type: "phase", time: 10, phase: "final-read" };
   const classOf = (...others: Parameters<typeof smallRun>[1] & object) => reported(judged(smallRun(rows, others)))[0];
   expect(classOf(phase)).toBe("lost write of k");
-  expect(classOf(phase, runnerEvent(9, "not-settled", { nodes: ["n1"], groups: [] }))).toBe("stale read of k");
+  expect(classOf(phase, runnerEvent(9, "not-settled", { nodes: ["n1"], groups: [], waited_ms: 5 }))).toBe(
+    "stale read of k",
+  );
   expect(classOf()).toBe("stale read of k");
 });
 
@@ -169,7 +171,7 @@ describe("violations", () => {
     node: "n1",
     what: "exited",
     expected: false,
-    detail: { code: 1, signal: null },
+    detail: { code: 1, signal: null, log_tail: [] },
   };
 
   const dirty = (key: string, from: number) => [

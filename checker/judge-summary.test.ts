@@ -7,7 +7,16 @@ import { second, judged, reasons, end, valid, simple } from "./testing/judged.js
 describe("a summary without a violation", () => {
   test("counts operations, keys and the faults that were confirmed", () => {
     const stage = (fault: number, what: "requested" | "confirmed-on", time: number) =>
-      ({ type: "fault", time, fault, stage: what, kind: "kill", spec: null, targets: ["n1"], evidence: null }) as const;
+      ({
+        type: "fault",
+        time,
+        fault,
+        stage: what,
+        kind: "kill",
+        spec: { kind: "kill" },
+        targets: ["n1"],
+        evidence: {},
+      }) as const;
     expect(judged(simple).summary).toBe("Valid: 2 operations on 1 key are consistent.");
     expect(judged(smallRun([...valid, put("l", 1, 5)], [stage(0, "requested", 6)])).summary).toBe(
       "Valid: 3 operations on 2 keys are consistent.",
@@ -31,25 +40,23 @@ describe("a summary without a violation", () => {
 
 describe("the reason for an incomplete run", () => {
   test("comes from the caller or the history, and only then from the missing end", () => {
-    const cut = runnerEvent(9, "interrupted", { signal: "SIGINT" });
-    const died = runnerEvent(9, "proxy-died", { code: 137 });
+    const cut = runnerEvent(9, "interrupted", "SIGINT");
+    const died = runnerEvent(9, "proxy-died", "exit 137");
     const run = (others: Parameters<typeof smallRun>[1], more: Partial<JudgeInput> = {}) =>
       reasons(judged(smallRun(valid, others), { mode: "run", finalReads: false, ...more }));
     expect(run([])).toEqual(["interrupted: the history ends in mid-run"]);
     expect(run([end])).toEqual([]);
     expect(run([{ type: "phase", time: 50, phase: "quiet" }])).toEqual(["interrupted: the history ends in mid-run"]);
-    expect(run([cut])).toEqual(['interrupted: the run was cut short: {"signal":"SIGINT"}']);
+    expect(run([cut])).toEqual(["interrupted: the run was cut short: SIGINT"]);
     // The caller's reason overrides the recorded one.
     expect(run([cut], { interrupted: "a violation" })).toEqual(["interrupted: the run was cut short: a violation"]);
     expect(run([cut, died, end])).toEqual([
-      'infrastructure: the proxy died in mid-run: {"code":137}',
-      'interrupted: the run was cut short: {"signal":"SIGINT"}',
+      'infrastructure: the proxy died in mid-run: "exit 137"',
+      "interrupted: the run was cut short: SIGINT",
     ]);
     expect(run([runnerEvent(9, "note", "interrupted"), end])).toEqual([]);
     expect(reasons(judged(simple))).toEqual([]);
-    expect(reasons(judged(smallRun(valid, [died])))).toEqual([
-      'infrastructure: the proxy died in mid-run: {"code":137}',
-    ]);
+    expect(reasons(judged(smallRun(valid, [died])))).toEqual(['infrastructure: the proxy died in mid-run: "exit 137"']);
   });
 
   test("replaces all missed requirements and missing faults", () => {
@@ -81,16 +88,14 @@ describe("warnings and blind spots", () => {
     const events = smallRun(valid, [
       runnerEvent(1.5 * second, "cluster-error", "docker: no such container"),
       runnerEvent(2 * second, "dropped-arrivals", { count: 12 }),
-      runnerEvent(3 * second, "dropped-arrivals", null),
       runnerEvent(4 * second, "note", "nothing"),
-      runnerEvent(5 * second, "lag", { lag_ms: 1, count: 3 }),
+      runnerEvent(5 * second, "lag", { lag_ms: 1 }),
     ]);
     const verdict = judged(events, { warnings: ["a torn last line"], limitations: ["the moon"] });
     expect(verdict.warnings).toEqual([
       "a torn last line",
       'cluster error at 1.500 s: "docker: no such container"',
       "12 operations were skipped because every client was busy, so the load was below the requested rate",
-      "cluster error at 3.000 s: null",
     ]);
     expect(verdict.limitations).toEqual(["the moon"]);
     expect(judged(simple).warnings).toEqual([]);

@@ -8,6 +8,7 @@ import type { MeasureId } from "./strength/measure.js";
 import { judge, type JudgeInput } from "./judge.js";
 import { wholeRun } from "./testing/run-events.js";
 import type { Verdict } from "./common/verdict.js";
+import { nodeEvent } from "../history/testing/node-events.js";
 
 const run = wholeRun();
 
@@ -29,14 +30,11 @@ function codes(verdict: Verdict): string[] {
   return [...new Set(verdict.unknown.map(({ code }) => code))];
 }
 
-const node = (what: "exited" | "panic", expected: boolean): HistoryEvent => ({
-  type: "node",
-  time: run.events.length * 1e9,
-  node: "n2",
-  what,
-  expected,
-  detail: what === "exited" ? { code: 1, signal: null } : { line: "panic: index out of range" },
-});
+const node = (what: "exited" | "panic", expected: boolean): HistoryEvent => {
+  const time = run.events.length * 1e9;
+  if (what === "exited") return nodeEvent(what, "n2", time, { expected, detail: { code: 1 } });
+  return nodeEvent(what, "n2", time, { expected, detail: { line: "panic: index out of range" } });
+};
 
 describe("a whole run", () => {
   test("is valid, with a linearization of every key", () => {
@@ -183,10 +181,12 @@ describe("a vacuous run", () => {
       "a skipped fault",
       {
         events: withEvents((event) =>
-          event.type === "fault" && event.fault === 0 ? [{ ...event, stage: "void", evidence: "no leader" }] : [event],
+          event.type === "fault" && event.fault === 0
+            ? [{ ...event, stage: "void", evidence: { no_effect: { cause: "no-target", message: "no leader" } } }]
+            : [event],
         ),
       },
-      /fault 0 \(kill\) was skipped: "no leader"/,
+      /fault 0 \(kill\) was skipped: no leader/,
     ],
     ["a key that was never written", { keys: ["k0", "k9"] }, /key "k9" has no completed write/],
     [

@@ -31,7 +31,7 @@ import { answersOfDownNodes } from "./strength/down-nodes.js";
 import { functionsWithoutEffect } from "./strength/effects.js";
 import { isStarved, measureStrength, weaknesses } from "./strength/test-strength.js";
 import { vacuities } from "./strength/vacuity.js";
-import { fieldOf, freezeDeeply, stringIn } from "./common/values.js";
+import { freezeDeeply } from "./common/values.js";
 import type { Measure } from "./strength/measure.js";
 import { headlineOf, worstFirst } from "./common/worst-first.js";
 import {
@@ -288,7 +288,7 @@ function troubleOf(input: PackedRun): readonly UnknownReason[] {
   for (const event of input.history.others) {
     if (event.type !== "runner") continue;
     if (event.what === "interrupted" && interrupted === null)
-      reasons.push(reasonWith("cut-short", "the run was cut short", textOf(event.detail)));
+      reasons.push(reasonWith("cut-short", "the run was cut short", event.detail));
     if (event.what === "proxy-died")
       reasons.push(reasonWith("test-failed", "the proxy died in mid-run", JSON.stringify(event.detail)));
   }
@@ -297,18 +297,18 @@ function troubleOf(input: PackedRun): readonly UnknownReason[] {
   return reasons;
 }
 
-const textOf = (detail: unknown): string => (typeof detail === "string" ? detail : JSON.stringify(detail));
-
 const endsProperly = ({ history }: PackedRun): boolean => startOfPhase(history.others, "end") !== null;
 
 function warningsOf(history: History): string[] {
   return history.others.flatMap((event) => {
     if (event.type === "node" && event.what === "refused")
-      return `${event.node} is exempt from the final checks: ${stringIn(event.detail, "reason") ?? "it was refused for good"}`;
-    if (event.type !== "runner" || (event.what !== "cluster-error" && event.what !== "dropped-arrivals")) return [];
-    const dropped = event.what === "dropped-arrivals" ? fieldOf(event.detail, "count") : undefined;
-    if (dropped === undefined) return `cluster error at ${seconds(event.time)}: ${JSON.stringify(event.detail)}`;
-    const busy = `${JSON.stringify(dropped)} operations were skipped because every client was busy, so the load was below the requested rate`;
+      return `${event.node} is exempt from the final checks: ${event.detail.reason}`;
+    if (event.type !== "runner") return [];
+    if (event.what === "cluster-error")
+      return `cluster error at ${seconds(event.time)}: ${JSON.stringify(event.detail)}`;
+    if (event.what !== "dropped-arrivals") return [];
+
+    const busy = `${event.detail.count} operations were skipped because every client was busy, so the load was below the requested rate`;
     return runnerAsLimit(history) ?? busy;
   });
 }

@@ -2,12 +2,12 @@
 //
 // A method that changes something resolves when the underlying API reports success. Only an
 // observation confirms the effect. Every method waits at most ten seconds.
-import type { JsonValue } from "../history/index.js";
 import type { Client } from "./client.js";
 import type { DamagedFile } from "./damage.js";
 import type { MemberChange, RemovedNode } from "./membership.js";
 import type { DirectedLink, NodeName } from "./names.js";
 import type { DiskFile } from "./system.js";
+import type { PowerCutRecord } from "../history/index.js";
 
 export interface Processes {
   start(node: NodeName): Promise<void>;
@@ -115,13 +115,8 @@ export interface Disks {
 export interface Power {
   /** Kills the node and drops what it has not synced to its disk. */
   cut(node: NodeName, how: PowerCut): Promise<CutResult>;
-  /**
-   * For each cut so far: how long ago it was (`cut_ms_ago`), and how long ago the node had last changed any file
-   * before it (`written_ms_ago`) and one that it read again after it (`read_back_ms_ago`). Null: there was none.
-   * `torn_read_back_ms_ago` is the same for a file that the cut left torn or with zeros. `had_new_names`: a name was
-   * made while the cut watched the names.
-   */
-  cuts?(node: NodeName): Promise<readonly JsonValue[]>;
+  /** What the node did with its files around each cut so far. A node has one record for each of its file systems. */
+  cuts?(node: NodeName): Promise<readonly PowerCutRecord[]>;
 }
 
 /** The limits of a node's processors, memory and disk. */

@@ -1,36 +1,44 @@
-// Checks that a parsed line has the shape of an event. Extra fields are kept. A test keeps this in
-// step with docs/schemas/event.schema.json.
-import { runnerProblems, type HeaderEvent, type HistoryEvent } from "./event.js";
+// Checks that a parsed line has the shape of an event. Further fields are allowed, and kept. A test keeps these
+// shapes in step with docs/schemas/event.schema.json.
+import {
+  historyVersion,
+  type CompleteEvent,
+  type FaultEvent,
+  type FaultSpec,
+  type HeaderEvent,
+  type HistoryEvent,
+  type InvokeEvent,
+  type PhaseEvent,
+} from "./event.js";
+import { faultEvidenceShape, nodeDetailShapes, runnerDetailShapes } from "./evidence-shape.js";
 import { offsetOfField } from "./json-exact.js";
 import { MalformedHistory, ownHistoryHint } from "./malformed.js";
 import { contradictionIn, type Fields } from "./meaning/records.js";
+import type { NodeEvent } from "./node-event.js";
+import type { RunnerEvent } from "./runner-event.js";
+import {
+  describeMismatch,
+  isBoolean,
+  isInteger,
+  isNumber,
+  isPresent,
+  isString,
+  listOf,
+  object,
+  oneOf,
+  optional,
+  orNull,
+  satisfying,
+  type Shape,
+} from "./shape.js";
 
+/** Every event but the header, which has no time. */
 export type Timed = Exclude<HistoryEvent, HeaderEvent>;
-type Check = (value: unknown) => string | null;
 
-const isInteger: Check = (value) => (Number.isSafeInteger(value) ? null : "an integer");
-const isTime: Check = (value) => (Number.isSafeInteger(value) ? null : "an integer of nanoseconds");
-const isString: Check = (value) => (typeof value === "string" ? null : "a string");
-const isStringOrNull: Check = (value) => (value === null || typeof value === "string" ? null : "a string or null");
-const isBoolean: Check = (value) => (typeof value === "boolean" ? null : "true or false");
-const isPresent: Check = (value) => (value === undefined ? "a value (null where there is none)" : null);
-const isStrings: Check = (value) =>
-  Array.isArray(value) && value.every((item) => typeof item === "string") ? null : "a list of strings";
-const isFaultDescription: Check = (value) =>
-  ["title", "begins", "ends"].every((name) => typeof Object(value)[name] === "string")
-    ? null
-    : "title, begins and ends";
-const oneOf =
-  (...names: readonly string[]): Check =>
-  (value) =>
-    typeof value === "string" && names.includes(value) ? null : `one of ${names.map((name) => `"${name}"`).join(", ")}`;
-const optional =
-  (check: Check): Check =>
-  (value) =>
-    value === undefined ? null : check(value);
-
+const isTime = satisfying("an integer of nanoseconds", Number.isSafeInteger);
 const phases = ["load", "heal", "quiet", "final-read"] as const;
-const completion: Readonly<Record<string, Check>> = {
+
+const completionShape = object<Omit<CompleteEvent, "type">>({
   time: isTime,
   process: isInteger,
   function: isString,
@@ -39,55 +47,67 @@ const completion: Readonly<Record<string, Check>> = {
   error: optional(isString),
   attempts: optional(isInteger),
   systemIndex: optional(isInteger),
-};
-const shapes: Readonly<Record<Timed["type"], Readonly<Record<string, Check>>>> = {
-  invoke: {
+});
+
+/** An event with the common fields of `head`, whose field `what` chooses the shape of its `detail`. */
+function withDetail(head: Shape, details: Readonly<Record<string, Shape>>): Shape {
+  const shapes = new Map(Object.entries(details).map(([what, detail]) => [what, object({ detail })]));
+  return (value) => head(value) ?? shapes.get((value as { readonly what: string }).what)?.(value) ?? null;
+}
+
+const eventShapes: Readonly<Record<Timed["type"], Shape>> = {
+  invoke: object<Omit<InvokeEvent, "type">>({
     time: isTime,
     process: isInteger,
     thread: isInteger,
-    node: isStringOrNull,
+    node: orNull(isString),
     function: isString,
     key: isPresent,
     input: isPresent,
     intended: optional(isTime),
-    phase: optional(oneOf(...phases)),
-  },
-  ok: completion,
-  fail: completion,
-  info: completion,
-  phase: { time: isTime, phase: oneOf(...phases, "end") },
-  fault: {
+    phase: optional(oneOf(phases)),
+  }),
+  ok: completionShape,
+  fail: completionShape,
+  info: completionShape,
+  phase: object<Omit<PhaseEvent, "type" | "findings">>({ time: isTime, phase: oneOf([...phases, "end"]) }),
+  fault: object<Omit<FaultEvent, "type">>({
     time: isTime,
     fault: isInteger,
-    stage: oneOf("requested", "confirmed-on", "heal-requested", "confirmed-off", "unconfirmed", "void"),
+    stage: oneOf(["requested", "confirmed-on", "heal-requested", "confirmed-off", "unconfirmed", "void"]),
     kind: isString,
-    spec: isPresent,
-    targets: isStrings,
-    evidence: isPresent,
-    words: optional(isFaultDescription),
-  },
-  node: {
-    time: isTime,
-    node: isString,
-    what: oneOf("started", "exited", "panic", "leader-change", "refused", "protocol-error", "assertion"),
-    expected: isBoolean,
-    detail: isPresent,
-  },
-  runner: { time: isTime, what: oneOf(...runnerProblems), detail: isPresent },
+    spec: object<FaultSpec>({ kind: isString, series: optional(isString), start_ms: optional(isNumber) }),
+    targets: listOf(isString),
+    evidence: faultEvidenceShape,
+    words: optional(object<NonNullable<FaultEvent["words"]>>({ title: isString, begins: isString, ends: isString })),
+  }),
+  node: withDetail(
+    object<Omit<NodeEvent, "type" | "detail">>({
+      time: isTime,
+      node: isString,
+      what: oneOf(Object.keys(nodeDetailShapes)),
+      expected: isBoolean,
+    }),
+    nodeDetailShapes,
+  ),
+  runner: withDetail(
+    object<Omit<RunnerEvent, "type" | "detail">>({ time: isTime, what: oneOf(Object.keys(runnerDetailShapes)) }),
+    runnerDetailShapes,
+  ),
 };
-const headerShape: Readonly<Record<string, Check>> = {
+
+const headerShape = object<Omit<HeaderEvent, "type" | "format" | "version" | "clock">>({
   model: isString,
   consistency: optional(isString),
-  isolation: optional(isString),
   systemChecker: optional(isString),
   initial: isPresent,
   keyed: isBoolean,
   plan: isString,
   run: isString,
-  build: isStringOrNull,
+  build: orNull(isString),
   concurrency: isInteger,
   startedAt: isString,
-};
+});
 
 /** Where a value was read: its line, and that line's text. */
 export interface ShapePlace {
@@ -95,8 +115,9 @@ export interface ShapePlace {
   readonly text: string;
 }
 
-function malformed(problem: string, { line, text }: ShapePlace, field: string | null = null): MalformedHistory {
-  return new MalformedHistory(problem, { line, column: field === null ? 1 : offsetOfField(text, field) + 1 });
+function malformed(problem: string, { line, text }: ShapePlace, field?: string): MalformedHistory {
+  const column = field === undefined ? 1 : offsetOfField(text, field) + 1;
+  return new MalformedHistory(problem, { line, column });
 }
 
 function fieldsOf(value: unknown, place: ShapePlace): Fields {
@@ -105,48 +126,67 @@ function fieldsOf(value: unknown, place: ShapePlace): Fields {
   return value as Fields;
 }
 
-function checkFields(fields: Fields, shape: Readonly<Record<string, Check>>, what: string, place: ShapePlace): void {
-  for (const [name, check] of Object.entries(shape)) {
-    const expected = check(fields[name]);
-    if (expected !== null) {
-      const found = fields[name] === undefined ? "nothing" : JSON.stringify(fields[name]).slice(0, 60);
-      throw malformed(`${what} needs ${expected} as "${name}", found ${found}`, place, name);
-    }
-  }
+function assertShape(fields: Fields, shape: Shape, subject: string, place: ShapePlace): void {
+  const mismatch = shape(fields);
+  if (mismatch !== null) throw malformed(`${subject} ${describeMismatch(mismatch)}`, place, mismatch.path[0]);
 }
 
 const clockUnits: readonly unknown[] = ["ns", "line", "event"];
 
-/** The header of line 1. Throws MalformedHistory. */
+/** Checks the first line of a file, and returns it as a header. Throws MalformedHistory. */
 export function checkHeader(value: unknown, place: ShapePlace): HeaderEvent {
   const fields = fieldsOf(value, place);
-  if (fields["type"] !== "header" || fields["format"] !== "minos-history")
-    throw malformed(
-      `expected a header {"type":"header","format":"minos-history",…} on the first line${ownHistoryHint}`,
-      place,
-    );
-  if (fields["version"] !== 1) {
-    const found = JSON.stringify(fields["version"]);
-    throw malformed(`version ${found} of the format is not known; this reads version 1`, place, "version");
+  if (fields["type"] !== "header" || fields["format"] !== "minos-history") {
+    const problem = `expected a header {"type":"header","format":"minos-history",…} on the first line${ownHistoryHint}`;
+    throw malformed(problem, place);
   }
-  checkFields(fields, headerShape, "the header", place);
+
+  const version = fields["version"];
+  if (version !== 1 && version !== historyVersion) {
+    const problem = `version ${JSON.stringify(version)} of the format is not known; this reads version ${historyVersion}`;
+    throw malformed(problem, place, "version");
+  }
+
+  assertShape(fields, headerShape, "the header", place);
   const clock = fields["clock"];
   if (typeof clock !== "object" || clock === null || !("unit" in clock) || !clockUnits.includes(clock.unit))
     throw malformed('the header needs {"unit":"ns",…} as "clock"', place, "clock");
   return value as HeaderEvent;
 }
 
-/** Any later line. Throws MalformedHistory. */
-export function checkEvent(value: unknown, place: ShapePlace): Timed {
+/** Whether the event is one that only a run writes. Version 1 gave these another form, which nothing reads any more. */
+function isRecordOfRun(fields: Fields): boolean {
+  const type = fields["type"];
+  if (type === "phase") return fields["findings"] !== undefined;
+  return type === "fault" || type === "node" || type === "runner";
+}
+
+/** Checks a line after the header, and returns it as an event. Throws MalformedHistory. */
+export function checkEvent(value: unknown, place: ShapePlace, { version }: Pick<HeaderEvent, "version">): Timed {
   const fields = fieldsOf(value, place);
   const type = fields["type"];
   if (type === "header") throw malformed("a second header", place);
-  if (typeof type !== "string" || !Object.hasOwn(shapes, type)) {
-    const known = Object.keys(shapes).join(", ");
+  if (typeof type !== "string" || !Object.hasOwn(eventShapes, type)) {
+    const known = Object.keys(eventShapes).join(", ");
     throw malformed(`expected "type" to be one of ${known}, found ${JSON.stringify(type)}`, place, "type");
   }
-  checkFields(fields, shapes[type as Timed["type"]], `an event of type "${type}"`, place);
-  const problem = contradictionIn(fields);
-  if (problem !== null) throw malformed(`an event of type "${type}": ${problem}`, place);
+
+  if (version !== historyVersion && isRecordOfRun(fields)) {
+    const problem =
+      `an earlier version of Minos recorded this run (format ${version}), and its events of type "${type}" ` +
+      "can no longer be read; run the test again";
+    throw malformed(problem, place, "type");
+  }
+
+  const subject = `an event of type "${type}"`;
+  assertShape(fields, eventShapes[type as Timed["type"]], subject, place);
+  const contradiction = contradictionIn(fields);
+  if (contradiction !== null) throw malformed(`${subject}: ${contradiction}`, place);
   return value as Timed;
+}
+
+/** What is wrong with an event that a caller of the library has built in memory, or null if it has the right shape. */
+export function problemOfEvent(event: Timed): string | null {
+  const mismatch = eventShapes[event.type](event);
+  return mismatch && `an event of type "${event.type}" ${describeMismatch(mismatch)}`;
 }

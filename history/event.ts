@@ -1,16 +1,25 @@
-// The events of `history.jsonl`, the record of a run. Each line is one JSON object, in time order.
+// The events of `history.jsonl`, the record of a run. Each line is one JSON object, and the lines are in time order.
+//
+// After the header come the calls of clients and their completions. Between them stand the events that say what else
+// happened: the phases of the run, the stages of each fault, observations of nodes, and records of the runner.
+import type { FaultEvidence } from "./evidence.js";
+import type { NodeDetails, NodeEvent } from "./node-event.js";
 import type { JsonValue, Outcome, TimeNs } from "./operation.js";
+import type { RunnerDetails, RunnerEvent } from "./runner-event.js";
+
+/** The version of the format that Minos writes. */
+export const historyVersion = 2;
 
 /** First line of the file. */
 export interface HeaderEvent {
   readonly type: "header";
   readonly format: "minos-history";
-  readonly version: 1;
+  /** Operations have the same form in both versions, so a file that has only operations may also say 1. */
+  readonly version: 1 | typeof historyVersion;
   /** Kebab-case name of the model that the system claims, e.g. `cas-register`. */
   readonly model: string;
-  /** The consistency model that the run required. Older runs have `isolation` in its place. */
+  /** The consistency model that the run required. */
   readonly consistency?: string;
-  readonly isolation?: string;
   /** The name of the system's own checker, without which the run cannot be valid. */
   readonly systemChecker?: string;
   /** Initial value of every key. */
@@ -79,6 +88,19 @@ export interface PhaseEvent {
  */
 export type FaultStage = "requested" | "confirmed-on" | "heal-requested" | "confirmed-off" | "unconfirmed" | "void";
 
+/**
+ * The fields of a planned fault that the checkers read. The event holds all the other fields of the fault's kind too
+ * (docs/schemas/fault.schema.json), and `faultOf` in `nemesis/` gives them their types.
+ */
+export type FaultSpec = {
+  readonly kind: string;
+  /** Faults with the same series count as one disturbance. */
+  readonly series?: string;
+  /** Only a step of a sequence of overlapping faults has this offset from the first step. */
+  readonly start_ms?: number;
+};
+
+/** One stage of one fault. */
 export interface FaultEvent {
   readonly type: "fault";
   readonly time: TimeNs;
@@ -86,52 +108,14 @@ export interface FaultEvent {
   readonly fault: number;
   readonly stage: FaultStage;
   readonly kind: string;
-  /** The fault as planned (see docs/schemas/fault.schema.json). */
-  readonly spec: JsonValue;
+  /** The fault as planned. */
+  readonly spec: FaultSpec;
   /** Nodes, or links written "n1>n2", that it targeted, once resolved. */
   readonly targets: readonly string[];
   /** What was observed at the target. */
-  readonly evidence: JsonValue;
+  readonly evidence: FaultEvidence;
   /** On a fault's first event: a short title for a table, and messages for its start and its end. */
   readonly words?: { readonly title: string; readonly begins: string; readonly ends: string };
-}
-
-/**
- * An observation of a node, such as a start, an exit, a panic in its log or an assertion in its code.
- * `protocol-error`: a node broke the protocol that it speaks with its cluster.
- * `refused`: the node found its disk damaged, and correctly refuses to serve from now on.
- */
-export interface NodeEvent {
-  readonly type: "node";
-  readonly time: TimeNs;
-  readonly node: string;
-  readonly what: "started" | "exited" | "panic" | "leader-change" | "refused" | "protocol-error" | "assertion";
-  /** For `exited`: did the nemesis ask for it? */
-  readonly expected: boolean;
-  readonly detail: JsonValue;
-}
-
-export const runnerProblems = [
-  "lag",
-  "proxy-died",
-  "interrupted",
-  "cluster-error",
-  "dropped-arrivals",
-  "not-settled",
-  "broken-connection",
-  "note",
-] as const;
-
-/**
- * A problem in Minos itself that affects the verdict, such as runner lag or a dead proxy.
- * `not-settled`: between the last heal and the final reads, a node gave no answer or a group
- * accepted no write. `broken-connection`: a fault broke the connection of an operation.
- */
-export interface RunnerEvent {
-  readonly type: "runner";
-  readonly time: TimeNs;
-  readonly what: (typeof runnerProblems)[number];
-  readonly detail: JsonValue;
 }
 
 export type HistoryEvent =
@@ -142,3 +126,19 @@ export type HistoryEvent =
   | FaultEvent
   | NodeEvent
   | RunnerEvent;
+
+/** The runner's events of one kind, in the order of their times. */
+export function runnerEvents<What extends keyof RunnerDetails>(
+  events: readonly HistoryEvent[],
+  what: What,
+): readonly RunnerEvent<What>[] {
+  return events.filter((event) => event.type === "runner" && event.what === what) as RunnerEvent<What>[];
+}
+
+/** The nodes' events of one kind, in the order of their times. */
+export function nodeEvents<What extends keyof NodeDetails>(
+  events: readonly HistoryEvent[],
+  what: What,
+): readonly NodeEvent<What>[] {
+  return events.filter((event) => event.type === "node" && event.what === what) as NodeEvent<What>[];
+}

@@ -74,7 +74,7 @@ describe("history.jsonl", () => {
     ["an empty line", [header, "", call], 2, /an empty line/],
     ["no header", [call], 1, /expected a header/],
     ["a second header", [header, header], 2, /a second header/],
-    ["a version of the future", [header.replace('"version":1', '"version":2')], 1, /version 2/],
+    ["a version of the future", [header.replace('"version":1', '"version":3')], 1, /version 3/],
     ["an unknown type", [header, '{"type":"maybe","time":1}'], 2, /"type" to be one of invoke/],
     [
       "a missing field",

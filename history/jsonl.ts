@@ -127,7 +127,7 @@ class Reader {
       throw new MalformedHistory("an empty line; expected one JSON object a line", { line, column: 1 });
     else if (this.header === null) this.packed.append((this.header = checkHeader(parseLine(text, line), place)));
     else {
-      const event = checkEvent(parseLine(text, line), place);
+      const event = checkEvent(parseLine(text, line), place, this.header);
       if (event.time < this.#lastNs) {
         const at = { line, column: offsetOfField(text, "time") + 1, event: line - 1 };
         throw new MalformedHistory(`time runs backwards, from ${this.#lastNs} to ${event.time}`, at);

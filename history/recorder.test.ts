@@ -40,7 +40,7 @@ describe("the recorder", () => {
     const { events, torn } = read(sink.text());
     expect(torn).toBeNull();
     expect(events).toEqual(recorder.history.eventList());
-    expect(events[0]).toMatchObject({ type: "header", format: "minos-history", version: 1, run: "test-1" });
+    expect(events[0]).toMatchObject({ type: "header", format: "minos-history", version: 2, run: "test-1" });
     expect(events[1]).toEqual(invoked);
     expect(events[2]).toEqual(completed);
     expect([invoked.time, completed.time]).toEqual([10, 25]);

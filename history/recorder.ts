@@ -5,6 +5,7 @@
 // Times strictly increase, and recorded intervals are never too narrow. A call is stamped before
 // its request is sent, and a return after its reply arrives. So a stalled runner or a coarse or
 // frozen clock can only make operations look longer and more concurrent.
+import { historyVersion } from "./event.js";
 import { brokenContractIn } from "./broken-contract.js";
 import { masked, maskedValue } from "./secrets.js";
 import type { CompleteEvent, HeaderEvent, HistoryEvent, InvokeEvent } from "./event.js";
@@ -104,7 +105,7 @@ export class Recorder {
     this.#maxEvents = options.maxEvents ?? maxEvents;
     this.#isBatched = options.isBatched ?? false;
     const clock = { unit: "ns", origin: "run-start" } as const;
-    this.#append({ type: "header", format: "minos-history", version: 1, ...options.header, clock });
+    this.#append({ type: "header", format: "minos-history", version: historyVersion, ...options.header, clock });
   }
 
   /**

@@ -33,3 +33,10 @@ export { damageChecker, isDamage } from "./faults/damage/checker.js";
 export * from "./scenes.js";
 export { electionsPerRound, roughOptions, defaultElectionMs, type RoughOptions } from "./generators/rough/rounds.js";
 export { WorldHost } from "./executors/simulated/world-host.js";
+export {
+  observationOfLinks,
+  observationOfNodes,
+  seenAtNode,
+  seenOnLink,
+  type ObservedLink,
+} from "./faults/confirmation.js";

@@ -32,7 +32,7 @@ function hostileRun(): ReturnType<typeof sampleRun> {
     logs: [{ node: hostile, title: hostile, lines: [hostile] }],
     events: run.events.map((event): HistoryEvent => {
       if (event.type === "fail") return { ...event, error: hostile };
-      if (event.type === "fault") return { ...event, evidence: { [hostile]: hostile } };
+      if (event.type === "fault") return { ...event, evidence: { extra: { [hostile]: hostile } } };
       return event.type === "invoke" || event.type === "ok" || event.type === "info"
         ? { ...event, key: hostile }
         : event;

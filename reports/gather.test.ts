@@ -14,7 +14,7 @@ function stage(fault: number, name: FaultStage, time: number, targets: readonly 
     kind: "kill",
     spec: { kind: "kill" },
     targets,
-    evidence: { at: time },
+    evidence: { extra: { at: time } },
   };
 }
 

@@ -1,6 +1,13 @@
 // Turns events and samples into the records that the page draws: faults, phases, leaders and marks
 // on the time axis. Pure.
-import { filter, type FaultEvent, type HistoryEvent, type TimeNs } from "../history/index.js";
+import {
+  filter,
+  type FaultEvent,
+  type HistoryEvent,
+  type NodeEvent,
+  type RunnerEvent,
+  type TimeNs,
+} from "../history/index.js";
 import { getOrCreate, grouped } from "../checker/index.js";
 import type { ReportStatusSample } from "./nodes.js";
 import { byName } from "./order.js";
@@ -68,11 +75,27 @@ export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecor
       marks.push({ timeNs: event.time, node: null, what: "note", expected: true, detail });
       break;
     }
-    const { time: timeNs, what, detail } = event;
-    const [node, expected] = event.type === "node" ? [event.node, event.expected] : [null, what === "note"];
-    marks.push({ timeNs, node, what, expected, detail });
+    marks.push(markOf(event));
   }
   return marks;
+}
+
+/** The events of the runner that tell of a problem. The others only record facts for the judge. */
+const runnerProblems: ReadonlySet<RunnerEvent["what"]> = new Set([
+  "lag",
+  "runner-load",
+  "node-starved",
+  "proxy-died",
+  "interrupted",
+  "cluster-error",
+  "dropped-arrivals",
+  "not-settled",
+]);
+
+function markOf(event: NodeEvent | RunnerEvent): MarkRecord {
+  const { type: _type, time: timeNs, ...mark } = event;
+  if (event.type === "node") return { timeNs, ...mark } as MarkRecord;
+  return { timeNs, node: null, expected: !runnerProblems.has(event.what), ...mark } as MarkRecord;
 }
 
 /** The role of each node in each group over time. Only changes are kept. */

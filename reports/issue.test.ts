@@ -17,7 +17,17 @@ const words = { title: "kill", begins: "kill n1", ends: "Started again: n1" };
 const kill = (fault: number, from: number, to: number): readonly FaultEvent[] =>
   (["requested", "confirmed-on", "heal-requested", "confirmed-off"] as const).map((stage, at) => {
     const time = (at < 2 ? from : to) * second;
-    return { type: "fault", time, fault, kind: "kill", stage, targets: ["n1"], spec: null, evidence: null, words };
+    return {
+      type: "fault",
+      time,
+      fault,
+      kind: "kill",
+      stage,
+      targets: ["n1"],
+      spec: { kind: "kill" },
+      evidence: {},
+      words,
+    };
   });
 
 function textOf(operations: readonly SmallOperation[], faults: readonly FaultEvent[], own?: Violation, more = {}) {

@@ -1,6 +1,6 @@
 // All the data that the page gets: a small JSON document and the large columns of operations. Each
 // section is deflated; then they are joined and encoded in base 64.
-import type { JsonValue, Reading, TimeNs } from "../history/index.js";
+import type { JsonValue, NodeEvent, Reading, RunnerEvent, TimeNs } from "../history/index.js";
 import type { Measure, MeasureDescription, Verdict } from "../checker/index.js";
 import type { Plan } from "../cluster/index.js";
 import type { Dictionaries } from "./columns.js";
@@ -94,13 +94,17 @@ export interface GroupRecord {
 }
 
 /** A start, an exit, a panic, a change of leader, or trouble of Minos itself. */
-export interface MarkRecord {
-  readonly timeNs: TimeNs;
-  readonly node: string | null;
-  readonly what: string;
-  readonly expected: boolean;
-  readonly detail: JsonValue;
-}
+export type MarkRecord = MarkOf<NodeEvent | RunnerEvent>;
+
+type MarkOf<Event> = Event extends NodeEvent | RunnerEvent
+  ? Pick<Event, "what" | "detail"> & {
+      readonly timeNs: TimeNs;
+      /** Null for an event of the runner. */
+      readonly node: string | null;
+      /** False for a crash of a node or a problem of the runner, which the timeline highlights. */
+      readonly expected: boolean;
+    }
+  : never;
 
 /** The exact times of an operation that a violation names; the columns keep microseconds only. */
 export interface ExactTimes {

@@ -145,8 +145,8 @@ ${table(
   to start or stop (\`timing.bootTimeoutMs\`, \`timing.stopTimeoutMs\`).
 - If a fault finds no target within ${resolveMs / 1000} s or four election timeouts, whichever is longer, it is skipped. The history records that as the stage \`void\`.
 - A run with an unconfirmed or skipped fault is unknown, [with an exception for long runs](test-strength.md#requirements).
-- A link can show nothing if for ${unusedMs / 1000} s it carries too few bytes. The evidence lists such links under
-  \`unused_links\`, and a fault that hit only such links does not count.
+- A link can show nothing if for ${unusedMs / 1000} s it carries too few bytes. The evidence marks such links as
+  \`unused\`, and a fault that hit only such links does not count.
 
 ## A fault of your own
 

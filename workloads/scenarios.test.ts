@@ -8,6 +8,7 @@ import { fieldOf, type FaultStage, type HistoryEvent, type JsonValue, type Opera
 import { scenario1, scenario2, scenario3 } from "./scenarios.js";
 import { simulate, type StoreBehaviour } from "./testing/simulated-store.js";
 import type { Workload, WorkloadOptions } from "./workload.js";
+import { nodeEvent } from "../history/testing/node-events.js";
 
 const nodes = nodeNames(6);
 const options: WorkloadOptions = {
@@ -131,9 +132,9 @@ describe("scenario 3", () => {
     kind: "kill",
     spec,
     targets: ["n2"],
-    evidence: null,
+    evidence: {},
   });
-  const exit: HistoryEvent = { type: "node", time: 600e6, node: "n2", what: "exited", expected: true, detail: null };
+  const exit: HistoryEvent = nodeEvent("exited", "n2", 600e6);
   const death = [fault("requested", 500), fault("confirmed-on", 610), exit, fault("heal-requested", 7_600)];
 
   test("its own schedule kills a leader after a write and before the steps, and its death outlasts them", () => {

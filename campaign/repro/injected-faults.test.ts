@@ -18,7 +18,7 @@ function fault(index: number, stage: string, time: number, what: object): Histor
     kind: "kill",
     spec: what,
     targets: ["n1"],
-    evidence: null,
+    evidence: {},
     time,
   } as never;
 }

@@ -1,11 +1,11 @@
 // Adds the assertions of nodes to a valid run, and judges it.
 import { expect, test } from "vitest";
-import type { HistoryEvent } from "../../history/index.js";
+import type { HistoryEvent, NodeDetails } from "../../history/index.js";
 import { faultSpans } from "../common/faults.js";
 import { endNs, judged, run, withEvent } from "../testing/changed-runs.js";
 import { reachedAssertions, unmetAssertions } from "./assertions.js";
 
-function said(state: string, id: string, node = "n1", time = endNs + 1): HistoryEvent {
+function said(state: NodeDetails["assertion"]["state"], id: string, node = "n1", time = endNs + 1): HistoryEvent {
   const detail = { state, id, line: `"${id}" at main.go:14, with {}` };
   return { type: "node", time, node, what: "assertion", expected: state !== "failed", detail };
 }

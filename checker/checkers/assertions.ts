@@ -1,20 +1,16 @@
 // Judges the assertions in a system's own code. cluster/real/assertion-file.ts has read them into the history.
-import type { HistoryEvent } from "../../history/index.js";
+import { nodeEvents, type HistoryEvent, type NodeDetails } from "../../history/index.js";
 import type { Checker } from "../common/checker.js";
 import { sequencesOf } from "../common/packed-run.js";
-import { fieldOf, firstOfEach } from "../common/values.js";
+import { firstOfEach } from "../common/values.js";
 import { resultOf, systemViolation, withWarnings, type NotTested } from "../common/verdict.js";
 import { seconds } from "../explain/moments.js";
 
 /** The first event of each assertion that has one of these states, or any. Those with one id are one, over all nodes. */
-export function assertionsIn(events: readonly HistoryEvent[], ...states: readonly string[]) {
-  const found = events.flatMap((event) => {
-    if (event.type !== "node" || event.what !== "assertion") return [];
-    const [state = "", id = "", line] = ["state", "id", "line"].map(
-      (name) => fieldOf(event.detail, name) as string | undefined,
-    );
-    return states.length === 0 || states.includes(state) ? { ...event, id, line } : [];
-  });
+export function assertionsIn(events: readonly HistoryEvent[], ...states: readonly NodeDetails["assertion"]["state"][]) {
+  const found = nodeEvents(events, "assertion")
+    .filter(({ detail }) => states.length === 0 || states.includes(detail.state))
+    .map((event) => ({ ...event, id: event.detail.id, line: event.detail.line }));
   return firstOfEach(found, ({ id }) => id);
 }
 

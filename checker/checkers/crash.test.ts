@@ -1,16 +1,11 @@
 // Shows what a verdict says about the end of a node.
 import { expect, test } from "vitest";
-import type { HistoryEvent, JsonValue } from "../../history/index.js";
+import type { HistoryEvent, NodeDetails } from "../../history/index.js";
 import { checkCrashes } from "./crash.js";
+import { nodeEvent } from "../../history/testing/node-events.js";
 
-const exited = (detail: JsonValue): HistoryEvent => ({
-  type: "node",
-  time: 1e9,
-  node: "n1",
-  what: "exited",
-  expected: false,
-  detail,
-});
+const exited = (detail: Partial<NodeDetails["exited"]>): HistoryEvent =>
+  nodeEvent("exited", "n1", 1e9, { expected: false, detail });
 
 test.for([
   [["error: a peer is gone", "open snapshot.tmp: file exists", ""], "open snapshot.tmp: file exists"],
@@ -29,7 +24,12 @@ test("an unknown end is one reason for each node and cause, also if a file names
 });
 
 test("a server that a supervisor has replaced is a warning, unless a crash explains it", () => {
-  const replaced: HistoryEvent = { type: "runner", time: 1e9, what: "note", detail: { replaced: "db", node: "n1" } };
+  const replaced: HistoryEvent = {
+    type: "runner",
+    time: 1e9,
+    what: "server-replaced",
+    detail: { program: "db", node: "n1" },
+  };
   expect(checkCrashes([replaced, replaced])).toMatchObject({
     valid: true,
     warnings: [expect.stringMatching(/in n1 \(db\) ended by itself.* 2 times/)],

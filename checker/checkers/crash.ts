@@ -1,9 +1,14 @@
 // Reports the ends of nodes that were not expected. cluster/crashes.ts has judged each, and the history keeps its result.
-import type { HistoryEvent, JsonValue, NodeEvent } from "../../history/index.js";
+import {
+  runnerEvents,
+  type HistoryEvent,
+  type NodeDetails,
+  type NodeEvent,
+  type OutsideCause,
+} from "../../history/index.js";
 import { seconds } from "../explain/moments.js";
 import { causeOf, unknownReason, type Cause } from "../common/causes.js";
 import { startOfPhase } from "../common/events.js";
-import { fieldOf, listOf, numberIn, stringIn } from "../common/values.js";
 import {
   resultOf,
   systemViolation,
@@ -13,24 +18,33 @@ import {
   type Violation,
 } from "../common/verdict.js";
 
-const isUnexpectedEnd = ({ what, expected }: NodeEvent): boolean =>
-  !expected && (what === "exited" || what === "panic");
+/** The two ways in which a node ends. One crash may be recorded as both. */
+type NodeEnd = NodeEvent<"exited" | "panic">;
+
+function isUnexpectedEnd(event: NodeEvent): event is NodeEnd {
+  return !event.expected && (event.what === "exited" || event.what === "panic");
+}
 
 /** Whether the event is an end for which only the node is to blame. */
-export const isCrash = (event: NodeEvent): boolean =>
-  isUnexpectedEnd(event) && fieldOf(event.detail, "unknown") === undefined;
+export const isCrash = (event: NodeEvent): boolean => isUnexpectedEnd(event) && event.detail.unknown === undefined;
+
+/** How and when the node ended, as the predicate of a sentence, and the line of its log that shows why. */
+function describeEnd(event: NodeEnd): { readonly end: string; readonly line: string } {
+  const time = seconds(event.time);
+  if (event.what === "panic") return { end: `panicked at ${time}`, line: quoted(event.detail.line) };
+  return { end: `exited at ${time}${howOf(event.detail)}`, line: lastLineOf(event.detail) };
+}
 
 export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
   const violations: Violation[] = [];
   const unknown = new Map<string, UnknownReason>();
+
   for (const event of events) {
     if (event.type !== "node" || !isUnexpectedEnd(event)) continue;
     const { node, what, time, detail } = event;
-    const [end, line] =
-      what === "exited"
-        ? [`exited at ${seconds(time)}${howOf(detail)}`, lastLineOf(detail)]
-        : [`panicked at ${seconds(time)}`, quoted(fieldOf(detail, "line") ?? detail)];
-    if (isCrash(event)) {
+    const { end, line } = describeEnd(event);
+
+    if (detail.unknown === undefined) {
       const message =
         what === "exited"
           ? `Node ${node} ${end}, which was not requested.${line && ` Its log says: ${line}`}`
@@ -38,10 +52,12 @@ export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
       violations.push({ ...systemViolation("crash", "crash", what, time, message), ...(line && { logLine: line }) });
       continue;
     }
-    const { cause, why } = unknownIn(detail);
+
+    const { cause, why } = withKnownCause(detail.unknown);
     const message = `${node} ${end}, which need not be a crash, because ${why}${line && ` (its log says: ${line})`}`;
     if (!unknown.has(`${node} ${cause}`)) unknown.set(`${node} ${cause}`, unknownReason(cause, message));
   }
+
   const result = resultOf("crash", violations, undefined, [...unknown.values()]);
   return withWarnings(result, violations.length > 0 ? [] : hiddenEnds(events));
 }
@@ -49,44 +65,41 @@ export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
 /** Warns of servers that a supervisor has replaced. Start scripts do that too, so the boot does not count. */
 function hiddenEnds(events: readonly HistoryEvent[]): readonly string[] {
   const loadNs = startOfPhase(events, "load") ?? 0;
-  const ends = events.flatMap((one) =>
-    one.type === "runner" && one.time >= loadNs && fieldOf(one.detail, "replaced") !== undefined ? one : [],
-  );
+  const ends = runnerEvents(events, "server-replaced").filter(({ time }) => time >= loadNs);
   return ends.slice(0, 1).map(({ time, detail }) => {
-    const [program, node] = ["replaced", "node"].map((name) => quoted(fieldOf(detail, name)));
+    const { node } = detail;
+    const program = quoted(detail.program);
     const more = ends.length > 1 ? ` Servers were replaced ${ends.length} times in all.` : "";
     return `A server in ${node} (${program}) ended by itself, and was replaced at ${seconds(time)}.${more} A supervisor hides the exit code, so this may be a crash: read the node's log, or start the server without its supervisor.`;
   });
 }
 
 /** What may have kept a correct node from serving although no fault asked for it, such as a full disk. */
-export function outsideCauseIn(events: readonly HistoryEvent[]): ReturnType<typeof unknownIn> | undefined {
-  const note = events.find((event) => event.type === "runner" && fieldOf(event.detail, "unknown") !== undefined);
-  return note?.type === "runner" ? unknownIn(note.detail) : undefined;
+export function outsideCauseIn(events: readonly HistoryEvent[]): KnownOutsideCause | undefined {
+  const [first] = runnerEvents(events, "outside-cause");
+  return first && withKnownCause(first.detail);
 }
 
-function unknownIn(detail: JsonValue): { readonly cause: Cause; readonly why: string } {
-  const [stored, why = ""] = ["cause", "why"].map((name) => quoted(fieldOf(fieldOf(detail, "unknown"), name)));
-  // A file may name any cause.
-  return { cause: causeOf({ code: "infrastructure", cause: stored as Cause, message: why }), why };
+type KnownOutsideCause = OutsideCause & { readonly cause: Cause };
+
+/** A file may name any cause. One that Minos does not know counts as a failure of the infrastructure. */
+function withKnownCause(stored: OutsideCause): KnownOutsideCause {
+  const why = quoted(stored.why);
+  return { cause: causeOf({ code: "infrastructure", cause: stored.cause as Cause, message: why }), why };
 }
 
-function howOf(detail: JsonValue): string {
-  const signal = stringIn(detail, "signal");
-  const code = numberIn(detail, "code");
+function howOf({ signal, code }: NodeDetails["exited"]): string {
   if (signal !== null) return ` by ${signal}`;
   return code === null ? "" : ` with code ${code}`;
 }
 
 /** The line with which a node ended: its panic, the error above a final stack trace, or else its last line. */
-function lastLineOf(detail: JsonValue): string {
-  const lines = listOf(fieldOf(detail, "log_tail")).flatMap((line) =>
-    typeof line === "string" && line.trim() !== "" ? line : [],
-  );
+function lastLineOf(detail: NodeDetails["exited"]): string {
+  const lines = detail.log_tail.filter((line) => line.trim() !== "");
   const isInTrace = (line: string): boolean => /^\s|^[}\]]$|^Node\.js v|^note: run with|^exit status \d+$/.test(line);
   const trace = isInTrace(lines.at(-1) ?? "") ? lines.filter((line) => !isInTrace(line)) : [];
   const error = trace.findLast((line) => /error|exception|panic/i.test(line)) ?? trace.at(-1);
-  return quoted(fieldOf(detail, "panic") ?? error ?? lines.at(-1));
+  return quoted(detail.panic ?? error ?? lines.at(-1));
 }
 
-const quoted = (line: JsonValue | undefined): string => (typeof line === "string" ? line.trim().slice(0, 200) : "");
+const quoted = (line = ""): string => line.trim().slice(0, 200);

@@ -1,11 +1,12 @@
 // The exact results of the ballot, agreement and crash checkers.
 import { expect, test } from "vitest";
-import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import type { StatusSample } from "../common/judge-input.js";
 import { second } from "../testing/timed-history.js";
 import { checkAgreement } from "./agreement.js";
 import { checkBallots } from "./ballots.js";
 import { checkCrashes } from "./crash.js";
+import type { NodeDetails } from "../../history/index.js";
+import { nodeEvent } from "../../history/testing/node-events.js";
 
 const status = (time: number, node: string, group: number, fields: object): StatusSample => ({
   timeNs: time * second,
@@ -13,14 +14,11 @@ const status = (time: number, node: string, group: number, fields: object): Stat
   groups: [{ group, leader: null, decidedIndex: 0, logHash: "", ...fields }],
 });
 
-const nodeEvent = (what: "started" | "exited" | "panic", detail: JsonValue, expected = false): HistoryEvent => ({
-  type: "node",
-  time: 1.5 * second,
-  node: "n1",
-  what,
-  expected,
-  detail,
-});
+const atN1 = <What extends "started" | "exited" | "panic">(
+  what: What,
+  detail: Partial<NodeDetails[What]>,
+  expected = false,
+) => nodeEvent(what, "n1", 1.5 * second, { expected, detail });
 
 test("ballots: one violation a group of each kind", () => {
   const result = checkBallots([
@@ -168,14 +166,14 @@ test("agreement: equal logs, and those of other groups", () => {
 
 test("crash: how it ended, or what it said", () => {
   const result = checkCrashes([
-    nodeEvent("exited", { signal: "SIGSEGV" }),
-    nodeEvent("exited", { code: 3 }),
-    nodeEvent("exited", null),
-    nodeEvent("exited", { code: 0 }, true),
-    nodeEvent("started", null),
-    nodeEvent("panic", { line: "x".repeat(205) }),
-    nodeEvent("panic", "boom"),
-    nodeEvent("panic", { code: 1 }),
+    atN1("exited", { signal: "SIGSEGV" }),
+    atN1("exited", { code: 3 }),
+    atN1("exited", {}),
+    atN1("exited", { code: 0 }, true),
+    atN1("started", {}),
+    atN1("panic", { line: "x".repeat(205) }),
+    atN1("panic", { line: "boom" }),
+    atN1("panic", {}),
     { type: "phase", time: 0, phase: "quiet" },
   ]);
   expect(result).toEqual({
@@ -245,6 +243,6 @@ test("crash: how it ended, or what it said", () => {
 });
 
 test("crash: none", () => {
-  const result = checkCrashes([nodeEvent("exited", { code: 0 }, true)]);
+  const result = checkCrashes([atN1("exited", { code: 0 }, true)]);
   expect(result).toEqual({ checker: "crash", valid: true, violations: [], unknown: [] });
 });

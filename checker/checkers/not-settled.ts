@@ -1,8 +1,7 @@
 // Handles a run whose system had not settled when the final reads began. A missing write may then
 // still exist: on the disk of a node that is down, or in an unconfirmed log.
-import type { History } from "../../history/index.js";
+import { runnerEvents, type History } from "../../history/index.js";
 import { withCommonestError } from "../common/errors.js";
-import { fieldOf, listOf, numberIn } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
 
 /** A stall between paced faults does not count here, if the system has settled after the final heal. */
@@ -13,16 +12,16 @@ export function endsUnsettled({ others }: History): boolean {
 
 /** Why the system had not settled, or null if the run saw no such problem. */
 export function notSettled(history: History): UnknownReason | null {
-  const event = history.others.find((one) => one.type === "runner" && one.what === "not-settled");
-  if (event?.type !== "runner") return null;
-  const listed = (name: string): readonly string[] => listOf(fieldOf(event.detail, name)).map(String);
+  const [event] = runnerEvents(history.others, "not-settled");
+  if (event === undefined) return null;
+
+  const { nodes, groups, waited_ms: forMs } = event.detail;
   const missing = [
-    ...listed("nodes").map((node) => `${node} answered nothing`),
-    ...listed("groups").map((group) => `group ${group} accepted no write`),
+    ...nodes.map((node) => `${node} answered nothing`),
+    ...groups.map((group) => `group ${group} accepted no write`),
   ];
-  const forMs = numberIn(event.detail, "waited_ms");
   const meanwhile = history.where(
-    (index) => history.callNs(index) <= event.time && history.callNs(index) >= event.time - (forMs ?? 0) * 1e6,
+    (index) => history.callNs(index) <= event.time && history.callNs(index) >= event.time - forMs * 1e6,
   );
   return {
     code: "not-settled",

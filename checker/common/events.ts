@@ -1,6 +1,8 @@
 // What the events of a run say beside its operations.
 import {
   canonical,
+  nodeEvents,
+  runnerEvents,
   type History,
   type HistoryEvent,
   type Operation,
@@ -8,7 +10,6 @@ import {
   type Sequence,
   type TimeNs,
 } from "../../history/index.js";
-import { stringIn } from "./values.js";
 
 /** How often the client sent the operation. Null if the history does not say. */
 export function attemptsOf(events: Sequence<HistoryEvent>, { returnEvent }: Operation): number | null {
@@ -23,7 +24,7 @@ export function dueNs(history: History, index: number): TimeNs {
 
 /** The consistency model that a run's header names. */
 export function promiseIn([header]: readonly HistoryEvent[]): string | undefined {
-  return header?.type === "header" ? (header.consistency ?? header.isolation) : undefined;
+  return header?.type === "header" ? header.consistency : undefined;
 }
 
 /** Whether the operation was called in this phase. */
@@ -47,10 +48,10 @@ const faultNames = [
 
 /** Says which fault another tool's file begins and never ends. Null if there is none. */
 export function unhealedFault(events: readonly HistoryEvent[]): string | null {
-  const details = events.flatMap((event) => (event.type === "runner" ? [event.detail ?? null] : []));
+  const entries = runnerEvents(events, "nemesis").map(({ detail }) => detail);
   // Minos' own history.edn has the stages of a fault in its values.
-  const foreign = details.filter((one) => !canonical(one).includes(":stage"));
-  const names = foreign.flatMap((one) => stringIn(one, "nemesis") ?? []);
+  const foreign = entries.filter(({ value }) => !canonical(value).includes(":stage"));
+  const names = foreign.map((entry) => entry.function);
   const pairs = names.every((name) => name === "start" || name === "stop") ? [[/start/, /stop/] as const] : faultNames;
   const after = (ends: RegExp) => names.slice(names.findLastIndex((name) => ends.test(name)) + 1);
   const [fault] = pairs.flatMap(([begins, ends]) => after(ends).filter((name) => begins.test(name)));
@@ -64,8 +65,5 @@ export interface LeaderChange {
 }
 
 export function leaderChanges(events: readonly HistoryEvent[]): readonly LeaderChange[] {
-  return events.flatMap((event) => {
-    if (event.type !== "node" || event.what !== "leader-change") return [];
-    return [{ time: event.time, from: stringIn(event.detail, "from") ?? "", to: event.node }];
-  });
+  return nodeEvents(events, "leader-change").map(({ time, node, detail }) => ({ time, from: detail.from, to: node }));
 }

@@ -1,7 +1,7 @@
 // The faults of a run as intervals. The widest interval, from the request to the confirmed heal,
 // counts in the system's favour. The narrowest, from the confirmation to the heal request, counts as evidence.
-import type { FaultEvent, HistoryEvent, JsonValue, TimeNs } from "../../history/index.js";
-import { fieldOf, grouped, listOf, numberIn, stringIn } from "./values.js";
+import type { FaultEvent, FaultEvidence, FaultStage, HistoryEvent, LinkEvidence, TimeNs } from "../../history/index.js";
+import { grouped } from "./values.js";
 
 export interface FaultSpan {
   readonly fault: number;
@@ -49,44 +49,62 @@ export function faultSpans(events: readonly HistoryEvent[]): readonly FaultSpan[
 }
 
 function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
-  const time = (stage: FaultEvent["stage"]) => stages.find((event) => event.stage === stage)?.time ?? null;
-  const bad = stages.find(({ stage }) => stage === "void" || stage === "unconfirmed");
-  const on = stages.find(({ stage }) => stage === "confirmed-on");
-  const unused = listOf(fieldOf((on ?? bad)?.evidence, "unused_links")).filter((link) => typeof link === "string");
-  const cutLinks = on?.kind === "partition" ? on.targets.filter((link) => !unused.includes(link)) : [];
+  const timeOf = (wanted: FaultStage): TimeNs | null => stages.find(({ stage }) => stage === wanted)?.time ?? null;
+  const [first] = stages;
+  const confirmed = stages.find(({ stage }) => stage === "confirmed-on");
+  const failed = stages.find(({ stage }) => stage === "void" || stage === "unconfirmed");
+
+  // If a call failed and nothing was seen, the call may be why. Silent links or a bypassed relay then excuse nothing.
+  const excuse = failed?.evidence.call_error === undefined ? failed?.evidence : undefined;
+  const cause = excuse?.no_effect?.cause;
+  const unusedLinks = unusedLinksIn(confirmed?.evidence ?? excuse);
+
+  const links = confirmed?.evidence.links ?? {};
+  const cutLinks =
+    confirmed?.kind === "partition" ? confirmed.targets.filter((link) => !unusedLinks.includes(link)) : [];
+  const firstTarget = confirmed?.evidence.nodes?.[confirmed.targets[0] ?? ""];
+
   return {
     fault,
-    kind: stages[0]?.kind ?? "unknown",
-    targets: on?.targets ?? stages[0]?.targets ?? [],
-    series: stringIn(stages[0]?.spec, "series"),
-    ...(numberIn(stages[0]?.spec ?? null, "start_ms") === null ? {} : { isStep: true }),
-    requested: time("requested"),
-    confirmedOn: time("confirmed-on"),
-    healRequested: time("heal-requested"),
-    confirmedOff: time("confirmed-off"),
-    trouble:
-      bad?.stage === "void" || bad?.stage === "unconfirmed" ? { stage: bad.stage, why: whyOf(bad.evidence) } : null,
-    ...(fieldOf(bad?.evidence, "cause") === "no-leader" ? { lackedLeader: true } : {}),
-    ...(fieldOf(bad?.evidence, "needless") === true ? { isNeedless: true } : {}),
-    ...(fieldOf(bad?.evidence, "bypassed") === true ? { isBypassed: true } : {}),
-    ...(fieldOf(fieldOf(on?.evidence, on?.targets[0] ?? ""), "tolerated") === true ? { isTolerated: true } : {}),
-    offeredBytes: sumOf(on?.evidence ?? null, "offered_bytes"),
-    deliveredBytes: sumOf(on?.evidence ?? null, "delivered_bytes"),
-    cuts: cutLinks.map((link) => cutOf(link, fieldOf(on?.evidence, link) ?? null)),
-    ...(unused.length === 0 ? {} : { unusedLinks: unused }),
+    kind: first?.kind ?? "unknown",
+    targets: confirmed?.targets ?? first?.targets ?? [],
+    series: first?.spec.series ?? null,
+    ...(first?.spec.start_ms === undefined ? {} : { isStep: true }),
+    requested: timeOf("requested"),
+    confirmedOn: timeOf("confirmed-on"),
+    healRequested: timeOf("heal-requested"),
+    confirmedOff: timeOf("confirmed-off"),
+    trouble: failed === undefined ? null : troubleOf(failed),
+    ...(cause === "no-leader" ? { lackedLeader: true } : {}),
+    ...(cause === "no-crash-point" ? { isNeedless: true } : {}),
+    ...(cause === "relay-bypassed" ? { isBypassed: true } : {}),
+    ...(firstTarget?.clock_is_tolerated === true ? { isTolerated: true } : {}),
+    offeredBytes: sumOfCounts(Object.values(links).map((link) => link.offered_bytes)),
+    deliveredBytes: sumOfCounts(Object.values(links).map((link) => link.delivered_bytes)),
+    cuts: cutLinks.map((link) => cutOf(link, links[link])),
+    ...(unusedLinks.length === 0 ? {} : { unusedLinks }),
   };
 }
 
-/** Gives the error of a call that left nothing to see, and describes nodes that did not get ready. Shows other evidence as JSON. */
-function whyOf(evidence: JsonValue): string {
-  const error = fieldOf(evidence, "seen") === null ? stringIn(evidence, "error") : null;
-  const reason = error ?? stringIn(evidence, "reason");
-  if (reason !== null) return reason.slice(0, 200);
-  const late = fieldOf(evidence, "not_ready") ?? fieldOf(fieldOf(evidence, "seen") ?? null, "not_ready") ?? null;
-  if (typeof late !== "object" || late === null || Array.isArray(late)) return JSON.stringify(evidence).slice(0, 200);
-  return Object.entries(late)
-    .map(([node, why]) => `${node} was not ready: ${typeof why === "string" ? why : JSON.stringify(why)}`)
-    .join("; ");
+function unusedLinksIn(evidence: FaultEvidence | undefined): readonly string[] {
+  const links = Object.entries(evidence?.links ?? {});
+  return links.filter(([, link]) => link.unused === true).map(([name]) => name);
+}
+
+function troubleOf({ stage, evidence }: FaultEvent): FaultSpan["trouble"] {
+  return { stage: stage === "void" ? "void" : "unconfirmed", why: describeFailure(evidence) };
+}
+
+/** A verdict quotes no more than this of an error or of raw evidence. */
+const maxQuotedLength = 200;
+
+/** Says why a fault was skipped or not confirmed, by the most telling part of its evidence. */
+function describeFailure({ call_error: callError, ...seen }: FaultEvidence): string {
+  const notReady = Object.entries(seen.nodes ?? {}).filter(([, node]) => node.not_ready !== undefined);
+  if (callError === undefined && seen.no_effect !== undefined) return seen.no_effect.message.slice(0, maxQuotedLength);
+  if (notReady.length > 0) return notReady.map(([name, node]) => `${name} was not ready: ${node.not_ready}`).join("; ");
+
+  return (callError ?? seen.missing ?? JSON.stringify(seen)).slice(0, maxQuotedLength);
 }
 
 /** Whether a fault hit only unused links. Such a fault does not count. */
@@ -154,12 +172,12 @@ function belongTogether(one: FaultSpan, other: FaultSpan): boolean {
   return one.targets.some((target) => target.split(">").some((node) => nodes.has(node)));
 }
 
-function cutOf(link: string, evidence: JsonValue): Cut {
+function cutOf(link: string, evidence: LinkEvidence | undefined): Cut {
   return {
     link,
-    offeredBytes: numberIn(evidence, "offered_bytes"),
-    deliveredBytes: numberIn(evidence, "delivered_bytes"),
-    isRefused: fieldOf(evidence, "attempt") === "refused",
+    offeredBytes: evidence?.offered_bytes ?? null,
+    deliveredBytes: evidence?.delivered_bytes ?? null,
+    isRefused: evidence?.refused === true,
   };
 }
 
@@ -168,11 +186,8 @@ export function isProved({ offeredBytes, deliveredBytes, isRefused }: Cut): bool
   return isRefused || (offeredBytes !== null && offeredBytes > 0 && deliveredBytes === 0);
 }
 
-/** The evidence holds one record for each link, or is one itself. */
-function sumOf(evidence: JsonValue, name: string): number | null {
-  const own = fieldOf(evidence, name);
-  if (typeof own === "number") return own;
-  if (evidence === null || typeof evidence !== "object" || Array.isArray(evidence)) return null;
-  const parts = Object.values(evidence).flatMap((part: JsonValue) => numberIn(part, name) ?? []);
-  return parts.length === 0 ? null : parts.reduce((sum, value) => sum + value, 0);
+/** The sum of the counts that were taken, or null if none was. */
+function sumOfCounts(counts: readonly (number | undefined)[]): number | null {
+  const taken = counts.filter((count) => count !== undefined);
+  return taken.length === 0 ? null : taken.reduce((sum, count) => sum + count, 0);
 }

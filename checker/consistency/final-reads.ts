@@ -3,11 +3,11 @@
 // A final read begins after the last acknowledged write has ended, and the history marks it with the phase
 // "final-read". Final reads that differ are a violation only if the replicas had enough time. A run of Minos notes that
 // in a runner event. For a history from another tool, the marks or the quiet time before the reads decide.
-import type { Operation, Sequence } from "../../history/index.js";
+import { runnerEvents, type Operation, type Sequence } from "../../history/index.js";
 import { unhealedFault } from "../common/events.js";
 import type { Recorded } from "../common/judge-input.js";
 import type { Sequences } from "../common/packed-run.js";
-import { canonical, fieldOf } from "../common/values.js";
+import { canonical } from "../common/values.js";
 
 export type WeakerInput = Sequences &
   Pick<Recorded, "initial" | "budget" | "clock" | "isUnsettled" | "onlyLeaderServes">;
@@ -31,7 +31,7 @@ export type FinalReadFinder = (operations: Sequence<Operation>, writtenNs: numbe
 /** Reads the events of the history once, and returns the finder for all of its keys. */
 export function finalReadsIn({ events, others, isUnsettled, onlyLeaderServes }: WeakerInput): FinalReadFinder {
   const notes = others.filter((event) => event.type === "runner");
-  const noted = notes.map(({ detail }) => fieldOf(detail, "convergence")).findLast((one) => one !== undefined);
+  const noted = runnerEvents(notes, "convergence").at(-1)?.detail.outcome;
   const isOfRun = others.some(({ type }) => type === "phase");
   const isHealed = unhealedFault(notes) === null;
 

@@ -3,15 +3,9 @@ import { expect, test } from "vitest";
 import type { NodeEvent } from "../../history/index.js";
 import { judged, second } from "../testing/judged.js";
 import { smallGet as get, smallPut as put, smallRun, type SmallOperation } from "../testing/small-run.js";
+import { nodeEvent } from "../../history/testing/node-events.js";
 
-const event = (what: NodeEvent["what"], node: string, at: number): NodeEvent => ({
-  type: "node",
-  time: at * second,
-  node,
-  what,
-  expected: true,
-  detail: null,
-});
+const event = (what: NodeEvent["what"], node: string, at: number): NodeEvent => nodeEvent(what, node, at * second);
 const stale = [put("k", 1, 0), put("k", 2, 2), get("k", 1, 10)];
 const verdictOf = (operations: readonly SmallOperation[], ...events: readonly NodeEvent[]) =>
   judged(smallRun(operations, events, second));

@@ -14,7 +14,7 @@ import type { Recorded } from "../common/judge-input.js";
 import { answered, keysIn, selected } from "../common/keys.js";
 import { sequencesOf } from "../common/packed-run.js";
 import { answers, shapedModel, takes, yesOrNo } from "../common/shapes.js";
-import { fieldOf, grouped, numberIn } from "../common/values.js";
+import { grouped, numberIn } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../common/verdict.js";
 import type { Clock } from "../explain/moments.js";
 import { endNs, maxShown, unless, who, describeWith } from "./common.js";
@@ -210,9 +210,9 @@ function firstClockFault(run: Recorded, isForeign: boolean) {
 
   // Jepsen calls many faults just `start`, so only some names rule a clock out.
   for (const event of isForeign ? others : []) {
-    if (event.type !== "runner") continue;
-    const fault = fieldOf(event.detail ?? null, "nemesis");
-    if (typeof fault === "string" && (fault.includes("clock") || !faultWithoutClock.test(fault)))
+    if (event.type !== "runner" || event.what !== "nemesis") continue;
+    const fault = event.detail.function;
+    if (fault.includes("clock") || !faultWithoutClock.test(fault))
       return { fromNs: event.time, advice: `say --function ${fault}=ignored if the fault "${fault}" moved no clock` };
   }
   return null;

@@ -140,8 +140,17 @@ test("a clock fault that the system must tolerate does not permit two holders", 
   const operations = [1, 2].map((token) => operation(token, "lease-acquire", { ttl_ms: 30 }, token, token, token + 1));
   const stages = ["requested", "confirmed-on"] as const;
   const judged = (tolerated: boolean) => {
-    const fault = { type: "fault", fault: 0, kind: "clock-rate", spec: null, targets: ["n1"], time: 0 } as const;
-    const faults = faultSpans(stages.map((stage) => ({ ...fault, stage, evidence: { n1: { tolerated } } })));
+    const fault = {
+      type: "fault",
+      fault: 0,
+      kind: "clock-rate",
+      spec: { kind: "clock-rate" },
+      targets: ["n1"],
+      time: 0,
+    } as const;
+    const faults = faultSpans(
+      stages.map((stage) => ({ ...fault, stage, evidence: { nodes: { n1: { clock_is_tolerated: tolerated } } } })),
+    );
     return objectModels.lease.checker.check({ mode: "run", initial: null, events: [], faults, operations }).violations;
   };
   expect([judged(true), judged(false)]).toMatchObject([[{ class: "lock held twice" }], []]);

@@ -1,11 +1,17 @@
 // Finds out why a run did too little. A missed requirement is a symptom; the errors of the operations name its cause.
-import { brokenContractIn, filter, type CountedReason, type History, type TimeNs } from "../../history/index.js";
+import {
+  brokenContractIn,
+  filter,
+  runnerEvents,
+  type CountedReason,
+  type History,
+  type TimeNs,
+} from "../../history/index.js";
 import { nodesNotBack } from "../checkers/not-back.js";
 import { adviceOf, causeOf, causesFirst, unknownReason, type Cause } from "../common/causes.js";
 import { commonestError } from "../common/errors.js";
 import { startOfPhase } from "../common/events.js";
 import type { PackedRun } from "../common/packed-run.js";
-import { numberIn, stringIn } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
 import { runnerLag } from "./runner-lag.js";
 
@@ -134,8 +140,8 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readon
 }
 
 export function droppedIn({ others }: History): number {
-  const note = others.find((event) => event.type === "runner" && event.what === "dropped-arrivals");
-  return note?.type === "runner" ? (numberIn(note.detail, "count") ?? 0) : 0;
+  const [dropped] = runnerEvents(others, "dropped-arrivals");
+  return dropped?.detail.count ?? 0;
 }
 
 /** From this share of the load, the runner had no time to spare. */
@@ -174,11 +180,8 @@ function starvedNodes(
   toNs: TimeNs,
 ): string | null {
   const waits = new Map<string, { readonly sumNs: number; readonly untilNs: TimeNs }>();
-  for (const event of history.others) {
-    if (event.type !== "runner" || event.what !== "lag") continue;
-    const node = stringIn(event.detail, "node");
-    const waitedMs = numberIn(event.detail, "waited_ms");
-    if (node === null || waitedMs === null) continue;
+  for (const event of runnerEvents(history.others, "node-starved")) {
+    const { node, waited_ms: waitedMs } = event.detail;
     const { sumNs, untilNs } = waits.get(node) ?? { sumNs: 0, untilNs: fromNs };
     // The kernel counts a wait at its end, and a quota on each processor. No moment may count twice.
     const beganNs = Math.max(untilNs, event.time - waitedMs * 1e6);

@@ -1,35 +1,29 @@
 // An `ok` counts against the clients only if its node was certainly down from the call to the answer.
 import { expect, test } from "vitest";
-import { History, type FaultEvent, type FaultStage, type JsonValue, type NodeEvent } from "../../history/index.js";
+import { History, type FaultEvent, type FaultEvidence, type FaultStage, type NodeEvent } from "../../history/index.js";
 import { circumstancesIn, findingsOf, resultsIn } from "../findings.js";
 import { judge } from "../judge.js";
 import { wholeRun } from "../testing/run-events.js";
 import { smallGet, smallRun, type SmallOperation } from "../testing/small-run.js";
 import { answersOfDownNodes, showsWhomClientsReach } from "./down-nodes.js";
+import { nodeEvent } from "../../history/testing/node-events.js";
 
 /** It is requested at `from` − 3, confirmed at `from`, and asked to end at `until`. */
-function fault(number: number, node: string, from: number, until: number, evidence?: JsonValue): FaultEvent[] {
+function fault(number: number, node: string, from: number, until: number, evidence?: FaultEvidence): FaultEvent[] {
   const at = (time: number, stage: FaultStage): FaultEvent => ({
     type: "fault",
     time,
     fault: number,
     stage,
     kind: "any",
-    spec: null,
+    spec: { kind: "any" },
     targets: [node],
-    evidence: stage === "confirmed-on" ? (evidence ?? { [node]: { state: "exited" } }) : null,
+    evidence: stage === "confirmed-on" ? (evidence ?? { nodes: { [node]: { state: "exited" } } }) : {},
   });
   return [at(from - 3, "requested"), at(from, "confirmed-on"), at(until, "heal-requested"), at(99, "confirmed-off")];
 }
 
-const life = (time: number, what: "started" | "exited"): NodeEvent => ({
-  type: "node",
-  time,
-  node: "n1",
-  what,
-  expected: true,
-  detail: null,
-});
+const life = (time: number, what: "started" | "exited"): NodeEvent => nodeEvent(what, "n1", time);
 
 type Others = readonly (FaultEvent | NodeEvent)[];
 const declared = { signatures: { poll: { buffered: true } }, routesTo: ["n1", "n2"] };
@@ -40,8 +34,12 @@ const killed = fault(0, "n1", 10, 20);
 
 test.each<[string, Partial<SmallOperation>, Others]>([
   ["killed", {}, killed],
-  ["paused", {}, fault(0, "n1", 10, 20, { n1: { state: "paused" } })],
-  ["without power", {}, fault(0, "n1", 10, 20, { markers: {}, processes: { n1: { state: "exited" } } })],
+  ["paused", {}, fault(0, "n1", 10, 20, { nodes: { n1: { state: "paused" } } })],
+  [
+    "seen dead after a kill whose call failed",
+    {},
+    fault(0, "n1", 10, 20, { call_error: "timed out", nodes: { n1: { state: "exited" } } }),
+  ],
   ["killed twice by one fault", {}, [...killed, life(8, "started"), life(9, "exited")]],
   ["down with all others, and the client routes", { node: null }, [...killed, ...fault(1, "n2", 14, 30)]],
 ])("an answer counts if its node was %s", (_, one, others) => {
@@ -54,7 +52,7 @@ test.each<[string, Partial<SmallOperation>, Others]>([
   ["it came after the restart was requested", { to: 21 }, killed],
   ["it went through another node", { node: "n2" }, killed],
   ["its function is buffered", { function: "poll" }, killed],
-  ["the fault left the node running", {}, fault(0, "n1", 10, 20, { n1: { state: "running" } })],
+  ["the fault left the node running", {}, fault(0, "n1", 10, 20, { nodes: { n1: { state: "running" } } })],
   ["something else started the node, which is recorded late", {}, [...killed, life(18, "started")]],
   ["the node started just before the confirmation was recorded", {}, [...killed, life(9, "started")]],
   ["another fault of the node had ended", {}, [...killed, ...fault(1, "n1", 5, 12)]],
@@ -81,7 +79,9 @@ test("clients that all fail with one node may all have dialled it", () => {
 
 const { input } = wholeRun({ operations: 240, unknownShare: 0 });
 const events = input.events.map((event) =>
-  event.type === "fault" && event.kind === "kill" ? { ...event, evidence: { n1: { state: "exited" } } } : event,
+  event.type === "fault" && event.kind === "kill"
+    ? { ...event, evidence: { nodes: { n1: { state: "exited" } } } as const }
+    : event,
 );
 const elsewhere = { ...input, events, corruptions: { count: 0 } };
 

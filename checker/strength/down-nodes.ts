@@ -1,19 +1,26 @@
 // A node that is down cannot answer. If a client gets an `ok` from it all the same, it talks to something else,
 // and the faults of the run have tested nothing.
 import { plural } from "../../common/index.js";
-import { some, type History, type HistoryEvent, type JsonValue, type TimeNs } from "../../history/index.js";
+import {
+  some,
+  type FaultEvidence,
+  type History,
+  type HistoryEvent,
+  type NodeEvidence,
+  type TimeNs,
+} from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import type { Observed } from "../common/judge-input.js";
-import { fieldOf, getOrCreate } from "../common/values.js";
+import { getOrCreate } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
 
 type Interval = readonly [fromNs: TimeNs, untilNs: TimeNs];
 
-const downStates: readonly JsonValue[] = ["exited", "never-started", "paused"];
+const downStates: readonly NodeEvidence["state"][] = ["exited", "never-started", "paused"];
 
 /** What the confirmation of a fault saw decides, and not its kind. So each new fault that stops nodes counts too. */
-const showsDown = (evidence: JsonValue, node: string): boolean =>
-  downStates.includes(fieldOf(fieldOf(fieldOf(evidence, "processes") ?? evidence, node), "state") ?? null);
+const showsDown = (evidence: FaultEvidence, node: string): boolean =>
+  downStates.includes(evidence.nodes?.[node]?.state);
 
 /**
  * The times in which each node was certainly down or paused: from the confirmation of a fault until any fault of

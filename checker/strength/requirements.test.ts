@@ -1,6 +1,6 @@
 // Tests each optional requirement from both sides, on a history small enough to count by hand.
 import { expect, test } from "vitest";
-import { History, operationsOf, type HistoryEvent } from "../../history/index.js";
+import { History, operationsOf, type HistoryEvent, type LinkEvidence } from "../../history/index.js";
 import { faultSpans } from "../common/faults.js";
 import { optionalRequirements, type RequirementName } from "./requirements.js";
 import { measureOptional, weaknesses } from "./test-strength.js";
@@ -35,12 +35,13 @@ const call = (atMs: number, process: number, node: string, key: string): History
 const end = (atMs: number, process: number, key: string): HistoryEvent => {
   return { type: "ok", time: atMs * ms, process, function: "get", key, output: null };
 };
-const cut = (
-  atMs: number,
-  number: number,
-  evidence: Readonly<Record<string, Readonly<Record<string, number | string>>>>,
-) => {
-  const about = { kind: "partition", spec: null, targets: Object.keys(evidence), evidence } as const;
+const cut = (atMs: number, number: number, links: Readonly<Record<string, LinkEvidence>>) => {
+  const about = {
+    kind: "partition",
+    spec: { kind: "partition" },
+    targets: Object.keys(links),
+    evidence: { links },
+  } as const;
   return { type: "fault", time: atMs * ms, fault: number, stage: "confirmed-on", ...about } as const;
 };
 const fault = (
@@ -48,11 +49,11 @@ const fault = (
   number: number,
   stage: "requested" | "confirmed-on" | "heal-requested" | "confirmed-off",
 ): HistoryEvent => {
-  const about = { kind: "kill", spec: null, targets: ["n1"], evidence: null };
+  const about = { kind: "kill", spec: { kind: "kill" }, targets: ["n1"], evidence: {} };
   return { type: "fault", time: atMs * ms, fault: number, stage, ...about };
 };
 const change = (atMs: number, from: string): HistoryEvent => {
-  const about = { node: "n2", expected: true, detail: { from, to: "n2" } } as const;
+  const about = { node: "n2", expected: true, detail: { group: 0, from, to: "n2" } } as const;
   return { type: "node", time: atMs * ms, what: "leader-change", ...about };
 };
 
@@ -77,7 +78,7 @@ const events = [
   call(1_066, 4, "n2", "other"),
   end(1_070, 4, "other"),
   fault(1_080, 1, "heal-requested"),
-  { type: "runner", time: 1_090 * ms, what: "lag", detail: { lag_p99_ms: 3 } },
+  { type: "runner", time: 1_090 * ms, what: "runner-load", detail: { lag_p99_ms: 3 } },
 ] as const satisfies readonly HistoryEvent[];
 const operations = operationsOf(events);
 const input = { history: History.of(events), faults: faultSpans(events), nodes: ["n1", "n2"] };
@@ -183,7 +184,11 @@ test.each([...figures, ...limits])(
 
 test("operations called during a fault are counted together for a series, and for faults that overlap at a node, and for no others", () => {
   const span = (number: number, node: string, fromMs: number, toMs: number, series: string | null = null) => [
-    { ...fault(fromMs, number, "requested"), targets: [node], spec: series === null ? {} : { series } },
+    {
+      ...fault(fromMs, number, "requested"),
+      targets: [node],
+      spec: series === null ? { kind: "kill" } : { kind: "kill", series },
+    },
     { ...fault(fromMs, number, "confirmed-on"), targets: [node] },
     { ...fault(toMs, number, "heal-requested"), targets: [node] },
   ];
@@ -207,7 +212,7 @@ test("only undelivered bytes or a refused attempt prove a cut", () => {
       "n2>n1": { offered_bytes: 0, delivered_bytes: 0 },
       "n1>n3": { offered_bytes: 8, delivered_bytes: 1 },
     }),
-    cut(6, 1, { "n3>n1": { attempt: "refused" }, "n3>n2": { attempt: "not tried" } }),
+    cut(6, 1, { "n3>n1": { refused: true }, "n3>n2": { refused: false } }),
     // Slow links deliver, and are not cut.
     { ...cut(7, 2, { "n1>n2": { offered_bytes: 8, delivered_bytes: 8 } }), kind: "bandwidth" },
   ]);

@@ -1,16 +1,22 @@
 // Shows what is read of the runner's lag from a history, and when a run counts as starved.
 import { expect, test } from "vitest";
-import type { HistoryEvent, JsonValue } from "../../history/index.js";
+import type { HistoryEvent, RunnerDetails } from "../../history/index.js";
 import { measureRun, type MeasureId } from "./measure.js";
 import { runnerLag } from "./runner-lag.js";
 import { isStarved, runnerStrain, weaknesses } from "./test-strength.js";
+import { runnerEvent } from "../testing/small-run.js";
 
-const lag = (detail: JsonValue): HistoryEvent => ({ type: "runner", time: 1, what: "lag", detail });
+const lag = (detail: RunnerDetails["lag"]): HistoryEvent => runnerEvent(1, "lag", detail);
 
-test("the worst lag, its percentile and the throttled time are read from any lag event", () => {
-  const note: HistoryEvent = { type: "runner", time: 1, what: "note", detail: { lag_ms: 999 } };
-  const load = lag({ lag_p99_ms: 4.5, throttled_ms: 70, throttled_periods: 2, busy_share: 0.5 });
-  expect(runnerLag([lag({ lag_ms: 120 }), note, load, lag({ lag_ms: 130, worst: true })])).toEqual({
+test("the worst lag, its percentile and the throttled time are read from the runner's events", () => {
+  const starved = runnerEvent(1, "node-starved", { node: "n1", waited_ms: 999, ran_ms: 1 });
+  const load = runnerEvent(1, "runner-load", {
+    lag_p99_ms: 4.5,
+    throttled_ms: 70,
+    throttled_periods: 2,
+    busy_share: 0.5,
+  });
+  expect(runnerLag([lag({ lag_ms: 120 }), starved, load, lag({ lag_ms: 130, worst: true })])).toEqual({
     worstMs: 130,
     p99Ms: 4.5,
     throttledMs: 70,

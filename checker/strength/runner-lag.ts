@@ -1,7 +1,6 @@
 // Measures the runner's own lag and throttling. A run with too much lag is `unknown: starved`,
 // because the system is not to blame for it.
-import type { HistoryEvent } from "../../history/index.js";
-import { numberIn } from "../common/values.js";
+import { runnerEvents, type HistoryEvent } from "../../history/index.js";
 
 export interface RunnerLag {
   readonly worstMs: number;
@@ -14,16 +13,13 @@ export interface RunnerLag {
 }
 
 export function runnerLag(events: readonly HistoryEvent[]): RunnerLag {
-  let worstMs = 0;
-  let p99Ms: number | null = null;
-  let throttledMs: number | null = null;
-  let busy: number | null = null;
-  for (const event of events) {
-    if (event.type !== "runner" || event.what !== "lag") continue;
-    worstMs = Math.max(worstMs, numberIn(event.detail, "lag_ms") ?? 0);
-    p99Ms = numberIn(event.detail, "lag_p99_ms") ?? p99Ms;
-    throttledMs = numberIn(event.detail, "throttled_ms") ?? throttledMs;
-    busy = numberIn(event.detail, "busy_share") ?? busy;
-  }
-  return { worstMs, p99Ms: p99Ms ?? worstMs, throttledMs, busy };
+  const worstMs = runnerEvents(events, "lag").reduce((maxMs, { detail }) => Math.max(maxMs, detail.lag_ms), 0);
+  const load = runnerEvents(events, "runner-load").at(-1)?.detail;
+
+  return {
+    worstMs,
+    p99Ms: load?.lag_p99_ms ?? worstMs,
+    throttledMs: load?.throttled_ms ?? null,
+    busy: load?.busy_share ?? null,
+  };
 }

@@ -1,12 +1,14 @@
 // What a run could have shown, figure by figure, on events small enough to count by hand; and what
 // it did not test.
 import { describe, expect, test } from "vitest";
-import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
+import { History, type FaultEvidence, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { faultSpans, type FaultSpan } from "../common/faults.js";
 import type { Requirements } from "./requirements.js";
 import { measureRun } from "./measure.js";
 import { OpenOperations } from "./measurements.js";
 import { measureStrength, weaknesses } from "./test-strength.js";
+import { nodeEvent } from "../../history/testing/node-events.js";
+import { runnerEvent } from "../testing/small-run.js";
 
 const header: HistoryEvent = {
   type: "header",
@@ -47,20 +49,7 @@ const end = (
   key: string,
   output: JsonValue,
 ): HistoryEvent => ({ type, time, process, function: name, key, output });
-const leaderChange = (time: number): HistoryEvent => ({
-  type: "node",
-  time,
-  node: "n1",
-  what: "leader-change",
-  expected: true,
-  detail: null,
-});
-const runner = (time: number, what: "lag" | "note", detail: JsonValue): HistoryEvent => ({
-  type: "runner",
-  time,
-  what,
-  detail,
-});
+const leaderChange = (time: number): HistoryEvent => nodeEvent("leader-change", "n1", time);
 type Stage = "requested" | "confirmed-on" | "heal-requested" | "confirmed-off" | "unconfirmed" | "void";
 const fault = (
   time: number,
@@ -68,7 +57,7 @@ const fault = (
   stage: Stage,
   kind: string,
   targets: readonly string[],
-  evidence: JsonValue = null,
+  evidence: FaultEvidence = {},
 ): HistoryEvent => ({ type: "fault", time, fault: number, stage, kind, spec: { kind }, targets, evidence });
 
 /**
@@ -85,11 +74,10 @@ const events: readonly HistoryEvent[] = [
   leaderChange(35),
   end(40, 2, "ok", "get", "k1", null),
   leaderChange(45),
-  runner(46, "lag", { lag_ms: 3 }),
-  runner(47, "lag", { lag_ms: 7 }),
-  runner(48, "lag", { lag_ms: 5 }),
-  runner(49, "note", { lag_ms: 99 }),
-  runner(49, "lag", { lag_ms: "long" }),
+  runnerEvent(46, "lag", { lag_ms: 3 }),
+  runnerEvent(47, "lag", { lag_ms: 7 }),
+  runnerEvent(48, "lag", { lag_ms: 5 }),
+  runnerEvent(49, "note", "lag_ms: 99"),
   call(50, 3, "n1", "put", "k0", 2),
   { ...leaderChange(55), what: "started" } as HistoryEvent,
   leaderChange(60),
@@ -175,7 +163,9 @@ describe("the measures of a fault", () => {
       fault(22, 0, "requested", "partition", ["a", "b", "c", "d", "e"]),
       // Closed intervals: what begins at 25 was not in flight at 22; [20,30] and [25,40] overlap
       // [30,50], and so does what begins at 50.
-      fault(30, 0, "confirmed-on", "partition", ["a", "b", "c", "d", "e"], { offered_bytes: 5, delivered_bytes: 0 }),
+      fault(30, 0, "confirmed-on", "partition", ["a", "b", "c", "d", "e"], {
+        links: { all: { offered_bytes: 5, delivered_bytes: 0 } },
+      }),
       fault(50, 0, "heal-requested", "partition", []),
       fault(75, 0, "confirmed-off", "partition", []),
       // Never asked to heal: up to where it was seen to have ended. Without targets or evidence.
@@ -205,12 +195,16 @@ describe("the measures of a fault", () => {
   test("of a cut include the least bytes offered to a direction, and the refused attempts", () => {
     const spans = faultSpans([
       fault(30, 0, "confirmed-on", "partition", ["n1>n2", "n2>n1"], {
-        "n1>n2": { offered_bytes: 5, delivered_bytes: 0 },
-        "n2>n1": { offered_bytes: 3, delivered_bytes: 0 },
+        links: {
+          "n1>n2": { offered_bytes: 5, delivered_bytes: 0 },
+          "n2>n1": { offered_bytes: 3, delivered_bytes: 0 },
+        },
       }),
       fault(31, 1, "confirmed-on", "partition", ["n1>n2", "n2>n1"], {
-        "n1>n2": { attempt: "refused" },
-        "n2>n1": { attempt: "not tried" },
+        links: {
+          "n1>n2": { refused: true },
+          "n2>n1": { refused: false },
+        },
       }),
     ]);
     const own = figures("run", spans).slice(always.length + 8);
@@ -244,7 +238,7 @@ describe("the span of a fault", () => {
       fault(11, 1, "confirmed-on", "kill", ["n1"]),
       fault(12, 1, "heal-requested", "kill", []),
       fault(13, 1, "confirmed-off", "kill", []),
-      fault(2, 0, "unconfirmed", "pause", ["n3"], { seen: false }),
+      fault(2, 0, "unconfirmed", "pause", ["n3"], { missing: "it still runs" }),
     ]);
     const none = {
       series: null,
@@ -263,7 +257,7 @@ describe("the span of a fault", () => {
         kind: "pause",
         targets: ["n3"],
         requested: 1,
-        trouble: { stage: "unconfirmed", why: '{"seen":false}' },
+        trouble: { stage: "unconfirmed", why: "it still runs" },
       },
       {
         ...none,
@@ -280,17 +274,16 @@ describe("the span of a fault", () => {
   });
 
   test("says in at most 200 characters why it was skipped", () => {
-    const [span] = faultSpans([fault(1, 0, "void", "kill", [], "x".repeat(500))]);
-    expect(span?.trouble).toEqual({ stage: "void", why: `"${"x".repeat(199)}` });
+    const [span] = faultSpans([
+      fault(1, 0, "void", "kill", [], { no_effect: { cause: "no-target", message: "x".repeat(500) } }),
+    ]);
+    expect(span?.trouble).toEqual({ stage: "void", why: "x".repeat(200) });
   });
 
   test.each([
-    [{ offered_bytes: 7, link: { offered_bytes: 1 } }, 7],
-    [{ "n1>n2": { offered_bytes: 200 }, "n2>n1": { offered_bytes: 30, delivered_bytes: 4 }, note: "x" }, 230],
-    [{ "n1>n2": { offered_bytes: "many" } }, null],
-    [[{ offered_bytes: 3 }], null],
-    ["offered", null],
-    [null, null],
+    [{ links: { "n1>n2": { offered_bytes: 200 }, "n2>n1": { offered_bytes: 30, delivered_bytes: 4 } } }, 230],
+    [{ links: { "n1>n2": { refused: true } } }, null],
+    [{ extra: { offered_bytes: 3 } }, null],
     [{}, null],
   ] as const)("adds up the bytes of its links where there are figures: %j", (evidence, offered) => {
     const [span] = faultSpans([fault(1, 0, "confirmed-on", "partition", [], evidence)]);

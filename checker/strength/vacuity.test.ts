@@ -1,6 +1,6 @@
 // What a run left out, gap by gap, each sentence in full.
 import { describe, expect, test } from "vitest";
-import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
+import { History, type FaultEvidence, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { faultSpans } from "../common/faults.js";
 import { smallCas, smallGet as get, smallPut as put, smallRun, type SmallOperation } from "../testing/small-run.js";
 import { operation } from "../testing/builders.js";
@@ -25,14 +25,14 @@ function gaps(list: readonly SmallOperation[], others: Others = [], more: Partia
 }
 
 type Stage = "requested" | "confirmed-on" | "heal-requested" | "confirmed-off" | "unconfirmed" | "void";
-const fault = (time: number, number: number, stage: Stage, evidence: JsonValue = null) =>
+const fault = (time: number, number: number, stage: Stage, evidence: FaultEvidence = {}) =>
   ({
     type: "fault",
     time,
     fault: number,
     stage,
     kind: "kill",
-    spec: null,
+    spec: { kind: "kill" },
     targets: ["n1"],
     evidence,
   }) as const satisfies HistoryEvent;
@@ -55,22 +55,22 @@ describe("faults", () => {
     const others = [
       ...complete,
       fault(4, 2, "requested"),
-      fault(5, 2, "void", "no leader"),
+      fault(5, 2, "void", { no_effect: { cause: "no-target", message: "no leader" } }),
       fault(6, 3, "requested"),
-      fault(7, 4, "unconfirmed", "still up"),
+      fault(7, 4, "unconfirmed", { call_error: "still up" }),
       fault(8, 5, "confirmed-on"),
       fault(9, 6, "confirmed-on"),
-      fault(9, 6, "unconfirmed", "still down"),
+      fault(9, 6, "unconfirmed", { nodes: { n1: { state: "exited" } } }),
       fault(9, 7, "confirmed-on"),
-      fault(9, 7, "unconfirmed", { not_ready: { n2: "status() threw `x` (9 times)" }, n2: { state: "running" } }),
+      fault(9, 7, "unconfirmed", { nodes: { n2: { state: "running", not_ready: "status() threw `x` (9 times)" } } }),
     ];
     expect(gaps(busy, others, { expectedFaults: 8 })).toEqual([
       "fault 1 of the schedule was never begun",
-      'fault 2 (kill) was skipped: "no leader"',
+      "fault 2 (kill) was skipped: no leader",
       "fault 3 (kill) was never confirmed at its target",
-      'fault 4 (kill) was never confirmed at its target: "still up"',
+      "fault 4 (kill) was never confirmed at its target: still up",
       "fault 5 (kill) was never seen to end",
-      'fault 6 (kill) was never seen to end: "still down"',
+      'fault 6 (kill) was never seen to end: {"nodes":{"n1":{"state":"exited"}}}',
       "fault 7 (kill) was never seen to end: n2 was not ready: status() threw `x` (9 times)",
     ]);
   });
@@ -78,7 +78,7 @@ describe("faults", () => {
   test("on unused links leave no gap, unless there were no other faults", () => {
     const idle = [
       { ...fault(4, 1, "requested"), targets: ["n2>n3"] },
-      { ...fault(5, 1, "unconfirmed", { unused_links: ["n2>n3"] }), targets: ["n2>n3"] },
+      { ...fault(5, 1, "unconfirmed", { links: { "n2>n3": { unused: true } } }), targets: ["n2>n3"] },
     ];
     expect(gaps(busy, [...complete, ...idle], { expectedFaults: 2 })).toEqual([]);
     const alone = idle.map((event) => ({ ...event, fault: 0 }));
@@ -88,11 +88,20 @@ describe("faults", () => {
     ]);
   });
 
+  test("on unused links leave a gap if their call failed, because the call may be why nothing was seen", () => {
+    const evidence = { call_error: "cut was refused", links: { "n2>n3": { unused: true } } } as const;
+    const failed = { ...fault(5, 1, "unconfirmed", evidence), targets: ["n2>n3"] };
+
+    expect(gaps(busy, [...complete, failed], { expectedFaults: 2 })).toEqual([
+      "fault 1 (kill) was never confirmed at its target: cut was refused",
+    ]);
+  });
+
   test("may be skipped if the run has seen that they are needless, but not for another reason", () => {
-    const skipped = (evidence: JsonValue) =>
+    const skipped = (evidence: FaultEvidence) =>
       gaps(busy, [...complete, fault(4, 1, "void", evidence)], { expectedFaults: 2 });
-    expect(skipped({ reason: "no crash point", needless: true })).toEqual([]);
-    expect(skipped({ reason: "no target" })).toHaveLength(1);
+    expect(skipped({ no_effect: { cause: "no-crash-point", message: "no crash point" } })).toEqual([]);
+    expect(skipped({ no_effect: { cause: "no-target", message: "no target" } })).toHaveLength(1);
   });
 
   test("without an operation while they were on show nothing", () => {

@@ -1,9 +1,11 @@
 // A valid run, and changes of it that make its verdict unknown.
-import type { FaultEvent, HistoryEvent, JsonValue } from "../../history/index.js";
+import type { FaultEvent, FaultEvidence, HistoryEvent, RunnerDetails } from "../../history/index.js";
 import type { Cause } from "../common/causes.js";
 import type { Result } from "../common/verdict.js";
 import { judge, type JudgeInput } from "../judge.js";
 import { wholeRun } from "./run-events.js";
+import { nodeEvent } from "../../history/testing/node-events.js";
+import { runnerEvent } from "./small-run.js";
 
 export const run = wholeRun({ operations: 240, unknownShare: 0 });
 export const endNs = Math.max(...run.events.map((event) => ("time" in event ? event.time : 0)));
@@ -29,7 +31,8 @@ export function failing(
       return { ...event, process: at };
     }
     if (!("process" in event)) return event;
-    const [call, process = 0] = [calls.get(event.process), renamed.get(event.process)];
+    const call = calls.get(event.process);
+    const process = renamed.get(event.process) ?? 0;
     const isFailed = call !== undefined && isChosen(call, at);
     return isFailed ? { ...event, process, type, output: null, error: error(at) } : { ...event, process };
   });
@@ -38,20 +41,17 @@ export function failing(
 
 export const saying = (result: Result) => ({ name: "own", check: () => result });
 export const inLoad = (at: number): boolean => at < quietAt;
-export const noting = (
-  what: "proxy-died" | "not-settled" | "dropped-arrivals" | "lag",
-  detail: JsonValue,
-  timeNs = endNs + 1,
-) => ({ type: "runner", time: timeNs, what, detail }) as const;
+export const noting = <What extends keyof RunnerDetails>(what: What, detail: RunnerDetails[What], timeNs = endNs + 1) =>
+  runnerEvent(timeNs, what, detail);
 export const withEvent = (...more: readonly HistoryEvent[]) => ({ events: [...run.events, ...more] });
 export const withRequirements = (requirements: JudgeInput["requirements"]): Change => ({
   requirements: { ...run.input.requirements, ...requirements },
 });
 
 /** Replaces one stage of the faults, and drops their later ones. */
-export function faultsEnding(at: FaultEvent["stage"], stage: FaultEvent["stage"], evidence: JsonValue): Change {
+export function faultsEnding(at: FaultEvent["stage"], stage: FaultEvent["stage"], evidence: FaultEvidence): Change {
   const stages = ["requested", "confirmed-on", "heal-requested", "confirmed-off"];
-  const events = run.events.flatMap((event) => {
+  const events = run.events.flatMap((event): HistoryEvent[] => {
     if (event.type !== "fault" || stages.indexOf(event.stage) < stages.indexOf(at)) return [event];
     return event.stage === at ? [{ ...event, stage, evidence }] : [];
   });
@@ -77,20 +77,22 @@ export const servingNothing = failing(
 
 /** The run lasts beyond the bound for recovery, and a node waits for a processor in that time. */
 export function starving<T extends { events: readonly HistoryEvent[] }>(change: T, waitedMs = 900): T {
-  const waits = [1, 2, 3, 4, 5, 6].map((s) => noting("lag", { node: "n2", waited_ms: waitedMs }, endNs + s * 1e9));
+  const waits = [1, 2, 3, 4, 5, 6].map((s) =>
+    noting("node-starved", { node: "n2", waited_ms: waitedMs, ran_ms: 1 }, endNs + s * 1e9),
+  );
   return { ...change, events: [...change.events, ...waits] };
 }
 
-const ofNode = (what: "started" | "exited", detail: JsonValue, time = endNs + 1) =>
-  ({ type: "node", time, node: "n1", what, expected: what === "started", detail }) as const;
 export const endingBy = (cause: Cause): Change =>
-  withEvent(ofNode("exited", { code: 1, unknown: { cause, why: "of this" } }));
+  withEvent(
+    nodeEvent("exited", "n1", endNs + 1, { expected: false, detail: { code: 1, unknown: { cause, why: "of this" } } }),
+  );
 
 /** n1 starts again when the quiet phase begins. */
 export function restarting<T extends { events: readonly HistoryEvent[] }>(change: T): T {
   const quiet = change.events[quietAt];
   return {
     ...change,
-    events: change.events.toSpliced(quietAt, 0, ofNode("started", null, quiet?.type === "phase" ? quiet.time : 0)),
+    events: change.events.toSpliced(quietAt, 0, nodeEvent("started", "n1", quiet?.type === "phase" ? quiet.time : 0)),
   };
 }

@@ -3,7 +3,7 @@
 // away and see it noticed.
 import { linearizable } from "../built-in.js";
 import type { JudgeInput } from "../judge.js";
-import type { FaultEvent, HistoryEvent, JsonValue } from "../../history/index.js";
+import type { FaultEvent, FaultEvidence, HistoryEvent, JsonValue } from "../../history/index.js";
 import { simulateRegister, type SimulatedRegisterOptions } from "./simulated-register.js";
 
 export const runNodes: readonly string[] = ["n1", "n2", "n3"];
@@ -44,13 +44,13 @@ export function wholeRun(options: Partial<SimulatedRegisterOptions> = {}): Whole
   add({ type: "phase", time: 0, phase: "load" });
   for (const [at, event] of clients.entries()) {
     if (at === third)
-      for (const stage of ["requested", "confirmed-on"] as const) add(fault(0, "kill", stage, { pid: 7 }));
+      for (const stage of ["requested", "confirmed-on"] as const) add(fault(0, "kill", stage, { extra: { pid: 7 } }));
     if (at === third + 80)
-      for (const stage of ["heal-requested", "confirmed-off"] as const) add(fault(0, "kill", stage, null));
+      for (const stage of ["heal-requested", "confirmed-off"] as const) add(fault(0, "kill", stage, {}));
     if (at === 2 * third)
       for (const stage of ["requested", "confirmed-on"] as const) add(fault(1, "partition", stage, cut));
     if (at === 2 * third + 80)
-      for (const stage of ["heal-requested", "confirmed-off"] as const) add(fault(1, "partition", stage, null));
+      for (const stage of ["heal-requested", "confirmed-off"] as const) add(fault(1, "partition", stage, {}));
     add(event);
   }
   for (const phase of ["heal", "quiet", "final-read"] as const) add({ type: "phase", time: 0, phase });
@@ -84,11 +84,13 @@ export function wholeRun(options: Partial<SimulatedRegisterOptions> = {}): Whole
   };
 }
 
-const cut = {
-  "n1>n2": { offered_bytes: 200, delivered_bytes: 0 },
-  "n2>n1": { offered_bytes: 300, delivered_bytes: 0 },
+const cut: FaultEvidence = {
+  links: {
+    "n1>n2": { offered_bytes: 200, delivered_bytes: 0 },
+    "n2>n1": { offered_bytes: 300, delivered_bytes: 0 },
+  },
 };
 
-function fault(number: number, kind: string, stage: FaultEvent["stage"], evidence: JsonValue): FaultEvent {
+function fault(number: number, kind: string, stage: FaultEvent["stage"], evidence: FaultEvidence): FaultEvent {
   return { type: "fault", time: 0, fault: number, stage, kind, spec: { kind }, targets: ["n1"], evidence };
 }

@@ -76,9 +76,9 @@ function register(random: Random, keys: readonly JsonValue[]): HistoryEvent[] {
         fault: 0,
         stage: "requested",
         kind: "kill",
-        spec: {},
+        spec: { kind: "kill" },
         targets: [],
-        evidence: null,
+        evidence: {},
       });
     const thread = random.integer(0, 2);
     const process = processes[thread] ?? 0;

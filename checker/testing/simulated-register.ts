@@ -83,7 +83,7 @@ class Simulation {
     this.#events.push({
       type: "header",
       format: "minos-history",
-      version: 1,
+      version: 2,
       model: "cas-register",
       initial: null,
       keyed: keys > 1,

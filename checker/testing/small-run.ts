@@ -1,6 +1,13 @@
 // Events of small runs for tests: each operation by a process of its own, its call and its end
 // sorted into the order of time.
-import type { CompleteEvent, HistoryEvent, InvokeEvent, JsonValue, RunnerEvent } from "../../history/index.js";
+import type {
+  CompleteEvent,
+  HistoryEvent,
+  InvokeEvent,
+  JsonValue,
+  RunnerDetails,
+  RunnerEvent,
+} from "../../history/index.js";
 
 export interface SmallOperation {
   readonly function: string;
@@ -71,6 +78,10 @@ function eventsOf(one: SmallOperation, process: number, unitNs: number): readonl
   ];
 }
 
-export function runnerEvent(time: number, what: RunnerEvent["what"], detail: JsonValue): RunnerEvent {
-  return { type: "runner", time, what, detail };
+export function runnerEvent<What extends keyof RunnerDetails>(
+  time: number,
+  what: What,
+  detail: RunnerDetails[What],
+): RunnerEvent<What> {
+  return { type: "runner", time, what, detail } as RunnerEvent<What>;
 }

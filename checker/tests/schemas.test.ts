@@ -27,7 +27,14 @@ function stored(value: unknown): unknown {
 
 describe("the event schema", () => {
   const extra: readonly HistoryEvent[] = [
-    { type: "node", time: 1e15, node: "n1", what: "exited", expected: false, detail: { code: 1 } },
+    {
+      type: "node",
+      time: 1e15,
+      node: "n1",
+      what: "exited",
+      expected: false,
+      detail: { code: 1, signal: null, log_tail: [] },
+    },
     { type: "runner", time: 1e15, what: "proxy-died", detail: "exit 137" },
   ];
   test("holds for every event of a run", () => {

@@ -4,15 +4,22 @@ import { smallPut, smallRun } from "../../checker/testing/small-run.js";
 import type { HistoryEvent } from "../../history/index.js";
 import { connectionFindings } from "./findings.js";
 
-const evidence = { operation: 0, how: "answer-lost", request: 1, new_connections: 1, later_requests: 1 };
-const kill = { type: "fault", fault: 0, kind: "kill", stage: "requested", targets: ["n1"], spec: null } as const;
+const evidence = { operation: 0, how: "answer-lost", request: 1, new_connections: 1, later_requests: 1 } as const;
+const kill = {
+  type: "fault",
+  fault: 0,
+  kind: "kill",
+  stage: "requested",
+  targets: ["n1"],
+  spec: { kind: "kill" },
+} as const;
 
 function kindsOf(isSentAgain: boolean, violatedAtS: readonly number[]) {
   const detail = { ...evidence, sent_again: isSentAgain, started_again: false };
   const events: readonly HistoryEvent[] = [
     ...smallRun([smallPut("k", 1, 1)]),
     { type: "runner", time: 20e9, what: "broken-connection", detail },
-    { ...kill, time: 30e9, evidence: null },
+    { ...kill, time: 30e9, evidence: {} },
   ];
   const violations = violatedAtS.map((seconds) => ({
     ...systemViolation("duplicate", "test", "put", seconds * 1e9, "It came twice."),

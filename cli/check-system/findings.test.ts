@@ -42,9 +42,9 @@ function fault(number: number, kind: string, target: string, atS: number, bootS 
     fault: number,
     stage,
     kind,
-    spec: {},
+    spec: { kind },
     targets: [target],
-    evidence: stage === "confirmed-on" ? { [target]: { state: "exited" } } : null,
+    evidence: stage === "confirmed-on" ? { nodes: { [target]: { state: "exited" } } } : {},
   });
   const healS = atS + 2.1;
   return [
@@ -118,8 +118,8 @@ test("a correct description has no findings", () => {
 });
 
 test("a replica without a digest is named", () => {
-  const detail = { compared_replicas: [n1, n2], uncompared_replicas: "n3 gave no digest: no such table" };
-  expect(tried({}, [], [{ type: "runner", time: ns(20), what: "note", detail }])).toEqual([
+  const detail = { nodes: [n1, n2], incomplete: "n3 gave no digest: no such table" };
+  expect(tried({}, [], [{ type: "runner", time: ns(20), what: "replicas-compared", detail }])).toEqual([
     "missing: not all replicas were compared: n3 gave no digest: no such table",
   ]);
 });

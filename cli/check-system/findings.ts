@@ -22,6 +22,7 @@ import {
   notSent,
   operationsOf,
   ReasonTally,
+  runnerEvents,
   type HistoryEvent,
   type Operation,
 } from "../../history/index.js";
@@ -193,9 +194,12 @@ function* groupFindings(observed: Observed): Generator<Finding> {
       "report a hash of these entries, or leave it out",
     );
 
-  for (const why of events.map((event) => event.type === "runner" && fieldOf(event.detail, "uncompared_replicas")))
-    if (typeof why === "string")
-      yield missing(`not all replicas were compared: ${why}`, "let `digest` read the node's own data and position");
+  for (const { detail } of runnerEvents(events, "replicas-compared"))
+    if (detail.incomplete !== undefined)
+      yield missing(
+        `not all replicas were compared: ${detail.incomplete}`,
+        "let `digest` read the node's own data and position",
+      );
   for (const { checker, message } of verdict.violations) {
     const field = fieldByChecker[checker];
     if (field === undefined) continue;
@@ -375,7 +379,7 @@ function* timingFindings({ system: { timing }, bootMs, faults, events, advice }:
 
   for (const event of events) {
     if (event.type !== "node" || event.what !== "leader-change") continue;
-    const { from } = event.detail as { readonly from?: string };
+    const { from } = event.detail;
     const lastFault = faults.findLast(
       ({ confirmedOn, targets }) =>
         confirmedOn !== null && confirmedOn < event.time && targets.some((name) => name === from),

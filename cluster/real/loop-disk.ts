@@ -6,7 +6,13 @@
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { setTimeout as elapse } from "node:timers/promises";
-import type { JsonValue } from "../../history/index.js";
+import {
+  cutResultShape,
+  describeMismatch,
+  powerCutsShape,
+  type PowerCutRecord,
+  type Shape,
+} from "../../history/index.js";
 import { ClusterError, type ClusterEvent } from "../cluster.js";
 import type { DiskHolderRequest } from "./disk-holder.js";
 import type { NodeName } from "../names.js";
@@ -108,7 +114,7 @@ export class LoopDisk {
 
     this.touch();
     const answers = await this.#ask(`cut ${flush ? "flush" : unsynced} ${seed}`);
-    const results = answers.map((text) => JSON.parse(text) as CutResult);
+    const results = answers.map((text) => this.#parse<CutResult>(text, cutResultShape));
 
     // The marker is an unsynced file: a cut must lose it, and a control must keep it. If any one file system has done
     // the opposite, that counts for the whole cut.
@@ -126,8 +132,9 @@ export class LoopDisk {
   }
 
   /** See `Power.cuts`. */
-  async cuts(): Promise<readonly JsonValue[]> {
-    return (await this.#ask("cuts")).flatMap((text) => JSON.parse(text) as JsonValue[]);
+  async cuts(): Promise<readonly PowerCutRecord[]> {
+    const answers = await this.#ask("cuts");
+    return answers.flatMap((text) => this.#parse<readonly PowerCutRecord[]>(text, powerCutsShape));
   }
 
   /** Ends the disk holder, which thaws the disk first. */
@@ -139,7 +146,7 @@ export class LoopDisk {
 
   /** Sends a request to all holders, and returns their results. If one fails, this ends the run and throws. */
   async #ask(request: DiskHolderRequest): Promise<readonly string[]> {
-    const { node, holders, emit } = this.options;
+    const { node, holders } = this.options;
     if (this.#isClosed) throw new ClusterError(`the disk of ${node} is gone`);
 
     for (const { requests } of holders) requests.write(`${request}\n`);
@@ -148,10 +155,22 @@ export class LoopDisk {
     const failure = answers.find((line) => !line.startsWith("ok "));
     if (failure === undefined) return answers.map((line) => line.slice("ok ".length));
 
-    const detail = `the disk of ${node} failed at "${request}": ${failure.replace(/^error /, "")}`;
-    // A node on a broken disk says nothing about the system.
-    emit({ type: "error", detail, endsRun: true });
-    throw new ClusterError(detail, "docs/durability.md#power-cuts says what power cuts need");
+    throw this.#failure(`the disk of ${node} failed at "${request}": ${failure.replace(/^error /, "")}`);
+  }
+
+  /** Verdicts rest on what the script answers, and no compiler checks Perl. So its JSON is checked here, once. */
+  #parse<Answer>(text: string, shape: Shape): Answer {
+    const answer: unknown = JSON.parse(text);
+    const mismatch = shape(answer);
+    if (mismatch === null) return answer as Answer;
+
+    throw this.#failure(`the answer about the disk of ${this.options.node} ${describeMismatch(mismatch)}`);
+  }
+
+  /** Ends the run, because a node on a broken disk says nothing about the system. Returns the error to throw. */
+  #failure(detail: string): ClusterError {
+    this.options.emit({ type: "error", detail, endsRun: true });
+    return new ClusterError(detail, "docs/durability.md#power-cuts says what power cuts need");
   }
 
   #nextAnswers(): Promise<readonly string[]> {

@@ -30,7 +30,7 @@ await describeWithCompose("damage to the files of a service", () => {
         expect(records.slice(-3)).toMatchObject([
           { stage: "confirmed-on", spec: { file: "wal/#.wal" } },
           { stage: "heal-requested" },
-          { stage: "confirmed-off", evidence: { n3: { refused: true } } },
+          { stage: "confirmed-off", evidence: { nodes: { n3: { refused_damage: true } } } },
         ]);
         expect(healed).toMatchObject({ healed: true, refused: [] });
         expect(store.events.filter((event) => event.type === "exited" && !event.expected)).toEqual([]);

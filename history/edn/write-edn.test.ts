@@ -29,7 +29,16 @@ test("every kind of event has its line", () => {
     { type: "invoke", time: 2, thread: 1, node: null, input: { expected: "x", new: null }, ...common },
     { type: "ok", time: 3, process: 0, function: "get", key: "a", output: { b: [1] } },
     { type: "ok", time: 4, ...common, output: { status: "mismatch", observed: "y" } },
-    { type: "fault", time: 5, fault: 0, stage: "requested", kind: "kill", spec: {}, targets: ["n1"], evidence: null },
+    {
+      type: "fault",
+      time: 5,
+      fault: 0,
+      stage: "requested",
+      kind: "kill",
+      spec: { kind: "kill" },
+      targets: ["n1"],
+      evidence: {},
+    },
     { type: "invoke", time: 6, process: 0, thread: 0, node: "n1", function: "put", key: "a", input: 7 },
     { type: "info", time: 7, process: 0, function: "put", key: "a", output: null, error: 'time"out' },
   ];

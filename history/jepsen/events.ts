@@ -5,7 +5,8 @@
 // notes. Entries that carry no information are counted and left out.
 import type { Reading, TextPlace } from "../document.js";
 import { ednToJson } from "../edn/values.js";
-import type { CompleteEvent, InvokeEvent, RunnerEvent } from "../event.js";
+import type { RunnerEvent } from "../runner-event.js";
+import type { CompleteEvent, InvokeEvent } from "../event.js";
 import { MalformedHistory, withEarlierMistakes } from "../malformed.js";
 import type { Meaning, InterpreterOptions } from "../meaning/stated.js";
 import { Interpreter } from "../meaning/understand.js";
@@ -193,8 +194,8 @@ class HistoryWriter {
    */
   add(entry: Entry, process: number | null, interpreted: Interpreted | null, time: TimeNs): void {
     if (process === null) {
-      const detail = { nemesis: entry.function, type: entry.type, value: entry.value && ednToJson(entry.value) };
-      return this.#add({ type: "runner", time, what: "note", detail }, entry);
+      const detail = { function: entry.function, type: entry.type, value: entry.value && ednToJson(entry.value) };
+      return this.#add({ type: "runner", time, what: "nemesis", detail }, entry);
     }
     const answers =
       interpreted === null || this.drains.size === 0 ? undefined : this.drains.get(interpreted.operation.index);

@@ -49,7 +49,8 @@ function eventsOf(steps: readonly Step[]): HistoryEvent[] {
   let time = 0;
   return steps.map(({ thread, afterNs, key, value: carried, type, hasMore, count }, at): HistoryEvent => {
     time += afterNs;
-    if (thread === 4) return { type: "runner", time, what: "note", detail: carried };
+    if (thread === 4)
+      return { type: "runner", time, what: "nemesis", detail: { function: "start", type: "info", value: carried } };
     const about = open.get(thread);
     if (about !== undefined) {
       open.delete(thread);
@@ -105,10 +106,13 @@ test("a later change of an appended event does not reach the history", () => {
   const history = packed([
     { type: "invoke", ...about, thread: 0, node: null, key: list, input: list },
     { type: "ok", ...about, key: list, output: list },
-    { type: "runner", time: 0, what: "note", detail: list },
+    { type: "runner", time: 0, what: "nemesis", detail: { function: "start", type: "info", value: list } },
   ]);
   list.push(2);
-  expect([history.at(0), ...history.others]).toMatchObject([{ key: [1], input: [1], output: [1] }, { detail: [1] }]);
+  expect([history.at(0), ...history.others]).toMatchObject([
+    { key: [1], input: [1], output: [1] },
+    { detail: { value: [1] } },
+  ]);
 });
 
 test("open operations and the parts of keys are those that brute force finds", () => {

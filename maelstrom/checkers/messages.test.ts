@@ -1,7 +1,7 @@
 // A verdict gives a typical cause only with evidence, and says where Maelstrom is more lenient.
 import { expect, test } from "vitest";
 import { resultsOf, type FaultSpan, type Recorded } from "../../checker/index.js";
-import type { HistoryEvent, JsonValue } from "../../history/index.js";
+import type { JsonValue } from "../../history/index.js";
 import { last, runOf, shapeOf, type Row } from "../testing/rows.js";
 import { programWorkloads } from "../workloads/registry.js";
 import { recordedMistakes } from "./checkers.js";
@@ -154,7 +154,7 @@ test.each([
 
 test("a cycle of writes counts in the stored history of a program, and in no other", () => {
   const run = crossing(1, 1);
-  const counts = { type: "runner", detail: { messages: { sent: 2 } } } as unknown as HistoryEvent;
+  const counts = { type: "runner", time: 0, what: "message-counts", detail: { sent: 2, dropped: 0 } } as const;
   const valid = [run.events, [...run.events, counts]].map((events) => recordedMistakes.check({ ...run, events }).valid);
   expect(valid).toEqual([true, false]);
 });

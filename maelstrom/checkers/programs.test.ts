@@ -184,7 +184,7 @@ test.each([
   ["rw-register", 5, 0],
   ["unique-ids", 0, 0],
 ] as const)("nodes of %s that send %i messages get %i warnings", (model, sent, count) => {
-  const events = [{ type: "runner", detail: { messages: { sent } } }] as unknown as HistoryEvent[];
+  const events: HistoryEvent[] = [{ type: "runner", time: 0, what: "message-counts", detail: { sent, dropped: 0 } }];
   expect(measureMessages({ ...runOf([]), events, model })).toHaveProperty("warnings.length", count);
 });
 

@@ -1,19 +1,19 @@
 // Whether a program keeps Maelstrom's protocol, answers its clients, and how many messages it needs.
 import {
-  fieldOf,
-  some,
   findLast,
-  toArray,
   noReply,
+  runnerEvents,
+  some,
+  toArray,
   transactionFunction,
   transactionModels,
+  type RunnerDetails,
 } from "../../history/index.js";
-import type { HistoryEvent, JsonValue, Operation } from "../../history/index.js";
+import type { HistoryEvent, Operation } from "../../history/index.js";
 import {
   unknownReason,
   grouped,
   listOf,
-  numberIn,
   resultOf,
   withCommonestError,
   canonical,
@@ -26,11 +26,6 @@ import {
 } from "../../checker/index.js";
 import { endOf, faultBetween, mistake, nodeOf, latencyOf, answered, maxShown, type ProgramRun } from "./common.js";
 
-function textIn(detail: JsonValue, name: string): string {
-  const text = fieldOf(detail, name);
-  return typeof text === "string" ? text : "";
-}
-
 /** The mistakes that the cluster recorded, each with the operation that it concerns. */
 function mistakesOf({ events, operations, others = toArray(events) }: ProgramRun) {
   if (!others.some((event) => event.type === "node" && event.what === "protocol-error")) return [];
@@ -39,10 +34,9 @@ function mistakesOf({ events, operations, others = toArray(events) }: ProgramRun
     const { detail, time } = event;
     const operation = findLast(operations, ({ callEvent }) => {
       const call = events.at(callEvent);
-      return callEvent < at && call?.type === "invoke" && call.thread === fieldOf(detail, "thread");
+      return callEvent < at && call?.type === "invoke" && call.thread === detail.thread;
     });
-    const shape = textIn(detail, "mistake");
-    const message = textIn(detail, "message");
+    const { mistake: shape, message } = detail;
     const shown = operation === undefined ? [] : [operation];
     const violation = { ...mistake(["protocol", shape], "protocol error", shown, message), timeNs: time };
     return [{ shape, node: event.node, operation, violation }];
@@ -170,8 +164,8 @@ export function checkReplies(
 
 /** A slow program may stay below `--rate`, but its verdict must not seem to cover that rate. */
 function unsentWarnings(events: readonly HistoryEvent[], sent: number): readonly string[] {
-  const dropped = events.find((event) => event.type === "runner" && event.what === "dropped-arrivals");
-  const unsent = dropped?.type === "runner" ? (numberIn(dropped.detail, "count") ?? 0) : 0;
+  const [dropped] = runnerEvents(events, "dropped-arrivals");
+  const unsent = dropped?.detail.count ?? 0;
   return unsent > sent
     ? [`The run stayed far below its --rate: ${unsent} requests were not sent, because all clients waited for answers.`]
     : [];
@@ -181,8 +175,8 @@ const floodPerOperation = 1_000;
 const floodWarning = "The nodes flood each other, which delays everything. Do they pass on what they already know?";
 
 /** What the cluster counted. Null unless the history is that of a program. */
-export const messageCountsIn = (events: readonly HistoryEvent[]): JsonValue =>
-  events.flatMap((event) => (event.type === "runner" ? (fieldOf(event.detail, "messages") ?? []) : []))[0] ?? null;
+export const messageCountsIn = (events: readonly HistoryEvent[]): RunnerDetails["message-counts"] | null =>
+  runnerEvents(events, "message-counts")[0]?.detail ?? null;
 
 /** The figures that learners compare. Messages to and from services count, as in Maelstrom. */
 export function measureMessages(
@@ -190,8 +184,8 @@ export function measureMessages(
   leftOutLinkFaults = false,
 ): CheckerResult {
   const counts = messageCountsIn(others);
-  const sent = numberIn(counts, "sent");
-  const dropped = numberIn(counts, "dropped");
+  const sent = counts?.sent ?? null;
+  const dropped = counts?.dropped ?? null;
   const waits = toArray(operations).flatMap(({ outcome, callNs, returnNs }) =>
     outcome === "ok" ? [(returnNs ?? callNs) - callNs] : [],
   );

@@ -20,7 +20,7 @@ function verdictOf(workload: string, own: JsonValue, answers: readonly JsonValue
     ...call(10, 0, "add", 2, null),
     ...call(20, 0, "add", 4, null),
     { type: "phase", phase: "final-read", time: waitNs },
-    { type: "runner", what: "lag", time: readsNs, detail: { node: "n1", waited_ms: starvedMs } },
+    { type: "runner", what: "node-starved", time: readsNs, detail: { node: "n1", waited_ms: starvedMs, ran_ms: 1 } },
     ...call(readsNs, 0, "get", null, own),
     ...answers.flatMap((answer, at) => call(readsNs + 10 + 10 * at, 1, "get", null, answer)),
     { type: "phase", phase: "end", time: readsNs + 100 },

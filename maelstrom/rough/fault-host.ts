@@ -8,7 +8,17 @@ import {
   type NodeName,
   type ProcessObservation,
 } from "../../cluster/index.js";
-import { definitionOf, linksCutBy, targetsOfTrigger, roughOptions } from "../../nemesis/index.js";
+import {
+  definitionOf,
+  linksCutBy,
+  observationOfLinks,
+  observationOfNodes,
+  roughOptions,
+  seenAtNode,
+  seenOnLink,
+  targetsOfTrigger,
+  type ObservedLink,
+} from "../../nemesis/index.js";
 import type {
   FaultHost,
   ClusterView,
@@ -165,11 +175,11 @@ export class ProgramHost implements FaultHost {
   }
 
   #seeLinks(links: readonly DirectedLink[], { kind }: Fault, isOn: boolean): Observation {
-    const seen = links.map((link) => [linkName(link), this.inside.faultsOn(link)] as const);
-    return {
-      confirmed: seen.every(([, kinds]) => kinds.includes(kind) === isOn),
-      evidence: Object.fromEntries(seen.map(([name, kinds]) => [name, kinds.join(", ") || "whole"])),
+    const seeLink = (link: DirectedLink): ObservedLink => {
+      const kinds = this.inside.faultsOn(link);
+      return seenOnLink(kinds.includes(kind) === isOn, { extra: { state: kinds.join(", ") || "whole" } });
     };
+    return observationOfLinks(links.map((link) => [linkName(link), seeLink(link)]));
   }
 
   /** Waits until the nodes are in this state. A running one must also be ready. */
@@ -177,14 +187,14 @@ export class ProgramHost implements FaultHost {
     const { cluster, nowMs, delay } = this.run;
     const probe = async (node: NodeName) => {
       const { state, incarnation } = await cluster.processes.observe(node);
-      return [node, { state, incarnation, ready: (await cluster.status(node, never)).ready }] as const;
+      const { ready } = await cluster.status(node, never);
+      const confirmed = state === wanted && (ready || wanted !== "running");
+      return [node, seenAtNode(confirmed, { state, extra: { incarnation, ready } })] as const;
     };
     const giveUpMs = nowMs() + timeoutMs;
     for (let waitMs = 1; ; waitMs = Math.min(2 * waitMs, maxPollEveryMs)) {
-      const seen = await Promise.all(nodes.map(probe));
-      const confirmed = seen.every(([, { state, ready }]) => state === wanted && (ready || wanted !== "running"));
-      if (confirmed || this.inside.isOver() || nowMs() >= giveUpMs)
-        return { confirmed, evidence: Object.fromEntries(seen) };
+      const observation = observationOfNodes(await Promise.all(nodes.map(probe)));
+      if (observation.confirmed || this.inside.isOver() || nowMs() >= giveUpMs) return observation;
       await delay(waitMs, never);
     }
   }

@@ -1,7 +1,7 @@
 // What follows the final heal: nodes that stay down are started again, and the cluster must be seen whole.
 import type { Cluster, NodeName } from "../../cluster/index.js";
 import type { Polling } from "../faults/confirm.js";
-import type { Confirmation } from "../faults/confirmation.js";
+import { mergeEvidence, type Confirmation } from "../faults/confirmation.js";
 import type { NodeControl } from "../faults/node-control.js";
 import type { RefusedNode } from "./contract.js";
 
@@ -68,9 +68,10 @@ export function confirmWhole(nodes: readonly NodeName[], links: Confirmation): C
     see: (sample) => {
       const down = nodes.filter((node) => sample.processes.get(node)?.state !== "running" || !sample.ready.get(node));
       const { confirmed, evidence } = links.see(sample);
+      const ofLinks = confirmed ? {} : evidence;
       return {
         confirmed: down.length === 0 && confirmed,
-        evidence: { not_running_or_not_ready: down, ...(confirmed ? {} : { links: evidence }) },
+        evidence: mergeEvidence({ extra: { not_running_or_not_ready: down } }, ofLinks),
       };
     },
   };

@@ -48,7 +48,7 @@ describe("damage to disks", () => {
     await time.drive(nemesis.run(never));
     expect(stages().slice(0, 2)).toEqual(["0 requested", "0 unconfirmed"]);
     expect(stage("unconfirmed").evidence).toMatchObject({
-      error: "no file of n2 with data matches *; name another, or damage it later",
+      call_error: "no file of n2 with data matches *; name another, or damage it later",
     });
     expect(await time.drive(nemesis.finalHeal(never))).toMatchObject({ healed: true, refused: [] });
   });
@@ -65,7 +65,9 @@ describe("damage to disks", () => {
     });
     await time.drive(nemesis.run(never));
     expect(stages().filter((one) => one.startsWith("1"))).toEqual(["1 void"]);
-    expect(stage("void").evidence).toEqual({ reason: "n2, n3 would be harmed, which is not a minority of group 0" });
+    expect(stage("void").evidence).toEqual({
+      no_effect: { cause: "no-target", message: "n2, n3 would be harmed, which is not a minority of group 0" },
+    });
     expect(stages().filter((one) => one.startsWith("2"))).toHaveLength(4);
     const refused = (await time.drive(nemesis.finalHeal(never))).refused.map(({ node }) => node);
     expect(refused).toEqual(["n2", "n5"]);
@@ -87,8 +89,7 @@ describe("targets", () => {
     await time.drive(nemesis.run(never));
     expect(stages()).toEqual(["0 void"]);
     expect(stage("void").evidence).toEqual({
-      reason: "group 0 has no leader that its members agree on",
-      cause: "no-leader",
+      no_effect: { cause: "no-leader", message: "group 0 has no leader that its members agree on" },
     });
     expect(cluster.calls).toEqual([]);
   });

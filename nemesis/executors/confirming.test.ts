@@ -1,7 +1,9 @@
 // The executor trusts only what it observes. On an honest cluster each fault passes its four
 // stages; on a defective cluster nothing is confirmed. The cluster is a model in virtual time.
-import { describe, expect, test } from "vitest";
-import type { NodeName } from "../../cluster/index.js";
+import { describe, expect, test, vi } from "vitest";
+import { faultSpans, isProved } from "../../checker/common/faults.js";
+import { downTimes } from "../../checker/strength/down-nodes.js";
+import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Fault } from "../faults/index.js";
 import type { Defects } from "../testing/fake-cluster.js";
 import {
@@ -17,6 +19,7 @@ import {
   fourStages,
   nothingSeen,
 } from "../testing/fake-executor.js";
+import type { FaultEvent } from "../../history/index.js";
 
 describe("against a slow system", () => {
   const target = { by: "leader", group: 0 } as const;
@@ -57,8 +60,9 @@ describe("where some links are never used", () => {
     const { time, nemesis, stages, stage } = setUp([cut(["n1>n2", "n2>n3"], mode)], { defects: { unused } });
     await time.drive(nemesis.run(never));
     expect(stages()).toEqual(fourStages);
-    if (mode !== "reset") expect(stage("confirmed-on").evidence).toMatchObject({ unused_links: ["n2>n3"] });
-    expect(stage("confirmed-off").evidence).toMatchObject({ unused_links: ["n2>n3"] });
+    if (mode !== "reset")
+      expect(stage("confirmed-on").evidence).toMatchObject({ links: { "n2>n3": { unused: true } } });
+    expect(stage("confirmed-off").evidence).toMatchObject({ links: { "n2>n3": { unused: true } } });
     expect(await time.drive(nemesis.finalHeal(never))).toMatchObject(whole);
   });
 
@@ -73,7 +77,9 @@ describe("where some links are never used", () => {
     const { time, nemesis, stages, stage } = setUp([cut(unused)], { defects: { unused } });
     await time.drive(nemesis.run(never));
     expect(stages()).toEqual(["0 requested", "0 unconfirmed", "0 heal-requested", "0 confirmed-off"]);
-    expect(stage("unconfirmed").evidence).toMatchObject({ unused_links: unused });
+    expect(stage("unconfirmed").evidence.links).toEqual(
+      Object.fromEntries(unused.map((link) => [link, { unused: true }])),
+    );
     expect(await time.drive(nemesis.finalHeal(never))).toMatchObject(whole);
   });
 
@@ -189,20 +195,19 @@ describe("against an honest cluster", () => {
     const { time, nemesis, stage } = setUp([{ kind: "kill", target: { by: "name", nodes: ["n2"] }, ...timed }]);
     await time.drive(nemesis.run(never));
     expect(stage("confirmed-on").evidence).toEqual({
-      n2: { pid: 101, incarnation: "101@1", state: "exited", exit_code: null, exit_signal: "SIGKILL" },
+      nodes: {
+        n2: { state: "exited", extra: { pid: 101, incarnation: "101@1", exit_code: null, exit_signal: "SIGKILL" } },
+      },
     });
     expect(stage("confirmed-off").evidence).toEqual({
-      n2: { state: "running", pid: 201, incarnation: "201@2", ready: true },
+      nodes: { n2: { state: "running", extra: { pid: 201, incarnation: "201@2", ready: true } } },
     });
   });
 
   test("the evidence of a stall counts bytes that were offered and did not come out", async () => {
     const { time, nemesis, stage } = setUp([partition("stall")]);
     await time.drive(nemesis.run(never));
-    const evidence = stage("confirmed-on").evidence as Record<
-      string,
-      { offered_bytes: number; delivered_bytes: number }
-    >;
+    const evidence = stage("confirmed-on").evidence.links ?? {};
     expect(Object.keys(evidence).sort()).toEqual(["n1>n2", "n1>n3", "n2>n1", "n3>n1"]);
     for (const link of Object.values(evidence)) {
       expect(link.offered_bytes).toBeGreaterThan(0);
@@ -306,15 +311,57 @@ describe("against a defective cluster", () => {
     await time.drive(nemesis.run(never));
     expect(stages().at(-1)).toBe("0 unconfirmed");
     expect(stage("unconfirmed").evidence).toMatchObject({
-      not_ready: { n1: expect.stringMatching(/^status\(\) returned `ready: false` \(\d+ times\)$/) as unknown },
-      n1: { state: "running", ready: false },
+      nodes: {
+        n1: {
+          state: "running",
+          not_ready: expect.stringMatching(/^status\(\) returned `ready: false` \(\d+ times\)$/) as unknown,
+          extra: { ready: false },
+        },
+      },
     });
   });
 
   test("a failed call appears in the evidence", async () => {
     const { time, nemesis, stage } = setUp([partition("drop")], { defects: { rejects: ["cut"] } });
     await time.drive(nemesis.run(never));
-    expect(stage("unconfirmed").evidence).toMatchObject({ error: "cut was refused" });
+    expect(stage("unconfirmed").evidence).toMatchObject({ call_error: "cut was refused" });
+  });
+
+  /** Lets a call of the cluster do its work and then fail, as one does whose answer is lost. */
+  function failAfterwards<Arguments extends unknown[]>(call: (...args: Arguments) => Promise<unknown>) {
+    return async (...args: Arguments): Promise<never> => {
+      await call(...args);
+      throw new Error("timed out");
+    };
+  }
+
+  const stamped = (records: readonly Omit<FaultEvent, "time">[]) =>
+    records.map((record, time) => ({ ...record, time }));
+
+  test("a kill whose call failed, but whose process was seen to be gone, gives a time in which the node was down", async () => {
+    const kill = { kind: "kill", target: { by: "name", nodes: ["n2"] }, ...timed } as const;
+    const { time, cluster, nemesis, records, stage } = setUp([kill]);
+    const failingKill = failAfterwards(cluster.processes.kill.bind(cluster.processes));
+    vi.spyOn(cluster.processes, "kill").mockImplementation(failingKill);
+
+    await time.drive(nemesis.run(never));
+
+    expect(stage("confirmed-on").evidence.call_error).toBe("timed out");
+    expect(downTimes(stamped(records)).get("n2")).toEqual([[1, 2]]);
+  });
+
+  test("a partition whose call failed, but whose links were seen to be cut, is proved", async () => {
+    const { time, cluster, nemesis, records, stage } = setUp([partition("stall")]);
+    const links = partOf(cluster, "links");
+    const failingCut = failAfterwards(links.cut.bind(links));
+    vi.spyOn(links, "cut").mockImplementation(failingCut);
+
+    await time.drive(nemesis.run(never));
+
+    expect(stage("confirmed-on").evidence.call_error).toBe("timed out");
+    const [span] = faultSpans(stamped(records));
+    expect(span?.cuts.map(isProved)).toEqual([true, true, true, true]);
+    expect(span?.offeredBytes).toBeGreaterThan(0);
   });
 });
 

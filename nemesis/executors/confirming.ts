@@ -2,7 +2,7 @@
 // starts, `planner.ts` resolves its targets, and each action's confirmations judge the evidence.
 import { setMaxListeners } from "node:events";
 import { linkName, type Cluster, type DirectedLink, type NodeName } from "../../cluster/index.js";
-import { fieldOf, type FaultStage, type JsonValue } from "../../history/index.js";
+import type { FaultEvidence, FaultStage } from "../../history/index.js";
 import { bringBack, confirmWhole, refusedNodes } from "./bring-back.js";
 import { linksOf, probesBefore, type FaultAction, type Baseline } from "../faults/actions.js";
 import { Planner } from "./planner.js";
@@ -148,7 +148,9 @@ class ConfirmingExecutor implements Executor {
     if (pace !== undefined) this.tally = { faults: faults.length - pending.size, skipped: 0 };
     else
       for (const [fault, spec] of pending)
-        this.#record({ fault, spec, targets: [] }, "void", { reason: "load ended before it could start" });
+        this.#record({ fault, spec, targets: [] }, "void", {
+          no_effect: { cause: "load-ended", message: "load ended before it could start" },
+        });
   }
 
   #fail(error: unknown): void {
@@ -159,7 +161,7 @@ class ConfirmingExecutor implements Executor {
   #record(
     { fault, spec, targets, action }: Pick<OpenFault, "fault" | "spec" | "targets"> & Partial<OpenFault>,
     stage: FaultStage,
-    evidence: JsonValue,
+    evidence: FaultEvidence,
   ): void {
     const { kinds, record } = this.#options;
     const isNew =
@@ -195,7 +197,8 @@ class ConfirmingExecutor implements Executor {
     const spec = exits === undefined ? given : withoutJobs(given, nodes, nodes.filter(exits.isFinishedJob));
     const planned = await this.#resolve(spec, index, signal, mayWait ? this.#limits.resolveMs : 0);
     if (planned.type === "void") {
-      this.#record({ fault: index, spec, targets: [] }, "void", planned.evidence ?? { reason: planned.reason });
+      const { cause = "no-target", reason } = planned;
+      this.#record({ fault: index, spec, targets: [] }, "void", { no_effect: { cause, message: reason } });
       return null;
     }
     const { action, targets } = planned;
@@ -204,7 +207,7 @@ class ConfirmingExecutor implements Executor {
     const open: OpenFault = { fault: index, spec, targets, action, before, stage: "requested", calledBefore: 0 };
     this.#open.set(index, open);
     for (const link of linksOf(action)) this.#touched.set(linkName(link), link);
-    this.#record(open, "requested", null);
+    this.#record(open, "requested", {});
     return open;
   }
 
@@ -223,7 +226,7 @@ class ConfirmingExecutor implements Executor {
     open.problem = problem;
     if (seen.confirmed) open.stage = "confirmed-on";
     open.calledBefore = this.#options.load?.called() ?? 0;
-    this.#record(open, seen.confirmed ? "confirmed-on" : "unconfirmed", withProblem(problem, seen.evidence));
+    this.#record(open, seen.confirmed ? "confirmed-on" : "unconfirmed", withCallError(problem, seen.evidence));
   }
 
   /** Plans a fault, and waits a bounded time for a missing target. */
@@ -326,7 +329,7 @@ class ConfirmingExecutor implements Executor {
   async #end(open: OpenFault, signal: AbortSignal): Promise<() => Promise<string | null>> {
     const beforeHeal = await this.#observer.poll(probesBefore(open.action));
     open.stage = "heal-requested";
-    this.#record(open, "heal-requested", null);
+    this.#record(open, "heal-requested", {});
     const { action } = open;
     const problem = await this.#call("the heal", () => action.end(this.#cluster, this.#control), action.hasSteps);
     if (isStep(open.spec)) this.#claims.delete(open.fault);
@@ -348,12 +351,11 @@ class ConfirmingExecutor implements Executor {
     );
     this.#open.delete(open.fault);
     this.#claims.delete(open.fault);
-    this.#record(open, seen.confirmed ? "confirmed-off" : "unconfirmed", withProblem(problem, seen.evidence));
+    this.#record(open, seen.confirmed ? "confirmed-off" : "unconfirmed", withCallError(problem, seen.evidence));
     if (seen.confirmed) return null;
     const message = `fault ${open.fault} (${open.spec.kind}) was not seen to end`;
-    const why = open.problem ?? problem ?? seen.evidence;
-    if (action.outlastsFinalHeal?.() === true)
-      this.#stillOn.push(`${message}, and may still be on: ${typeof why === "string" ? why : JSON.stringify(why)}`);
+    const why = open.problem ?? problem ?? seen.evidence.missing ?? JSON.stringify(seen.evidence);
+    if (action.outlastsFinalHeal?.() === true) this.#stillOn.push(`${message}, and may still be on: ${why}`);
     return message;
   }
 
@@ -382,7 +384,7 @@ class ConfirmingExecutor implements Executor {
     if (!seen.confirmed) note(`the cluster is not whole: ${JSON.stringify(seen.evidence)}`);
     if (this.#failure !== null) note(`the nemesis failed: ${this.#failure.message}`);
     const refused = await refusedNodes(this.#control, nodes, this.#polling, this.#limits.settleMs);
-    const linksHealed = problem === null && fieldOf(seen.evidence, "links") === undefined;
+    const linksHealed = problem === null && seen.evidence.links === undefined;
     return {
       healed: problems.length === 0,
       problems,
@@ -394,7 +396,7 @@ class ConfirmingExecutor implements Executor {
   }
 }
 
-const withProblem = (problem: string | null, seen: JsonValue): JsonValue =>
-  problem === null ? seen : { error: problem, seen };
+const withCallError = (error: string | null, seen: FaultEvidence): FaultEvidence =>
+  error === null ? seen : { ...seen, call_error: error };
 
 export const createExecutor = (options: ExecutorOptions): Executor => new ConfirmingExecutor(options);

@@ -1,7 +1,6 @@
 // What the executor of overlapping faults needs of a cluster beside its parts: its messages, and its state at this
 // instant.
 import type { NodeName } from "../../cluster/index.js";
-import type { JsonValue } from "../../history/index.js";
 import type { FaultAction } from "../faults/actions.js";
 import type { Executor } from "./contract.js";
 import type { Fault } from "../faults/index.js";
@@ -17,8 +16,8 @@ export interface Injection {
   readonly action: FaultAction;
 }
 
-/** Starts and records a fault. The returned function ends it. */
-export type BeginInjection = (injection: Injection | null, cause: JsonValue) => Promise<() => Promise<void>>;
+/** Starts and records a fault. `cause` tells people what has set it off. The returned function ends the fault. */
+export type BeginInjection = (injection: Injection | null, cause: string) => Promise<() => Promise<void>>;
 
 /** When a trigger injects its fault, in ms since the load began, and for how long. */
 export interface Moment {

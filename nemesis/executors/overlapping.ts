@@ -4,7 +4,7 @@
 // faults apart, and need a part of a second to see one. Overlapping faults may last a millisecond.
 import { ClusterError, type NodeName } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
-import { type FaultStage, type JsonValue } from "../../history/index.js";
+import type { FaultEvidence, FaultStage } from "../../history/index.js";
 import type { FaultAction } from "../faults/actions.js";
 import { Planner } from "./planner.js";
 import { confirm, type Polling } from "../faults/confirm.js";
@@ -19,7 +19,7 @@ import { builtInKinds, describeFault, type Fault } from "../faults/index.js";
 import { NodeControl } from "../faults/node-control.js";
 import { createObserver } from "../faults/observe.js";
 import { whyNotHarmed } from "../faults/planning.js";
-import type { Observation } from "../faults/confirmation.js";
+import { notYet, type Observation } from "../faults/confirmation.js";
 import { isChangeOfMembers as isChange, type FaultHost, type BeginInjection, type Injection } from "./fault-host.js";
 import { watchTriggers, type Trigger } from "../triggers.js";
 
@@ -126,9 +126,7 @@ export class OverlappingExecutor implements Executor {
     const forMs = Math.min(trigger.for_ms, Math.ceil(this.#leftMs));
     const injection = this.host.injectionOf(trigger, node, { nowMs: this.#nowMs, forMs }, this.#open);
     if (injection === null) return;
-    const cause = {
-      triggered_by: `${message} ${trigger.what}, ${trigger.delay_ms} ms before; strikes its ${trigger.target}`,
-    };
+    const cause = `${message} ${trigger.what}, ${trigger.delay_ms} ms before; aims at its ${trigger.target}`;
     if (trigger.until_next !== true) return this.#carryOut(injection, signal, cause);
     const early = new AbortController();
     const over = this.#carryOut(injection, AbortSignal.any([signal, early.signal]), cause).finally(() =>
@@ -172,7 +170,7 @@ export class OverlappingExecutor implements Executor {
     return whyNotHarmed(action.nodes, { groups: this.options.groups(), ...this.#harmed }) === null;
   }
 
-  async #carryOut(injection: Injection, signal: AbortSignal, cause: JsonValue): Promise<void> {
+  async #carryOut(injection: Injection, signal: AbortSignal, cause: string | null): Promise<void> {
     const open = await this.#begin(injection, cause);
     const canWait = isChange(open.spec);
     if (canWait && open.stage === "requested") return;
@@ -180,16 +178,16 @@ export class OverlappingExecutor implements Executor {
     if (!canWait || !this.#deadline()()) await this.#end(open);
   }
 
-  async #begin(injection: Injection, cause: JsonValue): Promise<OpenFault> {
+  async #begin(injection: Injection, cause: string | null): Promise<OpenFault> {
     const open: OpenFault = { ...injection, fault: this.tally.faults++, stage: "requested" };
     this.#open.add(open);
-    this.#record(open, "requested", cause);
+    this.#record(open, "requested", cause === null ? {} : { extra: { triggered_by: cause } });
     await this.#step(open, "begin");
     return open;
   }
 
   async #end(open: OpenFault): Promise<boolean> {
-    if (open.stage !== "heal-requested") this.#record(open, "heal-requested", null);
+    if (open.stage !== "heal-requested") this.#record(open, "heal-requested", {});
     open.stage = "heal-requested";
     return this.#step(open, "end");
   }
@@ -199,7 +197,9 @@ export class OverlappingExecutor implements Executor {
     const { confirmed, evidence } = await this.#see(open, step, open.action[step](this.options.cluster, this.#control));
     if (!confirmed && isChange(open.spec) && this.#loading !== null) return false;
     if (step === "end" && !confirmed && open.action.outlastsFinalHeal?.() === true)
-      this.#stillOn.push(`${unseen(open)}, and may still be on: ${JSON.stringify(evidence)}`);
+      this.#stillOn.push(
+        `${unseen(open)}, and may still be on: ${evidence.call_error ?? evidence.missing ?? JSON.stringify(evidence)}`,
+      );
     if (step === "end") this.#open.delete(open);
     else if (confirmed) open.stage = "confirmed-on";
     this.#record(open, !confirmed ? "unconfirmed" : step === "end" ? "confirmed-off" : "confirmed-on", evidence);
@@ -211,12 +211,11 @@ export class OverlappingExecutor implements Executor {
     const isOwn = !builtInKinds.has(spec.kind);
     try {
       const result = await call;
-      if (isChange(spec)) return { confirmed: true, evidence: result as JsonValue };
+      if (isChange(spec)) return { confirmed: true, evidence: result as FaultEvidence };
     } catch (error) {
       if (!(isOwn || isChange(spec) || error instanceof ClusterError)) throw error;
       // Another fault may have started or resumed a node already, and that is no failure.
-      if (isOwn || isChange(spec) || step === "begin")
-        return { confirmed: false, evidence: { error: messageOf(error) } };
+      if (isOwn || isChange(spec) || step === "begin") return notYet({ call_error: messageOf(error) });
     }
     if (!isOwn) return this.host.see(injection, step);
     // A host does not show a user's fault.
@@ -227,7 +226,7 @@ export class OverlappingExecutor implements Executor {
     return confirm(confirmation, observer, this.#polling, defaultExecutorLimits.confirmMs, never);
   }
 
-  #record({ fault, spec, targets }: OpenFault, stage: FaultStage, evidence: JsonValue): void {
+  #record({ fault, spec, targets }: OpenFault, stage: FaultStage, evidence: FaultEvidence): void {
     const description = stage === "requested" ? { words: describeFault(spec, targets, this.options.kinds) } : {};
     this.options.record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence, ...description });
   }

@@ -5,7 +5,7 @@ import type { JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { planOnNodes } from "./planning.js";
-import { confirmNodes, confirmGathered } from "./confirmation.js";
+import { confirmGathered, confirmNodes, noted, seenAtNode } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { name, type Target } from "./fields.js";
 
@@ -60,9 +60,9 @@ function operate(action: string, nodes: readonly NodeName[]): Action {
     confirmOn: () =>
       confirmGathered(() => ({
         confirmed: done.size === nodes.length,
-        evidence: Object.fromEntries(done),
+        evidence: { extra: Object.fromEntries(done) },
         isFinal: true,
       })),
-    confirmOff: () => confirmNodes(nodes, {}, () => ({ confirmed: true, evidence: "nothing to undo" })),
+    confirmOff: () => confirmNodes(nodes, {}, () => seenAtNode(true, noted("nothing to undo"))),
   };
 }

@@ -7,7 +7,7 @@ import type { NodeControl } from "./node-control.js";
 import { linksAround, planProcessFault, type PlannedFault } from "./planning.js";
 import { confirmUsed } from "./unused-links.js";
 import type { ClusterView } from "./view.js";
-import { notYet, observationOfAll, type Observation } from "./confirmation.js";
+import { mergeEvidence, notYet, type Observation } from "./confirmation.js";
 import { flag, oneOf, optional, whole } from "./fields.js";
 import { planCut } from "./partitions.js";
 import { stop } from "./processes.js";
@@ -95,12 +95,16 @@ export async function injectNestedFault(
     const off = "links" in action ? on : await control.confirm(action.confirmOff(seen, last));
     return off.confirmed ? on : off;
   }
-  const injected = inject().catch((error: unknown) => notYet({ error: messageOf(error) }));
+  const injected = inject().catch((error: unknown) => notYet({ call_error: messageOf(error) }));
   if (afterMs === 0) await Promise.allSettled([begun]);
   const changed = change();
   await Promise.allSettled([changed, injected]);
-  return observationOfAll([
-    ["change", await changed],
-    ["amid", await injected],
-  ]);
+
+  // The targets of the nested fault are not those of the change, so its evidence is only shown.
+  const ofChange = await changed;
+  const ofFault = await injected;
+  return {
+    confirmed: ofChange.confirmed && ofFault.confirmed,
+    evidence: mergeEvidence(ofChange.evidence, { extra: { nested_fault: ofFault.evidence } }),
+  };
 }

@@ -4,7 +4,7 @@ import type { Action } from "./actions.js";
 import type { ClientCounts, ClientTrouble } from "./client-control.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
-import { confirmNodes, type Confirmation } from "./confirmation.js";
+import { confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 
@@ -84,10 +84,10 @@ export const growth = (
 const confirmClientTrouble = (trouble: Trouble, nodes: readonly NodeName[], before: Sample): Confirmation =>
   confirmNodes(nodes, { clients: nodes }, (node, sample) => {
     const lost = growth(node, "lost", before, sample);
-    if (trouble.how === "die") return { confirmed: lost > 0, evidence: { operations_lost: lost } };
+    if (trouble.how === "die") return seenAtNode(lost > 0, { extra: { operations_lost: lost } });
     const copies = growth(node, "copies", before, sample);
     const again = growth(node, "answeredAgain", before, sample);
-    return { confirmed: copies > 0 && again > 0, evidence: { copies_sent: copies, answered_again: again } };
+    return seenAtNode(copies > 0 && again > 0, { extra: { copies_sent: copies, answered_again: again } });
   });
 
 /** Each new client got an answer. */
@@ -95,7 +95,7 @@ const confirmAnswered = (nodes: readonly NodeName[]): Confirmation => ({
   probes: () => ({ clients: nodes }),
   see: (sample) => {
     const unanswered = nodes.map((node) => [node, sample.clients?.get(node)?.unanswered ?? null] as const);
-    const evidence = { clients_not_answered_since: Object.fromEntries(unanswered) };
+    const evidence = { extra: { clients_not_answered_since: Object.fromEntries(unanswered) } };
     return { confirmed: unanswered.every(([, clients]) => clients === 0), evidence };
   },
 });
@@ -120,7 +120,7 @@ export function confirmQuiet(
       const hasLoad = called[counter === "broken" ? "some" : "every"](([, operations]) => operations > 0);
       return {
         confirmed: forMs >= observationMs && hasLoad,
-        evidence: { [without]: Math.max(0, Math.round(forMs)), called: Object.fromEntries(called) },
+        evidence: { extra: { [without]: Math.max(0, Math.round(forMs)), called: Object.fromEntries(called) } },
       };
     },
   };

@@ -52,6 +52,6 @@ test.for([
   [slow, { drift: 0.05 }, false],
 ] as const)("the evidence says whether a system must tolerate the fault: %j", async ([fault, tolerance, tolerated]) => {
   expect((await seen(fault, fault === jump ? moved : slowed, tolerance))?.evidence).toMatchObject({
-    n1: { tolerated },
+    nodes: { n1: { clock_is_tolerated: tolerated } },
   });
 });

@@ -8,9 +8,10 @@ import {
 } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planOnNodes } from "./planning.js";
-import { notYet, once, confirmNodes, type Observation } from "./confirmation.js";
+import { confirmNodes, noted, once, seenAtNode } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { eitherWay, number, whole } from "./fields.js";
+import type { ExtraEvidence } from "../../history/index.js";
 
 /** Ten years, which exceeds any certificate, lease or file time worth testing. */
 const longestOffsetMs = 315_360_000_000;
@@ -107,7 +108,7 @@ export const clockFaults = [
   }),
 ] as const;
 
-type See = (reading: ClockReading) => Observation;
+type See = (reading: ClockReading) => { readonly confirmed: boolean; readonly evidence: ExtraEvidence };
 
 function setClock(nodes: readonly NodeName[], trouble: ClockTrouble): Action {
   let tolerated = false;
@@ -119,12 +120,12 @@ function setClock(nodes: readonly NodeName[], trouble: ClockTrouble): Action {
       { clocks: nodes, ready: isEnd ? nodes : [] },
       once((node: NodeName, { clocks, ready }) => {
         const reading = clocks?.get(node);
-        if (reading === undefined) return notYet("the node's clock cannot be seen");
-        if (!reading.isOwn && !isEnd) return notYet("no process of the node has read a clock");
-        const { confirmed = false, evidence } = seeOf.get(node)?.(reading) ?? {};
+        if (reading === undefined) return seenAtNode(false, noted("the node's clock cannot be seen"));
+        if (!reading.isOwn && !isEnd) return seenAtNode(false, noted("no process of the node has read a clock"));
+        const { confirmed = false, evidence = {} } = seeOf.get(node)?.(reading) ?? {};
         const isReady = ready.get(node) ?? false;
-        const more = isEnd ? { ready: isReady } : { tolerated };
-        return { confirmed: confirmed && (isReady || !isEnd), evidence: { ...Object(evidence), ...more } };
+        if (isEnd) return seenAtNode(confirmed && isReady, { extra: { ...evidence, ready: isReady } });
+        return seenAtNode(confirmed, { clock_is_tolerated: tolerated, extra: evidence });
       }),
     );
   };

@@ -1,8 +1,8 @@
 // Polls targets until a confirmation succeeds, or the time is up.
-import { ReasonTally, type JsonValue } from "../../history/index.js";
+import { ReasonTally, type FaultEvidence } from "../../history/index.js";
 import { getOrCreate } from "../../checker/index.js";
-import type { Observer } from "./observe.js";
-import type { Observation, Confirmation } from "./confirmation.js";
+import type { Observer, Sample } from "./observe.js";
+import { mergeEvidence, type Observation, type Confirmation } from "./confirmation.js";
 
 export interface Polling {
   readonly nowMs: () => number;
@@ -27,19 +27,21 @@ export async function confirm(
     if (observation.confirmed || observation.isFinal === true) return observation;
     for (const [node, why] of sample.notReady ?? []) getOrCreate(reasons, node, () => new ReasonTally()).add(why);
     if (nowMs() >= giveUpMs || signal.aborted) {
-      const late = [...(sample.notReady?.keys() ?? [])].map((node) => [node, reasons.get(node)?.text() ?? ""]);
-      const more = {
-        ...(late.length === 0 ? {} : { not_ready: Object.fromEntries(late) as JsonValue }),
-        ...(sample.failures.length === 0 ? {} : { failures: sample.failures }),
-      };
-      return { confirmed: false, evidence: withMore(observation.evidence, more) };
+      return { confirmed: false, evidence: withObstacles(observation.evidence, sample, reasons) };
     }
     await delay(pollMs, signal);
   }
 }
 
-function withMore(evidence: JsonValue, more: Readonly<Record<string, JsonValue>>): JsonValue {
-  if (Object.keys(more).length === 0) return evidence;
-  if (typeof evidence !== "object" || evidence === null || Array.isArray(evidence)) return { ...more, seen: evidence };
-  return Object.fromEntries([...Object.entries(more), ...Object.entries(evidence)]);
+/** Adds what has kept a fault from being confirmed: the nodes that were still not ready, and the reads that failed. */
+function withObstacles(
+  evidence: FaultEvidence,
+  last: Sample,
+  reasons: ReadonlyMap<string, ReasonTally>,
+): FaultEvidence {
+  let merged = evidence;
+  for (const node of last.notReady?.keys() ?? [])
+    merged = mergeEvidence(merged, { nodes: { [node]: { not_ready: reasons.get(node)?.text() ?? "" } } });
+
+  return last.failures.length === 0 ? merged : mergeEvidence(merged, { extra: { failures: last.failures } });
 }

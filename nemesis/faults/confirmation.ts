@@ -1,25 +1,53 @@
-// A confirmation reads samples until they show the start or end of a fault. It trusts only processes,
-// sockets and byte counts, never the result of a call. Pure: no I/O and no clock.
+// A confirmation decides whether a fault has really begun, or really ended.
+//
+// The result of the call that injects a fault proves nothing: a kill may time out and still work, and a proxy may
+// accept a rule and still pass bytes. So the executor takes samples of the targets again and again (`confirm.ts`), and
+// shows each to the fault's confirmation. That trusts only processes, sockets and byte counts, and answers with an
+// observation: whether the fault is confirmed, and the evidence for the history.
+//
+// Most confirmations look at each node or each link by itself, for example:
+//
+//   confirmNodes(nodes, { processes: nodes }, (node, sample) => {
+//     const state = sample.processes.get(node)?.state ?? "unseen";
+//     return seenAtNode(state === "exited", { state });
+//   });
+//
+// This file is pure: it has no I/O and no clock.
 import { linkName, type DirectedLink, type NodeName } from "../../cluster/index.js";
-import type { JsonValue } from "../../history/index.js";
+import type { FaultEvidence, LinkEvidence, NodeEvidence } from "../../history/index.js";
 import type { Probes, Sample } from "./observe.js";
 
+/** What a sample shows of a whole fault. */
 export interface Observation {
   readonly confirmed: boolean;
   /** What was seen, or what is still missing. */
-  readonly evidence: JsonValue;
-  /** No later sample can confirm. */
+  readonly evidence: FaultEvidence;
+  /** No later sample can confirm the fault, so the executor need not wait any longer. */
   readonly isFinal?: boolean;
-  /** What each link shows, by its name. */
+  /** What each link shows, by its name. `unused-links.ts` needs this to find the links without traffic. */
   readonly byLink?: ReadonlyMap<string, ObservedLink>;
 }
 
-/** A link that is not confirmed may say why. */
-export interface ObservedLink extends Observation {
-  /** Its counts neither prove nor contradict the fault. */
+/** What a sample shows of one node. Make it with `seenAtNode`. */
+export interface ObservedNode {
+  readonly of: "node";
+  readonly confirmed: boolean;
+  readonly evidence: NodeEvidence;
+}
+
+/** Why a link does not confirm its fault. */
+export interface LinkDoubts {
+  /** The link's counts neither prove nor contradict the fault, because it has carried too little. */
   readonly isTooLittle?: boolean;
-  /** It has shown the opposite, so later silence does not exempt it. */
+  /** The link has shown the opposite of the fault, so it does not count as unused if it falls silent later. */
   readonly isRefuted?: boolean;
+}
+
+/** What a sample shows of one direction of a link. Make it with `seenOnLink`. */
+export interface ObservedLink extends LinkDoubts {
+  readonly of: "link";
+  readonly confirmed: boolean;
+  readonly evidence: LinkEvidence;
 }
 
 export interface Confirmation {
@@ -28,40 +56,84 @@ export interface Confirmation {
   see(sample: Sample): Observation;
 }
 
-export const notYet = (evidence: JsonValue): Observation => ({ confirmed: false, evidence });
+// TypeScript refuses an unknown field in a literal that is passed as an argument, but not in one that a callback
+// returns. The next two functions exist so that a misspelt field of the evidence does not compile.
 
-/** Confirms when every part does. The evidence lists the parts by name. */
-export function observationOfAll(parts: readonly (readonly [name: string, Observation])[]): Observation {
+export function seenAtNode(confirmed: boolean, evidence: NodeEvidence): ObservedNode {
+  return { of: "node", confirmed, evidence };
+}
+
+export function seenOnLink(confirmed: boolean, evidence: LinkEvidence, doubts: LinkDoubts = {}): ObservedLink {
+  return { of: "link", confirmed, evidence, ...doubts };
+}
+
+/** The evidence of a node, a link or a whole fault of which there is nothing to tell but this note. */
+export const noted = (note: string) => ({ extra: { note } });
+
+/** The observation of a fault that is not confirmed so far. */
+export const notYet = (evidence: FaultEvidence = {}): Observation => ({ confirmed: false, evidence });
+
+/** Confirms when every node does. */
+export function observationOfNodes(nodes: readonly (readonly [node: string, ObservedNode])[]): Observation {
   return {
-    confirmed: parts.every(([, observation]) => observation.confirmed),
-    evidence: Object.fromEntries(parts.map(([name, observation]) => [name, observation.evidence])),
+    confirmed: nodes.every(([, node]) => node.confirmed),
+    evidence: { nodes: Object.fromEntries(nodes.map(([name, node]) => [name, node.evidence])) },
   };
 }
 
-/** Takes the probes of all parts, and confirms when every part does. No two may differ in one probe. */
-export const confirmAll = (parts: Readonly<Record<string, Confirmation>>): Confirmation => ({
-  probes: () => Object.values(parts).reduce((probes: Probes, part) => ({ ...probes, ...part.probes() }), {}),
-  see: (sample) => observationOfAll(Object.entries(parts).map(([name, part]) => [name, part.see(sample)])),
-});
-
-export function observationOfLinks(parts: readonly (readonly [name: string, ObservedLink])[]): Observation {
-  return { ...observationOfAll(parts), byLink: new Map(parts) };
+/** Confirms when every link does. */
+export function observationOfLinks(links: readonly (readonly [link: string, ObservedLink])[]): Observation {
+  return {
+    confirmed: links.every(([, link]) => link.confirmed),
+    evidence: { links: Object.fromEntries(links.map(([name, link]) => [name, link.evidence])) },
+    byLink: new Map(links),
+  };
 }
 
-/** Takes no probe, because the action gathers its evidence by itself. */
+/** Joins two pieces of evidence. What they say about the same node is joined too. */
+export function mergeEvidence(first: FaultEvidence, second: FaultEvidence): FaultEvidence {
+  const merged = withBothExtras(first, second);
+  if (first.nodes === undefined || second.nodes === undefined) return merged;
+
+  const nodes = { ...first.nodes };
+  for (const [node, evidence] of Object.entries(second.nodes))
+    nodes[node] = withBothExtras(nodes[node] ?? {}, evidence);
+  return { ...merged, nodes };
+}
+
+function withBothExtras<Evidence extends FaultEvidence | NodeEvidence>(first: Evidence, second: Evidence): Evidence {
+  if (first.extra === undefined || second.extra === undefined) return { ...first, ...second };
+  return { ...first, ...second, extra: { ...first.extra, ...second.extra } };
+}
+
+/** Confirms when every part does, with the evidence of all. No two parts may ask for one probe in different ways. */
+export function confirmAll(...parts: readonly Confirmation[]): Confirmation {
+  return {
+    probes: () => parts.reduce((probes: Probes, part) => ({ ...probes, ...part.probes() }), {}),
+    see: (sample) => {
+      const observations = parts.map((part) => part.see(sample));
+      return {
+        confirmed: observations.every(({ confirmed }) => confirmed),
+        evidence: observations.map(({ evidence }) => evidence).reduce(mergeEvidence, {}),
+      };
+    },
+  };
+}
+
+/** A confirmation that needs no sample, because the fault's action has gathered the evidence by itself. */
 export const confirmGathered = (see: () => Observation): Confirmation => ({ probes: () => ({}), see });
 
 /** Confirms when `see` confirms every node. */
 export const confirmNodes = (
   nodes: readonly NodeName[],
   probes: Probes,
-  see: (node: NodeName, sample: Sample) => Observation,
+  see: (node: NodeName, sample: Sample) => ObservedNode,
 ): Confirmation => ({
   probes: () => probes,
-  see: (sample) => observationOfAll(nodes.map((node) => [node, see(node, sample)])),
+  see: (sample) => observationOfNodes(nodes.map((node) => [node, see(node, sample)])),
 });
 
-/** Confirms when `see` confirms every link. `polls` adds to the links' counts. */
+/** Confirms when `see` confirms every link. Each sample holds the links' byte counts, and what `probes` asks for. */
 export const confirmLinks = (
   links: readonly DirectedLink[],
   see: (name: string, sample: Sample, link: DirectedLink) => ObservedLink,
@@ -71,32 +143,42 @@ export const confirmLinks = (
   see: (sample) => observationOfLinks(links.map((link) => [linkName(link), see(linkName(link), sample, link)])),
 });
 
-/** Wraps `see` so that a name stays confirmed once it was confirmed. */
-export function once<N extends string, Rest extends readonly unknown[]>(
-  see: (name: N, ...rest: Rest) => ObservedLink,
-): (name: N, ...rest: Rest) => ObservedLink {
-  const done = new Map<N, Observation>();
+/** Wraps `see` so that a node or a link stays confirmed once it was confirmed. */
+export function once<Name extends string, Rest extends readonly unknown[], Seen extends ObservedNode | ObservedLink>(
+  see: (name: Name, ...rest: Rest) => Seen,
+): (name: Name, ...rest: Rest) => Seen {
+  const confirmed = new Map<Name, Seen>();
+
   return (name, ...rest) => {
-    const observation = done.get(name) ?? see(name, ...rest);
-    if (observation.confirmed) done.set(name, observation);
-    return observation;
+    const seen = confirmed.get(name) ?? see(name, ...rest);
+    if (seen.confirmed) confirmed.set(name, seen);
+    return seen;
   };
 }
 
-/** Bytes that a link delivered between two samples; 0 if one of them lacks the link. */
+/** The bytes that a link delivered between two samples, or 0 if one of the samples lacks the link. */
 export function deliveredSince(before: Sample, sample: Sample, name: string): number {
-  const was = before.links.get(name);
-  const is = sample.links.get(name);
-  return was === undefined || is === undefined ? 0 : is.deliveredBytes - was.deliveredBytes;
+  const earlier = before.links.get(name);
+  const later = sample.links.get(name);
+  return earlier === undefined || later === undefined ? 0 : later.deliveredBytes - earlier.deliveredBytes;
 }
 
 /** Confirms that each link has delivered bytes since the heal. */
 export function confirmFlowing(links: readonly DirectedLink[], beforeHeal: Sample): Confirmation {
   let first = beforeHeal;
+
   return confirmLinks(links, (name, sample) => {
-    // If that read failed, count from the next one.
+    // If the links could not be read before the heal, the count begins with this sample.
     if (first.links.size === 0) first = sample;
+
     const delivered = deliveredSince(first, sample, name);
-    return { confirmed: delivered > 0, evidence: { delivered_bytes: delivered } };
+    return seenOnLink(delivered > 0, { delivered_bytes: delivered });
   });
+}
+
+/** The evidence for links that were cut while `deliveredBytes` arrived over all of them together. */
+export function evidenceOfCut(links: readonly DirectedLink[], deliveredBytes: number | null): FaultEvidence {
+  // Only a sum of 0 says what each single link has delivered.
+  if (deliveredBytes !== 0) return {};
+  return observationOfLinks(links.map((link) => [linkName(link), seenOnLink(true, { delivered_bytes: 0 })])).evidence;
 }

@@ -13,10 +13,13 @@ const seen = (counts: Partial<ClientCounts>) => confirmBroken([n1], sampleOf({})
 
 test("a break counts only if most operations go through their relay", () => {
   expect(seen({ broken: 1, relayed: 5 }).confirmed).toBe(true);
-  expect(seen({ broken: 1, relayed: 5, bypassed: 30 })).toMatchObject({ isFinal: true, evidence: { bypassed: true } });
+  expect(seen({ broken: 1, relayed: 5, bypassed: 30 })).toMatchObject({
+    isFinal: true,
+    evidence: { no_effect: { cause: "relay-bypassed" } },
+  });
 });
 
 test("a fault does not count while nothing succeeds through a relay, but one that merely breaks nothing is unconfirmed", () => {
-  expect(seen({})).toMatchObject({ confirmed: false, evidence: { bypassed: true } });
-  expect(seen({ relayed: 5 }).evidence).not.toHaveProperty("bypassed");
+  expect(seen({})).toMatchObject({ confirmed: false, evidence: { no_effect: { cause: "relay-bypassed" } } });
+  expect(seen({ relayed: 5 }).evidence).not.toHaveProperty("no_effect");
 });

@@ -3,7 +3,7 @@ import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { cannotUseRelays, minBypassing, type ConnectionFault } from "./client-control.js";
 import { confirmQuiet, growth } from "./clients.js";
-import type { Confirmation } from "./confirmation.js";
+import { notYet, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
@@ -22,15 +22,15 @@ export const confirmBroken = (nodes: readonly NodeName[], before: Sample): Confi
     const relayed = sum("relayed");
     const bypassed = sum("bypassed");
     const byNode = Object.fromEntries(nodes.map((node) => [node, growth(node, "broken", before, sample)]));
-    const evidence = { connections_broken: byNode, operations_relayed: relayed, operations_not_relayed: bypassed };
+    const extra = { connections_broken: byNode, operations_relayed: relayed, operations_not_relayed: bypassed };
     const all = nodes.flatMap((node) => sample.clients?.get(node) ?? []);
     // A library that asks its first address only for the others still sends something there.
     if (!(relayed === 0 && all.some(cannotUseRelays)) && (bypassed < minBypassing || bypassed <= 2 * relayed))
       return relayed === 0
-        ? { confirmed: false, evidence: { reason: failing, bypassed: true, ...evidence } }
-        : { confirmed: broken > 0 && relayed > bypassed, evidence };
+        ? notYet({ no_effect: { cause: "relay-bypassed", message: failing }, extra })
+        : { confirmed: broken > 0 && relayed > bypassed, evidence: { extra } };
     const reason = all.find(({ relayProblem }) => relayProblem !== null)?.relayProblem ?? bypassing;
-    return { confirmed: false, isFinal: true, evidence: { reason, bypassed: true, ...evidence } };
+    return { ...notYet({ no_effect: { cause: "relay-bypassed", message: reason }, extra }), isFinal: true };
   },
 });
 

@@ -135,7 +135,7 @@ test.for([
 ] as const)("an error with %j has the steps %s, and its evidence names the bytes", async ([fields, steps]) => {
   const { calls, confirmed } = await play([{ ...fields, point: "write db" }]);
   expect(calls.join(", ")).toContain(steps);
-  expect(confirmed).toMatchObject([{ evidence: { interceptors: { n2: { files: [{ file: "wal", offset: 7 }] } } } }]);
+  expect(confirmed).toMatchObject([{ evidence: { nodes: { n2: { files: [{ file: "wal", offset: 7 }] } } } }]);
 });
 
 test("a fault does not wait for a node that has ended at its error", async () => {
@@ -221,7 +221,7 @@ test("a run waits only once for a point that does not come, and that fault still
 test("kill-again kills each new process", async () => {
   const { calls, confirmed } = await play([{ kind: "kill-again", times: 2, up_ms: 300 }]);
   expect(calls.join(", ")).toBe("kill n2, start n2, kill n2, start n2, kill n2, start n2");
-  expect(confirmed).toMatchObject([{ evidence: { lives: [{ had_leader: false }, { had_leader: false }] } }]);
+  expect(confirmed).toMatchObject([{ evidence: { extra: { lives: [{ had_leader: false }, { had_leader: false }] } } }]);
 });
 
 test("no droppable fault begins after the time limit, and none after the system has stopped serving", async () => {

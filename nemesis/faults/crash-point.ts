@@ -14,13 +14,13 @@ import {
   defaultReleaseMs,
   type PointSpec,
 } from "./points/wait-at-point.js";
-import { confirmAll, confirmNodes, type Confirmation } from "./confirmation.js";
+import { confirmAll, confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { flag, name, oneOf, optional, whole } from "./fields.js";
 import { problemsOfAdminAction } from "./admin-action.js";
 import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
 import { killAll, startUpToDateLast, peersOf, type Peers } from "./peers.js";
-import { confirmFiles, seedOfCut, unsynced } from "./power-cut.js";
+import { seedOfCut, unsynced } from "./power-cut.js";
 
 const noPoint = `expected one of ${pointCalls.join(", ")} or *, a space, and a name, such as "write wal/#.wal"`;
 export const point = v.pipe(
@@ -110,10 +110,14 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, given: Given
   const waits = new Map<NodeName, PointWait>();
   const cuts = new Map<NodeName, CutResult>();
   const interceptors = confirmNodes(targeted, {}, (node) => {
-    const files = waits.get(node)?.files ?? [];
-    const evidence = { point: reached.get(node) ?? null, marker: cuts.get(node)?.marker ?? null, files };
-    const isAtPoint = evidence.point !== null || !isNamed(spec.point);
-    return { confirmed: isAtPoint && (spec.power_cut !== true || evidence.marker === "lost"), evidence };
+    const point = reached.get(node) ?? null;
+    const cut = cuts.get(node);
+    const marker = cut?.marker ?? null;
+    const files = [...(waits.get(node)?.files ?? []), ...(cut?.files ?? [])];
+
+    const isAtPoint = point !== null || !isNamed(spec.point);
+    const hasLostPower = spec.power_cut !== true || marker === "lost";
+    return seenAtNode(isAtPoint && hasLostPower, { crash_point: point, files, extra: { marker } });
   });
   return {
     async begin(cluster, control) {
@@ -147,7 +151,7 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, given: Given
     hasSteps: true,
     callMustSucceed: true,
     confirmOn({ last }): Confirmation {
-      const all = confirmAll({ interceptors, files: confirmFiles(cuts), processes: confirmStopped(nodes, last) });
+      const all = confirmAll(interceptors, confirmStopped(nodes, last));
       return { ...all, see: (sample) => ({ ...all.see(sample), isFinal: !interceptors.see(sample).confirmed }) };
     },
     confirmOff: ({ last }) => confirmRecovered(nodes, last),

@@ -7,11 +7,12 @@ import type { Damage } from "./damage/damager.js";
 import type { NodeControl } from "./node-control.js";
 import { planOnNodes } from "./planning.js";
 import { unlessThreeMembers } from "./view.js";
-import { confirmNodes } from "./confirmation.js";
+import { confirmNodes, seenAtNode } from "./confirmation.js";
 import { point } from "./crash-point.js";
 import { defineKind } from "./definition.js";
 import { flag, name, oneOf, optional, whole } from "./fields.js";
 import { endsWithRestart, confirmRestarted } from "./processes.js";
+import type { NodeEvidence } from "../../history/index.js";
 
 export const pieceWays = ["flip", "zero", "truncate", "swap"] as const;
 export const damageWays = [...pieceWays, "remove"] as const;
@@ -131,9 +132,19 @@ function damage(nodes: readonly NodeName[], spec: DamageSpec, random: Random): A
     confirmOn: () =>
       confirmNodes(nodes, { processes: nodes }, (node, { processes }) => {
         const { state = "unseen" } = processes.get(node) ?? {};
-        return { confirmed: state === "exited", evidence: { state, ...done.get(node), was_down: broken.has(node) } };
+        const damage = done.get(node);
+        if (damage === undefined) return seenAtNode(state === "exited", { state });
+
+        const { path, change, pattern } = damage;
+        return seenAtNode(state === "exited", {
+          state,
+          damage: { path, change, was_down: broken.has(node) },
+          extra: { pattern },
+        });
       }),
     confirmOff: ({ last }) =>
-      confirmRestarted(nodes, last, (node, isReady) => ({ refused: refused.has(node) || !isReady })),
+      confirmRestarted(nodes, last, (node, isReady): NodeEvidence => ({
+        refused_damage: refused.has(node) || !isReady,
+      })),
   };
 }

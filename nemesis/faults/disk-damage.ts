@@ -3,7 +3,7 @@ import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
-import { confirmNodes, type Confirmation } from "./confirmation.js";
+import { confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { isRenewed, confirmStopped } from "./processes.js";
 
@@ -55,12 +55,11 @@ const damage = (nodes: readonly NodeName[], how: "latent-error" | "wipe-disk"): 
 const confirmRefused = (nodes: readonly NodeName[], before: Sample): Confirmation =>
   confirmNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
     const is = sample.processes.get(node);
-    const evidence = {
-      state: is?.state ?? "unseen",
+    const extra = {
       incarnation: is?.incarnation ?? null,
       exit_code: is?.exitCode ?? null,
       ready: sample.ready.get(node) ?? false,
     };
     const started = is?.state === "running" || (is?.state === "exited" && is.exitCode !== 0);
-    return { confirmed: started && isRenewed(node, before, sample), evidence };
+    return seenAtNode(started && isRenewed(node, before, sample), { state: is?.state ?? "unseen", extra });
   });

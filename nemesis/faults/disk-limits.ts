@@ -4,7 +4,7 @@ import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
-import { confirmNodes, type Confirmation } from "./confirmation.js";
+import { confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 
@@ -58,8 +58,8 @@ const roomBytes = 1 << 20;
 const confirmDiskFull = (nodes: readonly NodeName[]): Confirmation =>
   confirmNodes(nodes, { disks: nodes }, (node, sample) => {
     const space = sample.disks?.get(node);
-    const evidence = { free_bytes: space?.freeBytes ?? null, of_bytes: space?.totalBytes ?? null };
-    return { confirmed: space !== undefined && space.freeBytes < pageBytes, evidence };
+    const extra = { free_bytes: space?.freeBytes ?? null, of_bytes: space?.totalBytes ?? null };
+    return seenAtNode(space !== undefined && space.freeBytes < pageBytes, { extra });
   });
 
 const confirmDiskRoom = (nodes: readonly NodeName[]): Confirmation =>
@@ -68,7 +68,7 @@ const confirmDiskRoom = (nodes: readonly NodeName[]): Confirmation =>
     const state = sample.processes.get(node)?.state ?? "unseen";
     const ready = sample.ready.get(node) ?? false;
     const confirmed = freeBytes !== null && freeBytes >= roomBytes && state === "running" && ready;
-    return { confirmed, evidence: { free_bytes: freeBytes, state, ready } };
+    return seenAtNode(confirmed, { state, extra: { free_bytes: freeBytes, ready } });
   });
 
 function slowDisk(nodes: readonly NodeName[], bytesPerS: number): Action {
@@ -82,13 +82,13 @@ function slowDisk(nodes: readonly NodeName[], bytesPerS: number): Action {
     confirmNodes(nodes, probes, (node, sample) => {
       const was = before.writes?.get(node);
       const is = sample.writes?.get(node);
-      const evidence = {
+      const extra = {
         bytes,
         durable_after_ms: is === undefined ? null : Math.round(is.tookMs),
         before_ms: was === undefined ? null : Math.round(was.tookMs),
       };
       const confirmed = is !== undefined && was !== undefined && fits(is.tookMs >= slowMs, was.tookMs >= slowMs);
-      return { confirmed, evidence };
+      return seenAtNode(confirmed, { extra });
     });
   return {
     begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").slowDisk(node, bytesPerS))),

@@ -26,6 +26,7 @@ import { simulatedDiskFaults } from "./simulated-disks.js";
 import { slowClose } from "./slow-close.js";
 import { standstillFaults } from "./standstill.js";
 import { upgradeNode } from "./upgrade-node.js";
+import type { FaultEvent, FaultSpec } from "../../history/index.js";
 
 const definitions = [
   ...processFaults,
@@ -113,3 +114,20 @@ export function describeFault(fault: Fault, targets: readonly string[], kinds: F
 export type { FaultDefinition } from "./definition.js";
 export { group, target, type Target } from "./fields.js";
 export type { PartitionShape } from "./partition-shapes.js";
+
+/**
+ * The fault of an event, with the types of all its fields. The executor records each fault as it was parsed, so this
+ * holds for the events of a run. Use `parseFaults` for a file that someone may have changed.
+ */
+export function faultOf({ spec }: Pick<FaultEvent, "spec">): Fault {
+  // The checkers read some fields through `FaultSpec`. This line does not compile if one of those is renamed here.
+  return spec as Pick<TargetedFault, keyof FaultSpec> as Fault;
+}
+
+/** The fault of an event with the fields of this built-in kind, or undefined if the fault is of another kind. */
+export function faultOfKind<Kind extends BuiltInFault["kind"]>(
+  event: Pick<FaultEvent, "spec">,
+  kind: Kind,
+): Extract<BuiltInFault, { readonly kind: Kind }> | undefined {
+  return event.spec.kind === kind ? (event.spec as Extract<BuiltInFault, { readonly kind: Kind }>) : undefined;
+}

@@ -5,7 +5,7 @@ import { type NodeName, type NodeStatus } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import { planOnNodes } from "./planning.js";
-import { confirmAll } from "./confirmation.js";
+import { confirmAll, confirmGathered } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
@@ -58,10 +58,10 @@ function killRepeatedly(nodes: readonly NodeName[], times: number, upMs: number)
     hasSteps: true,
     callMustSucceed: true,
     confirmOn: ({ last }) =>
-      confirmAll({
-        lives: { probes: () => ({}), see: () => ({ confirmed: true, evidence: lives }) },
-        processes: confirmStopped(nodes, last),
-      }),
+      confirmAll(
+        confirmGathered(() => ({ confirmed: true, evidence: { extra: { lives } } })),
+        confirmStopped(nodes, last),
+      ),
     confirmOff: ({ last }) => confirmRecovered(nodes, last),
   };
 }

@@ -6,7 +6,7 @@ import type { NodeControl } from "./node-control.js";
 import { bytesOn, statusesOf } from "./observe.js";
 import { linksAround, linksFrom, planLinkFault } from "./planning.js";
 import { agreedLeader } from "./view.js";
-import { confirmFlowing, confirmGathered } from "./confirmation.js";
+import { confirmFlowing, confirmGathered, evidenceOfCut, mergeEvidence } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 
 /** The longest wait for a read at the leader. A workload may have none, and a leader may close its port. */
@@ -91,7 +91,11 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
       }
     },
     isSeenOnUnusedLinks: (healed) => !healed,
-    confirmOn: () => confirmGathered(() => ({ confirmed: wereLate(), isFinal: true, evidence: { ...seen } })),
+    confirmOn: () =>
+      confirmGathered(() => {
+        const evidence = mergeEvidence(evidenceOfCut(answers, seen.delivered_bytes), { extra: { ...seen } });
+        return { confirmed: wereLate(), isFinal: true, evidence };
+      }),
     confirmOff: (_, beforeHeal) => confirmFlowing([...answers, ...questions], beforeHeal),
   };
 }

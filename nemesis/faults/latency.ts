@@ -7,14 +7,14 @@ import { linksAround, planLinkFault, planOnLinks } from "./planning.js";
 import { customLinks } from "./partition-shapes.js";
 import { directedLinks } from "./partitions.js";
 import {
-  notYet,
-  once,
-  observationOfAll,
-  observationOfLinks,
   confirmFlowing,
   confirmLinks,
-  type ObservedLink,
+  noted,
+  observationOfLinks,
+  once,
+  seenOnLink,
   type Confirmation,
+  type ObservedLink,
 } from "./confirmation.js";
 import { defineKind, oneNode, timed, type FaultDefinition } from "./definition.js";
 import { object, whole, type Frozen } from "./fields.js";
@@ -112,7 +112,9 @@ function both(delayed: ObservedLink, limited: ObservedLink | undefined): Observe
   if (limited === undefined) return delayed;
   const missing = delayed.confirmed ? limited : delayed;
   const isRefuted = delayed.isRefuted === true || limited.isRefuted === true;
-  return { ...missing, isRefuted, ...observationOfAll(Object.entries({ delayed, limited })) };
+  const isTooLittle = missing.isTooLittle === true;
+  const extra = { delayed: delayed.evidence, limited: limited.evidence };
+  return seenOnLink(delayed.confirmed && limited.confirmed, { extra }, { isTooLittle, isRefuted });
 }
 
 /**
@@ -149,20 +151,22 @@ export function confirmDelayed(action: Delay, before: readonly Sample[]): Confir
   const see = once((name: string, sample: Sample, link: DirectedLink) => {
     const all = readings.add(link, sample);
     const [early, late] = all.slice(-2);
-    if (early === undefined || late === undefined) return notYet("not measured yet");
+    if (early === undefined || late === undefined) return seenOnLink(false, noted("not measured yet"));
     const isExact = early.isExact && late.isExact;
     if (isExact && hasCarried(early, late) && late.endedMs - early.startedMs < minDelayMs(action)) fast.add(name);
     const delayMs = delayIn(all, link, before);
     const confirmed = !fast.has(name) && delayMs > 0 && delayMs >= minDelayMs(action);
     isAnyProved ||= confirmed;
-    return {
+    return seenOnLink(
       confirmed,
-      evidence: { delay_at_least_ms: Math.round(delayMs) },
-      // Slow or inexact readings prove a delay only by luck. Once another link has shown the fault,
-      // such a link need not. A link that the fault missed would be empty.
-      isTooLittle: isAnyProved && (!isExact || late.waiting > 0),
-      isRefuted: fast.has(name),
-    };
+      { extra: { delay_at_least_ms: Math.round(delayMs) } },
+      {
+        // Slow or inexact readings prove a delay only by luck. Once another link has shown the fault,
+        // such a link need not. A link that the fault missed would be empty.
+        isTooLittle: isAnyProved && (!isExact || late.waiting > 0),
+        isRefuted: fast.has(name),
+      },
+    );
   });
   return confirmLinks(action.links, see);
 }
@@ -172,18 +176,14 @@ function confirmPrompt(action: Delay, before: readonly Sample[]): Confirmation {
   const readings = new LinkReadings();
   const see = once((_: string, sample: Sample, link: DirectedLink) => {
     const recent = lastOver(action.shape.latencyMs, readings.add(link, sample));
-    if (recent === null) return notYet("not measured yet");
+    if (recent === null) return seenOnLink(false, noted("not measured yet"));
     const { first, last, all } = recent;
     const delayMs = delayIn(all, link, before);
     const isEmpty = last.waiting <= waitingBefore(before, link);
-    return {
-      confirmed: hasCarried(first, last) && isEmpty && delayMs < minDelayMs(action),
-      evidence: {
-        delay_at_least_ms: Math.round(delayMs),
-        delivered_bytes: last.delivered - first.delivered,
-        waiting_bytes: last.waiting,
-      },
-    };
+    return seenOnLink(hasCarried(first, last) && isEmpty && delayMs < minDelayMs(action), {
+      delivered_bytes: last.delivered - first.delivered,
+      extra: { delay_at_least_ms: Math.round(delayMs), waiting_bytes: last.waiting },
+    });
   });
   return confirmLinks(action.links, see);
 }

@@ -6,7 +6,7 @@ import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { linksAround, planLinkFault } from "./planning.js";
 import { unlessThreeMembers } from "./view.js";
-import { confirmFlowing, confirmGathered } from "./confirmation.js";
+import { confirmFlowing, confirmGathered, evidenceOfCut, mergeEvidence } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { bytesOn } from "./observe.js";
@@ -66,7 +66,11 @@ function leaveBehind(node: NodeName, members: readonly NodeName[], writes: numbe
     },
     end: (cluster) => partOf(cluster, "links").heal(links),
     isSeenOnUnusedLinks: (healed) => !healed,
-    confirmOn: () => confirmGathered(() => ({ confirmed: isBehind(), isFinal: true, evidence: { ...seen } })),
+    confirmOn: () =>
+      confirmGathered(() => {
+        const evidence = mergeEvidence(evidenceOfCut(links, seen.delivered_bytes), { extra: { ...seen } });
+        return { confirmed: isBehind(), isFinal: true, evidence };
+      }),
     confirmOff: (_, beforeHeal) => confirmFlowing(links, beforeHeal),
   };
 }

@@ -6,7 +6,7 @@
 import type { MemberChange, Members, NodeName, NodeStatus } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import type { Changing } from "./view.js";
-import { observationOfAll, type Observation } from "./confirmation.js";
+import { observationOfNodes, seenAtNode, type Observation, type ObservedNode } from "./confirmation.js";
 
 export interface MemberChangesOptions {
   /** The statuses of the nodes that answer now. */
@@ -81,12 +81,12 @@ export class MemberChanges {
 
   async #workOff(nodes: readonly NodeName[], upTo: keyof Steps, isLate: IsLate): Promise<Observation> {
     const observations = nodes.map(async (node) => [node, await this.#workOffNode(node, upTo, isLate)] as const);
-    return observationOfAll(await Promise.all(observations));
+    return observationOfNodes(await Promise.all(observations));
   }
 
-  async #workOffNode(node: NodeName, upTo: keyof Steps, isLate: IsLate): Promise<Observation> {
+  async #workOffNode(node: NodeName, upTo: keyof Steps, isLate: IsLate): Promise<ObservedNode> {
     const pending = this.#pending.get(node);
-    let observation: Observation = { confirmed: true, evidence: null };
+    let observation = seenAtNode(true, {});
     if (pending === undefined) return observation;
     const leaving = upTo === "begin" ? pending.ending : 0;
     let failures = 0;
@@ -99,7 +99,7 @@ export class MemberChanges {
         if (step === "stop" || step === "add") this.#turn = null;
         pending.steps.shift();
       } catch (error) {
-        if (isLate()) return { confirmed: false, evidence: { open_step: step, why: messageOf(error) } };
+        if (isLate()) return seenAtNode(false, { extra: { open_step: step, why: messageOf(error) } });
         failures += 1;
         await this.options.wait(this.stopsNodes ? retryMs.stopping : retryMs.serving);
       }
@@ -119,7 +119,7 @@ export class MemberChanges {
   }
 
   /** One attempt. Throws unless the change is acknowledged and the members list it. */
-  async #change(change: MemberChange, group: number, timeoutMs: number): Promise<Observation> {
+  async #change(change: MemberChange, group: number, timeoutMs: number): Promise<ObservedNode> {
     const members = this.options.members();
     const ready = (await this.#reports(group)).filter(({ node }) => !this.stopsNodes || node !== change.node);
     const through = ready[this.#asked++ % ready.length]?.node;
@@ -135,7 +135,7 @@ export class MemberChanges {
     // After a wipe, a group may have added the disk that it remembers. Then this must be repeated.
     const observation = seeChange(change, await Promise.all(lists));
     if (!observation.confirmed)
-      throw new Error(`acknowledged, but the nodes list ${JSON.stringify(observation.evidence)}`);
+      throw new Error(`acknowledged, but the nodes list ${JSON.stringify(observation.evidence.extra)}`);
     if (change.how === "add") members.mark(change.node, "member");
     return observation;
   }
@@ -158,7 +158,7 @@ export interface Report {
  * Confirms that a list of members has the change, and that a majority of them report this list. An added
  * node must be among them. If the system has epochs, only the newest counts.
  */
-export function seeChange({ how, node }: MemberChange, reports: readonly Report[]): Observation {
+export function seeChange({ how, node }: MemberChange, reports: readonly Report[]): ObservedNode {
   const newest = Math.max(...reports.map(({ epoch = 0 }) => epoch));
   const current = reports.filter(({ epoch = 0 }) => epoch === newest);
   for (const { epoch, members } of current) {
@@ -167,10 +167,9 @@ export function seeChange({ how, node }: MemberChange, reports: readonly Report[
       .map((one) => one.node);
     const isChanged = how === "add" ? reporters.includes(node) : !members.includes(node);
     if (isChanged && 2 * reporters.length > members.length)
-      return {
-        confirmed: true,
-        evidence: { ...(epoch === undefined ? {} : { epoch }), members, reported_by: reporters },
-      };
+      return seenAtNode(true, {
+        extra: { ...(epoch === undefined ? {} : { epoch }), members, reported_by: reporters },
+      });
   }
-  return { confirmed: false, evidence: Object.fromEntries(current.map((one) => [one.node, one.members])) };
+  return seenAtNode(false, { extra: Object.fromEntries(current.map((one) => [one.node, one.members])) });
 }

@@ -129,7 +129,7 @@ export const memberFaults = [
 function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] }, amid: NestedFault | null): Action {
   const { how, nodes } = change;
   // Each change is confirmed before the next step, so only the calls have the evidence.
-  const observations: Record<NestedFault["during"], Observation> = { begin: notYet(null), end: notYet(null) };
+  const observations: Record<NestedFault["during"], Observation> = { begin: notYet(), end: notYet() };
   let stopsNodes = false;
   const carryOut = (half: NestedFault["during"]) => async (cluster: Cluster, control: NodeControl) => {
     stopsNodes = control.members.stopsNodes;
@@ -156,7 +156,7 @@ function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] 
     confirmOn: () => watch("begin"),
     confirmOff: ({ last }) =>
       how === "replace" && observations.end.confirmed
-        ? confirmAll({ members: watch("end"), processes: confirmRenewed(nodes, last) })
+        ? confirmAll(watch("end"), confirmRenewed(nodes, last))
         : watch("end"),
   };
 }

@@ -4,7 +4,7 @@ import type { DirectedLink, LinkShape } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { linksAround, planOnLinks } from "./planning.js";
-import { notYet, once, observationOfLinks, confirmLinks, type Confirmation } from "./confirmation.js";
+import { confirmLinks, noted, observationOfLinks, once, seenOnLink, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { lastOver, LinkReadings, shaping, waitingBefore } from "./shaping.js";
@@ -71,7 +71,7 @@ function confirmThrottled(links: readonly DirectedLink[], rateKbPerS: number, be
   const confirmation = confirmLinks(links, (name, sample, link) => {
     held.delete(name);
     const stretch = lastOver(stretchMs, readings.add(link, sample));
-    if (stretch === null) return notYet("not measured yet");
+    if (stretch === null) return seenOnLink(false, noted("not measured yet"));
     const { first, last, all } = stretch;
     const overMs = last.endedMs - first.startedMs;
     const delivered = last.delivered - first.delivered;
@@ -80,13 +80,12 @@ function confirmThrottled(links: readonly DirectedLink[], rateKbPerS: number, be
     const connections = Math.max(1, ...all.map(({ open }) => open));
     const confirmed = delivered <= connections * (rateKbPerS * (overMs + portionMs) + slackBytes);
     if (confirmed && waiting > 0) held.add(name);
-    const evidence = {
-      delivered_bytes: delivered,
+    const extra = {
       over_ms: Math.round(overMs),
       connections,
       waiting_bytes_at_least: waiting,
     };
-    return { confirmed, evidence };
+    return seenOnLink(confirmed, { delivered_bytes: delivered, extra });
   });
   return {
     ...confirmation,
@@ -95,7 +94,7 @@ function confirmThrottled(links: readonly DirectedLink[], rateKbPerS: number, be
       if (held.size > 0) return observation;
       const parts = [...(observation.byLink ?? [])];
       return observationOfLinks(
-        parts.map(([name, one]) => [name, { ...notYet(one.evidence), isTooLittle: one.confirmed }]),
+        parts.map(([name, one]) => [name, seenOnLink(false, one.evidence, { isTooLittle: one.confirmed })]),
       );
     },
   };
@@ -109,15 +108,15 @@ function confirmUnthrottled(links: readonly DirectedLink[]): Confirmation {
   const readings = new LinkReadings();
   const see = once((_: string, sample: Sample, link: DirectedLink) => {
     const stretch = lastOver(2 * stretchMs, readings.add(link, sample));
-    if (stretch === null) return notYet("not measured yet");
+    if (stretch === null) return seenOnLink(false, noted("not measured yet"));
     const { first, last } = stretch;
     const offered = last.offered - first.offered;
     const delivered = last.delivered - first.delivered;
     const underWay = Math.abs(offered - delivered);
-    return {
-      confirmed: delivered > 0 && underWay <= slackBytes + underWayShare * offered,
-      evidence: { offered_bytes: offered, delivered_bytes: delivered },
-    };
+    return seenOnLink(delivered > 0 && underWay <= slackBytes + underWayShare * offered, {
+      offered_bytes: offered,
+      delivered_bytes: delivered,
+    });
   });
   return confirmLinks(links, see);
 }

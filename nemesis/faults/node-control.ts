@@ -1,7 +1,6 @@
 // What faults do to nodes in several calls: stop and wait, and restart.
 import { partOf, type Cluster, type NodeName, type NodeStatus, type System } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
-import { type JsonValue } from "../../history/index.js";
 import type { ClientControl } from "./client-control.js";
 import { confirm, type Polling } from "./confirm.js";
 import type { ExecutorLimits } from "../executors/contract.js";
@@ -12,6 +11,7 @@ import { createObserver, statusesOf, type Observer } from "./observe.js";
 import { PointCoverage } from "./points/coverage.js";
 import { PointMemory } from "./points/memory.js";
 import type { Observation, Confirmation } from "./confirmation.js";
+import type { FaultEvidence } from "../../history/index.js";
 
 /** Longest wait for one call that changes the cluster: the contract's ten seconds. */
 export const callTimeoutMs = 10_000;
@@ -88,7 +88,7 @@ export class NodeControl {
   }
 
   /** Works on membership changes, and returns the evidence. Throws if one stays open. */
-  async changeMembers(work: (changes: MemberChanges, isLate: IsLate) => Promise<Observation>): Promise<JsonValue> {
+  async changeMembers(work: (changes: MemberChanges, isLate: IsLate) => Promise<Observation>): Promise<FaultEvidence> {
     const { nowMs, deadline } = this.options;
     const giveUpMs = nowMs() + this.callLimitMs(true) - callTimeoutMs;
     const { confirmed, evidence } = await work(this.members, deadline?.() ?? (() => nowMs() >= giveUpMs));

@@ -102,7 +102,7 @@ describe("the verdict is unknown, and says why, if", () => {
     ["start throws", fails, "may still be on: start failed: no luck"],
     ["start hangs", never, "start failed: it took longer than 10000 ms"],
     ["start gives nothing", () => undefined as never, "the result of start: expected { seenOn, heal, seenOff }"],
-    ["it is never seen on", except({ seenOn: () => false }), 'never confirmed at its target: "seenOn gave false"'],
+    ["it is never seen on", except({ seenOn: () => false }), "never confirmed at its target: seenOn gave false"],
     ["seenOn gives something truthy", except({ seenOn: () => [] }), "seenOn failed: expected true, false or"],
     ["seenOn hangs", except({ seenOn: never }), "seenOn failed: it took longer than 10000 ms"],
     ["heal throws, though it is seen off", except({ heal: fails, seenOff: () => true }), "heal failed: no luck"],

@@ -7,7 +7,7 @@ import { fieldOf, type JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import type { NodeControl } from "./node-control.js";
 import { planOnNodes } from "./planning.js";
-import { notYet, type Observation, type Confirmation } from "./confirmation.js";
+import { noted, notYet, type Confirmation, type Observation } from "./confirmation.js";
 import { defineKind, timed, type FaultDefinition } from "./definition.js";
 import { groupTargetNames, listOf, object, oneOf, read, whole } from "./fields.js";
 
@@ -93,14 +93,14 @@ function ownAction(start: (cluster: Cluster) => Active | Promise<Active>): Actio
   /** Null unless the latest call has succeeded. What is seen after a failed call confirms nothing. */
   let called: { readonly active: Active; readonly control: NodeControl } | null = null;
   async function probe(name: "seenOn" | "seenOff"): Promise<Observation> {
-    if (called === null) return { ...notYet(null), isFinal: true };
+    if (called === null) return { ...notYet(), isFinal: true };
     const { active, control } = called;
     const seen = control.within(name, async () => observationOf(name, await active[name]()));
-    return seen.catch((error: unknown) => notYet(messageOf(error)));
+    return seen.catch((error: unknown) => notYet({ missing: messageOf(error) }));
   }
   const watch = (name: Parameters<typeof probe>[0]): Confirmation => ({
     probes: () => ({ own: () => probe(name) }),
-    see: ({ own }) => own ?? notYet(null),
+    see: ({ own }) => own ?? notYet(),
   });
   return {
     async begin(cluster, control) {
@@ -128,9 +128,12 @@ function ownAction(start: (cluster: Cluster) => Active | Promise<Active>): Actio
 }
 
 function observationOf(name: string, seen: Baseline | undefined): Observation {
-  if (typeof seen === "boolean") return { confirmed: seen, evidence: `${name} gave ${seen}` };
+  if (seen === true) return { confirmed: true, evidence: noted(`${name} gave true`) };
+  if (seen === false) return notYet({ missing: `${name} gave false` });
   if (typeof seen?.confirmed !== "boolean")
     throw new Error(`expected true, false or { confirmed, evidence }, got ${JSON.stringify(seen)}`);
   // The history must be able to hold it.
-  return { confirmed: seen.confirmed, evidence: JSON.parse(JSON.stringify(seen.evidence ?? null)) as JsonValue };
+  const asJson = JSON.parse(JSON.stringify(seen.evidence ?? null)) as JsonValue;
+  if (seen.confirmed) return { confirmed: true, evidence: { extra: { seen: asJson } } };
+  return notYet({ missing: typeof asJson === "string" ? asJson : JSON.stringify(asJson) });
 }

@@ -22,7 +22,7 @@ const see = (droppedPackets: number, percent = 30) =>
 test("dropped packets confirm the fault, and the evidence counts them", () => {
   expect(see(30)).toMatchObject({
     confirmed: true,
-    evidence: { "n1>n2": { dropped_packets: 30, of_packets: 90 } },
+    evidence: { links: { "n1>n2": { extra: { dropped_packets: 30, of_packets: 90 } } } },
   });
   expect(see(90, 100).confirmed).toBe(true);
 });

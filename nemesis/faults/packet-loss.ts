@@ -2,7 +2,7 @@
 import { partOf, type DirectedLink } from "../../cluster/index.js";
 import type { Sample } from "./observe.js";
 import { linksFrom, planOnLinks } from "./planning.js";
-import { deliveredSince, confirmLinks, type Confirmation } from "./confirmation.js";
+import { confirmLinks, deliveredSince, seenOnLink, type Confirmation } from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { number } from "./fields.js";
 
@@ -32,11 +32,13 @@ export const confirmPacketsDropped = (links: readonly DirectedLink[], percent: n
     links,
     (name, sample) => {
       const { offeredPackets = 0, droppedPackets = 0 } = sample.packets?.get(name) ?? {};
-      return {
-        confirmed: droppedPackets > 0 && (percent >= 100 || offeredPackets > droppedPackets),
-        isTooLittle: offeredPackets > 0 && (1 - percent / 100) ** offeredPackets > minChance,
-        evidence: { dropped_packets: droppedPackets, of_packets: offeredPackets },
-      };
+      const confirmed = droppedPackets > 0 && (percent >= 100 || offeredPackets > droppedPackets);
+      const isTooLittle = offeredPackets > 0 && (1 - percent / 100) ** offeredPackets > minChance;
+      return seenOnLink(
+        confirmed,
+        { extra: { dropped_packets: droppedPackets, of_packets: offeredPackets } },
+        { isTooLittle },
+      );
     },
     { packets: true, links: false },
   );
@@ -48,11 +50,11 @@ const confirmPacketsPass = (links: readonly DirectedLink[], beforeHeal: Sample):
     (name, sample) => {
       const ruled = sample.packets?.has(name) ?? null;
       const delivered = deliveredSince(beforeHeal, sample, name);
-      return {
-        confirmed: ruled === false && delivered > 0,
-        isRefuted: ruled !== false,
-        evidence: { rule_left: ruled, delivered_bytes: delivered },
-      };
+      return seenOnLink(
+        ruled === false && delivered > 0,
+        { delivered_bytes: delivered, extra: { rule_left: ruled } },
+        { isRefuted: ruled !== false },
+      );
     },
     { packets: true },
   );

@@ -6,7 +6,7 @@ import type { Sample } from "./observe.js";
 import { planLinkFault, type PlannedFault } from "./planning.js";
 import { resolveGroup, resolveLeader } from "./targets.js";
 import type { ClusterView } from "./view.js";
-import { notYet, confirmFlowing, confirmLinks, type Confirmation } from "./confirmation.js";
+import { confirmFlowing, confirmLinks, noted, seenOnLink, type Confirmation } from "./confirmation.js";
 import { timed, type FaultDefinition } from "./definition.js";
 import { group, names, object, oneOf, type Frozen } from "./fields.js";
 import { customLinks, needsLeader, partitionShapes, shapeLinks, type PartitionShape } from "./partition-shapes.js";
@@ -131,25 +131,22 @@ function confirmSilenced(links: readonly DirectedLink[], before: Sample, observa
   const leaking = new Set<string>();
   return confirmLinks(links, (name, sample, link) => {
     const is = readLink(sample, link);
-    if (is === null) return notYet("unseen");
+    if (is === null) return seenOnLink(false, noted("unseen"));
     const start = quiet.get(name) ?? is;
     if (hasCarried(start, is) && start.isExact && is.isExact) leaking.add(name);
     const isRefuted = leaking.has(name);
     if (start === is || start.delivered !== is.delivered) {
       quiet.set(name, is);
-      const evidence = { offered_bytes: 0, delivered_bytes: is.delivered - start.delivered, quiet_ms: 0 };
-      return { confirmed: false, evidence, isRefuted };
+      return seenOnLink(false, { offered_bytes: 0, delivered_bytes: is.delivered - start.delivered }, { isRefuted });
     }
     const quietMs = Math.max(0, is.startedMs - start.endedMs);
     // Count the backlog since before the cut: a proxy that stops reading accepts bytes only once.
     const was = readLink(before, link) ?? is;
     const piledUp = is.offered - is.delivered - (was.offered - was.delivered);
     const offered = Math.max(is.offered - start.offered, piledUp);
-    return {
-      confirmed: !isRefuted && offered > 0 && quietMs >= observationMs,
-      isRefuted,
-      evidence: { offered_bytes: offered, delivered_bytes: 0, quiet_ms: Math.round(quietMs) },
-    };
+    const confirmed = !isRefuted && offered > 0 && quietMs >= observationMs;
+    const extra = { quiet_ms: Math.round(quietMs) };
+    return seenOnLink(confirmed, { offered_bytes: offered, delivered_bytes: 0, extra }, { isRefuted });
   });
 }
 
@@ -163,11 +160,11 @@ function confirmReset(links: readonly DirectedLink[], before: Sample): Confirmat
     else ended.delete(name);
     const attempt = sample.attempts.get(name);
     if (attempt === "refused") refused.add(name);
-    const evidence = {
+    const extra = {
       open_connections: [before.links.get(name)?.openConnections ?? null, open],
       attempt: refused.has(name) ? "refused" : (attempt ?? "not tried"),
     };
-    return { confirmed: open === 0 && refused.has(name), evidence };
+    return seenOnLink(open === 0 && refused.has(name), { refused: refused.has(name), extra });
   });
   const isDue = (name: string): boolean => ended.has(name) && !refused.has(name);
   return { ...confirmation, probes: () => ({ links: true, attempts: links.filter((link) => isDue(linkName(link))) }) };

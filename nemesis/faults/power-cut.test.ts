@@ -98,9 +98,7 @@ test.each([
   Object.assign(cluster, { power: { cut: cutPower } });
   await time.drive(nemesis.run(never));
   expect(cutPower).toHaveBeenCalledWith(n2, expect.objectContaining(how));
-  expect(records).toContainEqual(
-    expect.objectContaining({ evidence: expect.objectContaining({ files: { n2: files } }) as unknown }),
-  );
+  expect(records.find(({ stage }) => stage === "confirmed-on")?.evidence).toMatchObject({ nodes: { n2: { files } } });
 });
 
 test("only the preset all cuts the power", () => {

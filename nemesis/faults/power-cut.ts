@@ -3,7 +3,7 @@ import { allOrFirstError, type Random } from "../../common/index.js";
 import { partOf, unsyncedFates, type CutResult, type NodeName, type PowerCut } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planProcessFault } from "./planning.js";
-import { confirmAll, confirmNodes, confirmGathered, type Confirmation } from "./confirmation.js";
+import { confirmAll, confirmGathered, confirmNodes, seenAtNode } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { flag, oneOf, optional, whole } from "./fields.js";
 import { endsWithRestart, confirmRestarted, confirmStopped } from "./processes.js";
@@ -82,10 +82,6 @@ export const unsyncedNames = defineKind("unsynced-names", {
 /** A fork leaves the other draws of the fault as they are. */
 export const seedOfCut = (random: Random): number => random.fork("cut").integer(0, 2 ** 30);
 
-/** The files that the cuts have changed, by node. */
-export const confirmFiles = (results: ReadonlyMap<NodeName, CutResult>): Confirmation =>
-  confirmNodes([...results.keys()], {}, (node) => ({ confirmed: true, evidence: results.get(node)?.files ?? [] }));
-
 // The steps wait for each other and not for a clock, so they suit fast and slow systems alike.
 function cutPower(cut: readonly NodeName[], peers: Peers, behindMs: number, how: PowerCut): Action {
   const { behind, upToDate } = peers;
@@ -103,17 +99,13 @@ function cutPower(cut: readonly NodeName[], peers: Peers, behindMs: number, how:
     startsNodes: true,
     hasSteps: true,
     confirmOn: ({ last }) => {
-      const disks = confirmNodes(cut, {}, (node) => ({
-        confirmed: results.get(node)?.marker === (how.flush ? "kept" : "lost"),
-        evidence: results.get(node)?.marker ?? null,
-      }));
-      const killed = confirmGathered(() => ({ confirmed: true, evidence: { before: behind, after: upToDate } }));
-      return confirmAll({
-        markers: disks,
-        files: confirmFiles(results),
-        killed,
-        processes: confirmStopped(nodes, last),
+      const disks = confirmNodes(cut, {}, (node) => {
+        const { marker = null, files = [] } = results.get(node) ?? {};
+        return seenAtNode(marker === (how.flush ? "kept" : "lost"), { files, extra: { marker } });
       });
+      const extra = { killed_before: behind, killed_after: upToDate };
+      const peersKilled = confirmGathered(() => ({ confirmed: true, evidence: { extra } }));
+      return confirmAll(disks, peersKilled, confirmStopped(nodes, last));
     },
     confirmOff: ({ last }) => confirmRestarted(nodes, last),
   };

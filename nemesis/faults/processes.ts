@@ -5,9 +5,10 @@ import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
-import { confirmNodes, type Observation, type Confirmation } from "./confirmation.js";
+import { confirmNodes, seenAtNode, type Confirmation, type Observation } from "./confirmation.js";
 import { defineKind, type Draw } from "./definition.js";
 import { oneOf, type Target } from "./fields.js";
+import type { NodeEvidence } from "../../history/index.js";
 
 /** SIGKILL, or the system's own stop signal. */
 const ways = ["kill", "terminate"] as const;
@@ -98,14 +99,13 @@ export const confirmStopped = (nodes: readonly NodeName[], before: Sample, renew
     const was = before.processes.get(node);
     const is = sample.processes.get(node);
     const gone = is?.state === "exited" || (renewed && is?.state === "never-started");
-    const evidence = {
+    const extra = {
       pid: was?.pid ?? null,
       incarnation: was?.incarnation ?? null,
-      state: is?.state ?? "unseen",
       exit_code: is?.exitCode ?? null,
       exit_signal: is?.exitSignal ?? null,
     };
-    return { confirmed: was?.state === "running" && gone, evidence };
+    return seenAtNode(was?.state === "running" && gone, { state: is?.state ?? "unseen", extra });
   });
 
 /** A new process runs. Whether it is ready is checked when the fault ends. */
@@ -114,12 +114,14 @@ export const confirmRenewed = (nodes: readonly NodeName[], before: Sample): Conf
     const was = before.processes.get(node);
     const is = sample.processes.get(node);
     const ran = was?.state === "running" && was.incarnation !== null;
-    const evidence = {
+    const extra = {
       pid: [was?.pid ?? null, is?.pid ?? null],
       incarnation: [was?.incarnation ?? null, is?.incarnation ?? null],
-      state: is?.state ?? "unseen",
     };
-    return { confirmed: ran && is?.state === "running" && isRenewed(node, before, sample), evidence };
+    return seenAtNode(ran && is?.state === "running" && isRenewed(node, before, sample), {
+      state: is?.state ?? "unseen",
+      extra,
+    });
   });
 
 /** Whether the sample shows a newer process than `before`. */
@@ -135,23 +137,25 @@ const damagedStartMs = 5_000;
 export function confirmRestarted(
   nodes: readonly NodeName[],
   before: Sample,
-  more?: (node: NodeName, isReady: boolean) => Readonly<Record<string, boolean>>,
+  more?: (node: NodeName, isReady: boolean) => NodeEvidence,
 ): Confirmation {
   let sinceMs: number | undefined;
   return confirmNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
     sinceMs ??= sample.startedMs;
     const is = sample.processes.get(node);
     const ready = sample.ready.get(node) ?? false;
-    const evidence = {
-      state: is?.state ?? "unseen",
+    const extra = {
       pid: is?.pid ?? null,
       incarnation: is?.incarnation ?? null,
       ready,
-      ...more?.(node, ready),
     };
     const hasFailedToStart = is?.state === "exited" || sample.endedMs - sinceMs >= damagedStartMs;
     const isOver = (is?.state === "running" && ready) || (hasFailedToStart && sample.corrupt?.includes(node) === true);
-    return { confirmed: isOver && isRenewed(node, before, sample), evidence };
+    return seenAtNode(isOver && isRenewed(node, before, sample), {
+      state: is?.state ?? "unseen",
+      ...more?.(node, ready),
+      extra,
+    });
   });
 }
 
@@ -175,26 +179,24 @@ function confirmPaused(nodes: readonly NodeName[], observationMs: number): Confi
   const idle = new Map<NodeName, { readonly cpuTimeMs: number; readonly sinceMs: number }>();
   return confirmNodes(nodes, { processes: nodes }, (node, sample) => {
     const { state = "unseen", cpuTimeMs = null } = sample.processes.get(node) ?? {};
-    const evidence = { state, cpu_time_ms: cpuTimeMs };
     if (state !== "paused" || cpuTimeMs === null) {
       idle.delete(node);
-      return { confirmed: false, evidence };
+      return seenAtNode(false, { state, extra: { cpu_time_ms: cpuTimeMs } });
     }
     const since = idle.get(node);
     const isIdle = since?.cpuTimeMs === cpuTimeMs;
     if (!isIdle) idle.set(node, { cpuTimeMs, sinceMs: sample.endedMs });
     const unchangedMs = isIdle ? Math.max(0, sample.startedMs - since.sinceMs) : 0;
-    return {
-      confirmed: unchangedMs >= observationMs,
-      evidence: { ...evidence, unchanged_ms: Math.round(unchangedMs) },
-    };
+    const extra = { cpu_time_ms: cpuTimeMs, unchanged_ms: Math.round(unchangedMs) };
+    return seenAtNode(unchangedMs >= observationMs, { state, extra });
   });
 }
 
 /** The process is no longer stopped, and reports that it is ready. Its CPU time need not grow: an idle node uses none. */
 const confirmResumed = (nodes: readonly NodeName[], beforeHeal: Sample): Confirmation =>
   confirmNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
-    const [state = "unseen", ready = false] = [sample.processes.get(node)?.state, sample.ready.get(node)];
+    const state = sample.processes.get(node)?.state ?? "unseen";
+    const ready = sample.ready.get(node) ?? false;
     const cpuTimesMs = [beforeHeal, sample].map(({ processes }) => processes.get(node)?.cpuTimeMs ?? null);
-    return { confirmed: state === "running" && ready, evidence: { state, cpu_time_ms: cpuTimesMs, ready } };
+    return seenAtNode(state === "running" && ready, { state, extra: { cpu_time_ms: cpuTimesMs, ready } });
   });

@@ -3,7 +3,15 @@ import { partOf, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
-import { notYet, once, confirmNodes, type Observation, type Confirmation } from "./confirmation.js";
+import {
+  confirmNodes,
+  mergeEvidence,
+  noted,
+  once,
+  seenAtNode,
+  type Confirmation,
+  type ObservedNode,
+} from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { number } from "./fields.js";
 import { endsWithRestart, confirmRestarted, confirmStopped } from "./processes.js";
@@ -59,7 +67,7 @@ function confirmOutOfMemory(nodes: readonly NodeName[], before: Sample): Confirm
       const killed = nodes.filter((node) => sample.processes.get(node)?.outOfMemory === true);
       return {
         confirmed: confirmed && killed.length === nodes.length,
-        evidence: { out_of_memory: killed, processes: evidence },
+        evidence: mergeEvidence(evidence, { extra: { out_of_memory: killed } }),
       };
     },
   };
@@ -83,20 +91,20 @@ function readingOf(sample: Sample, node: NodeName) {
 function confirmCpu(
   nodes: readonly NodeName[],
   ready: readonly NodeName[],
-  see: (node: NodeName, was: Reading, is: Reading, sample: Sample) => Observation | "anew",
+  see: (node: NodeName, was: Reading, is: Reading, sample: Sample) => ObservedNode | "anew",
 ): Confirmation {
   const first = new Map<NodeName, Reading>();
-  const seeNode = (node: NodeName, sample: Sample): Observation => {
+  const seeNode = (node: NodeName, sample: Sample): ObservedNode => {
     const is = readingOf(sample, node);
     if (is === null) {
       first.delete(node);
-      return notYet({ state: sample.processes.get(node)?.state ?? "unseen" });
+      return seenAtNode(false, { state: sample.processes.get(node)?.state ?? "unseen" });
     }
     const was = first.get(node);
     const observation = was === undefined ? "anew" : see(node, was, is, sample);
     if (observation !== "anew") return observation;
     first.set(node, is);
-    return notYet("not measured yet");
+    return seenAtNode(false, noted("not measured yet"));
   };
   return confirmNodes(nodes, { processes: nodes, ready }, once(seeNode));
 }
@@ -116,7 +124,7 @@ export function confirmCpuHeld(nodes: readonly NodeName[], cores: number): Confi
     if (usedMs > cores * (longestMs + edgeMs) + tickMs) return "anew";
     const heldMs = is.throttledMs - was.throttledMs;
     const confirmed = is.startedMs - was.endedMs >= stretchMs && heldMs > 0;
-    return { confirmed, evidence: { ...used(was, is), quota_cores: cores } };
+    return seenAtNode(confirmed, { extra: { ...used(was, is), quota_cores: cores } });
   });
 }
 
@@ -127,6 +135,6 @@ export function confirmCpuFree(nodes: readonly NodeName[], before: Sample): Conf
     const same = sample.processes.get(node)?.incarnation === before.processes.get(node)?.incarnation;
     const ready = sample.ready.get(node) ?? false;
     const confirmed = same && ready && is.startedMs - was.endedMs >= stretchMs && is.cpuTimeMs > was.cpuTimeMs;
-    return { confirmed, evidence: { ...used(was, is), ready, same_process: same } };
+    return seenAtNode(confirmed, { extra: { ...used(was, is), ready, same_process: same } });
   });
 }

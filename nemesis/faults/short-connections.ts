@@ -4,7 +4,7 @@ import type { DirectedLink, LinkShape } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { linksAround, planOnLinks } from "./planning.js";
-import { notYet, once, confirmLinks, type Confirmation } from "./confirmation.js";
+import { confirmLinks, noted, once, seenOnLink, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { readLink, shaping, type LinkReading } from "./shaping.js";
@@ -65,7 +65,7 @@ export function confirmChurning(links: readonly DirectedLink[], limitBytes: numb
   const excesses = new Map<string, number>();
   return confirmLinks(links, (name, sample, link) => {
     const is = readLink(sample, link);
-    if (is === null) return notYet("unseen");
+    if (is === null) return seenOnLink(false, noted("unseen"));
     const was = first.get(name) ?? is;
     const delivered = is.delivered - was.delivered;
     const accepted = is.accepted - was.accepted;
@@ -73,13 +73,16 @@ export function confirmChurning(links: readonly DirectedLink[], limitBytes: numb
     // If too much came out, some of it may have been under way when the fault began.
     if (was === is || delivered > allowed) first.set(name, is);
     if (delivered > allowed) excesses.set(name, (excesses.get(name) ?? 0) + 1);
-    const evidence = { accepted_connections: accepted, delivered_bytes: delivered, allowed_bytes: allowed };
-    return {
-      confirmed: accepted >= minConnections && delivered <= allowed && mayHaveLost(was, is),
-      evidence,
-      isTooLittle: delivered <= allowed,
-      isRefuted: (excesses.get(name) ?? 0) > 1,
-    };
+    const extra = { accepted_connections: accepted, allowed_bytes: allowed };
+    const confirmed = accepted >= minConnections && delivered <= allowed && mayHaveLost(was, is);
+    return seenOnLink(
+      confirmed,
+      { delivered_bytes: delivered, extra },
+      {
+        isTooLittle: delivered <= allowed,
+        isRefuted: (excesses.get(name) ?? 0) > 1,
+      },
+    );
   });
 }
 
@@ -88,19 +91,20 @@ export function confirmSettled(links: readonly DirectedLink[], limitBytes: numbe
   const first = new Map<string, LinkReading>();
   const see = once((name: string, sample: Sample, link: DirectedLink) => {
     const is = readLink(sample, link);
-    if (is === null) return notYet("unseen");
+    if (is === null) return seenOnLink(false, noted("unseen"));
     const was = first.get(name);
     if (was?.accepted !== is.accepted) {
       first.set(name, is);
-      return { ...notYet("connections are still being made"), isTooLittle: was !== undefined && !mayHaveLost(was, is) };
+      return seenOnLink(false, noted("connections are still being made"), {
+        isTooLittle: was !== undefined && !mayHaveLost(was, is),
+      });
     }
     const overMs = is.startedMs - was.endedMs;
     const delivered = is.delivered - was.delivered;
-    return {
-      confirmed: overMs >= settledMs && delivered > limitBytes * was.open,
-      isTooLittle: is.open >= was.open || !mayHaveLost(was, is),
-      evidence: { delivered_bytes: delivered, same_connections: was.open, over_ms: Math.round(overMs) },
-    };
+    const confirmed = overMs >= settledMs && delivered > limitBytes * was.open;
+    const isTooLittle = is.open >= was.open || !mayHaveLost(was, is);
+    const extra = { same_connections: was.open, over_ms: Math.round(overMs) };
+    return seenOnLink(confirmed, { delivered_bytes: delivered, extra }, { isTooLittle });
   });
   return confirmLinks(links, see);
 }

@@ -3,7 +3,7 @@ import { partOf, type DiskFault, type Disks, type NodeName } from "../../cluster
 import type { Action } from "./actions.js";
 import { defineKind } from "./definition.js";
 import { planOnNodes } from "./planning.js";
-import { confirmNodes } from "./confirmation.js";
+import { confirmNodes, seenAtNode } from "./confirmation.js";
 
 const defineDiskFault = <const K extends DiskFault>(kind: K, description: string) =>
   defineKind(kind, {
@@ -31,11 +31,12 @@ function setFault(nodes: readonly NodeName[], kind: DiskFault): Action {
   let disks: Disks | undefined;
   const watch = (wanted: DiskFault | null) =>
     confirmNodes(nodes, { processes: nodes }, (node, sample) => {
-      const [fault = null, state = "unseen"] = [disks?.faultOf?.(node), sample.processes.get(node)?.state];
-      return {
-        confirmed: fault === wanted && (wanted !== null || state === "running"),
-        evidence: { disk: fault, state },
-      };
+      const fault = disks?.faultOf?.(node) ?? null;
+      const state = sample.processes.get(node)?.state ?? "unseen";
+      return seenAtNode(fault === wanted && (wanted !== null || state === "running"), {
+        state,
+        extra: { disk: fault },
+      });
     });
   return {
     async begin(cluster) {

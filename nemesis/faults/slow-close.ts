@@ -3,7 +3,7 @@
 import { linkName, type DirectedLink } from "../../cluster/index.js";
 import type { Sample } from "./observe.js";
 import { linksAround, planOnLinks } from "./planning.js";
-import { notYet, observationOfAll, type Confirmation } from "./confirmation.js";
+import { notYet, observationOfLinks, seenOnLink, type Confirmation } from "./confirmation.js";
 import { defineKind, oneNode } from "./definition.js";
 import { whole } from "./fields.js";
 import { shaping } from "./shaping.js";
@@ -60,26 +60,26 @@ function confirmEnds(
     see: (sample) => {
       if (before === null) {
         if (sample.startedMs >= notBeforeMs) before = sample;
-        return notYet("no connection was made yet");
+        return notYet({ missing: "no connection was made yet" });
       }
       if (made === null) {
         const refused = links.map(linkName).filter((name) => sample.attempts.get(name) !== "accepted");
         if (refused.length > 0) begin();
         else made = sample;
-        return notYet({ no_connection_could_be_made: refused });
+        return notYet({ extra: { no_connection_could_be_made: refused } });
       }
       const sinceMs = { min: sample.startedMs - made.endedMs, max: sample.endedMs - made.startedMs };
       const seen = links.map((link) => {
         const lingering = heldOn(sample, link) - (before === null ? 0 : heldOn(before, link));
         const answer = sample.links.has(linkName(link)) ? decide(sinceMs, lingering) : "wait";
-        const evidence = {
+        const extra = {
           ended_connections_still_held: Math.max(0, lingering),
           ended_at_least_ms_ago: Math.max(0, Math.round(sinceMs.min)),
         };
-        return { name: linkName(link), answer, observation: { confirmed: answer === "yes", evidence } };
+        return { name: linkName(link), answer, observation: seenOnLink(answer === "yes", { extra }) };
       });
       if (seen.some(({ answer }) => answer === "no")) begin();
-      return observationOfAll(seen.map(({ name, observation }) => [name, observation]));
+      return observationOfLinks(seen.map(({ name, observation }) => [name, observation]));
     },
   };
 }

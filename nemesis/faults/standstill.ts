@@ -42,7 +42,7 @@ export const standstillFaults = [
 ] as const;
 
 const seenBy = (nodes: readonly NodeName[], seen: ReadonlyMap<NodeName, JsonValue>) => () =>
-  confirmGathered(() => ({ confirmed: seen.size === nodes.length, evidence: Object.fromEntries(seen) }));
+  confirmGathered(() => ({ confirmed: seen.size === nodes.length, evidence: { extra: Object.fromEntries(seen) } }));
 
 function pauseProgram(nodes: readonly NodeName[], place: number): Action {
   const chosen = new Map<NodeName, string>();

@@ -3,6 +3,7 @@ import type { GroupLayout, NodeName } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import type { Target } from "./fields.js";
 import { majoritySize, type ClusterView } from "./view.js";
+import type { NoEffect } from "../../history/index.js";
 
 /** Why a fault cannot be injected now. */
 export interface NoTarget {
@@ -10,8 +11,8 @@ export interface NoTarget {
   readonly reason: string;
   /** Waiting may help, for example until there is a leader. */
   readonly transient: boolean;
-  /** What the history keeps, if the verdict's advice needs more than the reason. */
-  readonly evidence?: { readonly reason: string; readonly cause: "no-leader" };
+  /** The cause for the history, if the verdict's advice depends on it. The default is `no-target`. */
+  readonly cause?: NoEffect["cause"];
 }
 
 /** A value, or why there is none. */
@@ -31,7 +32,7 @@ export function resolveLeader(layout: GroupLayout, view: ClusterView): Resolved<
   const leader = view.leaders.get(layout.group) ?? null;
   if (leader !== null) return found(leader);
   const reason = `group ${layout.group} has no leader that its members agree on`;
-  return { ...none(reason, true), evidence: { reason, cause: "no-leader" } };
+  return { ...none(reason, true), cause: "no-leader" };
 }
 
 function resolveInGroup(

@@ -65,9 +65,12 @@ const rare = messages({ everyMs: 1_500 });
 const heldOnce = messages({ delayMs: Infinity });
 const oneForEachRequest: Traffic = (atMs) => ({ ...busy(atMs), acceptedConnections: Math.floor(atMs / 10) });
 const cutShort: Traffic = (atMs) => ({ ...oneForEachRequest(atMs), lostBytes: atMs });
-const unused = (confirmed: boolean, ...names: readonly string[]) => ({ confirmed, evidence: { unused_links: names } });
+const unused = (confirmed: boolean, ...names: readonly string[]) => ({
+  confirmed,
+  evidence: { links: Object.fromEntries(names.map((name) => [name, { unused: true }])) },
+});
 /** Neither confirmed nor exempt, so the run is unknown. */
-const noticed = { confirmed: false, evidence: { "n1>n3": expect.anything() } };
+const noticed = { confirmed: false, evidence: { links: { "n1>n3": expect.not.objectContaining({ unused: true }) } } };
 
 test("a cut stays proved if its sender waits in silence for an answer", () => {
   expect(watch(cut, "on", heldOnce)).toMatchObject(unused(true, "n1>n3"));
@@ -76,7 +79,7 @@ test("a cut stays proved if its sender waits in silence for an answer", () => {
 test("a link that wakes up late must still prove the cut", () => {
   expect(watch(cut, "on", messages({ firstMs: 3_000, delayMs: Infinity }))).toMatchObject({
     confirmed: true,
-    evidence: { "n1>n2": { offered_bytes: 50, delivered_bytes: 0 } },
+    evidence: { links: { "n1>n2": { offered_bytes: 50, delivered_bytes: 0 } } },
   });
   expect(watch(cut, "on", messages({ firstMs: 3_000 })).confirmed).toBe(false);
 });

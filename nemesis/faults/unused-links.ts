@@ -1,7 +1,7 @@
 // Some links carry no traffic, such as those between Raft followers, or too little to show a fault.
 // A fault is confirmed on the other links, and its evidence lists the unused ones.
 import { linkName, type DirectedLink } from "../../cluster/index.js";
-import type { JsonValue } from "../../history/index.js";
+import type { FaultEvidence } from "../../history/index.js";
 import { readLink } from "./shaping.js";
 import type { Sample } from "./observe.js";
 import type { ObservedLink, Observation, Confirmation } from "./confirmation.js";
@@ -54,8 +54,11 @@ export function confirmUsed(
   };
 }
 
-function withUnused(evidence: JsonValue, unused: readonly string[]): JsonValue {
-  if (unused.length === 0 || typeof evidence !== "object" || evidence === null) return evidence;
-  const others = Object.entries(evidence).filter(([name]) => !unused.includes(name));
-  return Object.fromEntries([...others, ["unused_links", unused]]);
+/** Replaces the counts of the unused links, which show nothing, by that fact. */
+function withUnused(evidence: FaultEvidence, unused: readonly string[]): FaultEvidence {
+  if (unused.length === 0) return evidence;
+
+  const links = { ...evidence.links };
+  for (const name of unused) links[name] = { unused: true };
+  return { ...evidence, links };
 }

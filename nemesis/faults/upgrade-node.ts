@@ -28,7 +28,7 @@ export const upgradeNode = defineKind("upgrade-node", {
 export const hasUpgrade = (faults: readonly { readonly kind: string }[]): boolean =>
   faults.some(({ kind }) => kind === upgradeNode.kind);
 
-const neverSeen = confirmGathered(() => ({ ...notYet(null), isFinal: true }));
+const neverSeen = confirmGathered(() => ({ ...notYet(), isFinal: true }));
 
 function replace(nodes: readonly NodeName[], to: string): Action {
   /** Null unless the nodes were told to stop. */
@@ -56,7 +56,7 @@ function replace(nodes: readonly NodeName[], to: string): Action {
 
 /** Runs a further probe while `first` confirms. */
 function after(first: Confirmation, probe: () => Promise<Observation>): Confirmation {
-  let observation = notYet(null);
+  let observation = notYet();
   return {
     probes: () => ({ ...first.probes(), ...(observation.confirmed ? { own: probe } : {}) }),
     see(sample) {
@@ -69,10 +69,13 @@ function after(first: Confirmation, probe: () => Promise<Observation>): Confirma
 async function seeVersions(versions: Versions, nodes: readonly NodeName[], to: string): Promise<Observation> {
   try {
     const seen = await allOrFirstError(nodes.map(async (node) => [node, await versions.observe(node)] as const));
-    const evidence = { versions: Object.fromEntries(seen) };
+    const extra = { versions: Object.fromEntries(seen) };
+    const evidence = { extra };
     if (seen.some(([, version]) => version !== to)) return { confirmed: false, evidence, isFinal: true };
-    return (await versions.complete()) ? { confirmed: true, evidence } : notYet({ ...evidence, step: "not complete" });
+    return (await versions.complete())
+      ? { confirmed: true, evidence }
+      : notYet({ extra: { ...extra, step: "not complete" } });
   } catch (error) {
-    return notYet(messageOf(error));
+    return notYet({ missing: messageOf(error) });
   }
 }

@@ -184,10 +184,10 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
       const [after] = await incarnationsOf();
       expect(after).not.toBe(before);
       expect(stagesOf(records, "confirmed-on")[0]?.evidence).toMatchObject({
-        n1: { state: "running", incarnation: [before, after] },
+        nodes: { n1: { state: "running", extra: { incarnation: [before, after] } } },
       });
       expect(stagesOf(records, "confirmed-off")[0]?.evidence).toMatchObject({
-        n1: { state: "running", incarnation: after, ready: true },
+        nodes: { n1: { state: "running", extra: { incarnation: after, ready: true } } },
       });
     });
 
@@ -228,11 +228,11 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
       );
       expect(records.map(({ targets }) => targets)).toEqual(records.map(() => ["n1"]));
       for (const { evidence } of stagesOf(records, "confirmed-on"))
-        expect(evidence).toMatchObject({ n1: { state: "exited" } });
+        expect(evidence.nodes).toMatchObject({ n1: { state: "exited" } });
       for (const { evidence } of stagesOf(records, "confirmed-off"))
-        expect(evidence).toMatchObject({ n1: { state: "running", ready: true } });
+        expect(evidence.nodes).toMatchObject({ n1: { state: "running", extra: { ready: true } } });
       const killed = stagesOf(records, "confirmed-on").map(
-        ({ evidence }) => (evidence as { readonly n1: { readonly incarnation: string } }).n1.incarnation,
+        ({ evidence }) => evidence.nodes?.["n1"]?.extra?.["incarnation"],
       );
       expect(new Set(killed).size).toBe(3);
       const after = await incarnationsOf();
@@ -258,7 +258,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
         ["n2", "n3", "n1"].flatMap((node) => allStages.map((stage) => `${node} ${stage}`)),
       );
       for (const { targets, evidence } of stagesOf(records, "confirmed-off"))
-        expect(evidence).toMatchObject({ [targets.join()]: { state: "running", ready: true } });
+        expect(evidence.nodes).toMatchObject({ [targets.join()]: { state: "running", extra: { ready: true } } });
       const after = await incarnationsOf();
       for (const [index, incarnation] of after.entries()) expect(incarnation).not.toBe(before[index]);
       expect(await heal()).toEqual(healed);

@@ -1,5 +1,5 @@
 // The eight faults of a synthetic run, their events, and the nodes' status samples.
-import type { FaultEvent, JsonValue } from "../../history/index.js";
+import type { FaultEvent, FaultEvidence, LinkEvidence } from "../../history/index.js";
 import type { NodeName } from "../../cluster/index.js";
 import { builtInKinds, describeFault, type Fault } from "../../nemesis/index.js";
 import type { ReportStatusSample } from "../index.js";
@@ -9,7 +9,7 @@ export const second = 1e9;
 export interface SampleFault {
   readonly spec: Fault;
   readonly targets: readonly string[];
-  readonly evidence: JsonValue;
+  readonly evidence: FaultEvidence;
   /** Nodes whose clients get no answer, are refused, or wait longer. */
   readonly hang: readonly NodeName[];
   readonly refuse: readonly NodeName[];
@@ -51,7 +51,11 @@ export function faultsOf(nodes: readonly NodeName[], loadMs: number): readonly S
     scope: "group",
     ...at(index),
   });
-  const bytes = (offered: number): JsonValue => ({ offered_bytes: offered, delivered_bytes: 0, window_ms: 100 });
+  const bytes = (offered: number): LinkEvidence => ({
+    offered_bytes: offered,
+    delivered_bytes: 0,
+    extra: { window_ms: 100 },
+  });
   return [
     {
       ...none,
@@ -59,14 +63,14 @@ export function faultsOf(nodes: readonly NodeName[], loadMs: number): readonly S
       targets: [n1],
       refuse: [n1],
       deposed: { group: 0, by: n2 },
-      evidence: { pid: 48211, incarnation: "48211:91823", state: "exited", signal: "SIGKILL" },
+      evidence: { extra: { pid: 48211, incarnation: "48211:91823", state: "exited", signal: "SIGKILL" } },
     },
     {
       ...none,
       spec: { kind: "pause", target: { by: "follower", group: 1 }, ...at(1) },
       targets: [n5],
       hang: [n5],
-      evidence: { pid: 48219, state: "paused", cpu_time_ms: [412, 412] },
+      evidence: { extra: { pid: 48219, state: "paused", cpu_time_ms: [412, 412] } },
     },
     {
       ...none,
@@ -89,14 +93,14 @@ export function faultsOf(nodes: readonly NodeName[], loadMs: number): readonly S
       spec: partition(4, "majorities-ring", "reset", 0),
       targets: links([n1], [n3]),
       slow: [n1, n3],
-      evidence: { connections_ended: 4, attempt: "refused" },
+      evidence: { extra: { connections_ended: 4, attempt: "refused" } },
     },
     {
       ...none,
       spec: { kind: "kill", target: { by: "follower", group: 1 }, ...at(5) },
       targets: [n6],
       refuse: [n6],
-      evidence: { pid: 48223, incarnation: "48223:91901", state: "exited", signal: "SIGKILL" },
+      evidence: { extra: { pid: 48223, incarnation: "48223:91901", state: "exited", signal: "SIGKILL" } },
     },
     {
       ...none,
@@ -111,7 +115,7 @@ export function faultsOf(nodes: readonly NodeName[], loadMs: number): readonly S
       spec: { kind: "latency", target: { by: "all" }, latency_ms: 40, jitter_ms: 15, ...at(7) },
       targets: nodes,
       slow: nodes,
-      evidence: { round_trip_ms: [81, 78, 92] },
+      evidence: { extra: { round_trip_ms: [81, 78, 92] } },
     },
   ];
 }
@@ -124,7 +128,7 @@ export function window(fault: SampleFault): { readonly from: number; readonly to
 export function faultEvents(faults: readonly SampleFault[], unconfirmed: number | null): FaultEvent[] {
   return faults.flatMap((fault, index): FaultEvent[] => {
     const { from, to } = window(fault);
-    const event = (stage: FaultEvent["stage"], time: number, evidence: JsonValue): FaultEvent => ({
+    const event = (stage: FaultEvent["stage"], time: number, evidence: FaultEvidence): FaultEvent => ({
       type: "fault",
       time: Math.round(time),
       fault: index,
@@ -135,15 +139,15 @@ export function faultEvents(faults: readonly SampleFault[], unconfirmed: number 
       evidence,
     });
     const words = describeFault(fault.spec, fault.targets, builtInKinds);
-    const requested = { ...event("requested", fault.spec.at_ms * 1e6, null), words };
-    const heal = event("heal-requested", to - 9e6, null);
+    const requested = { ...event("requested", fault.spec.at_ms * 1e6, {}), words };
+    const heal = event("heal-requested", to - 9e6, {});
     if (index === unconfirmed)
-      return [requested, event("unconfirmed", from + 400e6, { reason: "bytes still came out of n4>n5" }), heal];
+      return [requested, event("unconfirmed", from + 400e6, { call_error: "bytes still came out of n4>n5" }), heal];
     return [
       requested,
       event("confirmed-on", from, fault.evidence),
       heal,
-      event("confirmed-off", to + 35e6, { reachable: true }),
+      event("confirmed-off", to + 35e6, { extra: { reachable: true } }),
     ];
   });
 }

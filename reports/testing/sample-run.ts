@@ -70,7 +70,7 @@ export function sampleRun(options: SampleOptions): ReportInput<readonly HistoryE
           node: f.targets[0] ?? "",
           what: "exited",
           expected: true,
-          detail: { signal: "SIGKILL" },
+          detail: { code: null, signal: "SIGKILL", log_tail: [] },
         },
         {
           type: "node",
@@ -78,7 +78,7 @@ export function sampleRun(options: SampleOptions): ReportInput<readonly HistoryE
           node: f.targets[0] ?? "",
           what: "started",
           expected: true,
-          detail: { pid: 50112 },
+          detail: { pid: 50112, incarnation: "50112:1" },
         },
       ]),
     { type: "phase", time: 0, phase: "load" },

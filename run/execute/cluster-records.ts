@@ -1,6 +1,6 @@
 // Converts cluster events and statuses for the history and the checker.
 import type { ClusterEvent, LeaderChange } from "../../cluster/index.js";
-import type { HeaderRecord, OtherRecord } from "../../history/index.js";
+import type { HeaderRecord, NodeDetails, OtherRecord } from "../../history/index.js";
 import type { PreparedTest } from "../prepare/test.js";
 
 /** The model in the header of a history that a user's code has judged. No checker of Minos has this name. */
@@ -32,42 +32,56 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
       const { node, pid, incarnation } = event;
       return { type: "node", node, what: "started", expected: true, detail: { pid, incarnation } };
     }
-    case "exited": {
-      const { node, code, signal, expected, logTail, panic, unknown } = event;
-      const line = panic?.isCertain === true && !expected && { panic: panic.line };
-      const tail = expected ? [] : logTail.slice(-tailLines);
-      const detail = { code, signal, log_tail: tail, ...line, ...(unknown && { unknown }) };
-      return { type: "node", node, what: "exited", expected, detail };
-    }
+    case "exited":
+      return { type: "node", node: event.node, what: "exited", expected: event.expected, detail: detailOfExit(event) };
     case "panic": {
       const { node, line, unknown } = event;
-      return { type: "node", node, what: "panic", expected: false, detail: { line, ...(unknown && { unknown }) } };
+      const detail: NodeDetails["panic"] = { line, unknown };
+      return { type: "node", node, what: "panic", expected: false, detail };
     }
     case "protocol-error": {
       const { node, mistake, message, thread } = event;
       return { type: "node", node, what: "protocol-error", expected: false, detail: { mistake, message, thread } };
     }
-    case "assertion":
-      return { type: "node", node: event.node, what: "assertion", expected: event.state !== "failed", detail: event };
+    case "assertion": {
+      const { node, id, state, line } = event;
+      return { type: "node", node, what: "assertion", expected: state !== "failed", detail: { id, state, line } };
+    }
     case "output":
       return { type: "runner", what: "note", detail: event.line };
     case "server-replaced":
-      return { type: "runner", what: "note", detail: { replaced: event.server, node: event.node } };
+      return { type: "runner", what: "server-replaced", detail: { node: event.node, program: event.server } };
     case "proxy-died":
       return { type: "runner", what: "proxy-died", detail: event.detail };
     case "notice": {
       const { detail: why, cause } = event;
-      return { type: "runner", what: "note", detail: cause === undefined ? why : { unknown: { cause, why } } };
+      if (cause === undefined) return { type: "runner", what: "note", detail: why };
+      return { type: "runner", what: "outside-cause", detail: { cause, why } };
     }
     case "error":
       return { type: "runner", what: "cluster-error", detail: event.detail };
   }
 }
 
+/** The history quotes the log only for an exit that nobody asked for. */
+function detailOfExit(event: Extract<ClusterEvent, { type: "exited" }>): NodeDetails["exited"] {
+  const { code, signal, expected, logTail, panic, unknown } = event;
+  if (expected) return { code, signal, log_tail: [], unknown };
+
+  const panicLine = panic?.isCertain === true ? panic.line : undefined;
+  return { code, signal, log_tail: logTail.slice(-tailLines), panic: panicLine, unknown };
+}
+
 /** The record of a leader change; null for a group's first leader. */
 export function recordOfLeaderChange({ group, leader, ballot, previous }: LeaderChange): OtherRecord | null {
   if (previous === null) return null;
-  const ballots = ballot === undefined ? {} : { from_ballot: previous.ballot ?? null, to_ballot: ballot };
-  const detail = { group, from: previous.leader, to: leader, ...ballots };
+
+  const detail: NodeDetails["leader-change"] = {
+    group,
+    from: previous.leader,
+    to: leader,
+    from_ballot: ballot === undefined ? undefined : (previous.ballot ?? null),
+    to_ballot: ballot,
+  };
   return { type: "node", node: leader, what: "leader-change", expected: true, detail };
 }

@@ -36,7 +36,7 @@ async function compare(digest?: (node: string, atS: number) => unknown, more: ob
   };
 }
 
-const allCompared = [{ compared_replicas: nodes }];
+const allCompared = [{ nodes }];
 const withWrongN2 = (node: string) => (node === "n2" ? wrong : right);
 
 test("equal replicas are compared without a wait", async () => {
@@ -75,7 +75,7 @@ test.each<[string, () => unknown, string]>([
   ["misspells its position", () => ({ ...wrong, postion: 6 }), "n2 gave no digest: a digest is null, or has"],
 ])("a replica that %s is not accused, and the run says why it was not compared", async (_, ofN2, why) => {
   expect(await compare((node) => (node === "n2" ? ofN2() : { ...right, position: 7 }))).toEqual({
-    notes: [{ compared_replicas: ["n1", "n3"], uncompared_replicas: expect.stringContaining(why) }],
+    notes: [{ nodes: ["n1", "n3"], incomplete: expect.stringContaining(why) }],
     tookS: 10,
   });
 });
@@ -85,7 +85,7 @@ test.each<[string, (node: string, atS: number) => unknown, string]>([
   ["are all empty", () => ({ data: {} }), "the digests are empty"],
 ])("digests that %s show nothing", async (_, digest, why) => {
   const { violations, notes } = await compare(digest);
-  expect([violations, notes]).toMatchObject([undefined, [{ uncompared_replicas: expect.stringContaining(why) }]]);
+  expect([violations, notes]).toMatchObject([undefined, [{ incomplete: expect.stringContaining(why) }]]);
 });
 
 test.each<[string, unknown, object]>([
@@ -95,7 +95,7 @@ test.each<[string, unknown, object]>([
   ["is in another group", wrong, { groups: [["n1", "n3"], ["n2"]].map((members, group) => ({ group, members })) }],
 ])("a node that %s is left out", async (_, ofN2, more) => {
   expect(await compare((node) => (node === "n2" ? ofN2 : right), more)).toEqual({
-    notes: [{ compared_replicas: ["n1", "n3"] }],
+    notes: [{ nodes: ["n1", "n3"] }],
     tookS: 0,
   });
 });
@@ -105,7 +105,12 @@ test("a damaged node whose data differs gets a warning, and is not accused", asy
   expect([result?.warnings, tookS]).toEqual([[expect.stringContaining("`k9` is 1 on n1 and n3, but absent on n2")], 0]);
 });
 
-const stall: HistoryEvent = { type: "runner", time: 0, what: "not-settled", detail: null };
+const stall: HistoryEvent = {
+  type: "runner",
+  time: 0,
+  what: "not-settled",
+  detail: { nodes: [], groups: [0], waited_ms: 1 },
+};
 
 test.each([
   ["the system has no digests", { system: {} }],

@@ -57,8 +57,9 @@ export async function compareReplicas(input: ComparisonInput): Promise<Checker |
     // Digests that are all empty would agree whatever the nodes hold.
     const compared = sets.filter((set) => keysOf(set).length > 0).flatMap((set) => set.map(({ node }) => node));
     if (compared.length < sets.flat().length) open.push("the digests are empty");
-    const detail = { compared_replicas: compared, ...(open.length > 0 && { uncompared_replicas: open.join("; ") }) };
-    if (compared.length + open.length > 0) recording.record({ type: "runner", what: "note", detail });
+    const incomplete = open.length > 0 ? open.join("; ") : undefined;
+    if (compared.length + open.length > 0)
+      recording.record({ type: "runner", what: "replicas-compared", detail: { nodes: compared, incomplete } });
     const violations = lasting.map(({ message }) =>
       systemViolation("replica divergence", "digests", "data", history.endNs, message),
     );

@@ -8,9 +8,8 @@ import {
   type Invocation,
 } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
-import { canonical, type JsonValue, type Open, type Outcome } from "../../history/index.js";
+import { canonical, type JsonValue, type Open, type Outcome, type BrokenConnection } from "../../history/index.js";
 import type { ClientCounts, ConnectionFault } from "../../nemesis/index.js";
-import type { BrokenConnection } from "../judge/broken-connections.js";
 
 /**
  * Many indeterminate outcomes make a history hard to judge. So a thread may have a few, and earns a further one with

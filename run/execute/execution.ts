@@ -111,7 +111,7 @@ export class Execution {
         : new Freeze({ cluster, directory, waitMs, signal, statusOf: this.#watch.latest, note });
     recording.follow(cluster, isFullNow);
     runtime.inside?.onViolation?.(({ invariant, message }) => {
-      recording.record({ type: "runner", what: "note", detail: { violated_invariant: invariant, message } });
+      recording.record({ type: "runner", what: "violated-invariant", detail: { invariant, message } });
       this.#endByViolation();
     });
   }
@@ -208,7 +208,7 @@ export class Execution {
       await this.#runtime.drive(() => this.#phases(recorder, driver));
       await this.cluster.readLogs?.();
       if (messages !== undefined)
-        recording.record({ type: "runner", what: "note", detail: { messages: messages.counts() } });
+        recording.record({ type: "runner", what: "message-counts", detail: messages.counts() });
       // The end goes to the file with the findings, so the file of a run that is killed before has none.
       recording.closeFile(recorder);
       recording.record({ type: "phase", phase: "end" });
@@ -330,7 +330,7 @@ export class Execution {
     if (this.#seenLive !== null) return;
     const { key, message } = (this.#seenLive = seen);
     this.#recording.note(`a violation was seen: ${message}`);
-    this.#recording.record({ type: "runner", what: "note", detail: { live_violation: { key, message } } });
+    this.#recording.record({ type: "runner", what: "live-violation", detail: { key, message } });
     if (this.#freeze !== null) void this.#freezeAndEnd(this.#freeze);
     else if (this.#isVirtual) this.#endByViolation();
     else driver.at(driver.now() + evidenceNs, () => this.#endByViolation());
@@ -350,7 +350,7 @@ export class Execution {
     this.#recording.cutLoad(byViolation);
     try {
       const { all_paused_after_ms, held_ms } = await frozen;
-      this.#recording.record({ type: "runner", what: "note", detail: { frozen: { all_paused_after_ms, held_ms } } });
+      this.#recording.record({ type: "runner", what: "frozen", detail: { all_paused_after_ms, held_ms } });
     } catch (error) {
       this.#recording.note(`${frozenNote}${messageOf(error)}`);
     }

@@ -28,6 +28,6 @@ test("faults begin after an acknowledged write", async () => {
 });
 
 test("a read, an indeterminate write and a refused cas let no fault begin, and the wait has a bound", async () => {
-  const note = { type: "runner", what: "note", detail: { no_write_within_ms: 60_000 } };
+  const note = { type: "runner", what: "no-write", detail: { waited_ms: 60_000 } };
   expect(await waitDuring(["ok", "get"], ["info", "put"], ["ok", "cas", "mismatch"])).toEqual([false, [note]]);
 });

@@ -30,7 +30,7 @@ export async function untilFirstWrite(
   const boundMs = Math.max(plan.recovery_bound_ms, Math.min(plan.time_limit_ms, maxWaitMs));
   await runtime.delay(boundMs, AbortSignal.any([written.signal, recording.stop.signal])).finally(unsubscribe);
   if (written.signal.aborted || recording.stop.signal.aborted) return true;
-  recording.record({ type: "runner", what: "note", detail: { no_write_within_ms: boundMs } });
+  recording.record({ type: "runner", what: "no-write", detail: { waited_ms: boundMs } });
   return false;
 }
 
@@ -46,12 +46,12 @@ export function watchWork(cluster: Cluster, recording: Pick<Recording, "record">
   return async () => {
     for (const node of cluster.nodes) {
       const cuts = (await cluster.power?.cuts?.(node).catch(() => undefined)) ?? [];
-      if (cuts.length > 0) recording.record({ type: "runner", what: "note", detail: { node, cuts } });
+      if (cuts.length > 0) recording.record({ type: "runner", what: "power-cuts", detail: { node, cuts } });
     }
     const [before, after] = await Promise.all([first, observe()]);
     if (before === undefined || after === undefined) return;
     const offered = new Map(before.map(({ link, offeredBytes }) => [linkName(link), offeredBytes]));
     const used = after.filter(({ link, offeredBytes }) => offeredBytes !== offered.get(linkName(link)));
-    recording.record({ type: "runner", what: "note", detail: { used_links: used.map(({ link }) => linkName(link)) } });
+    recording.record({ type: "runner", what: "used-links", detail: { links: used.map(({ link }) => linkName(link)) } });
   };
 }

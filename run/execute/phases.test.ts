@@ -41,7 +41,7 @@ test("a violation ends the load, and the gap before the final reads is not unava
   const { classes, phase, run: played } = await run({ stepsDownAfterMs: 5_000 }, pause, 10_000);
   // Until the next check, the deposed leader also takes writes that it then loses.
   expect([...classes].toSorted()).toEqual(["lost write", "stale read"]);
-  const seen = played.events.findIndex((event) => JSON.stringify(event).includes('"live_violation"'));
+  const seen = played.events.findIndex((event) => JSON.stringify(event).includes('"live-violation"'));
   const later = played.events.slice(seen).filter((event) => event.type === "invoke" && event.phase !== "final-read");
   expect([seen > 0, later]).toEqual([true, []]);
   expect(phase("final-read") - phase("quiet")).toBeGreaterThan(9.5);

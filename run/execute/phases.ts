@@ -1,6 +1,6 @@
 // The phases of every run: load with faults, final heal, settling, and final reads.
 import type { GroupLayout, GroupStatus, NodeName, Runtime, System, Plan } from "../../cluster/index.js";
-import { transactionFunction, type Recorder } from "../../history/index.js";
+import { transactionFunction, type Recorder, type RunnerDetails } from "../../history/index.js";
 import type { HealReport, Executor } from "../../nemesis/index.js";
 import type { WorkloadRun } from "../../workloads/index.js";
 import type { Recording } from "./recording.js";
@@ -243,7 +243,8 @@ async function untilConverged(options: PhasesOptions, read: () => Promise<unknow
   const { plan, system, recorder, recording, runtime, interrupted, nowNs } = options;
   const { consistency } = plan;
   if (!isWeaker(consistency) || recorder.history.hasFunction(transactionFunction)) return;
-  const note = (convergence: string) => recording.record({ type: "runner", what: "note", detail: { convergence } });
+  const note = (outcome: RunnerDetails["convergence"]["outcome"]) =>
+    recording.record({ type: "runner", what: "convergence", detail: { outcome } });
   if (plan.convergence === "off" || system.guaranteesRecovery === false) return note("off");
   const { history } = recorder;
   const { initialValue: initial, onlyLeaderServes = false } = system;

@@ -96,7 +96,14 @@ test("a restart policy counts during a fault and for five seconds after it", () 
   exits.addEvidence(() => ({ restartPolicy: "always" }));
   recording.follow({ exits, onEvent: () => undefined }, () => false);
   recording.begin(new Recorder({ clock: () => nowS * 1e9, sink: null, header: {} as never }));
-  const fault = { type: "fault", fault: 0, kind: "pause", spec: {}, targets: ["n1"], evidence: null } as const;
+  const fault = {
+    type: "fault",
+    fault: 0,
+    kind: "pause",
+    spec: { kind: "pause" },
+    targets: ["n1"],
+    evidence: {},
+  } as const;
   const steps = [
     [0, null],
     [1, "requested"],

@@ -1,10 +1,9 @@
 // The loop of real and simulated runs: sends generated operations to a driver and records them.
 import { ClientFailed, neverCalled, type Driver, type NodeName } from "../../cluster/index.js";
 import { countWhile } from "../../common/index.js";
-import { type Recorder, type ReceiveTime } from "../../history/index.js";
+import type { Recorder, ReceiveTime, BrokenConnection } from "../../history/index.js";
 import { type Generator, type PlannedOperation, onlyReads } from "../../workloads/index.js";
 import { ClientFaults, deathAfterNs } from "./client-faults.js";
-import type { BrokenConnection } from "../judge/broken-connections.js";
 
 export interface RunLoopOptions {
   readonly driver: Driver;
@@ -262,7 +261,7 @@ class Drive {
   /** A late request reports from a socket's handler, where nothing may throw. */
   #recordBreak(evidence: BrokenConnection): void {
     try {
-      this.loop.recorder.record({ type: "runner", what: "broken-connection", detail: { ...evidence } });
+      this.loop.recorder.record({ type: "runner", what: "broken-connection", detail: evidence });
     } catch (error) {
       this.#fail(error);
     }

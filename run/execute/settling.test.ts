@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
 import type { JsonValue, Outcome } from "../../history/index.js";
 import { Settling } from "./settling.js";
+import { nodeEvent } from "../../history/testing/node-events.js";
 
 const second = 1e9;
 const nodes = nodeNames(2);
@@ -34,7 +35,7 @@ function settling() {
       fault: 0,
       stage,
       kind: "pause",
-      spec: {},
+      spec: { kind: "pause" },
       targets: ["n1"],
       evidence: {},
     });
@@ -53,7 +54,7 @@ test("answers count from some time after a return on, and the next return begins
   ask("n1", "put", [8, 9], "ok");
   ask("n2", "get", [8, 9], "ok");
   expect(missing()).toEqual({ nodes: [], groups: [] });
-  heard.see({ type: "node", time: 10 * second, node: "n2", what: "started", expected: true, detail: null });
+  heard.see(nodeEvent("started", "n2", 10 * second));
   expect(missing()).toEqual({ nodes: ["n1", "n2"], groups: [0] });
 });
 
@@ -79,8 +80,7 @@ test("an unasked node is missing, unless only asked nodes count", () => {
 
 test("a node that starts again by design after the final heal does not prolong the run", () => {
   const { heard } = settling();
-  const start = (at: number) =>
-    heard.see({ type: "node", time: at * second, node: "n1", what: "started", expected: true, detail: null });
+  const start = (at: number) => heard.see(nodeEvent("started", "n1", at * second));
   start(1);
   heard.see({ type: "phase", time: 2 * second, phase: "quiet" });
   start(3);

@@ -145,7 +145,13 @@ test("after damage, each key is read through the damaged node, once", async () =
   await run.load(8 * 100);
   await run.sweep();
   const readsAt = (node: string) => new Set(run.sent.filter((one) => one.node === node).map(({ key }) => key)).size;
-  const stage = { fault: 0, stage: "confirmed-on", kind: "damage-file", spec: null, evidence: null } as const;
+  const stage = {
+    fault: 0,
+    stage: "confirmed-on",
+    kind: "damage-file",
+    spec: { kind: "damage-file" },
+    evidence: {},
+  } as const;
   run.keys?.see({ type: "fault", time: 0, targets: ["n3"], ...stage });
   for (const expected of [100, 24]) {
     run.sent.length = 0;

@@ -1,34 +1,22 @@
 // What a run has seen of the connections that it broke, and what that says about a violation.
-import { canonical, type History, type HistoryEvent, type Operation } from "../../history/index.js";
+import {
+  canonical,
+  runnerEvents,
+  type BrokenConnection,
+  type History,
+  type HistoryEvent,
+  type Operation,
+} from "../../history/index.js";
 import { faultSpans, type NotTested, type Violation } from "../../checker/index.js";
-import type { BreakPoint } from "../../cluster/index.js";
 import { isConnectionFault } from "../../nemesis/index.js";
 import { onlyReads } from "../../workloads/index.js";
-
-/** The detail of a runner's event `broken-connection`. */
-export interface BrokenConnection extends BreakPoint {
-  /** Operation.index. */
-  readonly operation: number;
-  /** How many connections the client opened after the break, and how many requests it sent, within this operation. */
-  readonly new_connections: number;
-  readonly later_requests: number;
-  /** A later request had the same bytes as the one that was hit, or as the first one of the operation. */
-  readonly sent_again: boolean;
-  readonly started_again: boolean;
-  /** Only in the second event of a silent link: a later operation has used that connection. */
-  readonly reused?: true;
-  /** Only in the second event of a request that was held: whether the server answered it when it came. */
-  readonly answered_late?: boolean;
-}
 
 /** A broken connection with its operation. */
 export type Suspect = BrokenConnection & { readonly hit: Operation };
 
 /** The newest evidence for each operation whose connection was broken, in the order of the breaks. */
 export function brokenConnections(history: History): readonly Suspect[] {
-  const details = history.others.flatMap((event) =>
-    event.type === "runner" && event.what === "broken-connection" ? (event.detail as unknown as BrokenConnection) : [],
-  );
+  const details = runnerEvents(history.others, "broken-connection").map(({ detail }) => detail);
   return [...new Map(details.map((one) => [one.operation, one])).values()].flatMap((one) => {
     const hit = history.at(one.operation);
     return hit === undefined ? [] : { ...one, hit };

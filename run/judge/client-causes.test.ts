@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
 import { judge, linearizable } from "../../checker/index.js";
-import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
+import { History, type HistoryEvent, type JsonValue, type BrokenConnection } from "../../history/index.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
-import type { BrokenConnection } from "./broken-connections.js";
 
 /** Reads see 7, 8 and 7 again. The put of 7 ends at `endMs`, and that of 8 begins at 10 ms. */
 const messageIfPutEndsAt = (endMs: number, broken: readonly BrokenConnection[] = []) =>
@@ -44,8 +43,8 @@ function messageOf(
         kind: "kill",
         stage: "requested",
         targets: ["n1"],
-        spec: null,
-        evidence: null,
+        spec: { kind: "kill" },
+        evidence: {},
       }) as const,
   );
   const history = History.of([...[...events, ...kills].toSorted((one, other) => one.time - other.time), ...breaks]);

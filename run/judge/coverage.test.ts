@@ -1,6 +1,6 @@
 // Shows which pairs of a fault and an operation count as seen.
 import { expect, test } from "vitest";
-import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
+import { History, type FaultSpec, type HistoryEvent } from "../../history/index.js";
 import { coverageOf } from "./coverage.js";
 
 const fault = (
@@ -8,8 +8,8 @@ const fault = (
   number: number,
   stage: "requested" | "confirmed-on",
   kind: string,
-  spec: JsonValue,
-): HistoryEvent => ({ type: "fault", time, fault: number, stage, kind, spec, targets: [], evidence: null });
+  spec: FaultSpec,
+): HistoryEvent => ({ type: "fault", time, fault: number, stage, kind, spec, targets: [], evidence: {} });
 const call = (time: number, process: number, name: string): HistoryEvent => {
   const about = { node: "n1", function: name, key: "k", input: name === "get" ? null : 1 };
   return { type: "invoke", time, process, thread: process, ...about };
@@ -23,7 +23,7 @@ const events: readonly HistoryEvent[] = [
   {
     type: "header",
     format: "minos-history",
-    version: 1,
+    version: 2,
     model: "cas-register",
     initial: null,
     keyed: true,

@@ -1,5 +1,6 @@
 // Which faults hit which operations: pairs of a fault (kind and role) and a function.
-import { fieldOf, type History, type JsonValue } from "../../history/index.js";
+import { type History } from "../../history/index.js";
+import { faultOf, type Fault } from "../../nemesis/index.js";
 
 export interface Coverage {
   readonly seen: readonly string[];
@@ -7,10 +8,9 @@ export interface Coverage {
 }
 
 /** The fault's target role, such as `leader`, or its shape. */
-function roleOf(spec: JsonValue): string {
-  const by = fieldOf(fieldOf(spec, "target"), "by");
-  const shape = fieldOf(spec, "shape");
-  return typeof by === "string" ? by : typeof shape === "string" ? shape : "unknown";
+function roleOf(fault: Fault): string {
+  if ("target" in fault && fault.target !== undefined) return fault.target.by;
+  return "shape" in fault ? fault.shape : "unknown";
 }
 
 /** Finds the pairs in which a confirmed fault was requested during an open operation. */
@@ -23,7 +23,7 @@ export function coverageOf(history: History, functions: readonly string[]): Cove
   );
   for (const event of events) {
     if (event.type !== "fault" || event.stage !== "requested") continue;
-    const fault = `${event.kind} of ${roleOf(event.spec)}`;
+    const fault = `${event.kind} of ${roleOf(faultOf(event))}`;
     for (const name of functions) possible.add(`${fault} amid ${name}`);
     if (!confirmed.has(event.fault)) continue;
     // The open operations are among the latest.

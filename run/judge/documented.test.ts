@@ -10,7 +10,7 @@ const stages: readonly FaultStage[] = ["requested", "confirmed-on", "heal-reques
 /** Judges a violation at 50 ms. */
 function judged({ name = "lost write", kind = "power-cut", faultMs = 40, flush = false, reached = 4 }): Verdict {
   const verdict = { valid: false, violations: [{ class: name, timeNs: 50e6 }] } as unknown as Verdict;
-  const fault = { fault: 0, kind, spec: { flush }, targets: ["n1"], evidence: null, time: faultMs * 1e6 };
+  const fault = { fault: 0, kind, spec: { kind, flush }, targets: ["n1"], evidence: {}, time: faultMs * 1e6 };
   const events = stages.slice(0, reached).map((stage): HistoryEvent => ({ type: "fault", stage, ...fault }));
   return withDocumentation(verdict, weaknesses, effectiveFaults(events));
 }

@@ -2,14 +2,12 @@
 import { faultSpans, type FaultSpan, type Verdict, type Violation } from "../../checker/index.js";
 import type { DocumentedWeakness } from "../../cluster/index.js";
 import type { HistoryEvent } from "../../history/index.js";
-import { builtInKinds, type Fault } from "../../nemesis/index.js";
+import { builtInKinds, faultOf } from "../../nemesis/index.js";
 
 /** The confirmed faults, once for each kind that they count as. A power cut after a flush, for example, is only a kill. */
 export function effectiveFaults(events: readonly HistoryEvent[]): readonly FaultSpan[] {
-  // The executor has recorded each fault as it was parsed.
-  const specs = new Map(
-    events.flatMap((one) => (one.type === "fault" ? [[one.fault, Object(one.spec) as Fault]] : [])),
-  );
+  const faultEvents = events.filter((event) => event.type === "fault");
+  const specs = new Map(faultEvents.map((event) => [event.fault, faultOf(event)]));
   return faultSpans(events).flatMap((span) => {
     const spec = specs.get(span.fault);
     if (span.confirmedOn === null || spec === undefined) return [];

@@ -1,20 +1,21 @@
 import { expect, test } from "vitest";
 import { systemViolation, type Verdict, type Violation } from "../../checker/index.js";
-import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
+import { History, type FaultEvidence, type FileChange, type HistoryEvent } from "../../history/index.js";
 import { fileChangesChecker, withFileCauses } from "./file-changes.js";
 
-const fault = (atS: number, evidence: JsonValue): HistoryEvent => ({
+const fault = (atS: number, evidence: FaultEvidence): HistoryEvent => ({
   type: "fault",
   time: atS * 1e9,
   fault: atS,
   stage: "confirmed-on",
   kind: "power-cut",
-  spec: null,
+  spec: { kind: "power-cut" },
   targets: ["n1"],
   evidence,
 });
-const change = (what: string) => ({ file: "log.7", what, offset: 920, bytes: 23 });
-const cut = (atS: number, ...whats: readonly string[]) => fault(atS, { files: { n1: whats.map(change) } });
+const change = (what: FileChange["what"]) => ({ file: "log.7", what, offset: 920, bytes: 23 });
+const cut = (atS: number, ...whats: readonly FileChange["what"][]) =>
+  fault(atS, { nodes: { n1: { files: whats.map(change) } } });
 const put = (atS: number): readonly HistoryEvent[] => {
   const common = { time: atS * 1e9, process: 0, function: "put", key: "k0" };
   return [
@@ -37,7 +38,7 @@ test("a violation names the last cut before it, the file, its unsynced bytes and
 });
 
 test("a failed call is named too, and so is a crash point at which no byte was lost", () => {
-  const atPoint = (files: JsonValue) => [fault(4, { interceptors: { n1: { point: "sync log.#", files } } })];
+  const atPoint = (files: readonly FileChange[]) => [fault(4, { nodes: { n1: { crash_point: "sync log.#", files } } })];
   expect(causeIn(atPoint([change("sync-failed")]))).toContain("n1 got an error from its sync of 23 bytes");
   expect(causeIn(atPoint([]))).toMatch(/^Possible cause: fault 4/);
 });
@@ -50,7 +51,7 @@ test("only a name that was taken back says on which file systems it matters", ()
 test("a cut is not blamed for later operations, long after it, or beside a broken connection", () => {
   expect(causeIn([...put(3), cut(4, "dropped")], { operations: [0] })).toContain("fault 4");
   expect(causeIn([cut(2, "dropped"), ...put(3)], { operations: [0] })).toBe("");
-  expect(causeIn([cut(2, "dropped"), fault(3, null), fault(4, null)])).toBe("");
+  expect(causeIn([cut(2, "dropped"), fault(3, {}), fault(4, {})])).toBe("");
   expect(causeIn([cut(4, "dropped")], { brokenConnection: 0 })).toBe("");
 });
 

@@ -1,10 +1,10 @@
 // What the faults of a run did to the nodes' files, as a table of the report and as the possible cause of a violation.
-import { listOf, numberIn, seconds, type Checker, type Verdict, type Violation } from "../../checker/index.js";
+import { seconds, type Checker, type Verdict, type Violation } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
-import { fieldOf, type FaultEvent, type History, type HistoryEvent, type JsonValue } from "../../history/index.js";
+import type { FaultEvent, FileChange, History, HistoryEvent } from "../../history/index.js";
 
 /** What a fault has done, by the `what` of its evidence. `place` names the bytes and their file. */
-const descriptions: Readonly<Record<string, (place: string) => string>> = {
+const descriptions: Readonly<Record<FileChange["what"], (place: string) => string>> = {
   dropped: (place) => `had not synced its write of ${place}, and the cut dropped it`,
   torn: (place) => `had not synced a write, and the cut tore it: ${place} never reached the disk`,
   zeroed: (place) => `had not synced its write of ${place}, and the cut left zeroes in its place`,
@@ -21,20 +21,17 @@ const maxNamed = 3;
 const atStage = (events: readonly HistoryEvent[], wanted: FaultEvent["stage"] = "confirmed-on") =>
   events.filter((event) => event.type === "fault").filter(({ stage }) => stage === wanted);
 
-const below = (value: JsonValue, ...names: readonly string[]): JsonValue =>
-  names.reduce<JsonValue>((part, name) => fieldOf(part, name) ?? null, value);
-
 function changesOf({ evidence, targets }: FaultEvent) {
-  return targets.flatMap((node) =>
-    [below(evidence, "interceptors", node, "files"), below(evidence, "files", node)].flatMap(listOf).flatMap((one) => {
-      const file = below(one, "file");
-      const what = below(one, "what");
-      if (typeof file !== "string" || typeof what !== "string") return [];
-      const bytes = what === "name-undone" ? 0 : (numberIn(one, "bytes") ?? 0);
-      const place = bytes === 0 ? file : `${plural(bytes, "byte")} at byte ${numberIn(one, "offset")} of ${file}`;
-      return { file, what, text: `${node} ${descriptions[what]?.(place) ?? `has ${place} ${what}`}` };
-    }),
-  );
+  return targets.flatMap((node) => {
+    const changes = evidence.nodes?.[node]?.files ?? [];
+    return changes.map((change) => ({ ...change, text: `${node} ${describeChange(change)}` }));
+  });
+}
+
+function describeChange({ file, what, offset, bytes }: FileChange): string {
+  const isWholeFile = what === "name-undone" || bytes === 0;
+  const place = isWholeFile ? file : `${plural(bytes, "byte")} at byte ${offset} of ${file}`;
+  return descriptions[what](place);
 }
 
 /** Undefined if no fault has changed a file. The other checkers judge what came of the changes. */
@@ -49,7 +46,7 @@ function suspectOf({ operations, writes = [], timeNs }: Violation, faults: reado
   const before = faults.filter(({ time }) => time <= (timeNs ?? -Infinity));
   const firstNs = [...operations, ...writes].reduce((minNs, at) => Math.min(minNs, history.callNs(at)), Infinity);
   const isAtPoint = ({ evidence, targets }: FaultEvent): boolean =>
-    targets.some((node) => below(evidence, "interceptors", node, "point") !== null);
+    targets.some((node) => typeof evidence.nodes?.[node]?.crash_point === "string");
   const near = firstNs === Infinity ? before.slice(-2) : before.filter(({ time }) => time >= firstNs);
   return near.findLast((one) => isAtPoint(one) || changesOf(one).length > 0);
 }

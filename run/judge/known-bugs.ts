@@ -62,9 +62,25 @@ function explainsCrash({ line, assertion }: KnownBug, timeNs: number, events: re
     ofNodes.findLast((one) => one.what === "started" && one.node === node && one.time <= time) ?? node;
   // One crash may be both a panic and an exit, and each keeps other lines.
   const near = ofNodes.filter(({ expected, time }) => !expected && Math.abs(time - timeNs) <= lagNs);
-  const isSign = (said: unknown) => [said].flat().some((one) => one === assertion || line?.test(String(one)));
-  const lives = near.filter(({ detail }) => Object.values(detail ?? {}).some(isSign)).map(lifeOf);
+  const isSign = (text: string): boolean => text === assertion || line?.test(text) === true;
+  const lives = near.filter((event) => textsOf(event).some(isSign)).map(lifeOf);
   return near.every((one) => one.time !== timeNs || lives.includes(lifeOf(one)));
+}
+
+/** What a node said when something went wrong: the lines of its log, or the id and the text of a failed assertion. */
+function textsOf(event: NodeEvent): readonly string[] {
+  switch (event.what) {
+    case "exited":
+      return [...event.detail.log_tail, event.detail.panic ?? ""];
+    case "panic":
+      return [event.detail.line];
+    case "assertion":
+      return [event.detail.id, event.detail.line ?? ""];
+    case "protocol-error":
+      return [event.detail.message];
+    default:
+      return [];
+  }
 }
 
 export const knownBugsIn = (violations: readonly Pick<Violation, "known">[] = []): ReadonlySet<string> =>

@@ -24,14 +24,14 @@ test("late answers are confirmed by another leader, and the store survives them"
   const { stages, verdict } = await simulated([late], 50);
   expect(stages.map(({ stage }) => stage)).toEqual(["requested", "confirmed-on", "heal-requested", "confirmed-off"]);
   const others = stages[0]?.targets.filter((_, at) => at % 2 === 0).map((link) => link.split(">")[1]) ?? [];
-  expect(stages[1]?.evidence).toMatchObject({ delivered_bytes: 0, new_leader: expect.toBeOneOf(others) });
+  expect(stages[1]?.evidence).toMatchObject({ extra: { delivered_bytes: 0, new_leader: expect.toBeOneOf(others) } });
   expect(verdict.violations).toEqual([]);
 });
 
 test("late answers are not confirmed if the others elect no leader", async () => {
   const pause: Fault = { kind: "pause", target: { by: "follower", group: 0 }, at_ms: 220, for_ms: 9_000 };
   const { stages } = await simulated([late, pause], 5);
-  expect(stages[1]).toMatchObject({ stage: "unconfirmed", evidence: { new_leader: null } });
+  expect(stages[1]).toMatchObject({ stage: "unconfirmed", evidence: { extra: { new_leader: null } } });
 });
 
 test("late answers wait for a write as long as the plan allows a recovery", async () => {

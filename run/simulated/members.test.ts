@@ -75,8 +75,8 @@ test("a group serves with one member, and grows again", async () => {
 });
 
 test.each([
-  ["kill", false, /"confirmed-on".*"amid":\{"n[23]".*"state":"exited".*"heal-requested"/],
-  ["partition", true, /"confirmed-off".*"amid":\{.*"delivered_bytes":0/],
+  ["kill", false, /"confirmed-on".*"nested_fault":\{"nodes":\{"n[23]".*"state":"exited".*"heal-requested"/],
+  ["partition", true, /"confirmed-off".*"nested_fault":\{.*"delivered_bytes":0/],
 ] as const)("a %s during a change is part of its evidence", async (amid, amid_end, evidence) => {
   const { run, verdict } = await runWith([{ ...changeOf("member-replace"), amid, amid_end }], "schedule");
   expect(JSON.stringify(run.events.filter(({ type }) => type === "fault"))).toMatch(evidence);

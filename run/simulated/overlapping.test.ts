@@ -53,9 +53,9 @@ test("a fault of one millisecond is confirmed by the state of the world", async 
   const { stages, events } = await runWith([atN1("kill", 200, 1)]);
   expect(stages).toEqual(["requested", "confirmed-on", "heal-requested", "confirmed-off"]);
   expect(events.map(({ time, evidence }) => [Math.round(time / 1e6), evidence])).toEqual([
-    [200, null],
-    [200, { n1: { state: "exited", incarnation: 1 } }],
-    [201, null],
-    [201, { n1: { state: "running", incarnation: 2 } }],
+    [200, {}],
+    [200, { nodes: { n1: { state: "exited", extra: { incarnation: 1 } } } }],
+    [201, {}],
+    [201, { nodes: { n1: { state: "running", extra: { incarnation: 2 } } } }],
   ]);
 });

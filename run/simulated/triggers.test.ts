@@ -33,10 +33,12 @@ test("an acceptor is killed the moment that its promise leaves, and the run goes
   const nemesis = { ...drawn.nemesis, faults: [kill], options: { triggers: [trigger] } };
   const { run, verdict } = await simulateAndJudge({ ...drawn, nemesis }, system, deterministic);
   const injected = run.events.flatMap((event) =>
-    event.type === "fault" && event.stage === "requested" && event.evidence !== null ? [event.evidence] : [],
+    event.type === "fault" && event.stage === "requested" && event.evidence.extra !== undefined
+      ? [event.evidence.extra]
+      : [],
   );
   expect(injected.length).toBeGreaterThan(0);
-  expect(injected[0]).toEqual({ triggered_by: "Promise sent, 0 ms before; strikes its sender" });
+  expect(injected[0]).toEqual({ triggered_by: "Promise sent, 0 ms before; aims at its sender" });
   expect(verdict.valid).toBe(true);
 });
 

@@ -128,7 +128,7 @@ test("what came after the runner's last poll is not lost", async () => {
 
 test("faults appear among the lines, and client errors only on request", async () => {
   writeNode("n1", [{ seenMs: 10, text: "a\n" }]);
-  const fault = { fault: 0, stage: "requested", kind: "kill", spec: {}, targets: ["n1"], evidence: null };
+  const fault = { fault: 0, stage: "requested", kind: "kill", spec: { kind: "kill" }, targets: ["n1"], evidence: {} };
   const error = { process: 1, function: "put", key: "k", output: null, error: "timeout" };
   writeFileSync(
     directory.historyFile,

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from "node:fs";
 import { basename } from "node:path";
 import { Command } from "commander";
-import { fieldOf, type FaultEvent } from "../../history/index.js";
+import { type FaultEvent } from "../../history/index.js";
 import {
   mergedLogs,
   readJsonLines,
@@ -36,7 +36,7 @@ const killedAt = (run: RunDirectory): readonly string[] =>
 const heldAt = (run: RunDirectory): readonly string[] =>
   (readJsonLines(run.faultsFile) as readonly FaultEvent[])
     .filter(({ kind, stage }) => kind === "slow-call" && stage === "confirmed-on")
-    .flatMap(({ targets, evidence }) => targets.map((node) => fieldOf(fieldOf(evidence, node), "point")))
+    .flatMap(({ targets, evidence }) => targets.map((node) => evidence.nodes?.[node]?.crash_point))
     .filter((point) => typeof point === "string");
 
 async function rowOf(folder: string): Promise<readonly string[]> {

@@ -3,7 +3,7 @@ import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { faultSpans, type Validity, type Verdict } from "../../checker/index.js";
 import type { StatusSample } from "../../cluster/index.js";
-import { fieldOf, type FaultEvent, type HistoryEvent } from "../../history/index.js";
+import { type FaultEvent, type HistoryEvent } from "../../history/index.js";
 import {
   jsonLines,
   readJsonLines,
@@ -104,7 +104,7 @@ export function evidenceOf(directory: RunDirectory, verdict: Verdict): Evidence 
     faultsBefore,
     nodes,
     replaced: history.flatMap((event) => {
-      const node = event.type === "node" && event.what === "leader-change" ? fieldOf(event.detail, "from") : null;
+      const node = event.type === "node" && event.what === "leader-change" ? event.detail.from : null;
       return event.type === "node" && typeof node === "string" && node !== event.node
         ? { node, timeNs: event.time }
         : [];

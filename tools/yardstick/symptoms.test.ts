@@ -1,7 +1,6 @@
 // Each bug of the hunts has a made-up run as its report describes it. Each symptom must accept its own run and no other.
 import { expect, test } from "vitest";
 import { systemViolation, type Violation } from "../../checker/index.js";
-import type { JsonValue } from "../../history/index.js";
 import { huntRows } from "./hunt-rows.js";
 import type { Evidence } from "./symptoms.js";
 
@@ -9,7 +8,12 @@ const violation = (name: string, more: Partial<Violation> = {}): Violation => ({
   ...systemViolation(name, "checker", "shape", 60e9, "A sentence."),
   ...more,
 });
-const fault = (kind: string, target: string, spec: JsonValue = {}) => ({ kind, targets: [target], spec, time: 59e9 });
+const fault = (kind: string, target: string, fields: object = {}) => ({
+  kind,
+  targets: [target],
+  spec: { kind, ...fields },
+  time: 59e9,
+});
 const replaced = [{ node: "n1", timeNs: 58e9 }];
 
 function runWith(one: Violation, logs: readonly string[], more: Partial<Evidence> = {}): Evidence {

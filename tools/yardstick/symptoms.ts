@@ -1,7 +1,8 @@
 // Tells each published bug from any other violation, by what its report describes.
 import type { Verdict } from "../../checker/index.js";
 import { callErrors, type StatusSample } from "../../cluster/index.js";
-import { fieldOf, type FaultEvent } from "../../history/index.js";
+import { type FaultEvent } from "../../history/index.js";
+import { faultOfKind } from "../../nemesis/index.js";
 
 /** What a run with a violation has left. */
 export interface Evidence {
@@ -34,7 +35,7 @@ const logs = ({ nodes }: Evidence, line: RegExp): boolean => nodes.some(({ log }
 
 /** The members that were asked to defragment during a fault at a crash point. */
 const defragmented = ({ faults }: Evidence): readonly string[] =>
-  faults.flatMap(({ spec, targets }) => (fieldOf(spec, "operation") === "defragment" ? targets : []));
+  faults.flatMap((event) => (faultOfKind(event, "crash-point")?.operation === "defragment" ? event.targets : []));
 
 type Node = Evidence["nodes"][number];
 const atOnceNs = 20e6;
@@ -113,7 +114,7 @@ export const epochBeforeLog: Symptom = {
     "a follower dies while it catches up, another server then truncates its log, and committed writes are lost",
   isReproduced: (seen) =>
     has(seen, loss) &&
-    seen.faults.slice(-2).some(({ spec }) => fieldOf(spec, "starting") === true) &&
+    seen.faults.slice(-2).some((event) => faultOfKind(event, "crash-point")?.starting === true) &&
     logs(seen, /Truncating log to get in sync/),
 };
 
@@ -132,7 +133,10 @@ export const leadTakenBack: Symptom = {
 
 /** The nodes on which a file of such a pattern was damaged. */
 const damagedIn = ({ faults }: Evidence, part: string): readonly string[] =>
-  faults.flatMap(({ spec, targets }) => (JSON.stringify(fieldOf(spec, "file") ?? "").includes(part) ? targets : []));
+  faults.flatMap((event) => {
+    const file = faultOfKind(event, "damage-file")?.file ?? "";
+    return JSON.stringify(file).includes(part) ? event.targets : [];
+  });
 
 export const lostWithBlock: Symptom = {
   description: "acknowledged records are missing after damage to a `.blk` file, and no server has deleted a stream",
@@ -227,10 +231,10 @@ export const gapPassedOn: Symptom = {
     seen.nodes.some((node) => hasGap(node, seen.nodes) || isCutBackToGap(node)) &&
     // ZOOKEEPER-4882 leaves a gap too, after a failed write.
     !seen.faults.some(
-      ({ kind, spec }) =>
-        kind === "power-cut" ||
-        fieldOf(spec, "power_cut") === true ||
-        callErrors.some((how) => how === fieldOf(spec, "how")),
+      (event) =>
+        event.kind === "power-cut" ||
+        faultOfKind(event, "crash-point")?.power_cut === true ||
+        callErrors.some((how) => how === faultOfKind(event, "crash-point")?.how),
     ),
 };
 

@@ -59,9 +59,9 @@ test("reports the active fault, or else the last one before the violation", () =
     fault: index,
     stage,
     kind,
-    spec: null,
+    spec: { kind },
     targets: ["n1"],
-    evidence: null,
+    evidence: {},
   });
   const events = [
     fault(1, 0, "confirmed-on", "kill"),

@@ -256,7 +256,7 @@ export class ScenePlayer {
     const names = members.map((member) => member.name);
     const links = linksBetween([name], names).filter((link) => world.link(link).cut === null);
     const timing = { nowMs: this.#nowMs, forMs: Math.max(1, scene.for_ms), group: scene.group, links };
-    return begin(injectionAt(world, name, step, timing), cause(scene, `strikes the ${step.target}`));
+    return begin(injectionAt(world, name, step, timing), cause(scene, `aims at the ${step.target}`));
   }
 
   /** Waits until a reachable leader has decided more, or the step times out. */
@@ -283,6 +283,4 @@ function hasFault(world: World, node: SimulatedNode, members: readonly Simulated
   return members.every((other) => other === node || world.link({ from: node.name, to: other.name }).cut !== null);
 }
 
-const cause = ({ scene }: Scene, text?: string): JsonValue => ({
-  triggered_by: text === undefined ? scene : `${scene}: ${text}`,
-});
+const cause = ({ scene }: Scene, text?: string): string => (text === undefined ? scene : `${scene}: ${text}`);

@@ -1,6 +1,5 @@
 // A simulated world as the host of overlapping faults. It adds scenes, and reads the effect of each fault at once.
-import { diskFaults, linkName, type NodeName, type System } from "../../../cluster/index.js";
-import type { JsonValue } from "../../../history/index.js";
+import { diskFaults, linkName, type DirectedLink, type NodeName, type System } from "../../../cluster/index.js";
 import { ScenePlayer, ServingWatch } from "./play-scenes.js";
 import { injectionAt } from "./injections.js";
 import { linksCutBy, newFile, type Notice, type Trigger } from "../../triggers.js";
@@ -10,7 +9,15 @@ import { isChangeOfMembers, type FaultHost, type BeginInjection, type Moment, ty
 import { NodeControl, type NodeControlOptions } from "../../faults/node-control.js";
 import type { ClusterView } from "../../faults/view.js";
 import type { ExecutorRun } from "../contract.js";
-import type { Observation } from "../../faults/confirmation.js";
+import {
+  observationOfLinks,
+  observationOfNodes,
+  seenAtNode,
+  seenOnLink,
+  type Observation,
+  type ObservedLink,
+  type ObservedNode,
+} from "../../faults/confirmation.js";
 
 /** A world acts at once, so one node is back before the next one stops. */
 class WorldControl extends NodeControl {
@@ -108,26 +115,23 @@ export class WorldHost implements FaultHost {
     return !isOfClocks || nodes.every((node) => this.world.nodeNamed(node).machine.trouble === null);
   }
 
+  /** A world carries out each call at once, so the state of the targets always confirms the fault. */
   see({ action }: Injection): Observation {
-    return { confirmed: true, evidence: this.#stateOf(action) };
+    if ("links" in action) return observationOfLinks(action.links.map((link) => [linkName(link), this.#seeLink(link)]));
+    return observationOfNodes(action.nodes.map((node) => [node, this.#seeNode(node)]));
   }
 
-  /** The state of a fault's targets in the world. */
-  #stateOf(action: Injection["action"]): JsonValue {
-    const { world } = this;
-    if ("links" in action)
-      return Object.fromEntries(
-        action.links.map((link) => {
-          const { cut, shape } = world.link(link);
-          return [linkName(link), cut ?? (shape === null ? "whole" : "slow")];
-        }),
-      );
-    const ofNode = (node: NodeName): JsonValue => {
-      const { state, incarnation, disk, lost, machine } = world.nodeNamed(node);
-      const troubles = Object.entries({ disk: disk.troubled, clock: machine.trouble?.how ?? null, refused: lost });
-      return { state, incarnation, ...Object.fromEntries(troubles.filter(([, how]) => how !== null)) };
-    };
-    return Object.fromEntries(action.nodes.map((node) => [node, ofNode(node)]));
+  #seeLink(link: DirectedLink): ObservedLink {
+    const { cut, shape } = this.world.link(link);
+    const state = cut ?? (shape === null ? "whole" : "slow");
+    return seenOnLink(true, { extra: { state } });
+  }
+
+  #seeNode(node: NodeName): ObservedNode {
+    const { state, incarnation, disk, lost, machine } = this.world.nodeNamed(node);
+    const troubles = Object.entries({ disk: disk.troubled, clock: machine.trouble?.how ?? null, refused: lost });
+    const present = troubles.filter(([, trouble]) => trouble !== null);
+    return seenAtNode(true, { state, extra: { incarnation, ...Object.fromEntries(present) } });
   }
 
   async problemsAfterHeal(): Promise<readonly string[]> {

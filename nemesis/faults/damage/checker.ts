@@ -1,7 +1,7 @@
 // Tells a verdict which files a run has damaged, and what the system promises then.
 import type { Checker } from "../../../checker/index.js";
 import type { System } from "../../../cluster/index.js";
-import { fieldOf, type FaultEvent, type HistoryEvent } from "../../../history/index.js";
+import type { FaultEvent, FileDamage, HistoryEvent, NodeEvidence } from "../../../history/index.js";
 import { damageFile } from "../damage-file.js";
 import { namesFile } from "./damager.js";
 
@@ -12,19 +12,36 @@ export const isDamage = (
 ): event is FaultEvent & { kind: "damage-file" } =>
   event.type === "fault" && event.kind === damageFile.kind && event.stage === stage;
 
-function damagesIn(events: readonly HistoryEvent[]) {
-  const ends = new Map(events.filter((one) => isDamage(one, "confirmed-off")).map((one) => [one.fault, one.evidence]));
-  return events
-    .filter((one) => isDamage(one, "confirmed-on"))
-    .flatMap(({ fault, targets, evidence }) =>
-      targets.flatMap((node) => {
-        const [on = null, off = null] = [evidence, ends.get(fault) ?? null].map((all) => fieldOf(all, node));
-        const [path, change] = ["path", "change"].map((name) => fieldOf(on, name));
-        const start = off === null ? "unseen" : fieldOf(off, "refused") === true ? "refused" : "ready";
-        if (typeof path !== "string" || typeof change !== "string") return [];
-        return { fault, node, path, change, start: fieldOf(on, "was_down") === true ? "down before" : start };
-      }),
-    );
+/** One damaged file, and what became of the node's next start. */
+interface DamagedFile {
+  readonly fault: number;
+  readonly node: string;
+  readonly path: string;
+  readonly change: string;
+  readonly start: "ready" | "refused" | "down before" | "unseen";
+}
+
+function damagesIn(events: readonly HistoryEvent[]): readonly DamagedFile[] {
+  const ends = events.filter((event) => isDamage(event, "confirmed-off"));
+  const evidenceAtEnd = new Map(ends.map(({ fault, evidence }) => [fault, evidence]));
+
+  const damages: DamagedFile[] = [];
+  for (const { fault, targets, evidence } of events.filter((event) => isDamage(event, "confirmed-on"))) {
+    for (const node of targets) {
+      const damage = evidence.nodes?.[node]?.damage;
+      if (damage === undefined) continue;
+
+      const start = nextStartAfter(damage, evidenceAtEnd.get(fault)?.nodes?.[node]);
+      damages.push({ fault, node, path: damage.path, change: damage.change, start });
+    }
+  }
+  return damages;
+}
+
+function nextStartAfter(damage: FileDamage, atEnd: NodeEvidence | undefined): DamagedFile["start"] {
+  if (damage.was_down) return "down before";
+  if (atEnd === undefined) return "unseen";
+  return atEnd.refused_damage === true ? "refused" : "ready";
 }
 
 /** Undefined for a run without confirmed damage. The other checkers judge what the damage did. */

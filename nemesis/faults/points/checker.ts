@@ -1,6 +1,7 @@
 // Tells a verdict at which points a run has injected faults.
 import type { Checker, Result } from "../../../checker/index.js";
 import { isOfLog, type KnownPoint, type PointCoverage } from "./coverage.js";
+import type { FaultEvidence } from "../../../history/index.js";
 
 const injectionsAt = (points: readonly KnownPoint[]): number =>
   points.reduce((sum, { injections }) => sum + injections, 0);
@@ -59,4 +60,6 @@ export const pointsChecker = (coverage: Pick<PointCoverage, "points" | "selectio
 });
 
 /** The evidence of a fault that is skipped because it would wait for a crash point in vain. */
-export const inVain = { reason: "its tier has no crash point on that occasion", needless: true } as const;
+export const inVain: FaultEvidence = {
+  no_effect: { cause: "no-crash-point", message: "its tier has no crash point on that occasion" },
+};

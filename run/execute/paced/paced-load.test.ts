@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { nodeNames, servingOf, type NodeName } from "../../../cluster/index.js";
 import { getsOf, type Generator } from "../../../workloads/index.js";
 import { PacedLoad } from "./paced-load.js";
+import { nodeEvent } from "../../../history/testing/node-events.js";
 
 const puts: Generator = {
   next: ({ freeThreads: [thread = 0], nowMs }) => ({
@@ -37,7 +38,7 @@ async function afterRestart(answers: (what: string, nowMs: number) => boolean, o
     boundMs: 1_000,
     onStall: (pendingServers) => stalls.push(pendingServers),
   });
-  load.see({ type: "node", what: "started", node: "n2", expected: true, time: 0, detail: null });
+  load.see(nodeEvent("started", "n2", 0));
   await delay(10);
   return { isServed: await load.untilServed(new AbortController().signal), sent, stalls };
 }

@@ -35,7 +35,7 @@ await describeWithDocker("full disks in containers", () => {
           records.map(({ stage }) => stage),
           JSON.stringify(records),
         ).toEqual(["requested", "confirmed-on", "heal-requested", "confirmed-off"]);
-        expect(records[1]?.evidence).toMatchObject({ n3: { free_bytes: 0 } });
+        expect(records[1]?.evidence).toMatchObject({ nodes: { n3: { extra: { free_bytes: 0 } } } });
         expect(healed).toMatchObject({ healed: true, refused: [] });
         expect(await store.log(n3)).toContain("ENOSPC");
         expect(store.events.filter((event) => event.type === "panic")).toEqual([]);

@@ -29,8 +29,8 @@ await describeWithDocker("slow disks in containers", () => {
         records.map(({ stage }) => stage),
         JSON.stringify(records),
       ).toEqual(["requested", "confirmed-on", "heal-requested", "confirmed-off"]);
-      const [, on] = records.map(({ evidence }) => evidence as { readonly n3: Readonly<Record<string, number>> });
-      expect(on?.n3["durable_after_ms"]).toBeGreaterThanOrEqual(250);
+      const [, on] = records.map(({ evidence }) => evidence.nodes?.["n3"]?.extra);
+      expect(on?.["durable_after_ms"]).toBeGreaterThanOrEqual(250);
       expect(healed).toMatchObject({ healed: true, problems: [], refused: [] });
       expect(await store.get("s4")).toBe(4);
 

@@ -7,7 +7,7 @@
 import { createHistogram, performance } from "node:perf_hooks";
 import { Worker } from "node:worker_threads";
 import { scriptText } from "../../../common/index.js";
-import type { OtherRecord } from "../../../history/index.js";
+import type { OtherRecord, RunnerDetails } from "../../../history/index.js";
 import { readThrottling, throttledSince } from "./throttling.js";
 
 /** Each wake-up of an idle process costs a tenth of a millisecond. A lag may look shorter by this interval. */
@@ -62,19 +62,20 @@ const lagThresholdMs = 100;
 
 /** Records the lag, and how long the kernel held this process back. Call `loadOver` after the load, and `stop` last. */
 export function recordLag(record: (record: OtherRecord) => void): { loadOver(): void; stop(): void } {
-  const note = (detail: Readonly<Record<string, number | boolean>>): void =>
-    record({ type: "runner", what: "lag", detail });
+  const note = (detail: RunnerDetails["lag"]): void => record({ type: "runner", what: "lag", detail });
   const lag = startLagMonitor(lagThresholdMs, (lagMs) => note({ lag_ms: Math.round(lagMs) }));
   const throttledBefore = readThrottling();
   const loopBefore = performance.eventLoopUtilization();
   const busyShare = (): number => Math.round(100 * performance.eventLoopUtilization(loopBefore).utilization) / 100;
   return {
-    loadOver: () =>
-      note({
+    loadOver: () => {
+      const detail: RunnerDetails["runner-load"] = {
         lag_p99_ms: Math.round(lag.p99Ms * 1000) / 1000,
         busy_share: busyShare(),
         ...throttledSince(throttledBefore),
-      }),
+      };
+      record({ type: "runner", what: "runner-load", detail });
+    },
     stop: () => {
       lag.stop();
       note({ lag_ms: Math.round(lag.worstMs), worst: true });

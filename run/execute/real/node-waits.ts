@@ -63,7 +63,7 @@ export function recordWaits(
     latest.set(node, now);
     if (starved === null || isOver) return;
     const detail = { node, waited_ms: Math.round(starved.waitedMs), ran_ms: Math.round(starved.ranMs) };
-    record({ type: "runner", what: "lag", detail });
+    record({ type: "runner", what: "node-starved", detail });
   };
   const timer = setInterval(() => {
     const node = nodes[turn++ % nodes.length];

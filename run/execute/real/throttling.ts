@@ -1,5 +1,6 @@
 // Reads CPU throttling from the cgroup, because a throttled runner looks like a slow system.
 import { parseCgroups, parseThrottling, readText, type Throttling } from "../../../cluster/index.js";
+import type { RunnerDetails } from "../../../history/index.js";
 
 /** The total throttling of a process's cgroup; null if the kernel does not report it. */
 export function readThrottling(pid: number | "self" = "self"): Throttling | null {
@@ -12,7 +13,9 @@ export function readThrottling(pid: number | "self" = "self"): Throttling | null
 }
 
 /** The throttling since `before`, as history fields; null if unknown. */
-export function throttledSince(before: Throttling | null) {
+export function throttledSince(
+  before: Throttling | null,
+): Pick<RunnerDetails["runner-load"], "throttled_ms" | "throttled_periods"> | null {
   const now = before === null ? null : readThrottling();
   if (before === null || now === null) return null;
   return { throttled_ms: Math.round(now.ms - before.ms), throttled_periods: now.periods - before.periods };

@@ -1,8 +1,9 @@
 // What the statuses and logs of a run say about code that never ran. witness.test.ts has the faults.
 import { expect, test } from "vitest";
 import { nodeName, type GroupStatus } from "../../../cluster/index.js";
-import { History, type HistoryEvent } from "../../../history/index.js";
+import { History, type HistoryEvent, type RunnerDetails } from "../../../history/index.js";
 import { testedIn, type Evidence } from "./list.js";
+import { runnerEvent } from "../../../checker/testing/small-run.js";
 
 const n1 = nodeName("n1");
 const n2 = nodeName("n2");
@@ -53,11 +54,12 @@ test("replicas count as compared only with hashes of two nodes, or with digests 
   const differing = /differing-replicas/;
   const hashed = [n1, n2].map((node) => sample({ decidedIndex: 1, logHash: "9f" }, node));
   const samples = [sample({ decidedIndex: 1 }), sample({ decidedIndex: 1 }, n2)];
-  const noting = (detail: object) => History.of([{ type: "runner", time: 0, what: "note", detail } as HistoryEvent]);
-  const partly = noting({ compared_replicas: [n1, n2], uncompared_replicas: "n3 gave no digest" });
+  const noting = (detail: RunnerDetails["replicas-compared"]) =>
+    History.of([runnerEvent(0, "replicas-compared", detail)]);
+  const partly = noting({ nodes: [n1, n2], incomplete: "n3 gave no digest" });
   expect(about(differing, { samples })).toEqual(one("That takes a `digest`"));
   expect(about(differing, { samples: hashed.slice(1) })).toEqual(one("That takes a `digest`"));
   expect(about(differing, { samples: hashed })).toEqual([]);
-  expect(about(differing, { samples, history: noting({ compared_replicas: [n1, n2] }) })).toEqual([]);
+  expect(about(differing, { samples, history: noting({ nodes: [n1, n2] }) })).toEqual([]);
   expect(about(differing, { samples, history: partly })).toEqual(one("compared: n3 gave no digest."));
 });

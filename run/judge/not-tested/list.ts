@@ -2,12 +2,12 @@
 import { allowsStaleReads, unknownReason, unmetAssertions, withCommonestError } from "../../../checker/index.js";
 import type { FaultSpan, NotTested, UnknownReason, Witness } from "../../../checker/index.js";
 import type { System } from "../../../cluster/index.js";
-import type { Operation } from "../../../history/index.js";
+import { runnerEvents, type Operation } from "../../../history/index.js";
 import { builtInKinds, type TestedByFault } from "../../../nemesis/index.js";
 import type { Workload } from "../../../workloads/index.js";
 import type { SnapshotCounts } from "../../execute/snapshots.js";
 import { entriesOfFaults, entriesOfStatuses as entries, entriesWithoutFault, type Entry } from "./entries.js";
-import { nodesOf, noted, serviceOf, Witnesses, type Proof, type WitnessInput } from "./witness.js";
+import { nodesOf, serviceOf, Witnesses, type Proof, type WitnessInput } from "./witness.js";
 
 export interface Evidence extends WitnessInput {
   readonly system: WitnessInput["system"] & Pick<System, "electsLeaders" | "clientCommand">;
@@ -113,8 +113,8 @@ function witnessOf(
 
 /** An entry that stays on the list makes no run unknown. A run is unknown if none of its faults has tested anything. */
 function whyNothingTested({ history, faults }: Evidence, witnesses: Witnesses): readonly UnknownReason[] {
-  const waitedMs = noted(history, "no_write_within_ms");
-  if (typeof waitedMs === "number") {
+  const waitedMs = runnerEvents(history.others, "no-write").at(-1)?.detail.waited_ms;
+  if (waitedMs !== undefined) {
     const error = withCommonestError(history.where((index) => history.outcome(index) !== "ok"));
     return [unknownReason("no-write", `no write was acknowledged in ${waitedMs / 1000} s, so no fault began${error}`)];
   }
@@ -144,9 +144,10 @@ function notTestedByStatuses({ system, history, samples, snapshots }: Evidence):
     }
   const hasElection = history.others.some((event) => event.type === "node" && event.what === "leader-change");
   const ofSnapshots = seen.snapshot ? [] : [first.size > 0 ? entries.noSnapshot : entries.maybeNoSnapshot];
-  const why = noted(history, "uncompared_replicas");
-  const isCompared = why === undefined && (hashed.size > 1 || noted(history, "compared_replicas") !== undefined);
-  const uncompared = typeof why === "string" && { message: `Not all replicas were compared: ${why}.` };
+  const comparison = runnerEvents(history.others, "replicas-compared").at(-1)?.detail;
+  const why = comparison?.incomplete;
+  const isCompared = why === undefined && (hashed.size > 1 || comparison !== undefined);
+  const uncompared = why !== undefined && { message: `Not all replicas were compared: ${why}.` };
   return [
     ...(samples.length > 0 && !seen.index ? [entries.replicas] : []),
     ...(samples.length > 0 && !isCompared ? [{ ...entries.uncompared, ...uncompared }] : []),

@@ -1,11 +1,12 @@
 // Writes small records of runs by hand, and checks which entries leave the list, and when its faults have tested nothing.
+import type { FaultEvidence, FileChange } from "../../../history/index.js";
 import { describe, expect, test } from "vitest";
 import { nodeName } from "../../../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../../../history/index.js";
 import { builtInKinds } from "../../../nemesis/index.js";
 import { builtInWorkloads, defineWorkload, formOf } from "../../../workloads/index.js";
 import { entriesOfFaults, entriesWithoutFault } from "./entries.js";
-import { cut, fault, get, judged, ms, note, operation, put, type Change, type Step } from "./testing/records.js";
+import { cut, fault, get, judged, ms, recorded, operation, put, type Change, type Step } from "./testing/records.js";
 
 test("a run without faults lists everything, and is not unknown", () => {
   const { notTested, tested, why } = judged([put, get]);
@@ -14,11 +15,17 @@ test("a run without faults lists everything, and is not unknown", () => {
   expect([tested, why]).toEqual([[], null]);
 });
 
-function errorAtWrite(what: string, spec: object = { live_ms: 20 }): Step {
-  const on = { interceptors: { n1: { point: "write log", files: [{ file: "log", what }] } } };
+function errorAtWrite(what: FileChange["what"], spec: object = { live_ms: 20 }): Step {
+  const on: FaultEvidence = {
+    nodes: {
+      n1: { crash_point: "write log", files: [{ file: "log", what, offset: 0, bytes: 9 }] },
+    },
+  };
   const step = fault("crash-point", ["n1"], on);
   return (time, place) =>
-    step(time, place).map((one) => (one.type === "fault" ? { ...one, spec: { ...spec, point: "write log" } } : one));
+    step(time, place).map((one) =>
+      one.type === "fault" ? { ...one, spec: { ...one.spec, ...spec, point: "write log" } } : one,
+    );
 }
 const withPut =
   (step: Step): Step =>
@@ -30,7 +37,7 @@ test.each([
   ["sync-failed", { live_ms: 20 }, ["n1"], ["failed-syncs"]],
   ["write-failed", {}, ["n1"], []],
   ["write-failed", { live_ms: 20 }, ["n1", "n2", "n3"], []],
-])("the error %s with %j on the nodes %j tests %j", (what, spec, nodes, ids) => {
+] as const)("the error %s with %j on the nodes %j tests %j", (what, spec, nodes, ids) => {
   const error = errorAtWrite(what, spec);
   const tested = (step: Step) => judged([put, step, get], { nodes }).ids.filter((id) => id.startsWith("failed-"));
   expect([tested(withPut(error)), tested(error)]).toEqual([ids, []]);
@@ -40,14 +47,14 @@ test.each([
   [["short"], '"write log", "rename x"'],
   [["write-failed"], '"write log", "rename x"'],
   [["short", "write-failed"], '"rename x"'],
-])("after the errors %j at one point, failed writes stay not tested for %s", (errors, points) => {
+] as const)("after the errors %j at one point, failed writes stay not tested for %s", (errors, points) => {
   const steps = [put, ...errors.map((what) => withPut(errorAtWrite(what))), get];
   const { entry } = judged(steps, { observedPoints: ["write log", "rename x", "sync x", "log x"] });
   expect(entry("failed-writes")?.message).toContain(`This holds for ${points}.`);
 });
 
 test("a witness at one crash point leaves the entry for the points that got no fault", () => {
-  const steps = [put, fault("crash-point", ["n1"], { interceptors: { n1: { point: "write log" } } }), get];
+  const steps = [put, fault("crash-point", ["n1"], { nodes: { n1: { crash_point: "write log" } } }), get];
   expect(judged(steps).entry("crash-points")).toBeUndefined();
   const { ids, entry } = judged(steps, { untriedPoints: ["rename snapshot"] });
   expect(ids).toContain("crash-points");
@@ -107,27 +114,27 @@ test.each([
   ["power cut without evidence of its disk", fault("power-cut"), ["recovery-from-disk"]],
   [
     "crash point that a call met",
-    fault("crash-point", ["n1"], { interceptors: { n1: { point: "write log" } } }),
+    fault("crash-point", ["n1"], { nodes: { n1: { crash_point: "write log" } } }),
     ["recovery-from-disk", "crash-points"],
   ],
   [
     "crash point that no call met",
-    fault("crash-point", ["n1"], { interceptors: { n1: { point: null } } }),
+    fault("crash-point", ["n1"], { nodes: { n1: { crash_point: null } } }),
     ["recovery-from-disk"],
   ],
   [
     "damage that the node refused",
-    fault("damage-file", ["n1"], null, { n1: { refused: true } }),
+    fault("damage-file", ["n1"], {}, { nodes: { n1: { refused_damage: true } } }),
     ["recovery-from-disk", "damaged-disks"],
   ],
   [
     "damage that the node may never have read",
-    fault("damage-file", ["n1"], null, { n1: { refused: false } }),
+    fault("damage-file", ["n1"], {}, { nodes: { n1: { refused_damage: false } } }),
     ["recovery-from-disk"],
   ],
   [
     "full disk that failed a write",
-    fault("disk-full", ["n1"], null, null, operation("put", { isOk: false })),
+    fault("disk-full", ["n1"], {}, {}, operation("put", { isOk: false })),
     ["full-disks"],
   ],
 ])("a %s tests only what it has shown", (_, step, ids) => {
@@ -151,12 +158,12 @@ test.each([
   ["a full disk that no write met", [put, fault("disk-full"), get], /found its disk full/],
   [
     "a cut of a link without traffic",
-    [put, fault("partition", ["n1>n2"]), get, note({ used_links: ["n1>n3"] })],
+    [put, fault("partition", ["n1>n2"]), get, recorded("used-links", { links: ["n1>n3"] })],
     /carried nothing/,
   ],
   [
     "a run whose faults never got their write",
-    [get, note({ no_write_within_ms: 5000 })],
+    [get, recorded("no-write", { waited_ms: 5000 })],
     /no write was acknowledged in 5 s/,
   ],
 ])("%s tests nothing", (_, steps, why) => {
@@ -172,7 +179,7 @@ test("a lock file that each start writes again is no data", () => {
 });
 
 test("a fault that began before the first write and met later ones is no witness, but makes no run unknown", () => {
-  expect(judged([fault("pause", ["n1"], null, null, put), get])).toMatchObject({ ids: [], why: null });
+  expect(judged([fault("pause", ["n1"], {}, {}, put), get])).toMatchObject({ ids: [], why: {} });
 });
 
 test("a key that is overwritten before its next read shows no loss, but any other key does", () => {
@@ -197,7 +204,7 @@ test("replicas that keep running hide a missing fsync, and a node that recovers 
   expect(judged([put, cut(), get], { nodes }).ids).toEqual([]);
   expect(judged([put, fault("kill"), get], { nodes })).toMatchObject({ ids: [], why: null });
   expect(judged([put, fault("kill", ["n1", "n2"]), get], { nodes }).ids).toEqual(["recovery-from-disk"]);
-  expect(judged([put, fault("kill", ["n1"], null, null, get), get]).ids).toEqual([]);
+  expect(judged([put, fault("kill", ["n1"], {}, {}, get), get]).ids).toEqual([]);
   expect(judged([put, cut({ n1: 109 }, nodes), get], { nodes }).ids).toContain("missing-fsyncs");
 });
 
@@ -268,7 +275,7 @@ describe("where services differ", () => {
   const nodes = ["n1", "volume", "idle"];
   const services = { n1: "master", volume: "volume", idle: "idle" };
   const differing = { nodes, system: { services, servers: [nodeName("n1")] } };
-  const links = note({ used_links: ["n1>volume"] });
+  const links = recorded("used-links", { links: ["n1>volume"] });
 
   test("a cut of one tests no other, and neither does a cut of an unused volume", () => {
     for (const step of [cut(), cut({ n1: 109, volume: null })])

@@ -1,9 +1,17 @@
 // The one rule for what a fault has tested: it took effect, on a node that did the work, after an acknowledged
 // write, and a later read could have shown the damage. Every kind of fault passes through here.
-import { fieldOf, type History, type HistoryEvent, type JsonValue, type Operation } from "../../../history/index.js";
-import { getOrCreate, listOf, numberIn, type FaultSpan } from "../../../checker/index.js";
+import {
+  runnerEvents,
+  type FaultEvidence,
+  type FileChange,
+  type History,
+  type HistoryEvent,
+  type JsonValue,
+  type Operation,
+} from "../../../history/index.js";
+import { getOrCreate, type FaultSpan } from "../../../checker/index.js";
 import type { GroupLayout, StatusSample, System } from "../../../cluster/index.js";
-import type { TestedByFault } from "../../../nemesis/index.js";
+import { faultOfKind, type BuiltInFault, type TestedByFault } from "../../../nemesis/index.js";
 import { entriesOfFaults } from "./entries.js";
 import { hasWrites, type Functions } from "../../../workloads/index.js";
 import { Operations } from "./operations.js";
@@ -40,6 +48,9 @@ export const nodesOf = ({ targets }: FaultSpan): readonly string[] => [
 /** Linux may write older data to the disk by itself: ext4 commits its journal this often. */
 const maxUnsyncedNs = 5e9;
 
+/** The changes of files that come from the error of a file call, and not from a power cut. */
+const callErrors: readonly FileChange["what"][] = ["sync-failed", "write-failed", "short"];
+
 const isDuring = ({ requested, confirmedOff }: FaultSpan, timeNs: number): boolean =>
   timeNs >= (requested ?? 0) && timeNs <= (confirmedOff ?? Infinity);
 
@@ -48,24 +59,17 @@ const testedNothing = (why: string): Miss => ({ why, testedNothing: true });
 /** A node without a service of its own is like all others. */
 export const serviceOf = ({ services }: WitnessInput["system"], node: string): string => services?.[node] ?? "";
 
-/** This field of the runner's last note that has it. */
-export function noted({ others }: History, name: string): JsonValue | undefined {
-  const note = others.findLast((one) => one.type === "runner" && fieldOf(one.detail, name) !== undefined);
-  return note?.type === "runner" ? fieldOf(note.detail, name) : undefined;
-}
-
 export class Witnesses {
   readonly #operations: Operations;
   readonly #events: readonly HistoryEvent[];
   /** The links that carried bytes during the load. Null if the cluster has not counted them. */
-  readonly #usedLinks: readonly JsonValue[] | null;
+  readonly #usedLinks: readonly string[] | null;
   readonly #hasAnswered = new Map<string, boolean>();
 
   constructor(private readonly input: WitnessInput) {
     this.#operations = new Operations(input.history, input.workload);
     this.#events = input.history.others;
-    const used = noted(input.history, "used_links");
-    this.#usedLinks = used === undefined ? null : listOf(used);
+    this.#usedLinks = runnerEvents(this.#events, "used-links").at(-1)?.detail.links ?? null;
   }
 
   /** What this fault shows at this node: of one entry, or without `id` of anything. */
@@ -102,10 +106,10 @@ export class Witnesses {
     const { faults, observedPoints = [] } = this.input;
     const isSync = id === "failed-syncs";
     if (!isSync && id !== "failed-writes") return [];
-    const lived = faults.filter((fault) => this.#specNumber(fault, "live_ms") > 0);
+    const lived = faults.filter((fault) => (this.#asKind(fault, "crash-point")?.live_ms ?? 0) > 0);
     const isTried = (point: string): boolean => {
-      const there = lived.filter((fault) => fieldOf(this.#spec(fault), "point") === point);
-      if (isSync) return there.some((fault) => fieldOf(this.#spec(fault), "power_cut") === true);
+      const there = lived.filter((fault) => this.#asKind(fault, "crash-point")?.point === point);
+      if (isSync) return there.some((fault) => this.#asKind(fault, "crash-point")?.power_cut === true);
       if (!point.startsWith("write ")) return there.length > 0;
       // Many libraries hide a short write from their caller, so it does not stand for a failed one, nor that for it.
       const errors = there.flatMap((fault) => fault.targets.flatMap((node) => this.#errorsOf(fault, node)));
@@ -117,8 +121,8 @@ export class Witnesses {
 
   /** How the fault's error has kept bytes from the node's files. */
   #errorsOf(fault: FaultSpan, node: string) {
-    const files = fieldOf(fieldOf(this.#evidence(fault, "confirmed-on", "interceptors"), node), "files");
-    return listOf(files ?? []).map((one) => fieldOf(one, "what"));
+    const files = this.#evidence(fault, "confirmed-on").nodes?.[node]?.files ?? [];
+    return files.map(({ what }) => what).filter((what) => callErrors.includes(what));
   }
 
   /** Why the node, its links or its disk took no part in the work. */
@@ -128,7 +132,8 @@ export class Witnesses {
     const links = fault.targets.filter((target) => target.includes(">") && target.split(">").includes(node));
     if (links.length > 0) {
       // Some workloads of programs need no messages, and their faults show just that.
-      if (fieldOf(noted(history, "messages"), "sent") === 0) return { why: "the nodes sent each other nothing" };
+      if (runnerEvents(history.others, "message-counts").at(-1)?.detail.sent === 0)
+        return { why: "the nodes sent each other nothing" };
       const isUsed = links.some((link) => used?.includes(link) ?? true);
       return isUsed ? null : testedNothing(`the links of ${node} that it hit carried nothing during the load`);
     }
@@ -140,7 +145,7 @@ export class Witnesses {
         `${unused.join(", ")} had written nothing to the disk that lost its power while clients wrote`,
       );
     if (system.services === undefined || cut.includes(node) || this.#answered(node)) return null;
-    if (used?.some((link) => typeof link === "string" && link.split(">").includes(node)) === true) return null;
+    if (used?.some((link) => link.split(">").includes(node)) === true) return null;
     const { hitNs, backNs } = this.#timesOf(fault);
     if (nodesOf(fault).length === 1 && this.#operations.hasUnanswered(hitNs, backNs)) return null;
     const nodes = groups.flatMap(({ members }) => members);
@@ -155,13 +160,13 @@ export class Witnesses {
   /** Why the node has not met the fault in the way that this entry needs. */
   #whyNoEffect(fault: FaultSpan, node: string, id: TestedByFault | undefined): Miss | null {
     if (id === "crash-points") {
-      const point = fieldOf(fieldOf(this.#evidence(fault, "confirmed-on", "interceptors"), node), "point") ?? null;
+      const point = this.#evidence(fault, "confirmed-on").nodes?.[node]?.crash_point ?? null;
       return point === null ? { why: `${node} did not reach its crash point` } : null;
     }
     if (id === "failed-writes" || id === "failed-syncs") {
       if (!this.#errorsOf(fault, node).some((what) => (what === "sync-failed") === (id === "failed-syncs")))
         return { why: `no such error kept bytes from a file of ${node}` };
-      if (this.#specNumber(fault, "live_ms") === 0) return { why: "it has no live_ms" };
+      if ((this.#asKind(fault, "crash-point")?.live_ms ?? 0) === 0) return { why: "it has no live_ms" };
       return this.#whyHidden(node, fault.targets);
     }
     if (id === "paused-leaders") {
@@ -174,7 +179,7 @@ export class Witnesses {
         : { why: `${node} was no leader` };
     }
     if (id === "damaged-disks") {
-      const hasRefused = fieldOf(this.#evidence(fault, "confirmed-off", node), "refused") === true;
+      const hasRefused = this.#evidence(fault, "confirmed-off").nodes?.[node]?.refused_damage === true;
       const isLost = this.#hasNodeEvent(node, "refused", { ...fault, confirmedOff: null });
       return hasRefused || isLost ? null : { why: `nothing shows that ${node} read the damaged bytes` };
     }
@@ -191,8 +196,8 @@ export class Witnesses {
     if (id !== "missing-fsyncs" && id !== "unsynced-names") return null;
     if (id === "unsynced-names" && this.#diskOf(fault, node)?.hadNewNames !== true)
       return { why: `${node} made no new name in the time before the cut` };
-    if (fieldOf(this.#spec(fault), "unsynced") === "tear") return { why: "a cut that tears may keep unsynced writes" };
-    if (this.#specNumber(fault, "hang_ms") > 0) return { why: "a disk that hangs is synced first" };
+    if (this.#asCut(fault)?.unsynced === "tear") return { why: "a cut that tears may keep unsynced writes" };
+    if ((this.#asKind(fault, "power-cut")?.hang_ms ?? 0) > 0) return { why: "a disk that hangs is synced first" };
     if (!this.input.isVirtual && this.#diskOf(fault, node)?.isReadBack !== true)
       return { why: `nothing shows that ${node} keeps its data on a disk that lost its power` };
     const cut = fault.targets.filter((one) => this.#diskOf(fault, one)?.isReadBack !== false);
@@ -217,8 +222,8 @@ export class Witnesses {
   /** A write that was called earlier may be safe for other reasons: from an earlier life, or on a replica that was killed to miss it. */
   #unsyncedSinceNs(fault: FaultSpan, node: string): number {
     // A disk is synced when the watch of its names begins.
-    const isOfFault =
-      this.#specNumber(fault, "behind_ms") > 0 || fieldOf(this.#spec(fault), "kind") === "unsynced-names";
+    const leavesPeersBehind = (this.#asCut(fault)?.behind_ms ?? 0) > 0;
+    const isOfFault = leavesPeersBehind || this.#asKind(fault, "unsynced-names") !== undefined;
     const behindNs = isOfFault ? (fault.requested ?? 0) : 0;
     return Math.max(this.#readyNs(fault, node), this.#timesOf(fault).hitNs - maxUnsyncedNs, behindNs);
   }
@@ -228,23 +233,20 @@ export class Witnesses {
    * A lock file changes only at the start, and a text log is never read. Undefined: no disk is known to have lost its power.
    */
   #diskOf(fault: FaultSpan, node: string) {
-    const note = this.#events.find(
-      (one) =>
-        one.type === "runner" && fieldOf(one.detail, "node") === node && fieldOf(one.detail, "cuts") !== undefined,
-    );
-    if (note?.type !== "runner") return undefined;
-    const timeOf = (cut: JsonValue, name: string): number => note.time - (numberIn(cut, name) ?? Infinity) * 1e6;
+    const record = runnerEvents(this.#events, "power-cuts").find(({ detail }) => detail.node === node);
+    if (record === undefined) return undefined;
+    const timeOf = (msAgo: number | null): number => record.time - (msAgo ?? Infinity) * 1e6;
     // A node with several volumes has one entry for each.
-    const cuts = listOf(fieldOf(note.detail, "cuts") ?? []).filter((cut) => isDuring(fault, timeOf(cut, "cut_ms_ago")));
+    const cuts = record.detail.cuts.filter((cut) => isDuring(fault, timeOf(cut.cut_ms_ago)));
     if (cuts.length === 0) return undefined;
     // Without a write since its start, a node has had nothing to store.
     const first = this.#operations.firstWrite(this.#readyNs(fault, node), this.#timesOf(fault).hitNs);
-    const isOfLoad = (name: string): boolean => cuts.some((cut) => timeOf(cut, name) > (first?.callNs ?? -Infinity));
+    const isOfLoad = (msAgo: number | null): boolean => timeOf(msAgo) > (first?.callNs ?? -Infinity);
     return {
-      isWritten: isOfLoad("written_ms_ago"),
-      isReadBack: isOfLoad("read_back_ms_ago"),
-      isTorn: isOfLoad("torn_read_back_ms_ago"),
-      hadNewNames: cuts.some((cut) => fieldOf(cut, "had_new_names") === true),
+      isWritten: cuts.some((cut) => isOfLoad(cut.written_ms_ago)),
+      isReadBack: cuts.some((cut) => isOfLoad(cut.read_back_ms_ago)),
+      isTorn: cuts.some((cut) => isOfLoad(cut.torn_read_back_ms_ago)),
+      hadNewNames: cuts.some((cut) => cut.had_new_names),
     };
   }
 
@@ -264,7 +266,8 @@ export class Witnesses {
   /** A fault at a crash point waits for it, so the node serves until the confirmation. */
   #timesOf(fault: FaultSpan) {
     const confirmedNs = fault.confirmedOn ?? 0;
-    const waits = this.#evidence(fault, "confirmed-on", "interceptors") !== null;
+    const nodes = Object.values(this.#evidence(fault, "confirmed-on").nodes ?? {});
+    const waits = nodes.some((node) => node.crash_point !== undefined);
     return {
       hitNs: waits ? confirmedNs : (fault.requested ?? confirmedNs),
       backNs: fault.healRequested ?? confirmedNs,
@@ -283,20 +286,20 @@ export class Witnesses {
     return getOrCreate(this.#hasAnswered, node, () => history.where(isOwn).next().done !== true);
   }
 
-  /** A field of what was seen at this stage of the fault, also behind the error of a call. */
-  #evidence({ fault }: FaultSpan, stage: "confirmed-on" | "confirmed-off", name: string): JsonValue {
+  /** What was seen at this stage of the fault. The evidence is empty if the fault never came that far. */
+  #evidence({ fault }: FaultSpan, stage: "confirmed-on" | "confirmed-off"): FaultEvidence {
     const event = this.#events.find((one) => one.type === "fault" && one.fault === fault && one.stage === stage);
-    const evidence = event?.type === "fault" ? event.evidence : null;
-    return fieldOf(fieldOf(evidence, "seen") ?? evidence, name) ?? null;
+    return event?.type === "fault" ? event.evidence : {};
   }
 
-  /** The last event has what the fault chose while it ran. */
-  #spec({ fault }: FaultSpan): JsonValue {
+  /** The fault's fields, if it is of this kind. Its last event has what the fault chose while it ran. */
+  #asKind<Kind extends BuiltInFault["kind"]>({ fault }: FaultSpan, kind: Kind) {
     const event = this.#events.findLast((one) => one.type === "fault" && one.fault === fault);
-    return event?.type === "fault" ? event.spec : null;
+    return event?.type === "fault" ? faultOfKind(event, kind) : undefined;
   }
 
-  #specNumber(fault: FaultSpan, name: string): number {
-    return numberIn(this.#spec(fault), name) ?? 0;
+  /** The fields that a power cut has, whether it comes at once or at a crash point. */
+  #asCut(fault: FaultSpan) {
+    return this.#asKind(fault, "power-cut") ?? this.#asKind(fault, "crash-point");
   }
 }

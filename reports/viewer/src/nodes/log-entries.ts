@@ -42,7 +42,7 @@ export function logEntries(run: Run): readonly LogEntry[] {
   const to = Math.max(...times) + afterNs;
   const own = [
     ...faults.flatMap(faultEntries),
-    ...marks.filter(({ what }) => what !== "lag").map(markEntry),
+    ...marks.filter(({ what }) => !measurements.includes(what)).map(markEntry),
     ...verdict.violations.flatMap((violation): readonly LogEntry[] => {
       const { timeNs, class: name } = violation;
       if (timeNs === null) return [];
@@ -64,12 +64,25 @@ function faultEntries(fault: FaultRecord): readonly LogEntry[] {
   }));
 }
 
-function markEntry({ timeNs, node, what, detail }: MarkRecord): LogEntry {
-  const { live_violation: live, message } = fieldsOf(detail);
-  if (what === "protocol-error") return { timeNs, who: "Minos", text: plain(message), cssClass: "ours" };
-  const seen = live === undefined ? what.replaceAll("-", " ") : "the live checker found a violation";
-  const text = what === "leader-change" ? leaderText(detail) : node === null ? seen : `${node} ${seen}`;
-  return { timeNs, who: "Minos", text, cssClass: "ours" };
+/** The measurements of the machine's load are too frequent for a log. */
+const measurements: readonly MarkRecord["what"][] = ["lag", "runner-load", "node-starved"];
+
+function markEntry(mark: MarkRecord): LogEntry {
+  return { timeNs: mark.timeNs, who: "Minos", text: describeMark(mark), cssClass: "ours" };
+}
+
+function describeMark(mark: MarkRecord): string {
+  if (mark.what === "protocol-error") return mark.detail.message;
+  if (mark.what === "live-violation") return "the live checker found a violation";
+
+  if (mark.what === "leader-change") {
+    const { group, from, to, to_ballot: ballot } = mark.detail;
+    const ofBallot = ballot === undefined ? "" : `, ballot ${ballot}`;
+    return `${to} leads group ${group} after ${from}${ofBallot}`;
+  }
+
+  const happened = mark.what.replaceAll("-", " ");
+  return mark.node === null ? happened : `${mark.node} ${happened}`;
 }
 
 function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
@@ -77,13 +90,6 @@ function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
 }
 
 const plain = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
-
-function leaderText(detail: unknown): string {
-  const { group, from, to, to_ballot: ballot } = fieldsOf(detail);
-  if (to === undefined) return "leader change";
-  const before = from === undefined || from === null ? "" : ` after ${plain(from)}`;
-  return `${to === null ? "no node" : plain(to)} leads group ${plain(group)}${before}${ballot === undefined ? "" : `, ballot ${plain(ballot)}`}`;
-}
 
 /** The time is already shown beside the line. */
 const timeFields = new Set(["time", "ts", "timestamp", "@timestamp"]);

@@ -193,7 +193,7 @@ function drawMarks(picture: Chart, top: number, spots: Spot[]): void {
     const { glyph, colour } = markGlyph(mark, colours);
     context.fillStyle = colour;
     context.fillText(glyph, x, top + marksHeight / 2 + 0.5);
-    const detail = mark.detail === null ? [] : [JSON.stringify(mark.detail).slice(0, 300)];
+    const detail = JSON.stringify(mark.detail).slice(0, 300);
     const how = mark.what !== "exited" ? "" : mark.expected ? ", asked for" : ", not asked for";
     spots.push({
       left: x - 5,
@@ -201,7 +201,7 @@ function drawMarks(picture: Chart, top: number, spots: Spot[]): void {
       top,
       bottom: top + marksHeight,
       title: `${mark.node ?? "Minos"}: ${mark.what}${how}`,
-      lines: [seconds(mark.timeNs), ...detail],
+      lines: [seconds(mark.timeNs), detail],
       span: null,
     });
   }

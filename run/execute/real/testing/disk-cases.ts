@@ -205,7 +205,7 @@ export async function showRemoval(create: (options: ClusterOptions) => Cluster, 
   const show = async (store: DamagedCluster): Promise<void> => {
     const { records, healed } = await store.damage([removal]);
     expect(stagesOf(records, 0), JSON.stringify(records)).toEqual(fourStages);
-    expect(records.at(-1)?.evidence).toMatchObject({ n3: { refused: true } });
+    expect(records.at(-1)?.evidence).toMatchObject({ nodes: { n3: { refused_damage: true } } });
     expect([healed.refused, await store.isReady(n3)]).toEqual([[], true]);
   };
   await withStore(create, system, show, three);

@@ -1,9 +1,18 @@
 // Small records of runs, written by hand step by step.
 import { nodeName } from "../../../../cluster/index.js";
-import { History, type HistoryEvent, type JsonValue } from "../../../../history/index.js";
+import {
+  History,
+  type FaultEvidence,
+  type HistoryEvent,
+  type JsonValue,
+  type PowerCutRecord,
+  type RunnerDetails,
+} from "../../../../history/index.js";
 import { builtInWorkloads } from "../../../../workloads/index.js";
 import { effectiveFaults } from "../../documented.js";
 import { testedIn, type Evidence } from "../list.js";
+import { nodeEvent } from "../../../../history/testing/node-events.js";
+import { runnerEvent } from "../../../../checker/testing/small-run.js";
 
 /** A step makes its events at a time in nanoseconds. Steps follow each other at 100 ms. */
 export type Step = (time: number, place: number) => readonly HistoryEvent[];
@@ -21,12 +30,12 @@ export const get = operation("get");
 
 const stopping = ["kill", "power-cut", "crash-point", "damage-file"];
 export const fault =
-  (kind: string, targets = ["n1"], on: JsonValue = null, off: JsonValue = null, during: Step = () => []): Step =>
+  (kind: string, targets = ["n1"], on: FaultEvidence = {}, off: FaultEvidence = {}, during: Step = () => []): Step =>
   (time, place) => {
     const stage = (
       name: "requested" | "confirmed-on" | "heal-requested" | "confirmed-off",
       atMs: number,
-      evidence: JsonValue = null,
+      evidence: FaultEvidence = {},
     ) =>
       ({
         type: "fault",
@@ -39,9 +48,7 @@ export const fault =
         evidence,
       }) as const;
     const nodes = (what: "exited" | "started", atMs: number) =>
-      (stopping.includes(kind) ? targets : []).map(
-        (node) => ({ type: "node", time: time + atMs * ms, node, what, expected: true, detail: null }) as const,
-      );
+      (stopping.includes(kind) ? targets : []).map((node) => nodeEvent(what, node, time + atMs * ms));
     return [
       stage("requested", 0),
       ...nodes("exited", 5),
@@ -62,14 +69,14 @@ export const cut =
       spec = {},
       during,
       disk,
-    }: { readBack?: typeof ago; spec?: object; during?: Step; disk?: object } = {},
+    }: { readBack?: typeof ago; spec?: object; during?: Step; disk?: Partial<PowerCutRecord> } = {},
   ): Step =>
   (time, place) => [
     ...fault(
       "power-cut",
       targets,
-      null,
-      null,
+      {},
+      {},
       during,
     )(time, place).map((event) =>
       event.type === "fault" ? { ...event, spec: { kind: "power-cut", ...spec } } : event,
@@ -77,16 +84,26 @@ export const cut =
     ...Object.entries(ago).flatMap(([node, writtenMs]) => {
       const later = (agoMs: number | null = null) => (agoMs === null ? null : agoMs + 50);
       const cuts = [
-        { cut_ms_ago: 50, written_ms_ago: later(writtenMs), read_back_ms_ago: later(readBack[node]), ...disk },
+        {
+          cut_ms_ago: 50,
+          written_ms_ago: later(writtenMs),
+          read_back_ms_ago: later(readBack[node]),
+          torn_read_back_ms_ago: null,
+          had_new_names: false,
+          ...disk,
+        },
       ];
-      return note({ node, cuts })(time + 60 * ms, place);
+      return recorded("power-cuts", { node, cuts })(time + 60 * ms, place);
     }),
   ];
-export const note =
-  (detail: JsonValue): Step =>
-  (time) => [{ type: "runner", time, what: "note", detail }];
+export const recorded =
+  <What extends keyof RunnerDetails>(what: What, detail: RunnerDetails[What]): Step =>
+  (time) => [runnerEvent(time, what, detail) as HistoryEvent];
 
-export type Change = Partial<Omit<Evidence, "system">> & { system?: Partial<Evidence["system"]>; nodes?: string[] };
+export type Change = Partial<Omit<Evidence, "system">> & {
+  system?: Partial<Evidence["system"]>;
+  nodes?: readonly string[];
+};
 export function judged(steps: readonly Step[], { system, nodes = ["n1"], ...more }: Change = {}) {
   const history = History.of(steps.flatMap((step, place) => step((place + 1) * 100 * ms, place)));
   const { tested, notTested, unknown } = testedIn({

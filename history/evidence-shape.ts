@@ -1,0 +1,161 @@
+// The shapes of the evidence of faults, and of the details of node and runner events. They are checked once, where
+// such data enters Minos, so that all readers can trust the types.
+import {
+  fileChangeKinds,
+  noEffectCauses,
+  processStates,
+  type FaultEvidence,
+  type FileChange,
+  type FileDamage,
+  type LinkEvidence,
+  type NodeEvidence,
+  type NoEffect,
+  type PowerCutRecord,
+} from "./evidence.js";
+import { assertionStates, type NodeDetails, type OutsideCause } from "./node-event.js";
+import { breakages, type RunnerDetails } from "./runner-event.js";
+import {
+  isBoolean,
+  isInteger,
+  isNumber,
+  isPresent,
+  isString,
+  isTrue,
+  listOf,
+  object,
+  oneOf,
+  optional,
+  orNull,
+  recordOf,
+  type ShapesOf,
+} from "./shape.js";
+
+const extra = optional(recordOf(isPresent));
+
+const fileChangeShape = object<FileChange>({
+  file: isString,
+  what: oneOf(fileChangeKinds),
+  offset: isInteger,
+  bytes: isInteger,
+});
+
+/** What a disk answers to a power cut: the fate of an unsynced marker file, and the files that the cut has changed. */
+export const cutResultShape = object({ marker: oneOf(["lost", "kept"]), files: listOf(fileChangeShape) });
+
+const powerCutShape = object<PowerCutRecord>({
+  cut_ms_ago: isNumber,
+  written_ms_ago: orNull(isNumber),
+  read_back_ms_ago: orNull(isNumber),
+  torn_read_back_ms_ago: orNull(isNumber),
+  had_new_names: isBoolean,
+});
+
+export const powerCutsShape = listOf(powerCutShape);
+
+const nodeEvidenceShape = object<NodeEvidence>({
+  state: optional(oneOf(processStates)),
+  not_ready: optional(isString),
+  crash_point: optional(orNull(isString)),
+  files: optional(listOf(fileChangeShape)),
+  damage: optional(object<FileDamage>({ path: isString, change: isString, was_down: isBoolean })),
+  refused_damage: optional(isBoolean),
+  clock_is_tolerated: optional(isBoolean),
+  extra,
+});
+
+const linkEvidenceShape = object<LinkEvidence>({
+  offered_bytes: optional(isNumber),
+  delivered_bytes: optional(isNumber),
+  refused: optional(isBoolean),
+  unused: optional(isTrue),
+  extra,
+});
+
+export const faultEvidenceShape = object<FaultEvidence>({
+  nodes: optional(recordOf(nodeEvidenceShape)),
+  links: optional(recordOf(linkEvidenceShape)),
+  no_effect: optional(object<NoEffect>({ cause: oneOf(noEffectCauses), message: isString })),
+  missing: optional(isString),
+  call_error: optional(isString),
+  extra,
+});
+
+const outsideCauseShape = object<OutsideCause>({ cause: isString, why: isString });
+
+export const nodeDetailShapes: ShapesOf<NodeDetails> = {
+  started: object<NodeDetails["started"]>({ pid: orNull(isInteger), incarnation: isString }),
+  exited: object<NodeDetails["exited"]>({
+    code: orNull(isInteger),
+    signal: orNull(isString),
+    log_tail: listOf(isString),
+    panic: optional(isString),
+    unknown: optional(outsideCauseShape),
+  }),
+  panic: object<NodeDetails["panic"]>({ line: isString, unknown: optional(outsideCauseShape) }),
+  "leader-change": object<NodeDetails["leader-change"]>({
+    group: isInteger,
+    from: isString,
+    to: isString,
+    // The ballots are only shown, and a description in JavaScript may well report them as numbers.
+    from_ballot: optional(isPresent),
+    to_ballot: optional(isPresent),
+  }),
+  refused: object<NodeDetails["refused"]>({ reason: isString }),
+  "protocol-error": object<NodeDetails["protocol-error"]>({
+    mistake: isString,
+    message: isString,
+    thread: orNull(isInteger),
+  }),
+  assertion: object<NodeDetails["assertion"]>({
+    id: isString,
+    state: oneOf(assertionStates),
+    line: optional(isString),
+  }),
+};
+
+export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
+  note: isString,
+  interrupted: isString,
+  "proxy-died": isString,
+  "cluster-error": isString,
+  "outside-cause": outsideCauseShape,
+  lag: object<RunnerDetails["lag"]>({ lag_ms: isNumber, worst: optional(isTrue) }),
+  "runner-load": object<RunnerDetails["runner-load"]>({
+    lag_p99_ms: isNumber,
+    busy_share: optional(isNumber),
+    throttled_ms: optional(isNumber),
+    throttled_periods: optional(isNumber),
+  }),
+  "node-starved": object<RunnerDetails["node-starved"]>({ node: isString, waited_ms: isNumber, ran_ms: isNumber }),
+  "dropped-arrivals": object<RunnerDetails["dropped-arrivals"]>({ count: isInteger }),
+  "no-write": object<RunnerDetails["no-write"]>({ waited_ms: isNumber }),
+  "not-settled": object<RunnerDetails["not-settled"]>({
+    nodes: listOf(isString),
+    groups: listOf(isInteger),
+    waited_ms: isNumber,
+  }),
+  convergence: object<RunnerDetails["convergence"]>({ outcome: oneOf(["missed", "off"]) }),
+  "replicas-compared": object<RunnerDetails["replicas-compared"]>({
+    nodes: listOf(isString),
+    incomplete: optional(isString),
+  }),
+  "used-links": object<RunnerDetails["used-links"]>({ links: listOf(isString) }),
+  "power-cuts": object<RunnerDetails["power-cuts"]>({ node: isString, cuts: powerCutsShape }),
+  "message-counts": object<RunnerDetails["message-counts"]>({ sent: isInteger, dropped: isInteger }),
+  "broken-connection": object<RunnerDetails["broken-connection"]>({
+    operation: isInteger,
+    how: oneOf(breakages),
+    request: isInteger,
+    new_connections: isInteger,
+    later_requests: isInteger,
+    sent_again: isBoolean,
+    started_again: isBoolean,
+    reused: optional(isTrue),
+    answered_late: optional(isBoolean),
+  }),
+  "server-replaced": object<RunnerDetails["server-replaced"]>({ node: isString, program: isString }),
+  "live-violation": object<RunnerDetails["live-violation"]>({ key: isPresent, message: isString }),
+  "violated-invariant": object<RunnerDetails["violated-invariant"]>({ invariant: isString, message: isString }),
+  frozen: object<RunnerDetails["frozen"]>({ all_paused_after_ms: orNull(isNumber), held_ms: isNumber }),
+  nemesis: object<RunnerDetails["nemesis"]>({ function: isString, type: isString, value: isPresent }),
+};

@@ -1,0 +1,144 @@
+// What Minos saw when it injected a fault.
+//
+// A call that returns without an error proves nothing, so the nemesis looks at a fault's targets until it sees the
+// effect, and records what it saw. The verdict rests on this evidence. For example, a kill counts only if the process
+// was seen to be gone, and a partition only if bytes were offered to a link and none arrived:
+//
+//   { "nodes": { "n1": { "state": "exited", "extra": { "pid": 4711, "exit_signal": "SIGKILL" } } } }
+//   { "links": { "n1>n2": { "offered_bytes": 812, "delivered_bytes": 0 }, "n2>n3": { "unused": true } } }
+//
+// Everything that a verdict reads has a field of its own here, so that the compiler connects its writer in `nemesis/`
+// with its readers in `checker/` and `run/judge/`. All else goes into `extra`, which is only shown to people.
+//
+// These are type aliases and not interfaces, because only an alias can be assigned to `JsonValue`.
+import type { JsonValue } from "./operation.js";
+
+/** Measurements that the report shows, and that no code reads. */
+export type ExtraEvidence = { readonly [name: string]: JsonValue };
+
+/** What was seen at one stage of a fault. The evidence is empty if there was nothing to see, as at a request. */
+export type FaultEvidence = {
+  /** What was seen at each node, by its name. */
+  readonly nodes?: { readonly [node: string]: NodeEvidence };
+  /** What was seen on each direction of a link, by a name such as "n1>n2". */
+  readonly links?: { readonly [link: string]: LinkEvidence };
+  /** Why the fault was skipped, or why it cannot have an effect. */
+  readonly no_effect?: NoEffect;
+  /** What keeps the fault from being confirmed, in words, where the other fields do not show that. */
+  readonly missing?: string;
+  /**
+   * The error of the call that was to begin or to end the fault. A call may fail or time out although it has done its
+   * work, so the error stands beside what was seen, and does not replace it.
+   */
+  readonly call_error?: string;
+  /** A user's own fault writes all of its evidence here. */
+  readonly extra?: ExtraEvidence;
+};
+
+/**
+ * The reasons why a fault has no effect.
+ * - `no-target`: no node or link could take the fault, for example because its target was already down.
+ * - `no-leader`: the fault is aimed at a leader or a follower, and its group had no leader.
+ * - `no-crash-point`: the run has seen that such nodes never come to the crash point that the fault waits for.
+ * - `load-ended`: the load was over before the fault was due.
+ * - `relay-bypassed`: the clients did not use the relay that was to break their connections.
+ */
+export const noEffectCauses = ["no-target", "no-leader", "no-crash-point", "load-ended", "relay-bypassed"] as const;
+
+export type NoEffect = {
+  readonly cause: (typeof noEffectCauses)[number];
+  readonly message: string;
+};
+
+/** The states of a node's process. The state is `unseen` if Minos could not read it. */
+export const processStates = ["running", "paused", "exited", "never-started", "unseen"] as const;
+
+/** What was seen at one node. */
+export type NodeEvidence = {
+  readonly state?: (typeof processStates)[number];
+  /** Why the node was still not ready when the nemesis stopped waiting for it. */
+  readonly not_ready?: string;
+  /**
+   * The file call or log line at which the node got the fault, such as "sync wal/#.log". Only a fault that waits for a
+   * crash point has this field. It is null if the node came to none in time.
+   */
+  readonly crash_point?: string | null;
+  /** What a power cut or a failed file call has taken from the node's files. */
+  readonly files?: readonly FileChange[];
+  /** The file that Minos has damaged while the node was stopped. */
+  readonly damage?: FileDamage;
+  /** At the end of a damage: whether the node refused to serve from the damaged files. */
+  readonly refused_damage?: boolean;
+  /** Whether the node's clock stayed within the error that the system says it tolerates. */
+  readonly clock_is_tolerated?: boolean;
+  readonly extra?: ExtraEvidence;
+};
+
+/** What was seen on one direction of a link. */
+export type LinkEvidence = {
+  /** The bytes that the sender put into the link while it was watched. */
+  readonly offered_bytes?: number;
+  /** The bytes that reached the receiver in the same time. */
+  readonly delivered_bytes?: number;
+  /** Whether the link refused a connection that Minos tried to make. */
+  readonly refused?: boolean;
+  /** The nodes sent too little over this link for the fault to show, as between two Raft followers. */
+  readonly unused?: true;
+  readonly extra?: ExtraEvidence;
+};
+
+/**
+ * The ways in which a fault changes a file.
+ * - A power cut leaves an unsynced write `dropped`, `torn` or `zeroed`.
+ * - A power cut takes an unsynced name: `name-lost` if the file system lost it, and `name-undone` if Minos undid it.
+ * - A file call gets an error, or writes only a part of its bytes: `sync-failed`, `write-failed` and `short`.
+ */
+export const fileChangeKinds = [
+  "dropped",
+  "torn",
+  "zeroed",
+  "name-lost",
+  "name-undone",
+  "sync-failed",
+  "write-failed",
+  "short",
+] as const;
+
+/** A part of a file that does not hold what the node wrote there. */
+export type FileChange = {
+  /** The path below the node's data directory or volume. */
+  readonly file: string;
+  readonly what: (typeof fileChangeKinds)[number];
+  /** The `bytes` from `offset` on span everything that differs. */
+  readonly offset: number;
+  readonly bytes: number;
+};
+
+export type FileDamage = {
+  /** The path below the node's data directory or volume. */
+  readonly path: string;
+  /** What Minos did to the file, in words. */
+  readonly change: string;
+  /** Whether the node had stopped starting before this damage, so that its next start says nothing about it. */
+  readonly was_down: boolean;
+};
+
+/**
+ * What one file system of a node did around one power cut. This decides whether the cut has tested anything: a cut
+ * cannot show a missing fsync unless the node wrote a file before it, and read that file again afterwards.
+ *
+ * The disk may be on another machine, with another clock. So the record has ages and no times. Each age counts back
+ * from the moment at which the record was asked for, and is null if there was no such write.
+ */
+export type PowerCutRecord = {
+  /** The age of the cut. */
+  readonly cut_ms_ago: number;
+  /** The age of the node's last change of any file before the cut. */
+  readonly written_ms_ago: number | null;
+  /** The age of the last change of a file that the node read again after the cut. */
+  readonly read_back_ms_ago: number | null;
+  /** The same age for the files that the cut left torn or with zeros. */
+  readonly torn_read_back_ms_ago: number | null;
+  /** Whether the node created or renamed a file while the cut watched for unsynced names. */
+  readonly had_new_names: boolean;
+};

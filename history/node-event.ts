@@ -1,0 +1,79 @@
+// What Minos observed of a node during a run, apart from the evidence of faults: starts, exits, panics, changes of
+// leader and assertions. The field `what` decides which `detail` an event has.
+import type { TimeNs } from "./operation.js";
+
+/** Why the end of a node need not be its own fault. Such an end makes a verdict unknown, and is no crash. */
+export type OutsideCause = {
+  /** A cause of an unknown verdict, such as `disk-full`. `checker/common/causes.ts` lists them. */
+  readonly cause: string;
+  /** A clause that can follow "because". */
+  readonly why: string;
+};
+
+/**
+ * What can become of an assertion in a system's own code. An assertion is `declared` before any node has come to it, or
+ * `unmet` if it should hold at some time. It is `reached` when it has held.
+ * A failure is `excused` where a panic would be no crash either, such as after damage to the node's files.
+ */
+export const assertionStates = ["declared", "unmet", "reached", "failed", "excused"] as const;
+
+/** The detail of each kind of node event. */
+export interface NodeDetails {
+  /** A process of the node has started. Its incarnation changes at every start, even if the pid is reused. */
+  readonly started: { readonly pid: number | null; readonly incarnation: string };
+
+  readonly exited: {
+    readonly code: number | null;
+    readonly signal: string | null;
+    /** The last lines of the node's log. The list is empty if the exit was expected. */
+    readonly log_tail: readonly string[];
+    /** The line of the log that shows a panic. */
+    readonly panic?: string | undefined;
+    readonly unknown?: OutsideCause | undefined;
+  };
+
+  /** The node's log has a line that matches a pattern of crashes. The process may still run. */
+  readonly panic: { readonly line: string; readonly unknown?: OutsideCause | undefined };
+
+  /** The node has taken over the lead of a group. The ballots are absent if the system reports none. */
+  readonly "leader-change": {
+    readonly group: number;
+    readonly from: string;
+    readonly to: string;
+    readonly from_ballot?: string | null | undefined;
+    readonly to_ballot?: string | undefined;
+  };
+
+  /** The node found its disk damaged, and correctly refuses to serve from now on. */
+  readonly refused: { readonly reason: string };
+
+  /** A Maelstrom program broke the protocol that it speaks with its cluster. */
+  readonly "protocol-error": {
+    /** The kind of mistake, such as `no-reply`. */
+    readonly mistake: string;
+    readonly message: string;
+    /** The client's thread, if the mistake concerns a request. */
+    readonly thread: number | null;
+  };
+
+  readonly assertion: {
+    /** Assertions with the same id are one assertion, over all nodes. */
+    readonly id: string;
+    readonly state: (typeof assertionStates)[number];
+    /** How the system describes a failure. */
+    readonly line?: string | undefined;
+  };
+}
+
+/** An observation of a node. `NodeEvent<"exited">` is an exit, and `NodeEvent` is any of them. */
+export type NodeEvent<What extends keyof NodeDetails = keyof NodeDetails> = {
+  [Kind in What]: {
+    readonly type: "node";
+    readonly time: TimeNs;
+    readonly node: string;
+    readonly what: Kind;
+    /** Whether a correct node may do this. An exit is expected if the nemesis asked for it. */
+    readonly expected: boolean;
+    readonly detail: NodeDetails[Kind];
+  };
+}[What];

@@ -1,0 +1,115 @@
+// What the runner, which is Minos itself, records about a run: its own problems, such as a dead proxy, and facts that
+// the judge needs later, such as the links that carried traffic. The field `what` decides which `detail` an event has.
+import type { PowerCutRecord } from "./evidence.js";
+import type { OutsideCause } from "./node-event.js";
+import type { JsonValue, TimeNs } from "./operation.js";
+
+/** The ways in which a relay breaks a connection. `cluster/relay/operation.ts` explains each of them. */
+export const breakages = [
+  "answer-lost",
+  "request-lost",
+  "closed-after-answer",
+  "closed-while-idle",
+  "request-held",
+  "request-withheld",
+  "answer-withheld",
+] as const;
+
+/** A fault of connections has broken the connection of one operation, and this is what its client did next. */
+export type BrokenConnection = {
+  /** The `index` of the operation. */
+  readonly operation: number;
+  readonly how: (typeof breakages)[number];
+  /** Which of the operation's requests was hit, counted from 1. */
+  readonly request: number;
+  /** How many connections the client opened after the break, within this operation. */
+  readonly new_connections: number;
+  /** How many requests the client sent after the break, within this operation. */
+  readonly later_requests: number;
+  /** Whether a later request had the same bytes as the one that was hit. */
+  readonly sent_again: boolean;
+  /** Whether a later request had the same bytes as the first one of the operation. */
+  readonly started_again: boolean;
+  /** Only in a second event about a connection that fell silent: a later operation has used that connection. */
+  readonly reused?: true;
+  /** Only in a second event about a request that was held back: whether the server answered when it arrived. */
+  readonly answered_late?: boolean;
+};
+
+/** The detail of each kind of runner event. */
+export interface RunnerDetails {
+  /** A message for people. No code reads it. */
+  readonly note: string;
+
+  /** The run was cut short for this reason, so that it cannot be valid. */
+  readonly interrupted: string;
+  /** The proxy between the nodes has died. The detail is its message. */
+  readonly "proxy-died": string;
+  /** The cluster has reported an error of the machine, the container engine or a client. */
+  readonly "cluster-error": string;
+  /** Something outside of the system, such as a full disk, may have kept correct nodes from serving. */
+  readonly "outside-cause": OutsideCause;
+
+  /** The runner's event loop stood still for this long. One last event has the `worst` lag of the run. */
+  readonly lag: { readonly lag_ms: number; readonly worst?: true };
+  /** How hard the runner worked during the load. */
+  readonly "runner-load": {
+    readonly lag_p99_ms: number;
+    /** The share of the time in which the event loop was busy, from 0 to 1. */
+    readonly busy_share?: number;
+    /** For how long, and how often, a CPU quota held the runner back. Both are absent without a cgroup. */
+    readonly throttled_ms?: number;
+    readonly throttled_periods?: number;
+  };
+  /** Since the last look, a node has waited for a processor for much longer than it has run. */
+  readonly "node-starved": { readonly node: string; readonly waited_ms: number; readonly ran_ms: number };
+  /** So many operations were due while every client was busy, and were skipped. */
+  readonly "dropped-arrivals": { readonly count: number };
+
+  /** No write was acknowledged in this time, so no fault began. */
+  readonly "no-write": { readonly waited_ms: number };
+  /** After a fault was over, these nodes gave no answer and these groups accepted no write for this long. */
+  readonly "not-settled": {
+    readonly nodes: readonly string[];
+    readonly groups: readonly number[];
+    readonly waited_ms: number;
+  };
+  /** Under a weak consistency model, the replicas did not converge in time (`missed`), or did not have to (`off`). */
+  readonly convergence: { readonly outcome: "missed" | "off" };
+  /** The digests of these nodes were compared after the final reads. */
+  readonly "replicas-compared": {
+    readonly nodes: readonly string[];
+    /** Why some replicas were not compared. The field is absent if all were. */
+    readonly incomplete?: string | undefined;
+  };
+
+  /** The directions of links, such as "n1>n2", that carried bytes during the load. */
+  readonly "used-links": { readonly links: readonly string[] };
+  /** What a node did with its disks around each power cut. The ages count back from the time of this event. */
+  readonly "power-cuts": { readonly node: string; readonly cuts: readonly PowerCutRecord[] };
+  /** How many messages the nodes sent each other. Only a cluster that carries the messages itself can count them. */
+  readonly "message-counts": { readonly sent: number; readonly dropped: number };
+  readonly "broken-connection": BrokenConnection;
+  /** A supervisor inside a node has replaced a server program that ended by itself. */
+  readonly "server-replaced": { readonly node: string; readonly program: string };
+
+  /** The check of the growing history has found a violation while the run went on. */
+  readonly "live-violation": { readonly key: JsonValue; readonly message: string };
+  /** A simulated system has violated one of its own invariants. */
+  readonly "violated-invariant": { readonly invariant: string; readonly message: string };
+  /** The cluster was paused at a violation, so that a person could inspect it. */
+  readonly frozen: { readonly all_paused_after_ms: number | null; readonly held_ms: number };
+
+  /** An entry of the nemesis in a file of Jepsen, with its `:f`, `:type` and `:value`. Minos has not confirmed it. */
+  readonly nemesis: { readonly function: string; readonly type: string; readonly value: JsonValue };
+}
+
+/** A record of the runner. `RunnerEvent<"lag">` is a lag, and `RunnerEvent` is any of them. */
+export type RunnerEvent<What extends keyof RunnerDetails = keyof RunnerDetails> = {
+  [Kind in What]: {
+    readonly type: "runner";
+    readonly time: TimeNs;
+    readonly what: Kind;
+    readonly detail: RunnerDetails[Kind];
+  };
+}[What];

@@ -1,0 +1,99 @@
+// One event of each kind that a run records beside its operations, with every optional field filled in.
+import type { FaultEvent, HistoryEvent, NodeDetails, RunnerDetails } from "../index.js";
+
+const outside = { cause: "disk-full", why: "its disk was full" };
+
+const nodeDetails: NodeDetails = {
+  started: { pid: 100, incarnation: "100@1" },
+  exited: { code: 2, signal: null, log_tail: ["panic: bad"], panic: "panic: bad", unknown: outside },
+  panic: { line: "panic: bad", unknown: outside },
+  "leader-change": { group: 0, from: "n2", to: "n1", from_ballot: "4", to_ballot: "5" },
+  refused: { reason: "its disk is damaged" },
+  "protocol-error": { mistake: "no-reply", message: "n1 did not reply.", thread: 3 },
+  assertion: { id: "log is sorted", state: "failed", line: "at log.go:14" },
+};
+
+const powerCut = {
+  cut_ms_ago: 50,
+  written_ms_ago: 90,
+  read_back_ms_ago: 90,
+  torn_read_back_ms_ago: null,
+  had_new_names: false,
+};
+
+const runnerDetails: RunnerDetails = {
+  note: "the proxy was created again",
+  interrupted: "asked to stop",
+  "proxy-died": "exit 137",
+  "cluster-error": "no such container",
+  "outside-cause": outside,
+  lag: { lag_ms: 120, worst: true },
+  "runner-load": { lag_p99_ms: 2.5, busy_share: 0.4, throttled_ms: 0, throttled_periods: 0 },
+  "node-starved": { node: "n1", waited_ms: 900, ran_ms: 20 },
+  "dropped-arrivals": { count: 12 },
+  "no-write": { waited_ms: 60_000 },
+  "not-settled": { nodes: ["n2"], groups: [0], waited_ms: 5_000 },
+  convergence: { outcome: "missed" },
+  "replicas-compared": { nodes: ["n1", "n2"], incomplete: "n3 gave no digest" },
+  "used-links": { links: ["n1>n2"] },
+  "power-cuts": { node: "n1", cuts: [powerCut] },
+  "message-counts": { sent: 40, dropped: 2 },
+  "broken-connection": {
+    operation: 0,
+    how: "request-held",
+    request: 1,
+    new_connections: 1,
+    later_requests: 1,
+    sent_again: true,
+    started_again: false,
+    reused: true,
+    answered_late: true,
+  },
+  "server-replaced": { node: "n1", program: "postgres" },
+  "live-violation": { key: "k0", message: "A read was stale." },
+  "violated-invariant": { invariant: "agreement", message: "Two logs differ." },
+  frozen: { all_paused_after_ms: 12, held_ms: 3_000 },
+  nemesis: { function: "start-partition", type: "info", value: null },
+};
+
+const fault: FaultEvent = {
+  type: "fault",
+  time: 1,
+  fault: 0,
+  stage: "unconfirmed",
+  kind: "crash-point",
+  spec: { kind: "crash-point", series: "first", start_ms: 20 },
+  targets: ["n1"],
+  evidence: {
+    nodes: {
+      n1: {
+        state: "exited",
+        not_ready: "connection refused",
+        crash_point: "sync wal",
+        files: [{ file: "wal", what: "dropped", offset: 512, bytes: 40 }],
+        damage: { path: "wal", change: "1 bit flipped", was_down: false },
+        refused_damage: false,
+        clock_is_tolerated: true,
+        extra: {},
+      },
+    },
+    links: { "n1>n2": { offered_bytes: 8, delivered_bytes: 0, refused: true, unused: true, extra: {} } },
+    no_effect: { cause: "no-target", message: "n1 is down" },
+    missing: "n1 still runs",
+    call_error: "timed out",
+    extra: {},
+  },
+};
+
+export const everyEventOfRun = [
+  fault,
+  ...Object.entries(nodeDetails).map(([what, detail]) => ({
+    type: "node",
+    time: 1,
+    node: "n1",
+    what,
+    expected: false,
+    detail,
+  })),
+  ...Object.entries(runnerDetails).map(([what, detail]) => ({ type: "runner", time: 1, what, detail })),
+] as readonly HistoryEvent[];
