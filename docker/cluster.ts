@@ -37,7 +37,7 @@ import { PacketRules } from "./packet-rules.js";
 import { createLimitedDisks, type LimitedDisks } from "./limited-disks.js";
 import { defaultNodeLimits, describeLimits, type ContainerLimits } from "./limits.js";
 import { createLoopDisks } from "./loop-disks.js";
-import { containerOptions } from "./node-plan.js";
+import { containerOptions } from "./container-options.js";
 import { unsupportedReasonsOf, usesBuiltinProxy, type DockerClusterOptions } from "./options.js";
 import { createNetworks } from "./networks.js";
 import { NodeContainer } from "./node-container.js";
@@ -141,7 +141,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     }
 
     await allOrFirstError([...this.realNodes.values()].map((container) => container.start()));
-    const choices = new Set(nodeImages.flatMap(({ choice }) => choice ?? []));
+    const choices = new Set(nodeImages.map(({ choice }) => choice).filter((choice) => choice !== null));
     return {
       engine: `Docker ${engine.version} (API ${engine.apiVersion})`,
       proxy: proxyImage.description,
@@ -163,6 +163,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     const { engine } = run;
     const limits = { ...this.#limits, cpus: Math.min(this.#limits.cpus, engine.cpus) };
 
+    // Nodes with the same program share one image.
     const built = new Map<string, Promise<NodeImage>>();
     const imageOf = ({ program }: Launch, isRetry: boolean): Promise<NodeImage> => {
       const key = JSON.stringify(program);
@@ -183,7 +184,8 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
         );
         if ([firstImage, ...upgradeImages].some(({ program }) => program.kind === "image")) this.#dialsFromProxy = true;
 
-        const volume = this.#disks === null ? (this.loopDisks.get(node) ?? null) : "limited";
+        const loopDisk = this.loopDisks.get(node) ?? null;
+        const volume = this.#disks === null ? loopDisk : "limited";
         const disk = volume === null ? null : volumeOf(run.identity, node);
         const { log: follower, assertions } = this.watchOf(node);
         const plan = { ...run, node, stopSignal, layout, limits, disk, assertionsFile: assertions.path };

@@ -21,7 +21,7 @@ import { callEngine, EngineError, inspectContainer, startTimeout } from "./engin
 import { endsContainer, type ContainerEvent } from "./events.js";
 import { ContainerLog } from "./log.js";
 import { NodeLimits, type NodeLimitsOptions } from "./node-limits.js";
-import { cpuTimeMsOf, diskPathsOf, isFrozen, processesOf, readCgroups, throttledMsOf } from "./process.js";
+import { cpuTimeMsOf, diskPathsOf, isFrozen, processesOf, readCgroups, throttledMsOf } from "./cgroups.js";
 import { continueProcesses, stopProcesses } from "./signals.js";
 
 export interface ContainerNodeOptions extends Omit<NodeLimitsOptions, "container"> {

@@ -13,7 +13,7 @@ import { behindInterceptor } from "./interceptor.js";
 import { dataDirectory } from "./host-files.js";
 import { retryIfImageGone } from "./images.js";
 import { NodeDisk } from "./node-disk.js";
-import { NamespaceTools } from "./tools.js";
+import { NamespaceTools } from "./namespace-tools.js";
 
 /** What a node's container is made from. */
 export interface Blueprint {

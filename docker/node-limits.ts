@@ -4,7 +4,7 @@ import type Docker from "dockerode";
 import { ClusterError, type NodeName } from "../cluster/index.js";
 import { callEngine, EngineError, inspectContainer } from "./engine.js";
 import type { ContainerLimits } from "./limits.js";
-import { readCgroups } from "./process.js";
+import { readCgroups } from "./cgroups.js";
 import { limitWrites } from "./slow-disk.js";
 
 /** The lowest limit that the engine accepts. */

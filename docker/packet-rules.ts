@@ -118,7 +118,7 @@ export class PacketRules {
     ];
   }
 
-  /** These commands may fail, because a failed change may have added only some rules. */
+  /** Each command of a removal may fail, because a failed change may have added only some of the rules. */
   #commandsToRemove(link: DirectedLink): readonly Command[] {
     const chain = chainOf(link);
     return [

@@ -1,8 +1,8 @@
 // The container of Toxiproxy. It publishes its API and the clients' ports on 127.0.0.1 through the front network, and
 // joins each node's network under the names of all other nodes.
 //
-// Counting bytes and trying connections need Node.js and `ss` in Toxiproxy's network namespace (tools.ts). The official
-// image has neither, so it gets a sidecar container that shares the namespace.
+// Counting bytes and trying connections need Node.js and `ss` in Toxiproxy's network namespace (namespace-tools.ts).
+// The official image has neither, so it gets a sidecar container that shares the namespace.
 import { join } from "node:path";
 import type Docker from "dockerode";
 import { withLimit } from "../common/index.js";
@@ -15,7 +15,7 @@ import { labelsOf, nameOf } from "./labels.js";
 import { apiPort, type ClusterLayout, type NodeLayout } from "./layout.js";
 import { hostConfig, proxyLimits } from "./limits.js";
 import { ContainerLog } from "./log.js";
-import { NamespaceTools } from "./tools.js";
+import { NamespaceTools } from "./namespace-tools.js";
 
 const apiPollMs = 20;
 const apiReadyMs = 10_000;

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { orElse } from "../common/index.js";
 import { operatingSystem, type Cgroups } from "../cluster/index.js";
-import { isFrozen, processesOf } from "./process.js";
+import { isFrozen, processesOf } from "./cgroups.js";
 
 const stopWithinMs = 1_000;
 const pollEveryMs = 1;

@@ -6,7 +6,7 @@ import { scriptText } from "../common/index.js";
 import { ClusterError, readText, type Cgroups, type WriteProbe } from "../cluster/index.js";
 import { callEngine, messageOf } from "./engine.js";
 import { dataDirectory } from "./host-files.js";
-import { foldersOf } from "./process.js";
+import { foldersOf } from "./cgroups.js";
 import { runInside } from "./run-inside.js";
 
 const cgroupRoot = "/sys/fs/cgroup";
@@ -47,7 +47,7 @@ async function deviceOf(docker: Docker): Promise<string> {
     readonly DockerRootDir: string;
   };
   const { dev } = statSync(DockerRootDir);
-  // These are the bits that major() and minor() of the C library take.
+  // The device number is split as major() and minor() of the C library do.
   const number = `${(dev >>> 8) & 0xfff}:${(dev & 0xff) | ((dev >>> 12) & 0xfff00)}`;
   const isPartition = existsSync(`/sys/dev/block/${number}/partition`);
   return isPartition ? readFileSync(`/sys/dev/block/${number}/../dev`, "utf8").trim() : number;

@@ -10,7 +10,7 @@
 // This file only decides the routes. The built-in proxy server carries the bytes (toxiproxy/server/router.ts), because
 // the lag of Minos' own busy process would delay heartbeats and cause elections.
 import { batched, type Address, type NodeName, type OperatingSystem, type TcpConnection } from "../index.js";
-import { Relay, type Ends, type RouterChannel } from "../toxiproxy/index.js";
+import { TcpForwarder, type Ends, type RouterChannel } from "../toxiproxy/index.js";
 
 /**
  * Who has opened a connection. `client` is Minos itself. `unknown` is another program, or a caller that has hung up.
@@ -79,7 +79,7 @@ type Route = (caller: Caller) => Address;
 
 export class Router {
   /** Carries the connections of unknown callers, but only while their target has no fault on any link. */
-  readonly #guards = new Relay();
+  readonly #guards = new TcpForwarder();
 
   constructor(private readonly options: RouterOptions) {}
 

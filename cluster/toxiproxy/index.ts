@@ -7,7 +7,7 @@ export { bundleProxyServer } from "./build.js";
 export { builtinCounters } from "./counters-builtin.js";
 export { kernelCounters, runSsLocally, type SsReading } from "./counters-kernel.js";
 export { LinkMesh } from "./mesh.js";
-export { Relay } from "./server/relay.js";
+export { TcpForwarder } from "./server/forwarder.js";
 export type { Ends } from "./server/router.js";
 export { startProxyServer, type RunningProxyServer, type RouterChannel } from "./start.js";
 export type * from "./types.js";

@@ -88,7 +88,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     this.#identity = newIdentity(options.runId);
   }
 
-  /** The restart policies apply until the system serves, because many services end until what they need is up. */
+  /**
+   * Boots the services, and then takes the nodes over. Their restart policies apply until the system serves, because
+   * many services exit again and again until the services that they need are up.
+   */
   override async boot(signal: AbortSignal): Promise<BootReport> {
     const interrupt = (): void => this.#bootAbort.abort();
     signal.addEventListener("abort", interrupt, { once: true });

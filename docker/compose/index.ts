@@ -3,7 +3,7 @@
 // ../README.md follows one run through this folder.
 //
 // The functions below import their code on demand, so that other tests do not load the Docker client.
-import type { Composed, ComposeOptions } from "./test.js";
+import type { Composed, ComposeOptions } from "./composed.js";
 
 export type { Composed, ComposeOptions };
 export { composeFileIn } from "./file/files.js";
@@ -25,7 +25,7 @@ export const composeName = "compose";
  * ```
  */
 export const compose = async (options: ComposeOptions): Promise<Composed> =>
-  (await import("./test.js")).buildComposedTest(composeName, options);
+  (await import("./composed.js")).buildComposedTest(composeName, options);
 
 /** Lists the files and variables that the project reads. Starts nothing, and rejects as `compose` does. */
 export const composeInputs = async (options: ComposeOptions) => (await import("./file/inputs.js")).inputsOf(options);

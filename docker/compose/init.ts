@@ -19,7 +19,7 @@ import { mapValues, without } from "./file/model.js";
 import { readProject, type Project, type ProgressOptions } from "./file/project.js";
 import { describeRoles, type Roles } from "./file/roles.js";
 import { hideVariables } from "./file/secrets.js";
-import { describeProjectClient, type ComposeOptions } from "./test.js";
+import { describeProjectClient, type ComposeOptions } from "./composed.js";
 
 /** How long the services are watched after the boot. Jobs end in this time, and slower replicas come up. */
 const watchMs = 10_000;

@@ -1,6 +1,6 @@
 // Puts the interceptor in front of the command of each node's service. The interceptor (cluster/real/interceptor/) is
 // a small program that starts the real command and intercepts its system calls, for crash points and faults of clocks.
-// Its folder is mounted into the container, so the image stays unchanged.
+// The folder with that program is mounted into the container, so the image stays unchanged.
 import { ClusterError, interceptorInside, type NodeInterceptor, type NodeName } from "../../cluster/index.js";
 import { effectiveCommand } from "../index.js";
 import { dataDirectoryOf, dataMountsOf } from "./file/data.js";

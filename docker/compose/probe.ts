@@ -7,7 +7,7 @@ import { findCompose } from "./file/program.js";
 import { readProject } from "./file/project.js";
 import { attachFilter, filterImage } from "./links/filter.js";
 import { filterCommand } from "./links/filter-program.js";
-import type { ComposeOptions } from "./test.js";
+import type { ComposeOptions } from "./composed.js";
 
 export const probe = async (options?: ComposeOptions): Promise<Readonly<Record<string, Finding>>> => ({
   program: await findingOf(async () => `Docker Compose ${(await findCompose()).version}`),

@@ -242,9 +242,9 @@ export class ServiceNode extends ContainerNode<ServiceNodeOptions> implements Re
   async copyVolumes(directory: string): Promise<void> {
     for (const { Destination: path } of this.inspection.Mounts.filter(({ RW }) => RW)) {
       if (path === assertionsInside) continue;
-      const what = `copy ${path} of ${this.node}`;
-      const archive = await callEngine(what, () => this.container().getArchive({ path }));
-      await callEngine(what, () => unpackArchive(archive as Readable, join(directory, path, "..")));
+      const action = `copy ${path} of ${this.node}`;
+      const archive = await callEngine(action, () => this.container().getArchive({ path }));
+      await callEngine(action, () => unpackArchive(archive as Readable, join(directory, path, "..")));
     }
   }
 

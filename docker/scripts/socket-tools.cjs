@@ -1,6 +1,6 @@
-// Reads socket counters and tries connections for docker/tools.ts, which defines the `Request` and the `Answer` that
-// are exchanged as JSON lines. The script ends when its input does. Times are on the kernel's monotonic clock, which
-// continues across restarts of the script.
+// Reads socket counters and tries connections for docker/namespace-tools.ts, which defines the `Request` and the
+// `Answer` that are exchanged as JSON lines. The script ends when its input does. Times are on the kernel's monotonic
+// clock, which continues across restarts of the script.
 const { execFile } = require("node:child_process");
 const net = require("node:net");
 

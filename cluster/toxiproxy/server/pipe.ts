@@ -75,7 +75,7 @@ export class Pipe implements StageHost {
 
     // A stage may keep the bytes, so it gets a copy of the shared read buffer.
     if (this.first === this.last) this.write(bytes);
-    else this.first.push({ bytes: Buffer.from(bytes), at: performance.now() });
+    else this.first.push({ bytes: Buffer.from(bytes), arrivedAtMs: performance.now() });
 
     if (this.sourcePaused || this.ended) return;
     if (this.destinationIsFull() || this.budget.isFull(this.heldBytes)) {

@@ -6,7 +6,7 @@
 import type { Socket } from "node:net";
 import { messageOf } from "../message-of.js";
 import type { Address } from "../types.js";
-import { Relay } from "./relay.js";
+import { TcpForwarder } from "./forwarder.js";
 
 /** The two ends of an accepted connection. */
 export interface Ends {
@@ -33,7 +33,7 @@ export function router(
   send: (message: FromRouter) => void,
   adopt: (socket: Socket, target: Address) => boolean,
 ): (message: ToRouter) => void {
-  const relay = new Relay();
+  const forwarder = new TcpForwarder();
   const waiting = new Map<number, (target: Address) => void>();
   let lastId = 0;
 
@@ -55,7 +55,7 @@ export function router(
     }
 
     const openings = message.addresses.map((address, index) =>
-      relay.open(address, (accepted) => route(index, accepted)),
+      forwarder.open(address, (accepted) => route(index, accepted)),
     );
     Promise.all(openings).then(
       () => send({ type: "listening", problem: null }),

@@ -5,7 +5,7 @@
 export interface Chunk {
   readonly bytes: Buffer;
   /** The arrival time by `performance.now()`. A latency stage advances it for later stages. */
-  readonly at: number;
+  readonly arrivedAtMs: number;
 }
 
 /** Something that takes a stream of chunks: a stage, or the destination. */

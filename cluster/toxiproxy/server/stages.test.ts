@@ -11,7 +11,7 @@ function through(type: string, attributes: Record<string, number>, sent: Record<
   const note = (what: string): void => void seen.push(`${what} at ${performance.now() - startMs}`);
   stage.next = { push: ({ bytes }) => note(bytes.toString()), end: () => note("the end") };
   for (const [atMs, text] of Object.entries(sent))
-    setTimeout(() => stage.push({ bytes: Buffer.from(text), at: performance.now() }), Number(atMs));
+    setTimeout(() => stage.push({ bytes: Buffer.from(text), arrivedAtMs: performance.now() }), Number(atMs));
   vi.runAllTimers();
   return seen;
 }

@@ -18,12 +18,12 @@ class LatencyStage extends DelayingStage {
 
   protected dueAt(head: Chunk): number {
     this.headDelayMs ??= this.attribute("latency") + randomOffset(this.attribute("jitter"));
-    return head.at + this.headDelayMs;
+    return head.arrivedAtMs + this.headDelayMs;
   }
 
   protected leaving(head: Chunk, dueAtMs: number): Chunk {
     this.headDelayMs = null;
-    return { bytes: head.bytes, at: Math.max(head.at, dueAtMs) };
+    return { bytes: head.bytes, arrivedAtMs: Math.max(head.arrivedAtMs, dueAtMs) };
   }
 }
 
@@ -42,7 +42,7 @@ class BandwidthStage extends DelayingStage {
 
     const parts: Chunk[] = [];
     for (let from = 0; from < chunk.bytes.length; from += maxPieceBytes)
-      parts.push({ bytes: chunk.bytes.subarray(from, from + maxPieceBytes), at: chunk.at });
+      parts.push({ bytes: chunk.bytes.subarray(from, from + maxPieceBytes), arrivedAtMs: chunk.arrivedAtMs });
     return parts;
   }
 
@@ -76,7 +76,7 @@ class SlicerStage extends DelayingStage {
     const cut = (from: number, to: number): void => {
       const middle = from + Math.floor((to - from) / 2) + randomOffset(variationBytes);
       if (to - from - averageBytes <= variationBytes || middle <= from || middle >= to) {
-        parts.push({ bytes: chunk.bytes.subarray(from, to), at: chunk.at });
+        parts.push({ bytes: chunk.bytes.subarray(from, to), arrivedAtMs: chunk.arrivedAtMs });
         return;
       }
       cut(from, middle);
@@ -159,7 +159,7 @@ class LimitDataStage extends Stage {
     const remainingBytes = Math.max(0, this.attribute("bytes") - this.passedBytes);
     const bytes = remainingBytes < chunk.bytes.length ? chunk.bytes.subarray(0, remainingBytes) : chunk.bytes;
     this.passedBytes += bytes.length;
-    if (bytes.length > 0) this.next.push({ bytes, at: chunk.at });
+    if (bytes.length > 0) this.next.push({ bytes, arrivedAtMs: chunk.arrivedAtMs });
     if (this.passedBytes >= this.attribute("bytes")) this.finish();
   }
 }

@@ -4,7 +4,7 @@ import { dirname, relative, resolve } from "node:path";
 import { parseEnv } from "node:util";
 import { hideSetting, readText } from "../../../cluster/index.js";
 import { keepReadable } from "../../../history/index.js";
-import type { ComposeOptions } from "../test.js";
+import type { ComposeOptions } from "../composed.js";
 import { readProject, type Project } from "./project.js";
 import { hideVariables } from "./secrets.js";
 

@@ -7,7 +7,7 @@ import type { Address } from "../types.js";
 const maxConnectionsPerAddress = 1_024;
 const socketOptions = { allowHalfOpen: true, noDelay: true };
 
-export class Relay {
+export class TcpForwarder {
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Socket>();
 

@@ -2,7 +2,7 @@
 // itself, and never the text that Docker writes to the same stream when it cannot start the
 // program.
 import { expect, test } from "vitest";
-import { parseAnswer } from "./tools.js";
+import { parseAnswer } from "./namespace-tools.js";
 
 test("a line of the program is an answer", () => {
   expect(parseAnswer('{"id":3,"output":"accepted"}')).toEqual({ id: 3, output: "accepted" });

@@ -1,4 +1,4 @@
-// Builds the system and the backend of a test from a compose file and a client. This is product code, and no test.
+// Builds the system and the backend of a test from a compose file and a client.
 //
 // The client, or a `System` of the user's, says how to talk to the system. The compose file says which nodes there are
 // and how they start. `adaptToProject` merges the two into one `System`.
@@ -59,7 +59,10 @@ export interface Composed {
 
 /** Implements `compose` of index.ts. `name` names the backend, and the system if the user describes none. */
 export async function buildComposedTest(name: string, options: ComposeOptions): Promise<Composed> {
-  const { isDryRun = false, client = isDryRun && !options.system ? "" : undefined, settings = {} } = options;
+  const { isDryRun = false, settings = {} } = options;
+  // A dry run needs no client, so an empty command stands in for one.
+  const defaultClient = isDryRun && !options.system ? "" : undefined;
+  const { client = defaultClient } = options;
   const file = String(options.file);
   if (client === undefined && options.system === undefined)
     throw new UsageError(

@@ -5,7 +5,7 @@ import { cases } from "../../test/testing/cases.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
 import { builtInWorkloads } from "../../workloads/index.js";
 import { rolesOf } from "./file/roles.js";
-import { assertAdminActionsFit, defaultTimeLimitMs } from "./test.js";
+import { assertAdminActionsFit, defaultTimeLimitMs } from "./composed.js";
 
 test.each([1_000, 2_000, 5_000])(
   "with elections of %i ms, each seed cuts a link within the default time limit",
