@@ -6,7 +6,7 @@ export { classesOf, labelOf, withLogTail, type Labelled, type RunSummary } from 
 export { addRegression, type AddInput } from "./repro/regressions/add-regression.js";
 export * from "./many-runs/campaign-file.js";
 export { argsOfOptions, campaignRunner } from "./many-runs/campaign-runs.js";
-export { estimatedRunMs, placesOf, slowFirst } from "./many-runs/slow-first.js";
+export { estimatedRunMs, runsOfShard, slowFirst } from "./many-runs/slow-first.js";
 export { BatchFolder, headerFile, parseJobId, recordWorkerError, assertNoWorkerRejected } from "./record/folder.js";
 export * from "./record/header.js";
 export { BatchRecord } from "./record/record.js";
@@ -17,12 +17,18 @@ export { summaryPage } from "./record/summary-page.js";
 export { confidenceLines, figuresLine, describeSummary } from "./record/summary-text.js";
 export { waitForJob } from "./record/wait-for-job.js";
 export { canaryLines } from "./record/canary-summary.js";
-export { canaryOfCells } from "./many-runs/canary-campaign.js";
+export { canaryCellsOf } from "./many-runs/canary-campaign.js";
 export { junitOf, sarifOf } from "./results/files.js";
 export { annotationsOf, jobSummaryOf } from "./results/github.js";
 export { resultsOfRun, resultsOfSummary } from "./results/of-runs.js";
 export { resultsOfError, type Results } from "./results/results.js";
-export { againOf, bisectOf, resultsOfCi, unknownShareOfCi, whyOf } from "./repro/regressions/ci-report.js";
+export {
+  rerunCommandOf,
+  bisectCommandOf,
+  resultsOfCi,
+  unknownShareOfCi,
+  whyOf,
+} from "./repro/regressions/ci-report.js";
 export type { CiResult } from "./repro/regressions/ci-report.js";
 export { allowedUnknown, commitHere } from "./repro/regressions/continuous-integration.js";
 export { huntPlan, type HuntBase } from "./hunt/hunt-plan.js";
@@ -30,7 +36,7 @@ export { assertRepeatable, fittedLoad, huntOf, huntRunner, notRepeatable, argsOf
 export { realHuntOf, type RealHunt } from "./real-hunt/choices.js";
 export { realHuntRunner } from "./real-hunt/runner.js";
 export { distributionOf, type Tally } from "./record/tally.js";
-export { AdaptiveParallel, roomAtMaxRate, roomOfCluster, roomOfSimulation } from "./batch/parallel.js";
+export { AdaptiveParallel, resourcesAtMaxRate, resourcesOfCluster, resourcesOfSimulation } from "./batch/parallel.js";
 export { archivedPlan, archiveOf } from "./repro/archive/archive.js";
 export { readStatuses, rebuildReport, type StoredReport } from "./rebuild-report.js";
 export { realPlan } from "./repro/injected-faults.js";
@@ -61,5 +67,5 @@ export { triage, type TriageGroup } from "./browse/triage.js";
 export * from "./repro/bisect/bisect.js";
 export { commitRunners } from "./repro/bisect/commit-runners.js";
 export { wilson } from "./repro/rates.js";
-export { Repository, short, type Commit } from "./repro/bisect/repository.js";
+export { Repository, shortHash, type Commit } from "./repro/bisect/repository.js";
 export { engineNames, jobOf, textFor, type EngineName, type JobRequest } from "./jobs/engines.js";

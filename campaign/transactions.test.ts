@@ -44,7 +44,7 @@ test.each([
 ])("the regression of %s explains the bug", async (id, summary) => {
   const regression = readRegressions("system/store/regressions").find(({ name }) => name === id.toLowerCase());
   if (regression?.kind !== "schedule") throw new Error(`${id} has no schedule`);
-  const { verdict } = (await tryPlan(regression.replay.plan, id)).hunted;
+  const { verdict } = (await tryPlan(regression.replay.plan, id)).judged;
   expect(verdict.summary).toMatch(summary);
   expect(verdict.violations[0]?.counterexample?.verified).toBe(true);
 });

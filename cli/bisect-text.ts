@@ -3,7 +3,7 @@
 // A failure may show in only some runs, so each commit is run with many seeds. Its tally counts the runs that
 // `reproduced` the failure, that were `clean`, that showed some `other` failure, and that were `unknown`.
 import {
-  short,
+  shortHash,
   type BisectOutcome,
   type BisectProgress,
   type BisectReport,
@@ -15,14 +15,14 @@ const countFormat = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 })
 const percent = (share: number): string => `${(share * 100).toFixed(share < 0.1 ? 1 : 0)} %`;
 /** Rounds down, so that it never overstates the confidence. */
 const formatConfidence = (confidence: number): string => `${(Math.floor(confidence * 1000) / 10).toFixed(1)} %`;
-const nameOf = (commit: Commit): string => `${short(commit)} ${sanitized(commit.subject)}`;
+const nameOf = (commit: Commit): string => `${shortHash(commit)} ${sanitized(commit.subject)}`;
 
 /** Shortens a text from a commit or a run, and removes its control characters, which could control the terminal. */
 const sanitized = (text: string): string => text.replaceAll(/[\p{Cc}\s]+/gu, " ").slice(0, 200);
 
-export function bisectProgressLine({ commit, what: activity, tally, needed, left }: BisectProgress): string {
+export function bisectProgressLine({ commit, stage: activity, tally, needed, left }: BisectProgress): string {
   const { reproduced, clean, other, unknown } = tally;
-  const head = `${short(commit)}  ${activity}`;
+  const head = `${shortHash(commit)}  ${activity}`;
   const inconclusive = other + unknown === 0 ? "" : `, ${countFormat.format(other + unknown)} inconclusive`;
   const ofNeeded = needed === null ? "" : ` of ${countFormat.format(needed)}`;
   const seen = `${countFormat.format(reproduced)} reproduced, ${countFormat.format(clean)}${ofNeeded} clean`;
@@ -74,7 +74,7 @@ function answerLines(outcome: BisectOutcome): readonly string[] {
         `FOUND  ${commit.hash}`,
         `       ${sanitized(commit.subject)}`,
         `       ${sanitized(commit.author)}, ${commit.date}`,
-        `       it reproduces the failure, and ${short(before)} before it does not: confidence ${formatConfidence(confidence)}`,
+        `       it reproduces the failure, and ${shortHash(before)} before it does not: confidence ${formatConfidence(confidence)}`,
       ];
     }
     case "cannot narrow":

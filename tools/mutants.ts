@@ -112,7 +112,7 @@ async function shrinkFirst(mutant: Mutant, [find]: readonly Find[], conditions: 
   if (shrunk === null || from === null) return null;
   return {
     from: { ...(from as { readonly operations: number; readonly faults: number }), nodes: plan.nodes },
-    to: sizeOf(shrunk.hunted),
+    to: sizeOf(shrunk.judged),
     seconds: shrunk.elapsedMs / 1000,
     core_seconds: (spent.user + spent.system) / 1e6,
   };

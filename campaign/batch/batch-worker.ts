@@ -24,7 +24,7 @@ import {
   type Plan,
   type SimulatedRun,
 } from "../../run/index.js";
-import { seenOf, summaryOfError, type RunSummary } from "./run-summary.js";
+import { withoutProof, summaryOfError, type RunSummary } from "./run-summary.js";
 import type { ThreadRequest, ToThread } from "./threads.js";
 
 const port = parentPort;
@@ -123,7 +123,7 @@ async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
     if (moduleError !== null) throw moduleError;
 
     const { valid, summary, counts } = verdict;
-    const violations = verdict.violations.map(seenOf);
+    const violations = verdict.violations.map(withoutProof);
     const unknown = verdict.unknown.map(({ code, message }) => ({ code, message }));
     const warnings = verdict.checkers.flatMap((result) => result.warnings ?? []);
     const judged = { valid, summary, counts, violations, unknown, ...(warnings.length === 0 ? {} : { warnings }) };

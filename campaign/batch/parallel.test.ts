@@ -4,8 +4,8 @@ import {
   AdaptiveParallel,
   fixedParallel,
   isStarved,
-  roomOfCluster,
-  roomOfSimulation,
+  resourcesOfCluster,
+  resourcesOfSimulation,
   type Machine,
 } from "./parallel.js";
 import { measureRun } from "../../checker/index.js";
@@ -30,15 +30,15 @@ test.each([
   [1, 32, 1],
   [4, 0.1, 1],
 ])("%i cores and %d GiB begin with %i clusters", (cores, gibibytes, limit) => {
-  expect(new AdaptiveParallel(roomOfCluster, machine(cores, gibibytes)).limit).toBe(limit);
+  expect(new AdaptiveParallel(resourcesOfCluster, machine(cores, gibibytes)).limit).toBe(limit);
 });
 
 test("a simulation needs one core alone", () => {
-  expect(new AdaptiveParallel(roomOfSimulation, machine(4, 32)).limit).toBe(4);
+  expect(new AdaptiveParallel(resourcesOfSimulation, machine(4, 32)).limit).toBe(4);
 });
 
 test("runs with little lag make room for one more, up to the cores", () => {
-  const parallel = new AdaptiveParallel({ ...roomOfCluster, cores: 2 }, machine(4, 32));
+  const parallel = new AdaptiveParallel({ ...resourcesOfCluster, cores: 2 }, machine(4, 32));
   const limits = Array.from({ length: 40 }, () => {
     parallel.ended(lagging(30));
     return parallel.limit;
@@ -47,7 +47,7 @@ test("runs with little lag make room for one more, up to the cores", () => {
 });
 
 test("a lagging run lowers the limit, never below one, and resets the count of runs with little lag", () => {
-  const parallel = new AdaptiveParallel({ ...roomOfCluster, cores: 2 }, machine(4, 32));
+  const parallel = new AdaptiveParallel({ ...resourcesOfCluster, cores: 2 }, machine(4, 32));
   for (let run = 0; run < 5; run += 1) parallel.ended(lagging(30));
   parallel.ended(lagging(1001));
   expect(parallel.limit).toBe(1);
@@ -60,7 +60,7 @@ test("a lagging run lowers the limit, never below one, and resets the count of r
 });
 
 test("an overloaded or full machine allows only one run", () => {
-  const allows = (one: Machine, room = roomOfCluster) => {
+  const allows = (one: Machine, room = resourcesOfCluster) => {
     const parallel = new AdaptiveParallel(room, { ...one, freeBytes: () => 9 * gibibyte });
     // It fills up later.
     const later = new AdaptiveParallel(room, { ...one, freeBytes: filling(one) });
@@ -69,9 +69,9 @@ test("an overloaded or full machine allows only one run", () => {
   const filling = (one: Machine) => {
     let asked = 0;
     return () => {
- asked += 1;
- return asked === 1 ? 9 * gibibyte : one.freeBytes();
-};
+      asked += 1;
+      return asked === 1 ? 9 * gibibyte : one.freeBytes();
+    };
   };
   expect(allows(machine(8, 32))).toEqual([true, true, true, true]);
   expect(allows(machine(8, 0.5))).toEqual([true, true, true, false]);

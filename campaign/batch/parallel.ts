@@ -46,7 +46,7 @@ const thisMachine = {
 export type Machine = Readonly<typeof thisMachine>;
 
 /** The resources that one run needs. */
-export interface RoomOfRun {
+export interface RunResources {
   /** Cores per run, for the initial limit. */
   readonly cores: number;
   /** Memory per run. No further run starts unless this much is free. */
@@ -55,11 +55,11 @@ export interface RoomOfRun {
 
 const gibibyte = 2 ** 30;
 /** At its default rate, a cluster with its proxy and its runner needs less than one core. */
-export const roomOfCluster: RoomOfRun = { cores: 1, bytes: gibibyte };
+export const resourcesOfCluster: RunResources = { cores: 1, bytes: gibibyte };
 /** A run with `--rate max` takes all the processors that it can get. */
-export const roomAtMaxRate: RoomOfRun = { cores: 4, bytes: 2 * gibibyte };
+export const resourcesAtMaxRate: RunResources = { cores: 4, bytes: 2 * gibibyte };
 /** A simulation is one busy process, and cannot lag. */
-export const roomOfSimulation: RoomOfRun = { cores: 1, bytes: gibibyte / 2 };
+export const resourcesOfSimulation: RunResources = { cores: 1, bytes: gibibyte / 2 };
 
 export function fixedParallel(limit: number): Parallel {
   return { limit, allows: (underWay) => underWay < limit, ended: () => undefined };
@@ -80,18 +80,18 @@ export class AdaptiveParallel implements Parallel {
   #lowLagCount = 0;
 
   constructor(
-    private readonly room: RoomOfRun,
+    private readonly resources: RunResources,
     private readonly machine: Machine = thisMachine,
   ) {
     this.#max = Math.max(1, machine.cores);
-    const byMemory = Math.floor(machine.freeBytes() / room.bytes);
-    this.limit = Math.max(1, Math.min(Math.floor(machine.cores / room.cores), byMemory, this.#max));
+    const byMemory = Math.floor(machine.freeBytes() / resources.bytes);
+    this.limit = Math.max(1, Math.min(Math.floor(machine.cores / resources.cores), byMemory, this.#max));
   }
 
   allows(underWay: number): boolean {
     if (underWay === 0) return true;
     const { freeBytes, idleCores } = this.machine;
-    return underWay < this.limit && freeBytes() >= this.room.bytes && idleCores() >= minIdleCores;
+    return underWay < this.limit && freeBytes() >= this.resources.bytes && idleCores() >= minIdleCores;
   }
 
   ended(run: Partial<RunSummary>): void {

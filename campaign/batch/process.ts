@@ -40,7 +40,11 @@ const tailLength = 4000;
 const signalsFromOutside: readonly unknown[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"];
 
 /** Runs a command of `minos` with `--json`, and never rejects. `options.signal` ends the command as Ctrl-C does. */
-export function askMinos(args: readonly string[], options: ProcessOptions, cwd?: string): Promise<CommandResult> {
+export function runMinosCommand(
+  args: readonly string[],
+  options: ProcessOptions,
+  cwd?: string,
+): Promise<CommandResult> {
   const { executable, signal, onStart, onFrozen } = options;
   // The child gets the flags of this Node.js, except for the debugger's, whose port is already in use.
   const nodeArgs =
@@ -89,7 +93,7 @@ export function askMinos(args: readonly string[], options: ProcessOptions, cwd?:
 /** Makes one run. Resolves to null if the signal ended the process during its start, so that nothing ran. */
 export async function runInProcess({ args, cwd }: ProcessRequest, options: ProcessOptions): Promise<RunSummary | null> {
   const startedMs = performance.now();
-  const answer = await askMinos(["run", ...args], options, cwd);
+  const answer = await runMinosCommand(["run", ...args], options, cwd);
   const { document } = answer;
   if (options.signal?.aborted === true && (document === null || document.error?.code === "interrupted")) return null;
   return summaryOfAnswer(answer, performance.now() - startedMs);

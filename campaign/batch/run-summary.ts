@@ -59,7 +59,7 @@ export type SeenViolation = Pick<
 >;
 
 /** Copies the fields of a violation that a summary keeps. */
-export function seenOf({ class: name, checker, fingerprint, message, documented, known }: SeenViolation) {
+export function withoutProof({ class: name, checker, fingerprint, message, documented, known }: SeenViolation) {
   return { class: name, checker, fingerprint, message, ...(documented && { documented }), ...(known && { known }) };
 }
 

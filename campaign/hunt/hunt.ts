@@ -18,7 +18,7 @@ export interface Hunt {
 }
 
 /** The hunt of a system whose nodes can run in the simulated world, such as the included store. */
-export const huntIn = (base: HuntBase): Hunt => ({
+export const huntFromBase = (base: HuntBase): Hunt => ({
   system: base.system,
   build: { system: base.system.name, settings: base.settings },
   planOf: (seed) => huntPlan(seed, base),
@@ -32,7 +32,7 @@ export async function huntOf(work: Pick<HuntWork, "load" | "first_seed">): Promi
   const drawPlan = system.parts?.huntPlan;
   const hunt: Hunt =
     drawPlan === undefined
-      ? huntIn(await baseOf(load, system))
+      ? huntFromBase(await baseOf(load, system))
       : { system, build: load, planOf: (runSeed) => drawPlan(runSeed, load) };
 
   knownBugsOf({ system, plan: hunt.planOf(seed) }, load.knownBugs);

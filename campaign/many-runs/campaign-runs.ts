@@ -10,16 +10,16 @@ import { operatingSystem, processFolder, sendSignal } from "../../cluster/index.
 import { messageOf } from "../../common/index.js";
 import { DamagedFile, exitCodes, orDamage, readStored, timeOfStamp, writeJson, foldersIn } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
-import { askMinos } from "../batch/process.js";
+import { runMinosCommand } from "../batch/process.js";
 import type { RunSummary } from "../batch/run-summary.js";
-import { findOf } from "../real-hunt/runner.js";
+import { failureKeyOf } from "../real-hunt/runner.js";
 import { canaryResult, whyUnfinished } from "../record/canary-summary.js";
 import { cellFlags, cellOf, isJob, isCanaryRun, runsOf, type CampaignWork, type Header } from "../record/header.js";
-import { movedTo, runSchema, type BatchRecord } from "../record/record.js";
+import { withPathsIn, runSchema, type BatchRecord } from "../record/record.js";
 import type { Runner } from "../record/session.js";
 import type { RunState } from "../record/tally.js";
 
-interface Surroundings {
+interface RunnerContext {
   readonly record: BatchRecord;
   /** The `minos` program's file. */
   readonly executable: string;
@@ -37,9 +37,9 @@ export const argsOfOptions = (options: CampaignWork["words"]): readonly string[]
 /** `words` are the command-line options that every run gets. */
 export function campaignRunner(
   { plans, words }: Pick<CampaignWork, "plans" | "words">,
-  surroundings: Surroundings,
+  context: RunnerContext,
 ): Runner {
-  const { header, folder, tally } = surroundings.record;
+  const { header, folder, tally } = context.record;
   const planFile = (entry: number): string => join(folder.directory, "plans", `${entry}.json`);
   // The plan files only repeat the header, so each session writes them anew, which also repairs them.
   mkdirSync(join(folder.directory, "plans"), { recursive: true });
@@ -63,8 +63,8 @@ export function campaignRunner(
     },
     // The runs of a job leave nothing in its folder before they end, and their processes may be anywhere.
     ...(isJob(header)
-      ? { collect: (run, result) => moveRun(resultsFolder, runNameOf(header, run), result, surroundings) }
-      : { cleanUp: () => cleanUpKilledSession(surroundings) }),
+      ? { collect: (run, result) => moveRun(resultsFolder, runNameOf(header, run), result, context) }
+      : { cleanUp: () => cleanUpKilledSession(context) }),
   };
 }
 
@@ -82,13 +82,13 @@ export function isFinal(result: RunSummary, interrupted: boolean): boolean {
 }
 
 /** Moves a run of a job from its temporary results folder into the job's folder. Returns its result with the new paths. */
-function moveRun(resultsFolder: string, name: string, result: RunSummary, { record, note }: Surroundings): RunSummary {
+function moveRun(resultsFolder: string, name: string, result: RunSummary, { record, note }: RunnerContext): RunSummary {
   const from = join(resultsFolder, name);
   const { directory } = record.folder;
   try {
     if (existsSync(from))
       cpSync(from, join(directory, name), { recursive: true, verbatimSymlinks: true, filter: isCopyable });
-    return movedTo(directory, result);
+    return withPathsIn(directory, result);
   } catch (error) {
     // Keep the result without its files. A nearly full disk may still take the record, and a violation may never show again.
     const warning = `The files of ${name} could not be stored: ${messageOf(error)}`;
@@ -107,7 +107,7 @@ function isCopyable(path: string): boolean {
 }
 
 /** Prepares a resume: ends orphaned runs, cleans up, and keeps the violations they recorded. */
-async function cleanUpKilledSession({ record, executable, note }: Surroundings): Promise<void> {
+async function cleanUpKilledSession({ record, executable, note }: RunnerContext): Promise<void> {
   const { header, folder, tally } = record;
   const runs = header.work.kind === "hunt" ? tally.drawn.keys() : runsOf(header, record.shard);
   const begun = [...runs]
@@ -118,7 +118,7 @@ async function cleanUpKilledSession({ record, executable, note }: Surroundings):
   for (const { openPid, name } of begun) {
     if (openPid !== null) await endProcess(openPid, folder.directory, name);
   }
-  const cleaned = await askMinos(["clean"], { executable });
+  const cleaned = await runMinosCommand(["clean"], { executable });
   for (const leftover of (cleaned.document?.["removed"] ?? []) as readonly string[]) note(`removed ${leftover}`);
 
   for (const { run, name, attempts, openPid, final, last } of begun) {
@@ -132,7 +132,7 @@ async function cleanUpKilledSession({ record, executable, note }: Surroundings):
     note(`run ${run + 1} ${fate}: ${consequence}`);
     if (violated === null) continue;
 
-    const find = header.work.kind === "hunt" ? { find: findOf(violated) } : {};
+    const find = header.work.kind === "hunt" ? { find: failureKeyOf(violated) } : {};
     record.ended(run, { summary: "", ...violated, ...find, exit_code: exitCodes.violation, duration_ms: 0 }, true);
   }
 }
@@ -157,7 +157,7 @@ async function violationLeftIn(folder: string, executable: string): Promise<Part
     return stored.valid === false ? { ...stored, directory } : null;
 
   if (!existsSync(join(directory, "history.jsonl"))) return null;
-  const { document, code } = await askMinos(["check", directory], { executable });
+  const { document, code } = await runMinosCommand(["check", directory], { executable });
   if (code !== exitCodes.violation) return null;
   const [first] = (document?.["results"] ?? []) as readonly Partial<RunSummary>[];
   return { ...first, valid: false, directory };

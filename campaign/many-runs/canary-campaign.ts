@@ -30,7 +30,7 @@ export function planCanary<C>(cells: readonly C[], functionsOf: (cell: C) => rea
 }
 
 /** The runs of the canaries. Each differs from a run of the campaign only by its canary. */
-export function canaryOfCells(cells: readonly Cell[], { plan, system }: Pick<PreparedRun, "plan" | "system">) {
+export function canaryCellsOf(cells: readonly Cell[], { plan, system }: Pick<PreparedRun, "plan" | "system">) {
   const { runs, notApplicable } = planCanary(
     cells,
     ({ workload: name }) =>

@@ -1,7 +1,7 @@
 // Shards begin with the slow runs, and get equal shares of them.
 import { expect, test } from "vitest";
 import { campaignOf } from "./campaign-file.js";
-import { placesOf } from "./slow-first.js";
+import { runsOfShard } from "./slow-first.js";
 
 const matrix = [
   { seeds: "1..2", plan: { on: "simulation", time_limit_ms: "1m" } },
@@ -11,7 +11,7 @@ const matrix = [
 const asked = { ...campaignOf({ matrix }), words: {} };
 
 test("each shard makes its slow runs first, and the first shard is the slowest", () => {
-  const shards = [1, 2].map((index) => placesOf(asked, { index, of: 2 }));
+  const shards = [1, 2].map((index) => runsOfShard(asked, { index, of: 2 }));
   expect(shards).toEqual([
     [4, 6, 3, 1],
     [5, 2, 0],
@@ -19,5 +19,5 @@ test("each shard makes its slow runs first, and the first shard is the slowest",
 });
 
 test("a campaign without shards keeps the order of its file", () => {
-  expect(placesOf(asked, null)).toEqual([0, 1, 2, 3, 4, 5, 6]);
+  expect(runsOfShard(asked, null)).toEqual([0, 1, 2, 3, 4, 5, 6]);
 });

@@ -41,7 +41,7 @@ export function slowFirst({ plans, cells, words }: CampaignRuns): readonly numbe
 }
 
 /** The indexes of a shard's runs, in the order in which it makes them. Without a shard, all runs in their listed order. */
-export function placesOf(campaign: CampaignRuns, shard: Shard | null): readonly number[] {
+export function runsOfShard(campaign: CampaignRuns, shard: Shard | null): readonly number[] {
   if (shard === null) return [...campaign.cells.keys()];
   return slowFirst(campaign).filter((_, turn) => shardAt(turn, shard.of) === shard.index);
 }

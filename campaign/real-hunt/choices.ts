@@ -57,7 +57,9 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
  * those that have the same functions, or read with `get`.
  */
 function workloadsFor({ system, workload: defaultWorkload }: PreparedTest, options: OptionValues) {
-  const others = promisedBy(system, defaultWorkload, options).filter(({ name }) => name !== defaultWorkload.name);
+  const others = workloadsSupportedBy(system, defaultWorkload, options).filter(
+    ({ name }) => name !== defaultWorkload.name,
+  );
   const alike = others.filter(
     ({ functions }) => functions.includes("get") || functions.join() === defaultWorkload.functions.join(),
   );
@@ -75,7 +77,7 @@ function workloadsFor({ system, workload: defaultWorkload }: PreparedTest, optio
 }
 
 /** The workloads that call only the system's functions, and require no more than it claims. */
-export function promisedBy(
+export function workloadsSupportedBy(
   system: System,
   defaultWorkload: Workload,
   { consistency }: OptionValues,

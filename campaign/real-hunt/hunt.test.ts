@@ -12,9 +12,9 @@ import { summarise } from "../record/summary.js";
 import { Tally } from "../record/tally.js";
 import { resultsOfSummary } from "../results/of-runs.js";
 import { huntWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
-import { promisedBy, realHuntOf } from "./choices.js";
+import { workloadsSupportedBy, realHuntOf } from "./choices.js";
 import { drawRun } from "./draw.js";
-import { findOf, realHuntRunner } from "./runner.js";
+import { failureKeyOf, realHuntRunner } from "./runner.js";
 
 const work = huntWork(null, { words: { on: "local" }, load_words: ["--on", "local"] });
 const ofStore = await realHuntOf({ on: "local" });
@@ -22,7 +22,7 @@ const sizes = { operations: 9, completed: 9, faults: 9, skipped_faults: 0, simul
 
 function violation(name: string, logLine = ""): RunSummary {
   const violations = [{ class: name, checker: "c", fingerprint: `${name}/c`, message: "why", logLine }];
-  return resultOf(1, { violations, directory: "/runs/one", find: findOf({ violations }) });
+  return resultOf(1, { violations, directory: "/runs/one", find: failureKeyOf({ violations }) });
 }
 
 /** The draws of a hunt whose runs end as `resultFor` says. */
@@ -50,13 +50,13 @@ describe("the choices", () => {
     const { system, workload } = ofStore.prepared;
     const namesAt = (consistency: string) => {
       const database = { ...system, functions: ["transaction", "transfer", "balances"], defaults: { consistency } };
-      return promisedBy(database, workload, {}).map(({ name }) => name);
+      return workloadsSupportedBy(database, workload, {}).map(({ name }) => name);
     };
     expect(namesAt("serializable")).toEqual(["list-append", "rw-register", "bank"]);
     expect(namesAt("read-committed")).toEqual(["list-append", "rw-register"]);
     const own = { ...workload, name: "eventual" };
     const module = { ...system, parts: { workloads: [own] } };
-    expect(promisedBy(module, own, {})).toEqual([own]);
+    expect(workloadsSupportedBy(module, own, {})).toEqual([own]);
   });
 
   test("leave out the sizes that would be refused, and keep what the user gives", async () => {
@@ -205,14 +205,14 @@ describe("the runner", () => {
 test("a known bug is a find of its own, and hides no other violation of its run", () => {
   const [crash = [], loss = []] = ["crash", "lost write"].map((name) => violation(name).violations);
   const known = loss.map((one) => ({ ...one, known: { title: "a gap", link: "https://x", isAccepted: true } }));
-  const finds = [known, loss, crash, [...known, ...crash]].map((violations) => findOf({ violations }));
+  const finds = [known, loss, crash, [...known, ...crash]].map((violations) => failureKeyOf({ violations }));
   expect(finds.map((find) => finds.indexOf(find))).toEqual([0, 1, 2, 2]);
 });
 
 test("a violation that the system documents is a find of its own, and hides no other", () => {
   const { violations: loss = [] } = violation("lost write");
   const documented = loss.map((one) => ({ ...one, documented: { message: "It syncs later.", source: "https://x" } }));
-  const finds = [documented, loss, [...documented, ...loss]].map((violations) => findOf({ violations }));
+  const finds = [documented, loss, [...documented, ...loss]].map((violations) => failureKeyOf({ violations }));
   expect(finds).toEqual(["It syncs later.", "loss", "loss"]);
 });
 
@@ -230,7 +230,7 @@ test("a documented violation is not counted to the known bug beside it", () => {
   const { violations: loss = [] } = violation("lost write");
   const known = loss.map((one) => ({ ...one, known: { title: "a gap", link: "https://x", isAccepted: true } }));
   const documented = loss.map((one) => ({ ...one, documented: { message: "It syncs later.", source: "https://x" } }));
-  expect(findOf({ violations: [...known, ...documented] })).toBe("It syncs later.");
+  expect(failureKeyOf({ violations: [...known, ...documented] })).toBe("It syncs later.");
 });
 
 function tallyOf(results: readonly RunSummary[]): Tally {

@@ -28,7 +28,7 @@ const rateStep = 0.6;
  * A key that is equal for runs with the same failure, and empty for a run without one. A violation that is a known bug,
  * or that the system's documentation allows, decides the key only if the run has no other.
  */
-export function findOf({ violations = [] }: Pick<RunSummary, "violations">): string {
+export function failureKeyOf({ violations = [] }: Pick<RunSummary, "violations">): string {
   const worst = violations.find(({ known, documented }) => (known ?? documented) === undefined);
   const documentedMessage = violations.find(({ known }) => known === undefined)?.documented?.message;
   if (worst === undefined) return documentedMessage ?? [...knownBugsIn(violations)].join();
@@ -67,7 +67,10 @@ export function realHuntRunner(hunt: RealHunt, record: BatchRecord, campaignRunn
       return campaignRunner.requestOf(run, leftMs);
     },
     collect(run, summary) {
-      const result: RunSummary = { ...(campaignRunner.collect?.(run, summary) ?? summary), find: findOf(summary) };
+      const result: RunSummary = {
+        ...(campaignRunner.collect?.(run, summary) ?? summary),
+        find: failureKeyOf(summary),
+      };
       const { exit_code: code, duration_ms: tookMs, directory } = result;
 
       const busyShare = result.machine?.busy_share ?? busyShares.relaxed;

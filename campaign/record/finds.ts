@@ -1,5 +1,5 @@
 // A hunt on real nodes keeps going after a violation, and often meets the same bug again. A find is one distinct
-// failure, together with all runs that ended in it. `findOf` in `../real-hunt/runner.ts` decides which are the same.
+// failure, together with all runs that ended in it. `failureKeyOf` in `../real-hunt/runner.ts` decides which are the same.
 import { grouped } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { allowingCode } from "../../plan/index.js";

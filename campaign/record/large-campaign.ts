@@ -2,7 +2,7 @@
 // campaign keeps only some fields of each, and its summary lists only some runs. Each run's own folder still has everything.
 import { grouped, runnerStrain, strengthOf } from "../../checker/index.js";
 import { exitCodes } from "../../run/index.js";
-import { exitLabels, labelOf, seenOf, type RunSummary } from "../batch/run-summary.js";
+import { exitLabels, labelOf, withoutProof, type RunSummary } from "../batch/run-summary.js";
 import { isCanaryRun, type Header } from "./header.js";
 import type { SummaryRow } from "./summary.js";
 
@@ -17,18 +17,18 @@ const briefFields: ReadonlySet<string> = new Set(
 );
 
 /** What the record and the summary keep of a result. */
-export function keptOf(header: Header, run: number, result: RunSummary): RunSummary {
+export function retainedResult(header: Header, run: number, result: RunSummary): RunSummary {
   if (!isLarge(header) || isCanaryRun(header, run)) return result;
   return {
     ...(Object.fromEntries(Object.entries(result).filter(([name]) => briefFields.has(name))) as RunSummary),
-    violations: (result.violations ?? []).map(seenOf),
+    violations: (result.violations ?? []).map(withoutProof),
     // Of all measures of test strength, keep only those that show that the run was starved.
     strength: strengthOf(result).filter((measure) => runnerStrain([measure]) > 1),
   };
 }
 
 /** The rows that a large campaign lists: the first ones of each result but "valid", and the first of each fingerprint. */
-export function listedOfLarge(rows: readonly SummaryRow[]): readonly SummaryRow[] {
+export function rowsToList(rows: readonly SummaryRow[]): readonly SummaryRow[] {
   const timesSeen = new Map<string, number>();
   const countAnother = (key: string): number => {
     const times = (timesSeen.get(key) ?? 0) + 1;

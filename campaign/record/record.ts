@@ -23,9 +23,9 @@ import type { RunSummary, Untested } from "../batch/run-summary.js";
 import { untestedInBoth } from "./coverage.js";
 import type { BatchFolder } from "./folder.js";
 import { cellSchema, isJob, runNumber, type Cell, type Header } from "./header.js";
-import { keptOf } from "./large-campaign.js";
+import { retainedResult } from "./large-campaign.js";
 import type { Shard } from "./shards.js";
-import { bareRun, Tally } from "./tally.js";
+import { resultWithoutDetails, Tally } from "./tally.js";
 
 const text = v.string();
 const number = v.number();
@@ -122,18 +122,18 @@ export function tallyOf(header: Header, folders: readonly BatchFolder[], shard: 
 function addLine(tally: Tally, line: Line, folder: BatchFolder): void {
   for (const { run, cell } of line.drawn ?? []) tally.drawn.set(run, cell);
   for (const { run, pid } of line.started) tally.started(run, pid);
-  for (const { run, final, result } of line.ended) tally.ended(run, movedTo(folder.directory, result), final);
+  for (const { run, final, result } of line.ended) tally.ended(run, withPathsIn(folder.directory, result), final);
   if (line.not_tested !== undefined) tally.notTested = untestedInBoth(tally.notTested, line.not_tested);
 
   for (const [run, figures, states] of line.valid) {
     const sizes = Object.fromEntries(sizeNames.map((name, index) => [name, figures[index]])) as Sizes;
-    tally.ended(run, { ...bareRun(exitCodes.valid), sizes, states }, true);
+    tally.ended(run, { ...resultWithoutDetails(exitCodes.valid), sizes, states }, true);
   }
   tally.spend(line.elapsed_ms, line.processor_ms);
 }
 
 /** Points a run's paths into the campaign's folder, which each machine may see at another path. */
-export function movedTo(campaignFolder: string, result: RunSummary): RunSummary {
+export function withPathsIn(campaignFolder: string, result: RunSummary): RunSummary {
   const recordedFolder = result["directory"];
   if (typeof recordedFolder !== "string") return result;
 
@@ -195,7 +195,7 @@ export class BatchRecord {
 
   /** Returns when the result is on the disk, unless it is a valid run of a hunt. */
   ended(run: number, fullResult: RunSummary, final: boolean): void {
-    const result = keptOf(this.header, run, fullResult);
+    const result = retainedResult(this.header, run, fullResult);
     this.tally.ended(run, result, final);
 
     // Neither a hunt nor a large campaign keeps the list of what is not tested for each run, so keep its intersection.

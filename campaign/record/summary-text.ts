@@ -4,7 +4,7 @@ import { topicsOf } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { coverageLines } from "./coverage.js";
 import { findLines } from "./finds.js";
-import { isMostlyBlind, type Summary } from "./summary.js";
+import { isMostlyInconclusive, type Summary } from "./summary.js";
 import type { HuntFigures } from "./tally.js";
 
 /** Takes the place of "Valid" if the only violations are known bugs. */
@@ -129,7 +129,7 @@ function findingLines(summary: Summary): readonly string[] {
   lines.push(...coverageLines(pairs, damaged.length > 0 ? 0 : clean, violation), ...damageLines(summary));
 
   const hasNoNewViolation = violation === accepted;
-  if (hasNoNewViolation && (hunt !== null || accepted > 0) && isMostlyBlind(clean, runs)) {
+  if (hasNoNewViolation && (hunt !== null || accepted > 0) && isMostlyInconclusive(clean, runs)) {
     const orKnown = accepted > 0 ? ", or end in a known bug (fix it, or leave out its faults with --nemesis)" : "";
     lines.push(
       `unknown  ${runs - clean} of ${runs} runs are unknown or inconclusive${orKnown}, so this ${summary.kind} proves too little`,

@@ -10,7 +10,7 @@ import { sumCoverage, type CampaignCoverage } from "./coverage.js";
 import { findsOf, type Find } from "./finds.js";
 import type { BatchFolder } from "./folder.js";
 import { cellFlags, cellTitle, isJob, isCanaryRun, isSimulatedHunt, runsOf, shardsOf, type Cell } from "./header.js";
-import { combinationsOf, isLarge, listedOfLarge, type Combination } from "./large-campaign.js";
+import { combinationsOf, isLarge, rowsToList, type Combination } from "./large-campaign.js";
 import { tallyOf } from "./record.js";
 import { timeIsUp } from "./session.js";
 import { allShards, shardSize, type Shard } from "./shards.js";
@@ -153,7 +153,7 @@ export const runsAsked = ({ header: { work }, shard }: Tally): number | null =>
   work.runs === null || shard === null ? work.runs : shardSize(work.runs, shard);
 
 /** Whether most runs could not have shown a bug. `clean` counts those that are valid and not inconclusive. */
-export const isMostlyBlind = (clean: number, runs: number): boolean => 2 * clean < runs;
+export const isMostlyInconclusive = (clean: number, runs: number): boolean => 2 * clean < runs;
 
 function validityOf(exitCode: ExitCode): Validity {
   if (exitCode === exitCodes.valid) return true;
@@ -162,7 +162,7 @@ function validityOf(exitCode: ExitCode): Validity {
 
 /** Summarises a tally. `stopped` says why the runs ended early, or is null. */
 export function summarise(tally: Tally, stopped: string | null): Summary {
-  const { header, shard, counts, runs, without, accepted } = tally;
+  const { header, shard, counts, runs, runsWithout: without, accepted } = tally;
   const { work } = header;
   const isHunt = work.kind === "hunt";
   const listed = isHunt ? tally.listed() : [...runsOf(header, shard)].filter((run) => !isCanaryRun(header, run));
@@ -178,7 +178,7 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
   // A campaign promises a verdict for each of its runs, and a shard promises all its seeds.
   const hasGivenUp = ![null, timeIsUp, "interrupted"].includes(stopped);
   const isIncomplete = isHunt ? without.verdict > 0 || hasGivenUp : notRun > 0 || seen.includes(exitCodes.unknown);
-  const provesTooLittle = isIncomplete || clean <= 0 || isMostlyBlind(clean, runs) || missing.length > 0;
+  const provesTooLittle = isIncomplete || clean <= 0 || isMostlyInconclusive(clean, runs) || missing.length > 0;
   // Unknown runs count only through `provesTooLittle`, and violations only if some are not accepted known bugs.
   const decidesAlone = (code: ExitCode): boolean =>
     code !== exitCodes.unknown && (code !== exitCodes.violation || counts[code] > accepted);
@@ -206,7 +206,7 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
     accepted,
     known_bugs: [...tally.knownBugs].map(([bug, count]) => ({ bug, runs: count })),
     starved: rows.filter((row) => isStarved(row)).length,
-    results: isLarge(header) ? listedOfLarge(rows) : rows,
+    results: isLarge(header) ? rowsToList(rows) : rows,
     combinations: isLarge(header) ? combinationsOf(rows) : null,
     pairs: sumCoverage(rows.flatMap(({ coverage }) => coverage ?? [])),
     not_tested: tally.notTested ?? [],

@@ -54,11 +54,11 @@ export type SizeDistributions = Readonly<Record<keyof Sizes, Distribution>>;
 
 const notBegun: RunState = { attempts: 0, openPid: null, last: null, final: false };
 /** A result that has nothing but its exit code. */
-export const bareRun = (code: ExitCode): RunSummary => ({ exit_code: code, duration_ms: 0, summary: "" });
+export const resultWithoutDetails = (code: ExitCode): RunSummary => ({ exit_code: code, duration_ms: 0, summary: "" });
 const stateWithoutDetails = (code: ExitCode): RunState => ({
   attempts: 1,
   openPid: null,
-  last: bareRun(code),
+  last: resultWithoutDetails(code),
   final: true,
 });
 /** All valid runs of a hunt share this state. */
@@ -68,7 +68,7 @@ export class Tally {
   /** The runs of the shard by their exit codes, without the canary. */
   readonly counts: Record<ExitCode, number> = { 0: 0, 1: 0, 2: 0, 254: 0, 255: 0 };
   /** `verdict` counts the runs that ended with an error, and `substance` the valid ones that were too small to show anything. */
-  readonly without = { verdict: 0, substance: 0 };
+  readonly runsWithout = { verdict: 0, substance: 0 };
   /** How many of the runs with a violation have only known bugs that the user has accepted. */
   accepted = 0;
   /** How many runs show each known bug, by its title and link. */
@@ -174,7 +174,7 @@ export class Tally {
       this.#firstSeenMs.findLastIndex((ms) => ms <= share * this.spent.elapsedMs) + 1;
     return {
       ...(Object.fromEntries(this.#sizes.map(({ name, sum }) => [name, Math.round(sum)])) as Sizes),
-      void: this.without.substance,
+      void: this.runsWithout.substance,
       elapsed_ms: Math.round(this.spent.elapsedMs),
       processor_ms: Math.round(this.spent.processorMs),
       states: this.#timesSeen.size,
@@ -207,7 +207,7 @@ export class Tally {
     this.counts[result.exit_code] += step;
     // A real node may fail to boot just once. Any other error may have cost a violation.
     const isTolerated = result.error?.code === "system" && !isSimulatedHunt(this.header);
-    if (result.error !== undefined && !isTolerated) this.without.verdict += step;
+    if (result.error !== undefined && !isTolerated) this.runsWithout.verdict += step;
     if (labelOf(result) === "known bug") this.accepted += step;
     for (const bug of knownBugsIn(result.violations)) this.knownBugs.set(bug, (this.knownBugs.get(bug) ?? 0) + step);
   }
@@ -236,7 +236,7 @@ export class Tally {
     const { work } = this.header;
     const isSmall =
       work.kind === "hunt" && (sizes.completed < work.least.completed || sizes.faults < work.least.faults);
-    if (isSmall && code === exitCodes.valid) this.without.substance += 1;
+    if (isSmall && code === exitCodes.valid) this.runsWithout.substance += 1;
   }
 
   /** Lists a hunt's run that is not valid. When its label has twice too many, all but the lowest lose their details. */

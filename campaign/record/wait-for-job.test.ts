@@ -4,7 +4,7 @@ import { expect, test, vi } from "vitest";
 import { inVirtualTime } from "../../test/testing/clock.js";
 import { huntWork, newRecord, newResultsFolder } from "../testing/records.js";
 import { refuse } from "./folder.js";
-import { waitForJob, type Waiting } from "./wait-for-job.js";
+import { waitForJob, type WaitOptions } from "./wait-for-job.js";
 
 function job() {
   const store = newResultsFolder();
@@ -13,7 +13,7 @@ function job() {
   const defaults = { directory, limitMs: Infinity, patienceMs: () => Infinity, signal, onProgress: () => undefined };
   return {
     begin: () => newRecord(store, huntWork(2), { index: 1, of: 2 }, "job").folder,
-    wait: (more: Partial<Waiting>) => waitForJob({ ...defaults, pollEveryMs: 1, ...more }),
+    wait: (more: Partial<WaitOptions>) => waitForJob({ ...defaults, pollEveryMs: 1, ...more }),
   };
 }
 

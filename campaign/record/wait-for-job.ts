@@ -5,7 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import { UsageError, formatDuration } from "../../common/index.js";
 import { BatchFolder, headerFile, assertNoWorkerRejected } from "./folder.js";
 
-export interface Waiting {
+export interface WaitOptions {
   /** The job's folder, which need not exist yet. */
   readonly directory: string;
   /** The longest time to wait in all. */
@@ -22,14 +22,14 @@ export interface Waiting {
  * Waits until all shards are closed. Returns null then, or else why it gave up. Throws UsageError
  * if a worker is refused, or if the job had ended before.
  */
-export async function waitForJob(waiting: Waiting): Promise<string | null> {
-  const { directory, limitMs, signal, pollEveryMs = 500 } = waiting;
+export async function waitForJob(options: WaitOptions): Promise<string | null> {
+  const { directory, limitMs, signal, pollEveryMs = 500 } = options;
   const beganMs = performance.now();
   // When a shard was last closed or a record last grew. This machine's clock tells, so other clocks do no harm.
   let lastSignOfLife = { atMs: beganMs, bytes: 0 };
   let openBefore: number | null = null;
   let folder: BatchFolder | null = null;
-  let patienceMs = waiting.patienceMs(null);
+  let patienceMs = options.patienceMs(null);
 
   for (;;) {
     assertNoWorkerRejected(directory);
@@ -42,10 +42,10 @@ export async function waitForJob(waiting: Waiting): Promise<string | null> {
           `the job ${directory} has ended, so there is nothing to wait for`,
           "give each job its own name with --job; without --wait, the merge shows the old job again",
         );
-      if (openBefore === null) patienceMs = waiting.patienceMs(folder);
+      if (openBefore === null) patienceMs = options.patienceMs(folder);
       const open = folder.openShards().length;
       const shards = folder.header.shards ?? 1;
-      if (open !== openBefore) waiting.onProgress(shards - open, shards);
+      if (open !== openBefore) options.onProgress(shards - open, shards);
       if (open === 0) return null;
       if (open !== openBefore) lastSignOfLife = { ...lastSignOfLife, atMs: nowMs };
       openBefore = open;

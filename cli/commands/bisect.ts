@@ -74,7 +74,7 @@ async function performBisect(path: string, options: BisectOptions, terminal: Ter
 
       const system = options.system === undefined ? plan.system : resolve(options.system);
       return await bisect({
-        line: await repository.line(good, bad),
+        commits: await repository.commitsBetween(good, bad),
         // Other bugs may come and go between the commits, so only the same fingerprints count.
         repro: { plan, signature: { ...signature, fingerprints } },
         atCommit: commitRunners({

@@ -12,7 +12,7 @@ import {
   BatchFolder,
   BatchRecord,
   campaignRunner,
-  canaryOfCells,
+  canaryCellsOf,
   cellOptions,
   cellTitle,
   folderToResume,
@@ -20,13 +20,13 @@ import {
   matrixOf,
   parseSeeds,
   parseShard,
-  placesOf,
+  runsOfShard,
   readCampaign,
   recordWorkerError,
   requestsOf,
-  roomAtMaxRate,
-  roomOfCluster,
-  roomOfSimulation,
+  resourcesAtMaxRate,
+  resourcesOfCluster,
+  resourcesOfSimulation,
   slowFirst,
   type Campaign,
   type CampaignWork,
@@ -210,7 +210,7 @@ async function printRuns(
   const { canary: _, ...withoutCanary } = options;
   await prepareAll(withoutCanary, { plans, cells });
 
-  const indexes = placesOf({ plans, cells, words: runOptionsOf(options) }, parseShard(options.shard, cells.length));
+  const indexes = runsOfShard({ plans, cells, words: runOptionsOf(options) }, parseShard(options.shard, cells.length));
   const runs: Cell[] = [];
   for (const index of indexes) {
     const cell = cells[index];
@@ -300,7 +300,7 @@ async function beginCampaign(options: CampaignOptions, campaign: Campaign, termi
   const prepared = await prepareAll(options, campaign);
   const { name, plans, cells } = campaign;
   const shard = parseShard(options.shard, cells.length);
-  const canaries = campaign.canary ? canaryOfCells(cells, prepared) : null;
+  const canaries = campaign.canary ? canaryCellsOf(cells, prepared) : null;
 
   const work: CampaignWork = {
     kind: "campaign",
@@ -371,14 +371,14 @@ export async function sessionOf(
 
   const fixedParallel = options.parallel === undefined ? record.header.parallel : parallelFrom(options.parallel);
   const isSimulated = work.cells.every(({ on }) => (on ?? prepared.plan.on) === "simulation");
-  const realRoom = prepared.plan.rate_per_s === "max" ? roomAtMaxRate : roomOfCluster;
+  const realRoom = prepared.plan.rate_per_s === "max" ? resourcesAtMaxRate : resourcesOfCluster;
   const executable = process.argv[1] ?? "";
 
   return {
     record,
     executable,
     runner: campaignRunner(work, { record, executable, note }),
-    workers: fixedParallel ?? new AdaptiveParallel(isSimulated ? roomOfSimulation : realRoom),
+    workers: fixedParallel ?? new AdaptiveParallel(isSimulated ? resourcesOfSimulation : realRoom),
     eventsTo: options.events,
     file: sourceOf(prepared.plan).file ?? null,
     untilMs: performance.now() + leftMs,

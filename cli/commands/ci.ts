@@ -8,9 +8,9 @@ import { join, relative, resolve } from "node:path";
 import type { Command } from "commander";
 import { messageOf, UsageError } from "../../common/index.js";
 import {
-  againOf,
+  rerunCommandOf,
   allowedUnknown,
-  bisectOf,
+  bisectCommandOf,
   chosenRegressions,
   commitHere,
   unknownShareOfCi,
@@ -117,15 +117,15 @@ function parseAllowedUnknown(text: string | undefined): number {
 async function keepViolation(result: CheckResult, resultsFolder: string, terminal: Terminal): Promise<CiResult> {
   const { check, outcome } = result;
   if (outcome.kind !== "violated") return { ...result, replayFile: null, reportFile: null };
-  // `good` is the simulated run of the current build. A real run has none, and has written its report already.
-  const { good, report = null } = outcome;
-  if (good === null) return { ...result, replayFile: null, reportFile: report };
+  // `simulation` is the simulated run of the current build. A real run has none, and has written its report already.
+  const { simulation, report = null } = outcome;
+  if (simulation === null) return { ...result, replayFile: null, reportFile: report };
 
   const folder = join(resultsFolder, "ci");
   makeResultsFolder(folder);
   const replayFile = join(folder, `${check.name.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-")}.replay.json`);
   const { plan } = good;
-  writeJson(replayFile, replayOf(good));
+  writeJson(replayFile, replayOf(simulation));
 
   try {
     const system = await loadBuild(buildOf(plan), plan.on);
@@ -160,14 +160,14 @@ function documentOf(results: readonly CiResult[], { exitCode, lines }: Results, 
         why: whyOf(outcome),
         runs: "runs" in outcome ? (outcome.runs ?? 1) : 1,
         took_ms: Math.round(tookMs),
-        again: againOf(result),
+        again: rerunCommandOf(result),
         replay: replayFile === null ? null : resolve(replayFile),
         report: reportFile === null ? null : resolve(reportFile),
         violation:
           outcome.kind === "violated"
             ? { class: outcome.violation.class, fingerprint: outcome.violation.fingerprint }
             : null,
-        bisect: bisectOf(result),
+        bisect: bisectCommandOf(result),
       };
     }),
   };

@@ -88,7 +88,7 @@ async function shrinkCase(original: JudgedSimulation, found: Found, terminal: Te
   if (shrunk === null) return original;
 
   const before = sizeOf(original);
-  const after = sizeOf(shrunk.hunted);
+  const after = sizeOf(shrunk.judged);
   terminal.out(
     `shrunk from ${before.faults} faults and ${before.operations} operations to ` +
       `${after.faults} and ${after.operations} in ${(shrunk.elapsedMs / 1000).toFixed(1)} s, ${shrunk.tried} tried`,
@@ -98,7 +98,7 @@ async function shrinkCase(original: JudgedSimulation, found: Found, terminal: Te
       `the time for shrinking ran out; for a smaller case, hunt with --seed ${found.plan.seed} and a longer --shrink-time`,
     );
   if (shrunk.unjudged !== null) terminal.out(`unknown  a smaller run has no verdict: ${shrunk.unjudged}`);
-  return shrunk.hunted;
+  return shrunk.judged;
 }
 
 /** A case with more operations and faults than this is not printed. Its report shows it. */

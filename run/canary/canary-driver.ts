@@ -63,7 +63,7 @@ export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan
       nextDue += random.integer(1, 2 * oneIn - 1);
       return true;
     },
-    askInSecret({ node, function: functionName, key, input }) {
+    askUnrecorded({ node, function: functionName, key, input }) {
       if (isHonest) return false;
       const thread = nextHiddenThread;
       nextHiddenThread += 1;

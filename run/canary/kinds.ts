@@ -98,7 +98,7 @@ export interface CanaryContext {
   /** Counts an opportunity, and returns whether to falsify an answer now. */
   isDue(): boolean;
   /** Sends the call's request again, without recording it. Returns false, and sends nothing, if the load is over. */
-  askInSecret(call: Call): boolean;
+  askUnrecorded(call: Call): boolean;
 }
 
 /** Handles each call of a run. It must call `ask` once and `answer` once. */
@@ -207,11 +207,11 @@ function droppedPut({ isDue }: CanaryContext): Falsifier {
   };
 }
 
-function latePut({ random, after, isDue, askInSecret }: CanaryContext): Falsifier {
+function latePut({ random, after, isDue, askUnrecorded }: CanaryContext): Falsifier {
   return changingReplies((call, reply) => {
     if (wasPut(call, reply) && isDue()) {
       after(random.integer(50, 500), () => {
-        if (askInSecret(call)) call.noteFalsified("done once more");
+        if (askUnrecorded(call)) call.noteFalsified("done once more");
       });
     }
     return null;

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { LogMark } from "../../cluster/index.js";
-import { mergedLogs, operationTime, ownTimeMs, type LogEntry, type LogQuery } from "./node-logs.js";
+import { mergedLogs, operationTime, timestampMsOf, type LogEntry, type LogQuery } from "./node-logs.js";
 import { readLines } from "../read-lines.js";
 import { runDirectoryAt, type RunDirectory } from "./results-folder.js";
 
@@ -169,10 +169,10 @@ test("a run that does not say when its clock began is refused", async () => {
 });
 
 test("a timestamp needs a time zone and must be near the start of the line", () => {
-  expect(ownTimeMs('{"time":"2026-01-01T00:00:01.500Z"}')).toBe(zeroMs + 1500);
-  expect(ownTimeMs("2026-01-01 01:00:01,5+0100 started")).toBe(zeroMs + 1500);
-  expect(ownTimeMs("2026-01-01T00:00:01 no zone")).toBeNull();
-  expect(ownTimeMs(`${"x".repeat(200)}2026-01-01T00:00:01Z`)).toBeNull();
+  expect(timestampMsOf('{"time":"2026-01-01T00:00:01.500Z"}')).toBe(zeroMs + 1500);
+  expect(timestampMsOf("2026-01-01 01:00:01,5+0100 started")).toBe(zeroMs + 1500);
+  expect(timestampMsOf("2026-01-01T00:00:01 no zone")).toBeNull();
+  expect(timestampMsOf(`${"x".repeat(200)}2026-01-01T00:00:01Z`)).toBeNull();
 });
 
 test("an overlong line is truncated, and later lines are kept", async () => {

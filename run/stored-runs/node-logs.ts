@@ -144,7 +144,7 @@ export async function* linesOf(
 
 /** A line's own timestamp if it is plausible, else the time when the runner saw the line. */
 export function timeOfLine(text: string, [, sinceMs, seenMs]: LogMark): Pick<LogLine, "clock"> & { atMs: number } {
-  const stampMs = ownTimeMs(text);
+  const stampMs = timestampMsOf(text);
   if (stampMs !== null && stampMs >= sinceMs - slackMs && stampMs <= seenMs + slackMs)
     return { atMs: stampMs, clock: "node" };
   return { atMs: seenMs === Infinity ? sinceMs : seenMs, clock: "runner" };
@@ -157,7 +157,7 @@ const isoTime = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d{1,9})?(?:Z|[+-]\d\d:
 const stampWithinCharacters = 120;
 
 /** Parses a line's timestamp to Unix milliseconds. It must have a time zone. */
-export function ownTimeMs(text: string): number | null {
+export function timestampMsOf(text: string): number | null {
   const match = isoTime.exec(text.slice(0, stampWithinCharacters));
   if (match === null) return null;
   const ms = Date.parse(match[0].replace(" ", "T").replace(",", "."));

@@ -54,7 +54,7 @@ function search(random: Random, world: World, budgetMs = 600_000): Promise<Bisec
   };
   const observer = { onProgress: () => undefined, onDecided: () => undefined };
   const { signal } = new AbortController();
-  return bisect({ line, repro, atCommit, isSimulated: true, firstSeed: 1, budgetMs, signal, ...observer });
+  return bisect({ commits: line, repro, atCommit, isSimulated: true, firstSeed: 1, budgetMs, signal, ...observer });
 }
 
 test("at most 1 % of searches name a wrong commit, and each claims at least 99 %", async () => {

@@ -26,12 +26,12 @@ import type { Repro } from "../repro.js";
 import type { Signature } from "../signature.js";
 import { nextSuspect, rangeOf, type CommitState } from "./commit-search.js";
 import { isHopeless, tallyOf, withFingerprints, type SeedResult } from "./evidence.js";
-import { short, type Commit } from "./repository.js";
+import { shortHash, type Commit } from "./repository.js";
 import { itemAt } from "../../../history/index.js";
 
 export interface BisectInput {
   /** The commits from the good one to the bad one, oldest first. */
-  readonly line: readonly Commit[];
+  readonly commits: readonly Commit[];
   /** The plan of the failed run, and the signature by which its failure is recognised. */
   readonly repro: Repro;
   readonly atCommit: AtCommit;
@@ -61,7 +61,7 @@ export class Untestable extends Error {}
 export interface BisectProgress {
   readonly commit: Commit;
   /** `measuring` estimates the failure's rate on a bad commit; `deciding` finds out whether a commit is good or bad. */
-  readonly what: "building" | "measuring" | "deciding";
+  readonly stage: "building" | "measuring" | "deciding";
   readonly tally: Tally;
   /** Clean runs that make it good; null while the rate is measured. */
   readonly needed: number | null;
@@ -196,7 +196,7 @@ class Bisection {
   readonly #failingSeeds: number[] = [];
 
   constructor(private readonly input: BisectInput) {
-    this.#suspects = input.line.map((commit) => new Suspect(commit));
+    this.#suspects = input.commits.map((commit) => new Suspect(commit));
     this.#signature = input.repro.signature;
     const backend = input.isSimulated ? "simulation" : "real";
     this.#maxInconclusiveRuns = maxInconclusiveRuns[backend];
@@ -230,7 +230,7 @@ class Bisection {
     const good = this.#suspectAt(0);
     const bad = this.#suspectAt(this.#suspects.length - 1);
     await this.#measure(bad);
-    const describe = (suspect: Suspect): string => `${short(suspect.commit)} (${suspect.commit.subject})`;
+    const describe = (suspect: Suspect): string => `${shortHash(suspect.commit)} (${suspect.commit.subject})`;
     const wrongPremise = (why: string): BisectOutcome => ({ kind: "not as said", why });
 
     if (bad.state === "untestable")
@@ -341,7 +341,7 @@ class Bisection {
   }
 
   /** Runs seeds on a commit. Reports it and returns false if it cannot be built or run. */
-  async #repeatAt(suspect: Suspect, what: "measuring" | "deciding", attempt: Attempt): Promise<boolean> {
+  async #repeatAt(suspect: Suspect, stage: "measuring" | "deciding", attempt: Attempt): Promise<boolean> {
     const { atCommit, repro, isSimulated, budgetMs } = this.input;
     const beganMs = performance.now();
     this.#tried.add(suspect);
@@ -362,7 +362,7 @@ class Bisection {
           onRun: (run, seed) => {
             suspect.add({ ...run, seed }, this.#signature);
             attempt.onRun?.({ ...run, seed });
-            this.#reportProgress(suspect, what);
+            this.#reportProgress(suspect, stage);
           },
         },
       );
@@ -423,8 +423,8 @@ class Bisection {
     return all.slice(good + 1, bad + 1);
   }
 
-  #reportProgress({ commit, tally }: Suspect, what: BisectProgress["what"]): void {
+  #reportProgress({ commit, tally }: Suspect, stage: BisectProgress["stage"]): void {
     const needed = what === "deciding" ? this.#cleanRunsNeeded(firstDecisionShare) : null;
-    this.input.onProgress({ commit, what, tally, needed, left: this.#remainingCommits().length });
+    this.input.onProgress({ commit, stage, tally, needed, left: this.#remainingCommits().length });
   }
 }

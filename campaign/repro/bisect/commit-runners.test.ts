@@ -5,7 +5,7 @@ import { knownBadOf } from "../../../plan/mutants.js";
 import { prepareRun } from "../../../plan/prepare.js";
 import { systemNamed } from "../../../plan/systems.js";
 import { readRepro } from "../repro.js";
-import { plansLike } from "./commit-runners.js";
+import { planFactoryFor } from "./commit-runners.js";
 
 const around = () => systemNamed("store");
 
@@ -14,21 +14,21 @@ test("a drawn schedule is redrawn, and the user's schedule stays", async () => {
   const { plan } = await prepareRun({ flags, file: null }, { toxiproxy: null, baseImage: null });
   const here = await around();
   expect(plan.nemesis.faults.length).toBeGreaterThan(0);
-  const drawn = (await plansLike(plan, here))(6);
+  const drawn = (await planFactoryFor(plan, here))(6);
   const { plan: six } = await prepareRun(
     { flags: { ...flags, seed: 6 }, file: null },
     { toxiproxy: null, baseImage: null },
   );
   expect([drawn.seed, drawn.nemesis.faults]).toEqual([6, six.nemesis.faults]);
   const own: Plan = { ...plan, nemesis: { ...plan.nemesis, faults: plan.nemesis.faults.slice(1) } };
-  expect((await plansLike(own, here))(6).nemesis.faults).toEqual(own.nemesis.faults);
+  expect((await planFactoryFor(own, here))(6).nemesis.faults).toEqual(own.nemesis.faults);
 });
 
 test("the neighbours of a replay file are whole runs of a hunt, without the mutant", async () => {
   const { plan, signature } = readRepro("system/store/regressions/m15");
   expect(signature).toEqual({ classes: ["stale read"] });
   const here = await around();
-  const planOf = await plansLike(plan, here);
+  const planOf = await planFactoryFor(plan, here);
   const next = planOf(77);
   expect(next).toMatchObject({ seed: 77, time_limit_ms: 10_000, build: here.buildHash });
   expect(planOf(null)).toMatchObject({ seed: plan.seed, nemesis: plan.nemesis });

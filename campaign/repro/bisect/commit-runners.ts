@@ -47,7 +47,7 @@ const threadRunner = (built: Build, { threads, signal }: RunnersInput): CommitRu
   async function* (plan, seeds) {
     const build = { ...built, settings: withKnownBad(plan, null).settings };
     const planOf = await loadBuild(build, plan.on)
-      .then((system) => plansLike(plan, system))
+      .then((system) => planFactoryFor(plan, system))
       .catch(messageOf);
     if (typeof planOf === "string") throw new Untestable(planOf);
 
@@ -100,7 +100,7 @@ const lenientRequirements: Plan["requirements"] = { ...noRequirements, max_runne
  * Whatever the recorded seed had decided is drawn anew, and whatever the user had specified is kept.
  * Rejects if the system cannot run the plan.
  */
-export async function plansLike(plan: Plan, system: System): Promise<(seed: number | null) => Plan> {
+export async function planFactoryFor(plan: Plan, system: System): Promise<(seed: number | null) => Plan> {
   const problem = system.refuses(plan.nodes, plan.replication);
   if (problem !== null) throw new Error(problem);
   const { requirements_not_asked: _, ...rest } = withKnownBad(plan, null);

@@ -33,7 +33,9 @@ test("a merge counts as one commit, and a good commit that is not an ancestor is
   commit("end");
   const made = await Repository.at(root);
   const line = async (good: string, bad: string): Promise<readonly string[]> =>
-    (await made.line(await made.commit(good, "--good"), await made.commit(bad, "--bad"))).map(({ subject }) => subject);
+    (await made.commitsBetween(await made.commit(good, "--good"), await made.commit(bad, "--bad"))).map(
+      ({ subject }) => subject,
+    );
   expect(await line("HEAD~3", "HEAD")).toEqual(["begin", "main 1", "merge", "end"]);
   // Commits of the side branch are not suspects, and the line begins at the commit before the
   // merge.

@@ -74,16 +74,16 @@ export class Repository {
    * The commits to bisect, oldest first. They follow the first parents of `bad`, so a merged branch counts as one
    * commit. The list begins with `good`, or with its last ancestor on that path if `good` is on a merged branch.
    */
-  async line(good: Commit, bad: Commit): Promise<readonly Commit[]> {
+  async commitsBetween(good: Commit, bad: Commit): Promise<readonly Commit[]> {
     if (good.hash === bad.hash) throw new UsageError("--good and --bad are the same commit");
 
     const base = await this.#commitBy(["merge-base", good.hash, bad.hash]);
     if (base?.hash !== good.hash)
       throw new UsageError(
-        `--good ${short(good)} is not an ancestor of --bad ${short(bad)}`,
+        `--good ${shortHash(good)} is not an ancestor of --bad ${shortHash(bad)}`,
         base === null
           ? "they share no commit"
-          : `they parted at ${short(base)}: if that commit is good, pass it as --good`,
+          : `they parted at ${shortHash(base)}: if that commit is good, pass it as --good`,
       );
 
     const args = ["log", "--first-parent", "--reverse", `--max-count=${maxCommits + 1}`, commitFormat];
@@ -112,7 +112,7 @@ export class Repository {
 }
 
 /** The abbreviated hash that messages show. */
-export const short = ({ hash }: Pick<Commit, "hash">): string => hash.slice(0, 10);
+export const shortHash = ({ hash }: Pick<Commit, "hash">): string => hash.slice(0, 10);
 
 class GitFailed extends ClusterError {
   override readonly name = "GitFailed";

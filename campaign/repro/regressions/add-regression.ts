@@ -25,15 +25,20 @@ import { UsageError } from "../../../common/index.js";
 import { writeJson, type Plan } from "../../../run/index.js";
 import { unpackPlan } from "../replay-file.js";
 import { assertBugOfBuild, assertViolation, noBuildsToCompare, readRepro, type StoredRepro } from "../repro.js";
-import { makeCase } from "./case-regression.js";
-import { makePerformance } from "./performance-regression.js";
+import { createCaseRegression } from "./case-regression.js";
+import { createPerformanceRegression } from "./performance-regression.js";
 import type { MeasureName } from "./measures.js";
-import type { CiSurroundings } from "./cluster-runs.js";
-import { regressionFolder, writeRegression, type MadeRegression, type RegressionFile } from "./regressions.js";
-import { makeCampaign, makeRepeats, pinsOf, defaultRepeats } from "./real-regression.js";
-import { makeSchedule } from "./schedule-regression.js";
+import type { CiContext } from "./cluster-runs.js";
+import { regressionFolder, writeRegression, type RegressionDraft, type RegressionFile } from "./regressions.js";
+import {
+  createCampaignRegression,
+  createRepeatsRegression,
+  describePinnedFields,
+  defaultRepeats,
+} from "./real-regression.js";
+import { createScheduleRegression } from "./schedule-regression.js";
 
-export interface AddInput extends CiSurroundings {
+export interface AddInput extends CiContext {
   /** The folder of all regressions. */
   readonly root: string;
   /** A replay file, or a run's folder. */
@@ -60,7 +65,8 @@ interface AddedRegression {
 }
 
 /** A regression that is ready to be written, and the user's patch that goes with it. */
-type NewRegression = MadeRegression & Partial<Pick<AddedRegression, "notes">> & { readonly patch?: string | undefined };
+type NewRegression = RegressionDraft &
+  Partial<Pick<AddedRegression, "notes">> & { readonly patch?: string | undefined };
 
 const slugOf = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-");
 
@@ -89,7 +95,7 @@ function createRegression(repro: StoredRepro, input: MakeInput, knownBad: string
   if (sourceOf(plan).isEditedInPlace) {
     if (replay === undefined || (input.knownBad ?? input.measure) !== undefined) throw noBuildsToCompare(path);
     assertViolation(repro);
-    return makeCase(replay);
+    return createCaseRegression(replay);
   }
 
   if (knownBad !== null) return createWithKnownBad(repro, input, knownBad);
@@ -105,13 +111,13 @@ async function createWithoutKnownBad(repro: StoredRepro, input: MakeInput): Prom
   const { folder, repeats: maxRepeats = defaultRepeats } = input;
   // With `on_violation: freeze`, a failing run would wait for a person, and so hold up CI.
   const { on_violation: _, ...plan } = withRelativePaths({ ...repro.plan, build: null });
-  const file = await withPlanFile(plan, (planFile) => makeRepeats(repro, { planFile, maxRepeats }, input));
+  const file = await withPlanFile(plan, (planFile) => createRepeatsRegression(repro, { planFile, maxRepeats }, input));
 
   const { paths, commands } = sourceOf(plan);
   const outside = Object.values(paths).filter((path) => path.split("/").includes(".."));
   const machineSpecific = [...outside, ...commands.filter((command) => command.includes(process.cwd()))];
   const notes = [
-    ...pinsOf(plan, join(folder, "plan.json")).map((pin) => `it runs ${pin}`),
+    ...describePinnedFields(plan, join(folder, "plan.json")).map((pin) => `it runs ${pin}`),
     ...machineSpecific.map(
       (path) => `another checkout may lack ${path}: give it a path below this folder in plan.json`,
     ),
@@ -125,11 +131,11 @@ async function createWithKnownBad(repro: StoredRepro, input: MakeInput, knownBad
   const portable = withRelativePaths(plan);
   const measureWithPlanFile = (planFile: string): Promise<RegressionFile> =>
     measure === undefined
-      ? makeCampaign(repro, { planFile, knownBad }, input)
-      : makePerformance(from, { plan: portable, planFile, knownBad, measure }, input);
+      ? createCampaignRegression(repro, { planFile, knownBad }, input)
+      : createPerformanceRegression(from, { plan: portable, planFile, knownBad, measure }, input);
   const { file, run } =
     measure === undefined && isSimulated(plan)
-      ? await makeSchedule(from, plan, knownBad)
+      ? await createScheduleRegression(from, plan, knownBad)
       : { file: await withPlanFile(portable, measureWithPlanFile), run: portable };
 
   // A patch is copied into the folder. A module stays with its dependencies.

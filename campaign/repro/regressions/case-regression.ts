@@ -6,7 +6,7 @@ import { withGuard } from "../../batch/guard.js";
 import { notRepeatable } from "../../hunt/hunt.js";
 import { withSource, type ReplayFile } from "../replay-file.js";
 import { retryCase } from "../variations.js";
-import { header, processorMsSince, type MadeRegression } from "./regressions.js";
+import { header, processorMsSince, type RegressionDraft } from "./regressions.js";
 import { reasonOf, type Outcome } from "./check.js";
 
 /** Runs the case and its variations on the program as it is now. */
@@ -20,14 +20,14 @@ export async function performCase(replay: ReplayFile): Promise<Outcome> {
   const simulation = await simulateAndJudge(retried.plan, system);
   const [violation] = simulation.verdict.violations;
   if (violation === undefined) throw notRepeatable(retried.plan);
-  return { kind: "violated", violation, good: simulation };
+  return { kind: "violated", violation, simulation };
 }
 
 /**
  * Creates the regression from the replay file of a hunt. `notes` tell the user whether the program still fails.
  * Throws UsageError, or SystemFailed if the program cannot run.
  */
-export async function makeCase(found: ReplayFile): Promise<MadeRegression & { notes: string[] }> {
+export async function createCaseRegression(found: ReplayFile): Promise<RegressionDraft & { notes: string[] }> {
   // An absolute path would work on one machine only.
   const replay = withSource(found, sourceOf(found.plan).relocate(process.cwd()));
 

@@ -41,7 +41,7 @@ export type Outcome =
       readonly kind: "violated";
       readonly violation: FoundViolation;
       /** The violating run, if it was simulated. */
-      readonly good: JudgedSimulation | null;
+      readonly simulation: JudgedSimulation | null;
       /** The command that shows the violation again, for a run that gets no replay file. */
       readonly again?: string;
       /** The plan of a real run. */

@@ -59,17 +59,21 @@ export function whyOf(outcome: Outcome): string {
 }
 
 /** The command that shows a violation again, or null if there is none. */
-export function againOf({ check, outcome, replayFile }: CiResult): string | null {
+export function rerunCommandOf({ check, outcome, replayFile }: CiResult): string | null {
   if (outcome.kind !== "violated") return null;
-  if (replayFile !== null) return allowingCode(`minos replay ${quoted(replayFile)}`, outcome.good?.plan ?? {});
+  if (replayFile !== null) return allowingCode(`minos replay ${quoted(replayFile)}`, outcome.simulation?.plan ?? {});
   return outcome.again ?? (check.file === null ? null : commandOfRegression(dirname(check.file)));
 }
 
 /** The command that finds the commit behind a violation. Null if no run was kept, or if the system is a program. */
-export function bisectOf({ outcome, replayFile, reportFile }: CiResult): string | null {
+export function bisectCommandOf({ outcome, replayFile, reportFile }: CiResult): string | null {
   const run = replayFile ?? (reportFile === null ? null : dirname(reportFile));
-  if (outcome.kind !== "violated" || run === null || sourceOf(outcome.good?.plan ?? {}).isEditedInPlace) return null;
-  return allowingCode(`minos bisect ${quoted(run)} --good LAST_GOOD_COMMIT`, outcome.good?.plan ?? outcome.plan ?? {});
+  if (outcome.kind !== "violated" || run === null || sourceOf(outcome.simulation?.plan ?? {}).isEditedInPlace)
+    return null;
+  return allowingCode(
+    `minos bisect ${quoted(run)} --good LAST_GOOD_COMMIT`,
+    outcome.simulation?.plan ?? outcome.plan ?? {},
+  );
 }
 
 const worstFirst = ["violated", "crashed", "ineffective", "undecided", "starved", "skipped", "passed"] as const;
@@ -82,7 +86,7 @@ export const inOrder = (results: readonly CiResult[]): readonly CiResult[] =>
   );
 
 const operationCountOf = (outcome: Outcome): number =>
-  outcome.kind === "violated" ? (outcome.good?.verdict.counts.operations ?? 0) : 0;
+  outcome.kind === "violated" ? (outcome.simulation?.verdict.counts.operations ?? 0) : 0;
 
 /** A short summary, followed by each check that did not pass. */
 export const ciLines = (results: readonly CiResult[], allowed = 0): readonly string[] =>
@@ -159,8 +163,8 @@ function unknownLine({ share, allowed }: UnknownShare): string {
 
 function violationLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated" }>): readonly string[] {
   const { check, reportFile } = result;
-  const { violation, good: simulation, remarks = [] } = outcome;
-  const bisect = bisectOf(result);
+  const { violation, simulation, remarks = [] } = outcome;
+  const bisect = bisectCommandOf(result);
   const rerunLabel = result.replayFile === null ? "rerun   " : "replay  ";
 
   const lines = [
@@ -168,7 +172,7 @@ function violationLines(result: CiResult, outcome: Extract<Outcome, { kind: "vio
     violation.message,
   ];
   if (simulation !== null) lines.push(`fault    ${faultLine(violation.timeNs ?? null, simulation)}`);
-  lines.push(`${rerunLabel} ${againOf(result) ?? ""}`);
+  lines.push(`${rerunLabel} ${rerunCommandOf(result) ?? ""}`);
   if (reportFile !== null || simulation !== null)
     lines.push(`report   ${reportFile ?? "none could be written; the line above gives one"}`);
   if (bisect !== null) lines.push(`bisect   ${bisect}`);
@@ -259,7 +263,7 @@ function caseOf(result: CiResult): Case {
     state: outcome.kind === "skipped" && check.isOptional === true ? "unneeded" : caseStates[outcome.kind],
     label: violation?.class ?? outcome.kind,
     why: whyOf(outcome),
-    more: [againOf(result) ?? [], bisectOf(result) ?? []].flat(),
+    more: [rerunCommandOf(result) ?? [], bisectCommandOf(result) ?? []].flat(),
     fingerprint: violation?.fingerprint,
   };
 }

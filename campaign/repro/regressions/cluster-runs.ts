@@ -9,7 +9,7 @@ import type { Repro } from "../repro.js";
 import { reasonOf, type Outcome } from "./check.js";
 
 /** What runs on real clusters need. */
-export interface CiSurroundings {
+export interface CiContext {
   /** The `minos` program's file: each run is a process of its own. */
   readonly executable: string;
   readonly resultsFolder: string;
@@ -30,7 +30,7 @@ export interface ClusterRun {
 
 export async function runOnCluster(
   { planFile, seed, knownBad }: ClusterRun,
-  { executable, resultsFolder, signal }: CiSurroundings,
+  { executable, resultsFolder, signal }: CiContext,
 ): Promise<ClusterResult> {
   // A regression is part of the project, like a test, so the code that its plan names is trusted.
   const args = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad), "--seed", String(seed)];
@@ -49,17 +49,17 @@ interface ClusterRepeats extends Pick<ClusterRun, "knownBad"> {
 }
 
 /** Repeats the plan in a file, on the current build or on a known-bad one. */
-export async function repeatOnCluster(repro: Repro<string>, surroundings: CiSurroundings, options: ClusterRepeats) {
+export async function repeatOnCluster(repro: Repro<string>, context: CiContext, options: ClusterRepeats) {
   const { knownBad, seeds, until, progressOf } = options;
   const runs: ClusterResult[] = [];
-  const runner = oneByOne((planFile: string, seed) => runOnCluster({ planFile, seed, knownBad }, surroundings));
+  const runner = oneByOne((planFile: string, seed) => runOnCluster({ planFile, seed, knownBad }, context));
 
   const tally = await repeat(repro, {
     runner,
     seeds,
     until: (soFar) => {
       if (until?.(soFar, runs.at(-1)?.outcome) === true) return true;
-      if (progressOf !== undefined) surroundings.onProgress?.(progressOf(soFar));
+      if (progressOf !== undefined) context.onProgress?.(progressOf(soFar));
       return false;
     },
     onRun: (run) => runs.push(run),
@@ -97,7 +97,7 @@ function outcomeOf(run: RunSummary, again: string, planFile: string): Outcome {
     return {
       kind: "violated",
       violation,
-      good: null,
+      simulation: null,
       again,
       plan: readPlanFields(planFile),
       ...(report && { report }),

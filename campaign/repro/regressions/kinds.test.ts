@@ -11,11 +11,11 @@ import { performRegression } from "./regression-run.js";
 import { readRegressions, type Regression } from "./regressions.js";
 import { readReplayFile } from "../replay-file.js";
 
-const surroundings = { executable: "", resultsFolder: "store", signal: new AbortController().signal };
+const context = { executable: "", resultsFolder: "store", signal: new AbortController().signal };
 
 function adding(from: string, more: Partial<AddInput> = {}): AddInput {
   const root = join(folder(), "regressions");
-  const common = { ...surroundings, root, from, name: "one" };
+  const common = { ...context, root, from, name: "one" };
   return { ...common, ...more };
 }
 
@@ -69,7 +69,7 @@ test("runs on a cluster pass while all of them are valid and one of the known-ba
     classes: ["stale read"],
     seeds: [5, 6, 7],
   });
-  const outcome = await performRegression(only(add.root), { ...surroundings, executable });
+  const outcome = await performRegression(only(add.root), { ...context, executable });
   expect(outcome).toEqual({ kind: "passed", why: "M14 is still detected, in run 2", runs: 3 });
 });
 
@@ -77,7 +77,7 @@ test("one violating run on a cluster fails the regression; the others give its r
   const good = cluster((_, isBad) => (isBad ? "violated" : "valid"));
   const add = adding(good.from, { executable: good.executable });
   await addRegression(add);
-  const perform = (executable: string) => performRegression(only(add.root), { ...surroundings, executable });
+  const perform = (executable: string) => performRegression(only(add.root), { ...context, executable });
   const once = await perform(cluster((seed) => (seed === 6 ? "violated" : "valid")).executable);
   expect(once).toMatchObject({
     kind: "violated",
@@ -116,7 +116,7 @@ if (isNightly)
     const found = readRegressions("system/store/regressions").find(({ name }) => name === "accept-after-own-fsync");
     if (found?.kind !== "performance") throw new Error("the regression is gone");
     const regression = { ...found, seeds: found.seeds.slice(-1) };
-    const kindAt = async (baseline: number) => performPerformance({ ...regression, baseline }, surroundings);
+    const kindAt = async (baseline: number) => performPerformance({ ...regression, baseline }, context);
     const slower = await kindAt(0.1);
     expect(slower).toMatchObject({ kind: "violated", violation: { class: "slower" } });
     const [, now = ""] = /is ([\d.]+) ms/.exec(slower.kind === "violated" ? slower.violation.message : "") ?? [];

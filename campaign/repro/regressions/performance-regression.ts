@@ -12,11 +12,11 @@ import { operationsOf, readHistory } from "../../../history/index.js";
 import { UsageError } from "../../../common/index.js";
 import { readJson, type Plan } from "../../../run/index.js";
 import { deterministicOf, isSimulated, simulateAndJudge, systemNamed, withKnownBad } from "../../../plan/index.js";
-import { outcomeOfCurrent, runOnCluster, type CiSurroundings, type ClusterRun } from "./cluster-runs.js";
+import { outcomeOfCurrent, runOnCluster, type CiContext, type ClusterRun } from "./cluster-runs.js";
 import { figureOf, measures, type MeasuredRun, type MeasureName } from "./measures.js";
 import {
   header,
-  knownBadIn,
+  knownBadBuildOf,
   processorMsSince,
   type PerformanceRegression,
   type RegressionFile,
@@ -47,7 +47,7 @@ interface Comparison {
 }
 
 /** Measures both builds. Returns an outcome instead if a run gives no figure. */
-async function figuresOf(comparison: Comparison, surroundings: CiSurroundings): Promise<Figures | Outcome> {
+async function figuresOf(comparison: Comparison, context: CiContext): Promise<Figures | Outcome> {
   const { plan, planFile, measure, seeds, knownBad } = comparison;
   const currentRuns: MeasuredRun[] = [];
   const knownBadRuns: MeasuredRun[] = [];
@@ -56,7 +56,7 @@ async function figuresOf(comparison: Comparison, surroundings: CiSurroundings): 
     for (const build of [null, knownBad]) {
       const run = isSimulated(plan)
         ? await measureSimulated(withKnownBad({ ...plan, seed }, build))
-        : await measureReal({ planFile, seed, knownBad: build }, surroundings);
+        : await measureReal({ planFile, seed, knownBad: build }, context);
       if ("kind" in run) return build === null ? run : outcomeOfKnownBad(run, build);
       const runsOfBuild = build === null ? currentRuns : knownBadRuns;
       runsOfBuild.push(run);
@@ -81,12 +81,12 @@ async function measureSimulated(plan: Plan): Promise<MeasuredRun | Outcome> {
   const system = await systemNamed(plan.system, plan);
   const judged = await simulateAndJudge({ ...plan, build: system.buildHash }, system, await deterministicOf(system));
   const [violation] = judged.verdict.violations;
-  if (violation !== undefined) return { kind: "violated", violation, good: judged };
+  if (violation !== undefined) return { kind: "violated", violation, simulation: judged };
   return { operations: operationsOf(judged.run.events), counts: judged.run.counts };
 }
 
-async function measureReal(run: ClusterRun, surroundings: CiSurroundings): Promise<MeasuredRun | Outcome> {
-  const ended = await runOnCluster(run, surroundings);
+async function measureReal(run: ClusterRun, context: CiContext): Promise<MeasuredRun | Outcome> {
+  const ended = await runOnCluster(run, context);
   const failure = outcomeOfCurrent([ended.outcome]);
   if (failure !== null) return failure;
 
@@ -98,15 +98,12 @@ async function measureReal(run: ClusterRun, surroundings: CiSurroundings): Promi
 }
 
 /** Measures both builds, and compares them with the regression's baseline. */
-export async function performPerformance(
-  regression: PerformanceRegression,
-  surroundings: CiSurroundings,
-): Promise<Outcome> {
+export async function performPerformance(regression: PerformanceRegression, context: CiContext): Promise<Outcome> {
   const { folder, measure, seeds, baseline, band } = regression;
   const planFile = join(folder, "plan.json");
   const plan = readJson(planFile) as Plan;
-  const compared = { measure, seeds, plan, planFile, knownBad: knownBadIn(regression) };
-  const figures = await figuresOf(compared, surroundings);
+  const compared = { measure, seeds, plan, planFile, knownBad: knownBadBuildOf(regression) };
+  const figures = await figuresOf(compared, context);
   if ("kind" in figures) return figures;
 
   const { now, bad } = figures;
@@ -116,7 +113,7 @@ export async function performPerformance(
     return {
       kind: "violated",
       violation: { class: "slower", fingerprint: `slower/${measure}`, message: `It is ${comparison}.` },
-      good: null,
+      simulation: null,
       remarks: [`the band is ${percent(band)}, and ${percent(2 * band)} or more is slower`],
       runs: seeds.length,
     };
@@ -145,10 +142,10 @@ const bands = { simulated: 0.05, real: 0.25 } as const;
 const seedCount = 5;
 
 /** Creates a performance regression from the run at the path `from`. Throws UsageError if it would not detect its bug. */
-export async function makePerformance(
+export async function createPerformanceRegression(
   from: string,
   comparison: Omit<Comparison, "seeds">,
-  surroundings: CiSurroundings,
+  context: CiContext,
 ): Promise<RegressionFile> {
   const { plan, knownBad, measure } = comparison;
   const band = isSimulated(plan) ? bands.simulated : bands.real;
@@ -156,7 +153,7 @@ export async function makePerformance(
 
   const cpu = process.cpuUsage();
   const beganMs = performance.now();
-  const figures = await figuresOf({ ...comparison, seeds }, surroundings);
+  const figures = await figuresOf({ ...comparison, seeds }, context);
   const tookMs = isSimulated(plan) ? processorMsSince(cpu) : Math.ceil(performance.now() - beganMs);
   if ("kind" in figures) throw new UsageError(`${from} gives no figure: ${reasonOf(figures)}`);
 

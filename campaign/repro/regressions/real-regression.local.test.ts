@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { folderWith } from "../../../cli/testing/perform.js";
 import type { StoredRepro } from "../repro.js";
-import { makeCampaign, performCampaign } from "./real-regression.js";
+import { createCampaignRegression, performCampaign } from "./real-regression.js";
 import type { CampaignRegression } from "./regressions.js";
 
 const failing = (assertion: string): string => `
@@ -17,7 +17,7 @@ test("a known-bad build must fail the assertion that it failed at first", async 
   const folder = folderWith({ "plan.json": "{}", "minos.cjs": failing("one leader") }).cwd;
   const around = { executable: join(folder, "minos.cjs"), resultsFolder: folder, signal: new AbortController().signal };
   const repro = { plan: { seed: 1 }, signature: { classes: ["assertion"] as readonly string[] } } as StoredRepro;
-  const file = await makeCampaign(repro, { planFile: join(folder, "plan.json"), knownBad: "M14" }, around);
+  const file = await createCampaignRegression(repro, { planFile: join(folder, "plan.json"), knownBad: "M14" }, around);
   const regression = { ...file, name: "leaders", folder } as CampaignRegression;
   expect((await performCampaign(regression, around)).kind).toBe("passed");
   writeFileSync(around.executable, failing("another"));

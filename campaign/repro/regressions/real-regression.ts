@@ -15,10 +15,10 @@ import { allRuns, seedsFrom, violatedRuns, type Tally } from "../repeat.js";
 import type { Repro, StoredRepro } from "../repro.js";
 import { signatureOf } from "../signature.js";
 import { reasonOf, type Outcome } from "./check.js";
-import { outcomeOfCurrent, repeatOnCluster, type CiSurroundings } from "./cluster-runs.js";
+import { outcomeOfCurrent, repeatOnCluster, type CiContext } from "./cluster-runs.js";
 import {
   header,
-  knownBadIn,
+  knownBadBuildOf,
   type CampaignRegression,
   type RegressionFile,
   type RepeatsRegression,
@@ -47,16 +47,16 @@ const reproOf = ({ folder, classes, ...rest }: CampaignRegression | RepeatsRegre
 });
 
 /** Runs all seeds on the current build, and then on the known-bad build until that shows the bug. */
-export async function performCampaign(regression: CampaignRegression, surroundings: CiSurroundings): Promise<Outcome> {
+export async function performCampaign(regression: CampaignRegression, context: CiContext): Promise<Outcome> {
   const { seeds, known_bad: name, classes, fingerprints = classes } = regression;
   const repro = reproOf(regression);
-  const currentRuns = await repeatOnCluster(repro, surroundings, { knownBad: null, seeds });
+  const currentRuns = await repeatOnCluster(repro, context, { knownBad: null, seeds });
   const current = outcomeOfCurrent(currentRuns.outcomes);
   if (current !== null) return current;
 
   const until = ({ reproduced }: Tally): boolean => reproduced > 0;
-  const knownBad = knownBadIn(regression);
-  const { tally, outcomes } = await repeatOnCluster(repro, surroundings, { knownBad, seeds, until });
+  const knownBad = knownBadBuildOf(regression);
+  const { tally, outcomes } = await repeatOnCluster(repro, context, { knownBad, seeds, until });
   if (tally.reproduced > 0)
     return { kind: "passed", why: `${name} is still detected, in run ${outcomes.length}`, runs: seeds.length };
 
@@ -73,17 +73,17 @@ export async function performCampaign(regression: CampaignRegression, surroundin
 }
 
 /** Repeats the plan until enough runs were valid, or one has a violation. A run without a verdict is made again. */
-export async function performRepeats(regression: RepeatsRegression, surroundings: CiSurroundings): Promise<Outcome> {
+export async function performRepeats(regression: RepeatsRegression, context: CiContext): Promise<Outcome> {
   const { name, seed, clean_repeats: needed, measured } = regression;
   const repro = reproOf(regression);
-  const { tally, outcomes } = await repeatOnCluster(repro, surroundings, {
+  const { tally, outcomes } = await repeatOnCluster(repro, context, {
     knownBad: null,
     seeds: seedsFrom(seed, { step: 0 }),
     until: (soFar, last) =>
       soFar.clean >= needed ||
       violatedRuns(soFar) > 0 ||
       last?.kind === "crashed" ||
-      soFar.unknown >= (surroundings.signal.aborted ? 1 : maxUnknownRuns),
+      soFar.unknown >= (context.signal.aborted ? 1 : maxUnknownRuns),
     progressOf: ({ clean }) => `${name}: ${clean} of ${needed} clean repeats`,
   });
 
@@ -95,7 +95,7 @@ export async function performRepeats(regression: RepeatsRegression, surroundings
   }
   if (failed.kind === "violated") {
     const remark = `in repeat ${runs}; ${needed} clean ones make it fixed`;
-    return { ...failed, remarks: [remark, ...pinsOf(failed.plan, repro.plan)] };
+    return { ...failed, remarks: [remark, ...describePinnedFields(failed.plan, repro.plan)] };
   }
   if (failed.kind === "crashed") return failed;
   const why = `${tally.unknown} had no verdict: ${reasonOf(outcomes.at(-1) ?? failed)}`;
@@ -106,7 +106,7 @@ export async function performRepeats(regression: RepeatsRegression, surroundings
  * A sentence for each of the plan's `settings` and `system_version`. If the fix is another setting or release, and not
  * a change of code, the regression keeps failing until the user changes its plan too.
  */
-export function pinsOf(plan: Partial<Plan> | undefined, planFile: string): readonly string[] {
+export function describePinnedFields(plan: Partial<Plan> | undefined, planFile: string): readonly string[] {
   // With a command of the user's own, that is the code under test, and the version is only its surroundings.
   const version = sourceOf(plan ?? {}).commands.length === 0 ? plan?.system_version : undefined;
   const pinned = Object.entries({ settings: plan?.settings, system_version: version });
@@ -121,16 +121,16 @@ const seedCount = 3;
 const minDetections = 2;
 
 /** Creates a regression with a known-bad build. Throws UsageError if it would not detect its bug. */
-export async function makeCampaign(
+export async function createCampaignRegression(
   { path, plan, signature }: StoredRepro,
   { planFile, knownBad }: { readonly planFile: string; readonly knownBad: string },
-  surroundings: CiSurroundings,
+  context: CiContext,
 ): Promise<RegressionFile> {
   const repro = { plan: planFile, signature };
   const seeds = [...seedsFrom(plan.seed, { count: seedCount })];
   const beganMs = performance.now();
   const until = (tally: Tally): boolean => allRuns(tally) > tally.clean;
-  const { outcomes } = await repeatOnCluster(repro, surroundings, { knownBad: null, seeds, until });
+  const { outcomes } = await repeatOnCluster(repro, context, { knownBad: null, seeds, until });
   const failed = outcomes.find(({ kind }) => kind !== "passed");
   if (failed !== undefined)
     throw new UsageError(
@@ -140,7 +140,7 @@ export async function makeCampaign(
         : "a run that leaves the system without a verdict shows nothing",
     );
 
-  const { runs } = await repeatOnCluster(repro, surroundings, { knownBad, seeds });
+  const { runs } = await repeatOnCluster(repro, context, { knownBad, seeds });
   const violating = runs.filter(({ valid }) => valid === false);
   const [first] = violating;
   if (first === undefined || violating.length < minDetections)
@@ -167,28 +167,28 @@ export async function makeCampaign(
  * Measures how often the failure comes again, in at most `maxRepeats` runs with a verdict.
  * Throws UsageError if that is too seldom for a regression.
  */
-export async function makeRepeats(
+export async function createRepeatsRegression(
   { path, plan, signature, classes }: StoredRepro,
   { planFile, maxRepeats }: { readonly planFile: string; readonly maxRepeats: number },
-  surroundings: CiSurroundings,
+  context: CiContext,
 ): Promise<RegressionFile> {
   const runsWithVerdict = (tally: Tally): number => allRuns(tally) - tally.unknown;
   const isEnough = (tally: Tally): boolean =>
     tally.reproduced >= enoughFailures || runsWithVerdict(tally) >= maxRepeats;
-  const { tally, runs, outcomes } = await repeatOnCluster({ plan: planFile, signature }, surroundings, {
+  const { tally, runs, outcomes } = await repeatOnCluster({ plan: planFile, signature }, context, {
     knownBad: null,
     seeds: seedsFrom(plan.seed, { step: 0 }),
     until: (soFar, last) =>
       isEnough(soFar) ||
       last?.kind === "crashed" ||
       soFar.unknown >= maxUnknownRuns + runsWithVerdict(soFar) ||
-      surroundings.signal.aborted,
+      context.signal.aborted,
     progressOf: (soFar) =>
       `${soFar.reproduced} of ${runsWithVerdict(soFar)} repeats failed; it ends at ${enoughFailures} failures or ${maxRepeats} repeats`,
   });
 
   const last = outcomes.at(-1);
-  if (last === undefined || surroundings.signal.aborted) throw new UsageError("interrupted: no regression was added");
+  if (last === undefined || context.signal.aborted) throw new UsageError("interrupted: no regression was added");
   if (!isEnough(tally)) throw new UsageError(`the repeats of ${path} come to no verdict: ${reasonOf(last)}`);
 
   const measured = { reproduced: tally.reproduced, runs: runsWithVerdict(tally) };

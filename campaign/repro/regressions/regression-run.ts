@@ -4,9 +4,9 @@
 import { join } from "node:path";
 import { simulateAndJudge, subjectOf, systemNamed, workloadNamed } from "../../../plan/index.js";
 import { defaultLoad, huntPlan, type HuntBase } from "../../hunt/hunt-plan.js";
-import { huntIn, huntOf, argsOfLoad, type Hunt } from "../../hunt/hunt.js";
+import { huntFromBase, huntOf, argsOfLoad, type Hunt } from "../../hunt/hunt.js";
 import { performCase } from "./case-regression.js";
-import type { CiSurroundings } from "./cluster-runs.js";
+import type { CiContext } from "./cluster-runs.js";
 import { performPerformance } from "./performance-regression.js";
 import type { Regression } from "./regressions.js";
 import { performCampaign, performRepeats } from "./real-regression.js";
@@ -19,7 +19,7 @@ import { huntNemesisName } from "../../../nemesis/index.js";
 import type { Plan } from "../../../run/index.js";
 import { formOf } from "../../../workloads/index.js";
 
-export function regressionCheck(regression: Regression, surroundings: CiSurroundings): Check {
+export function regressionCheck(regression: Regression, context: CiContext): Check {
   const { name, title, folder, took_ms: needMs } = regression;
   return {
     part: "regressions",
@@ -28,23 +28,23 @@ export function regressionCheck(regression: Regression, surroundings: CiSurround
     file: join(folder, "regression.json"),
     needMs,
     lacksKnownBad: !("known_bad" in regression),
-    perform: () => performRegression(regression, surroundings),
+    perform: () => performRegression(regression, context),
   };
 }
 
 /** Performs a regression. A rejection means that Minos failed, not the system. */
-export function performRegression(regression: Regression, surroundings: CiSurroundings): Promise<Outcome> {
+export function performRegression(regression: Regression, context: CiContext): Promise<Outcome> {
   switch (regression.kind) {
     case "schedule":
       return performSchedule(regression);
     case "case":
       return performCase(regression.replay);
     case "campaign":
-      return performCampaign(regression, surroundings);
+      return performCampaign(regression, context);
     case "repeats":
-      return performRepeats(regression, surroundings);
+      return performRepeats(regression, context);
     case "performance":
-      return performPerformance(regression, surroundings);
+      return performPerformance(regression, context);
   }
 }
 
@@ -56,9 +56,9 @@ export interface CheckChoice {
 }
 
 /** The checks of the chosen parts, in the order of `choice.parts`. */
-export async function checksOf(choice: CheckChoice, surroundings: CiSurroundings): Promise<readonly Check[]> {
+export async function checksOf(choice: CheckChoice, context: CiContext): Promise<readonly Check[]> {
   const { regressions, commit } = choice;
-  const { signal } = surroundings;
+  const { signal } = context;
   const subjects = [...(await systemsOf(regressions)), ...(await programsOf(regressions))];
 
   const simulated = subjects.flatMap(({ name, hunt, canary }, index) => {
@@ -72,7 +72,7 @@ export async function checksOf(choice: CheckChoice, surroundings: CiSurroundings
     }));
   });
 
-  const all = [...regressions.map((regression) => regressionCheck(regression, surroundings)), ...simulated];
+  const all = [...regressions.map((regression) => regressionCheck(regression, context)), ...simulated];
   return choice.parts.flatMap((chosenPart) => all.filter(({ part }) => part === chosenPart));
 }
 
@@ -92,7 +92,7 @@ async function systemsOf(regressions: readonly Regression[]): Promise<readonly S
     const deterministic = await system.deterministic?.();
     if (deterministic === undefined) continue;
     const base = { system, deterministic, ...defaultLoad };
-    subjects.push({ name: subjectOf({ system: system.name }), hunt: huntIn(base), canary: canaryChecks(base) });
+    subjects.push({ name: subjectOf({ system: system.name }), hunt: huntFromBase(base), canary: canaryChecks(base) });
   }
   return subjects;
 }

@@ -10,10 +10,10 @@ import { junitOf, sarifOf } from "../../results/files.js";
 import { annotationsOf } from "../../results/github.js";
 import { ciLines, exitCodeOfCi, resultsOfCi, type CiResult } from "./ci-report.js";
 import { regressionCheck } from "./regression-run.js";
-import { knownBadIn, readRegressions, type Regression, type ScheduleRegression } from "./regressions.js";
+import { knownBadBuildOf, readRegressions, type Regression, type ScheduleRegression } from "./regressions.js";
 import { tryPlan } from "./schedule-regression.js";
 
-const surroundings = { executable: "", resultsFolder: "store", signal: new AbortController().signal };
+const context = { executable: "", resultsFolder: "store", signal: new AbortController().signal };
 
 function folder(): string {
   const path = mkdtempSync(join(tmpdir(), "minos-regressions-"));
@@ -32,13 +32,13 @@ function m13(): ScheduleRegression {
  * good one's.
  */
 async function violated(regression: ScheduleRegression): Promise<CiResult> {
-  const mutant = knownBadIn(regression);
-  const { hunted } = await tryPlan(regression.replay.plan, mutant);
-  const [violation] = hunted.verdict.violations;
+  const mutant = knownBadBuildOf(regression);
+  const { judged } = await tryPlan(regression.replay.plan, mutant);
+  const [violation] = judged.verdict.violations;
   if (violation === undefined) throw new Error("no violation");
   return {
-    check: regressionCheck(regression, surroundings),
-    outcome: { kind: "violated", violation, good: hunted },
+    check: regressionCheck(regression, context),
+    outcome: { kind: "violated", violation, simulation: judged },
     tookMs: 1,
     replayFile: "store/ci/m13.replay.json",
     reportFile: "store/hunt/1/report.html",
@@ -46,7 +46,7 @@ async function violated(regression: ScheduleRegression): Promise<CiResult> {
 }
 
 async function performed(regression: Regression): Promise<CiResult> {
-  const check = regressionCheck(regression, surroundings);
+  const check = regressionCheck(regression, context);
   return { check, outcome: await check.perform(Infinity), tookMs: 1, replayFile: null, reportFile: null };
 }
 const same = (path: string): string => path;
@@ -116,7 +116,7 @@ test("every format shows a violation's class, sentence, faults and replay line, 
 
 test("a replay file becomes a regression, unless its known-bad build passes or the system fails", async () => {
   const root = folder();
-  const add = { ...surroundings, root, from: "system/store/regressions/m13/replay.json", name: "again" };
+  const add = { ...context, root, from: "system/store/regressions/m13/replay.json", name: "again" };
   const made = await addRegression(add);
   expect(made.regression).toMatchObject({
     kind: "schedule",

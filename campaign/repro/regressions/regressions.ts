@@ -166,19 +166,22 @@ export function commandOfRegression(folder: string): string {
 }
 
 /** The id of the known-bad build, or its path from the working directory. */
-export function knownBadIn({ known_bad: knownBad, folder }: Pick<CampaignRegression, "known_bad" | "folder">): string {
+export function knownBadBuildOf({
+  known_bad: knownBad,
+  folder,
+}: Pick<CampaignRegression, "known_bad" | "folder">): string {
   return isPath(knownBad) ? join(folder, knownBad) : knownBad;
 }
 
 /** A new regression that is not written yet. */
-export interface MadeRegression {
+export interface RegressionDraft {
   readonly file: RegressionFile;
   /** The replay file of a schedule or a case, or else the plan. */
   readonly run: unknown;
 }
 
 /** Writes a regression's folder, with a copy of the `patch` if there is one. Removes a new folder on failure. */
-export function writeRegression(folder: string, { file, run }: MadeRegression, patch?: string): void {
+export function writeRegression(folder: string, { file, run }: RegressionDraft, patch?: string): void {
   const isNew = mkdirSync(folder, { recursive: true }) !== undefined;
   try {
     if (patch !== undefined) copyFileSync(patch, join(folder, basename(patch)));

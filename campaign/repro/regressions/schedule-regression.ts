@@ -22,14 +22,14 @@ import { scenesIn, triggersIn, withWorkload } from "../shrink/plan-lists.js";
 import { replayOf } from "../replay-file.js";
 import { matches } from "../signature.js";
 import { loadOf, defaultLoad } from "../../hunt/hunt-plan.js";
-import { huntIn } from "../../hunt/hunt.js";
+import { huntFromBase } from "../../hunt/hunt.js";
 import { shrinkSimulation } from "../shrink/shrink-simulation.js";
 import {
   header,
-  knownBadIn,
+  knownBadBuildOf,
   processorMsSince,
   writeRegression,
-  type MadeRegression,
+  type RegressionDraft,
   type ScheduleRegression,
   type RegressionFile,
 } from "./regressions.js";
@@ -54,14 +54,14 @@ export async function tryPlan(basePlan: Plan, knownBad: string | null) {
   const deterministic = await deterministicOf(system);
   const trace = new Trace(deterministic);
   const built: Plan = { ...plan, build: system.buildHash };
-  const hunted = await simulateAndJudge(built, system, deterministic, trace);
+  const judged = await simulateAndJudge(built, system, deterministic, trace);
 
   const events = new Map<string, CountedEvent>();
   for (const event of trace.events()) {
     const { name, ...details } = describeEvent(event);
     if (name !== null) events.set(name, { ...details, count: countIn(events, name) + 1 });
   }
-  return { hunted, events };
+  return { judged, events };
 }
 
 const countIn = (events: Events, name: string): number => events.get(name)?.count ?? 0;
@@ -96,19 +96,20 @@ function describeEvent(event: TraceEvent): Omit<CountedEvent, "count"> & { reado
 
 export async function performSchedule(regression: ScheduleRegression): Promise<Outcome> {
   const { plan } = regression.replay;
-  const good = await tryPlan(plan, null);
-  const { verdict } = good.hunted;
+  const current = await tryPlan(plan, null);
+  const { verdict } = current.judged;
   const [violation] = verdict.violations;
   if (verdict.valid === false) {
     if (violation === undefined) throw new Error("an invalid verdict without a violation");
-    return { kind: "violated", violation, good: good.hunted };
+    return { kind: "violated", violation, simulation: current.judged };
   }
 
   if (verdict.valid === "unknown" && !(regression.expect === "no violation" && isOnlySmall(verdict)))
     return { kind: "undecided", why: verdict.summary };
 
   const why =
-    describeMissingEvents("the current build", good.events, regression.events) ?? (await whyKnownBadPasses(regression));
+    describeMissingEvents("the current build", current.events, regression.events) ??
+    (await whyKnownBadPasses(regression));
   return why === null
     ? { kind: "passed", why: `${regression.known_bad} is still detected` }
     : { kind: "ineffective", why };
@@ -117,9 +118,9 @@ export async function performSchedule(regression: ScheduleRegression): Promise<O
 /** Why the known-bad build does not show the bug as it should, or null if it does. */
 async function whyKnownBadPasses(regression: ScheduleRegression): Promise<string | null> {
   const { known_bad: name, replay, classes, events } = regression;
-  const bad = await tryPlan(replay.plan, knownBadIn(regression)).catch(messageOf);
+  const bad = await tryPlan(replay.plan, knownBadBuildOf(regression)).catch(messageOf);
   if (typeof bad === "string") return `its known-bad build ${name} cannot be made or run: ${bad}`;
-  const { valid, violations, summary } = bad.hunted.verdict;
+  const { valid, violations, summary } = bad.judged.verdict;
   if (valid !== false) return `its known-bad build ${name} is not detected any more: ${summary}`;
   if (!violations.some((violation) => matches({ classes }, violation)))
     return `its known-bad build ${name} shows ${violations[0]?.class ?? "nothing"}, and not ${classes.join(" or ")}`;
@@ -181,10 +182,10 @@ function withoutFaults(plan: Plan): Plan {
 }
 
 /** Creates a schedule regression. `from` names the run in errors. Throws UsageError if it would not detect its bug. */
-export async function makeSchedule(from: string, plan: Plan, knownBad: string): Promise<MadeRegression> {
+export async function createScheduleRegression(from: string, plan: Plan, knownBad: string): Promise<RegressionDraft> {
   const cpu = process.cpuUsage();
-  const good = await tryPlan(plan, null);
-  const { verdict } = good.hunted;
+  const current = await tryPlan(plan, null);
+  const { verdict } = current.judged;
   if (verdict.valid !== true && !isOnlySmall(verdict))
     throw new UsageError(
       `the system does not pass ${from}: ${verdict.summary}`,
@@ -194,16 +195,16 @@ export async function makeSchedule(from: string, plan: Plan, knownBad: string): 
     );
 
   const bad = await tryPlan(plan, knownBad);
-  const { valid, violations, summary } = bad.hunted.verdict;
+  const { valid, violations, summary } = bad.judged.verdict;
   if (valid !== false) throw new UsageError(`${knownBad} is not detected by ${from}: ${summary}`);
   const tookMs = processorMsSince(cpu);
 
   const quiet = await tryPlan(withoutFaults(plan), null);
-  const events = eventsToReach(good.events, bad.events, quiet.events);
+  const events = eventsToReach(current.events, bad.events, quiet.events);
   if (Object.keys(events).length === 0)
     throw new UsageError(`${from} reaches no event that both builds have in common`);
 
-  const replay = replayOf(bad.hunted);
+  const replay = replayOf(bad.judged);
   // An absolute path would work on one machine only.
   const system = isPath(plan.system) ? relative(process.cwd(), plan.system) : plan.system;
   return {
@@ -241,7 +242,7 @@ export async function whyRenew(regression: ScheduleRegression): Promise<string |
 export async function renewRegression(regression: ScheduleRegression, options: RenewOptions): Promise<RegressionFile> {
   const { name, folder, replay, known_bad: storedKnownBad, title } = regression;
   const { huntMs, signal, onProgress } = options;
-  const knownBad = knownBadIn(regression);
+  const knownBad = knownBadBuildOf(regression);
   const bad = withKnownBad<BuildChoice>({ system: replay.plan.system }, knownBad);
   const system = await systemNamed(bad.system, bad);
   const deterministic = await deterministicOf(system);
@@ -253,7 +254,7 @@ export async function renewRegression(regression: ScheduleRegression, options: R
     runs += 1;
     onProgress(`${name}: ${runs} runs`);
   };
-  const found = await findViolation(huntIn(base), seeds, huntMs, signal, onRun);
+  const found = await findViolation(huntFromBase(base), seeds, huntMs, signal, onRun);
   if (found === null)
     throw new UsageError(
       `${name}: ${storedKnownBad} is not detected in ${seconds(huntMs)}`,
@@ -266,8 +267,8 @@ export async function renewRegression(regression: ScheduleRegression, options: R
     limitMs: shrinkMs,
     onProgress: ({ tried }) => onProgress(`${name}: seed ${plan.seed} shows it; made smaller in ${tried} tries`),
   });
-  const small = { ...(shrunk?.hunted.plan ?? plan), system: replay.plan.system };
-  const renewed = await makeSchedule(`seed ${plan.seed}`, small, knownBad);
+  const small = { ...(shrunk?.judged.plan ?? plan), system: replay.plan.system };
+  const renewed = await createScheduleRegression(`seed ${plan.seed}`, small, knownBad);
   const file = { ...renewed.file, known_bad: storedKnownBad, title };
   writeRegression(folder, { ...renewed, file });
   return file;

@@ -134,7 +134,7 @@ async function shrinkToOutcome(found: Omit<ShrinkOptions, "onProgress">, runs: n
   const original = await simulateAndJudge(plan, system);
   const shrunk =
     limitMs < minUsefulMs ? null : await shrinkSimulation({ ...found, keepsNodes: true, onProgress: () => undefined });
-  const simulation = shrunk?.hunted ?? original;
+  const simulation = shrunk?.judged ?? original;
 
   const [violation] = simulation.verdict.violations;
   if (violation === undefined) throw new Error(`seed ${plan.seed} showed a violation, and not again`);
@@ -143,7 +143,7 @@ async function shrinkToOutcome(found: Omit<ShrinkOptions, "onProgress">, runs: n
   return {
     kind: "violated",
     violation,
-    good: simulation,
+    simulation,
     runs,
     remarks: [`found at seed ${plan.seed} in ${runs} runs; ${smaller}`],
   };

@@ -4,7 +4,7 @@ import { builtInKinds, checkSchedule, readSchedule, type Fault } from "../../../
 import { planFileOf, prepareRun } from "../../../plan/index.js";
 import { scheduleLimits, type Plan } from "../../../run/index.js";
 import { injectedFaults } from "../injected-faults.js";
-import { asRecorded, early, planFileFor, type Candidate } from "./candidate.js";
+import { asRecorded, compacted, planFileFor, type Candidate } from "./candidate.js";
 
 const flags = { on: "simulation", nemesis: "standard", seed: 1, time_limit_ms: 60_000 };
 const prepared = await prepareRun({ flags, file: null });
@@ -39,27 +39,27 @@ test("a fault comes from its last event, and skipped faults go", () => {
 
 test("faults move to the start, but overlaps and series keep their distances", () => {
   const faults = [pause(30_000), pause(30_400), pause(60_000, { series: "s" }), pause(69_000, { series: "s" })];
-  const candidate = early(limits)(injectedOf(faults));
+  const candidate = compacted(limits)(injectedOf(faults));
   expect([...startsOf(candidate), candidate.loadMs]).toEqual([2000, 2400, 6600, 15_600, 19_600]);
 });
 
 test("a paced plan keeps its time limit while it has a fault", () => {
   const plan = { time_limit_ms: 180_000, requirements: {}, nemesis: { options: {}, faults: [] } } as unknown as Plan;
   const injected = injectedOf([pause(0, { paced: true }), pause(0, { paced: true })]);
-  const candidate = early(limits)(injected);
+  const candidate = compacted(limits)(injected);
   expect(planFileFor(plan, candidate).time_limit_ms).toBe(180_000);
   expect(planFileFor(plan, { ...candidate, injected: [] }).time_limit_ms).toBe(11_000);
   expect(startsOf(asRecorded(limits, 60_000)(injected))).toEqual([50_000, 52_000]);
 });
 
 test("the time limit may drop no fault of a shrunk plan", () => {
-  const candidate = early(limits)(injectedOf([pause(0, { paced: true, droppable: true })]));
+  const candidate = compacted(limits)(injectedOf([pause(0, { paced: true, droppable: true })]));
   expect(planFileFor(prepared.plan, candidate).nemesis.faults).toEqual([pause(2000, { paced: true })]);
 });
 
 test("each end of a drawn schedule is a plan that runs, with requirements of its own", async () => {
   const injected = injectedOf(prepared.plan.nemesis.faults);
-  const fileFrom = (from: number) => planFileFor(prepared.plan, early(limits)(injected.slice(from)));
+  const fileFrom = (from: number) => planFileFor(prepared.plan, compacted(limits)(injected.slice(from)));
   for (const { nemesis, time_limit_ms: timeLimitMs } of injected.map(({ index }) => fileFrom(index)))
     expect(checkSchedule(readSchedule(nemesis), { ...limits, timeLimitMs })).toEqual([]);
   for (const count of [0, 1]) {
@@ -71,5 +71,5 @@ test("each end of a drawn schedule is a plan that runs, with requirements of its
 
 test("a shrunk schedule of overlapping faults stays overlapping, and its triggers do not fire a second time", () => {
   const plan = { ...prepared.plan, nemesis: { name: "rough", faults: [], options: { triggers: [{ do: "kill" }] } } };
-  expect(planFileFor(plan, early(limits)(injectedOf([pause(0)]))).nemesis.options).toEqual({ triggers: [] });
+  expect(planFileFor(plan, compacted(limits)(injectedOf([pause(0)]))).nemesis.options).toEqual({ triggers: [] });
 });

@@ -1,10 +1,10 @@
 // Turns a subset of the faults of a failed real run into a candidate: a shorter plan that may fail too.
 //
-// The faults that are kept need new times. `early` moves them to the start and closes the gaps, which makes the run
+// The faults that are kept need new times. `compacted` moves them to the start and closes the gaps, which makes the run
 // short. `asRecorded` leaves them where they were, for a failure that needs much data to have been written first.
 //
 //   recorded     |------A------B------C------D------|
-//   early        |--B--D--|
+//   compacted    |--B--D--|
 //   asRecorded   |-------------B-------------D---|
 //
 // Paced faults have no fixed times: each begins when the system serves again. A series is a group of faults that the
@@ -30,7 +30,7 @@ export interface Candidate {
   readonly loadMs: number;
 }
 
-/** A way to give new times to the faults that are kept: `early` or `asRecorded`. */
+/** A way to give new times to the faults that are kept: `compacted` or `asRecorded`. */
 export type Timing = (injected: readonly InjectedFault[]) => Candidate;
 
 /** Load before the first fault, so that there is something to lose. */
@@ -58,7 +58,7 @@ function movedTo(atMs: number, injected: InjectedFault, { kinds, timeLimitMs }: 
 }
 
 /** Closes the holes that dropped faults leave. Faults that overlap, and those of a series, keep their distances. */
-export const early =
+export const compacted =
   (limits: ScheduleLimits, timing: Schedule["timing"] = "timetable"): Timing =>
   (kept) => {
     const sorted = inOrder(kept);

@@ -43,7 +43,7 @@ export function withNamedFaults(plan: Plan, events: readonly HistoryEvent[], nod
  * The plan for a cluster of only `keptNodes`, which are renamed to the first names of `allNodes`: n2 and n4 become n1
  * and n2. The plan must list its operations.
  */
-export function onNodes(plan: Plan, allNodes: readonly NodeName[], keptNodes: readonly string[]): Plan {
+export function withOnlyNodes(plan: Plan, allNodes: readonly NodeName[], keptNodes: readonly string[]): Plan {
   const faults = faultsIn.of(plan).flatMap((fault) => renamed(fault, (node) => allNodes[keptNodes.indexOf(node)]));
   // Thread `t` talks to the node at index `t % nodes`, so a thread needs a new number to stay with its node.
   const operations = operationsIn.of(plan).map((operation) => {
@@ -56,7 +56,7 @@ export function onNodes(plan: Plan, allNodes: readonly NodeName[], keptNodes: re
 }
 
 /** Simpler faults that may have the same effect: one node fewer, or a cut that drops messages instead of holding them. */
-export function simplerThan(fault: Fault, nodes: readonly NodeName[]): readonly Fault[] {
+export function simplerFaultsFor(fault: Fault, nodes: readonly NodeName[]): readonly Fault[] {
   if ("target" in fault && fault.target.by === "name" && fault.target.nodes.length > 1)
     return fault.target.nodes.flatMap((dropped) =>
       renamed(fault, (node) => nodes.find((name) => name === node && name !== dropped)),

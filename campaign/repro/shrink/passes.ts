@@ -15,7 +15,7 @@ import { workloadNamed, type JudgedSimulation } from "../../../plan/index.js";
 import type { Repro } from "../repro.js";
 import {
   faultsIn,
-  listedIn,
+  listedOperationsOf,
   operationsIn,
   scenesIn,
   stepsIn,
@@ -131,7 +131,7 @@ function shrinkList<T>({ of, put }: ListIn<T>): SimulatedPass {
 function pinLoad(system: SystemWithParts): SimulatedPass {
   return async (search, seeds) => {
     if (seeds === firstEffort) await cutAfterViolation(search);
-    else if (listedIn(search.best.plan) !== null) return;
+    else if (listedOperationsOf(search.best.plan) !== null) return;
 
     const { plan, run } = search.best;
     if (workloadNamed(plan.workload.name, system).dependsOnAnswers === true) return;
@@ -152,7 +152,7 @@ async function cutAfterViolation({ best: { plan, verdict }, accepts }: Simulated
   const endMs = Math.max(shortestLoadMs, Math.ceil(violatedMs) + tailMs);
   const faults = plan.nemesis.faults.filter((fault) => fault.at_ms < endMs);
 
-  const operations = listedIn(plan);
+  const operations = listedOperationsOf(plan);
   const keptOperations = operations?.filter((operation) => operation.at_ms <= violatedMs) ?? null;
   if (endMs >= plan.time_limit_ms && keptOperations?.length === operations?.length) return;
   const cut = faultsIn.put({ ...plan, time_limit_ms: Math.min(endMs, plan.time_limit_ms) }, faults);
@@ -161,7 +161,7 @@ async function cutAfterViolation({ best: { plan, verdict }, accepts }: Simulated
 
 /** Keeps only what happened shortly before the violation, moved to the beginning. */
 async function lastSeconds({ best: { plan }, accepts }: SimulatedSearch, seeds: number): Promise<void> {
-  const operations = listedIn(plan);
+  const operations = listedOperationsOf(plan);
   if (operations === null) return;
   for (const keptMs of keptLengthsMs) {
     const fromMs = plan.time_limit_ms - keptMs;
@@ -183,7 +183,7 @@ async function lastSeconds({ best: { plan }, accepts }: SimulatedSearch, seeds: 
 /** Uses as few nodes as possible. Operations must be listed, because generators depend on the nodes. */
 function fewerNodes(system: SystemWithParts): SimulatedPass {
   return async ({ best: { plan }, accepts }, seeds) => {
-    if (plan.nodes <= fewestNodes || listedIn(plan) === null) return;
+    if (plan.nodes <= fewestNodes || listedOperationsOf(plan) === null) return;
     if (system.refuses(fewestNodes, fewestNodes, plan.settings) === null)
       await accepts(withNodes(plan, fewestNodes), Math.min(seeds, 4));
   };
@@ -245,7 +245,7 @@ async function fewerOperations(search: SimulatedSearch, seeds: number): Promise<
 
 /** Ends the load shortly after the last operation and fault. */
 async function shorterLoad({ best: { plan }, accepts }: SimulatedSearch): Promise<void> {
-  const operations = listedIn(plan);
+  const operations = listedOperationsOf(plan);
   if (operations === null) return;
   const callsMs = operations.map((operation) => operation.at_ms);
   const ends = [...callsMs, ...plan.nemesis.faults.map((fault) => fault.at_ms + fault.for_ms)];

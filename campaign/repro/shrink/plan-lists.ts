@@ -50,12 +50,12 @@ export const triggersIn: ListIn<Trigger> = {
 };
 
 export const operationsIn: ListIn<ListedOperation> = {
-  of: (plan) => listedIn(plan) ?? [],
+  of: (plan) => listedOperationsOf(plan) ?? [],
   put: (plan, operations) => withWorkload(plan, { [listOption]: operations }),
 };
 
 /** The plan's listed operations; null if a generator draws them. */
-export const listedIn = (plan: Plan): readonly ListedOperation[] | null =>
+export const listedOperationsOf = (plan: Plan): readonly ListedOperation[] | null =>
   parseOperations(plan.workload.options[listOption]);
 
 /** The plan with these options added to those of its nemesis. */

@@ -22,12 +22,12 @@ async function search(rule: Rule, more: Partial<SearchOptions> = {}) {
   const result = await searchFaults({
     injected: hundred,
     signature: signatureOf([violation("lost write")]),
-    early: (injected) => ({ injected, loadMs: 5 }),
+    compacted: (injected) => ({ injected, loadMs: 5 }),
     asRecorded: (injected) => ({ injected, loadMs: 60 }),
     run: (one) => Promise.resolve(rule((...all) => all.every((at) => indexesOf(one).includes(at)), ++number, one)),
     onBest: (best) => {
- written = indexesOf(best);
-},
+      written = indexesOf(best);
+    },
     onRun: () => undefined,
     budgetMs: Infinity,
     maxRuns: 1000,

@@ -40,7 +40,7 @@ export interface SearchOptions extends SearchLimits {
   readonly injected: readonly InjectedFault[];
   readonly signature: Signature;
   /** Moves faults to the start of the run (see `candidate.ts`). */
-  readonly early: Timing;
+  readonly compacted: Timing;
   /** Leaves faults at their recorded times. */
   readonly asRecorded: Timing;
   /** Makes one run of a candidate. Resolves to null if the run was interrupted. */
@@ -150,18 +150,18 @@ class FaultSearch {
     const all: Choice = { plan: { injected, timing: asRecorded }, signature };
     await shrink(all, passes, (choice, effort) => this.#reproduces(choice, effort), {
       hasTime: () => !this.#isCutShort,
-      goesOn: (effort, _, { plan }) =>
+      continues: (effort, _, { plan }) =>
         effort < maxEffort && (!this.#isReproduced || seriesOf(plan.injected).length > fewSeries),
     });
   }
 
   /** The last 1, 2, 3, 6, 12, … series of faults, and finally all. The first that reproduces the failure is shrunk. */
   *#startingPoints(): Generator<Choice["plan"]> {
-    const { injected, early, asRecorded } = this.options;
+    const { injected, compacted, asRecorded } = this.options;
     const series = seriesOf(injected);
     for (let count = 1; count < series.length; count += count < 3 ? 1 : count)
-      yield { injected: series.slice(-count).flat(), timing: early };
-    for (const timing of [early, asRecorded]) yield { injected, timing };
+      yield { injected: series.slice(-count).flat(), timing: compacted };
+    for (const timing of [compacted, asRecorded]) yield { injected, timing };
   }
 
   /** Runs a candidate until it is rejected, or becomes the best one. Its earlier runs count. */

@@ -20,7 +20,7 @@ import { batch } from "../../batch/batch.js";
 import { injectedFaults, type InjectedFault } from "../injected-faults.js";
 import { assertViolation, type StoredRepro } from "../repro.js";
 import { firstSeenMs, matches, signatureOf } from "../signature.js";
-import { asRecorded, early, inOrder, planFileFor, type Candidate } from "./candidate.js";
+import { asRecorded, compacted, inOrder, planFileFor, type Candidate } from "./candidate.js";
 import { searchFaults, type SearchLimits, type SearchOptions } from "./search.js";
 
 export interface ShrinkRequest {
@@ -56,8 +56,8 @@ export async function prepareShrink(repro: StoredRepro, { allowCode, classes, cl
   // A workload that brings its own faults expects them at their times.
   const timings =
     prepared.workload.ownFaults == null
-      ? { early: early(limits, timingOf(plan.nemesis)), asRecorded: asRecorded(limits, untilMs) }
-      : { early: asRecorded(limits, Infinity), asRecorded: asRecorded(limits, Infinity) };
+      ? { compacted: compacted(limits, timingOf(plan.nemesis)), asRecorded: asRecorded(limits, untilMs) }
+      : { compacted: asRecorded(limits, Infinity), asRecorded: asRecorded(limits, Infinity) };
   return { directory, plan, summary, signature, injected, kinds: limits.kinds, cluster, ...timings };
 }
 

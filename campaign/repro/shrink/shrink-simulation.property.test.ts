@@ -30,10 +30,10 @@ if (isNightly)
       ...withinClockReads(isNightly ? 1_000 : 50),
       onProgress: ({ operations }) => seen.push(operations),
     });
-    expect(shrunk?.hunted.verdict.violations.map((violation) => violation.class)).toContain("stale read");
-    expect(shrunk?.hunted.verdict.counts.operations).toBeLessThan((seen[0] ?? 0) / 2);
-    expect(shrunk?.hunted.run.faults).toBeGreaterThan(0);
-    expect(shrunk?.hunted.plan.nemesis.faults.length).toBeLessThanOrEqual(plan.nemesis.faults.length);
+    expect(shrunk?.judged.verdict.violations.map((violation) => violation.class)).toContain("stale read");
+    expect(shrunk?.judged.verdict.counts.operations).toBeLessThan((seen[0] ?? 0) / 2);
+    expect(shrunk?.judged.run.faults).toBeGreaterThan(0);
+    expect(shrunk?.judged.plan.nemesis.faults.length).toBeLessThanOrEqual(plan.nemesis.faults.length);
   });
 
 if (isNightly)
@@ -53,7 +53,7 @@ if (isNightly)
       ...withinClockReads(500),
       onProgress: () => undefined,
     });
-    const { plan: smaller, verdict } = shrunk?.hunted ?? {};
+    const { plan: smaller, verdict } = shrunk?.judged ?? {};
     expect([smaller?.nodes, smaller?.replication]).toEqual([3, 3]);
     expect(verdict?.violations.map((violation) => violation.class)).toContain("stale read");
   });

@@ -29,7 +29,7 @@ export interface ShrinkOptions {
 
 export interface Shrunk {
   /** The smallest run that still fails. */
-  readonly hunted: JudgedSimulation;
+  readonly judged: JudgedSimulation;
   /** How many runs were made. */
   readonly tried: number;
   /** The time that the shrinking took, by the clock `nowMs`. */
@@ -115,8 +115,8 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
   }
 
   const passes = isBlackBox ? blackBoxPasses(system, options.keepsNodes === true) : worldPasses(system);
-  const hunted = await shrink(acceptAsBest(original), passes, reproduces, { hasTime, goesOn: deservesAnotherRound });
-  return { hunted, tried, unjudged, isOutOfTime: tried < maxTries && !hasTime(), elapsedMs: nowMs() - beganMs };
+  const judged = await shrink(acceptAsBest(original), passes, reproduces, { hasTime, continues: deservesAnotherRound });
+  return { judged, tried, unjudged, isOutOfTime: tried < maxTries && !hasTime(), elapsedMs: nowMs() - beganMs };
 }
 
 /** A round that made the plan smaller is followed by another. Otherwise the rounds end at 8 seeds, or at 64 for a large run. */

@@ -21,7 +21,7 @@ export type Pass<R extends Repro<unknown>> = (search: Search<R>, effort: number)
 interface Limits<R> {
   hasTime(): boolean;
   /** Whether another round is worth its time, after one with this effort has led from `before` to `after`. */
-  goesOn(effort: number, before: R, after: R): boolean;
+  continues(effort: number, before: R, after: R): boolean;
 }
 
 /** The effort of the first round. */
@@ -32,7 +32,7 @@ export async function shrink<R extends Repro<unknown>>(
   repro: R,
   passes: readonly Pass<R>[],
   reproduces: (candidate: Repro<R["plan"]>, effort: number) => Promise<R | null>,
-  { hasTime, goesOn }: Limits<R>,
+  { hasTime, continues }: Limits<R>,
 ): Promise<R> {
   const search = {
     best: repro,
@@ -47,7 +47,7 @@ export async function shrink<R extends Repro<unknown>>(
   for (let effort = firstEffort; hasTime(); effort *= 2) {
     const before = search.best;
     for (const pass of passes) await pass(search, effort);
-    if (!goesOn(effort, before, search.best)) break;
+    if (!continues(effort, before, search.best)) break;
   }
   return search.best;
 }

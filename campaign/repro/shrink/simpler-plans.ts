@@ -3,8 +3,8 @@
 import type { NodeName } from "../../../cluster/index.js";
 import type { JudgedSimulation } from "../../../plan/index.js";
 import { listOperations, type Plan } from "../../../run/index.js";
-import { onNodes, simplerThan } from "./named-faults.js";
-import { faultsIn, listedIn, operationsIn } from "./plan-lists.js";
+import { withOnlyNodes, simplerFaultsFor } from "./named-faults.js";
+import { faultsIn, listedOperationsOf, operationsIn } from "./plan-lists.js";
 
 export type Candidates = (failing: JudgedSimulation) => readonly Plan[];
 
@@ -31,15 +31,18 @@ export const fewerNodes: Candidates = (failing) => {
   const kept = [...new Set([3, all.length - 1])].flatMap((count) =>
     all.map((_, first) => consecutiveNodes(first, count)),
   );
-  const isListed = listedIn(plan) !== null;
-  return kept.map((nodes) => ({ ...onNodes(plan, all, nodes), ...(isListed ? {} : { workload: plan.workload }) }));
+  const isListed = listedOperationsOf(plan) !== null;
+  return kept.map((nodes) => ({
+    ...withOnlyNodes(plan, all, nodes),
+    ...(isListed ? {} : { workload: plan.workload }),
+  }));
 };
 
 /** Replaces one fault by a simpler one. */
 export const simplerFaults: Candidates = (failing) => {
   const faults = faultsIn.of(failing.plan);
   return faults.flatMap((fault, index) =>
-    simplerThan(fault, nodesOf(failing)).map((simpler) => faultsIn.put(failing.plan, faults.with(index, simpler))),
+    simplerFaultsFor(fault, nodesOf(failing)).map((simpler) => faultsIn.put(failing.plan, faults.with(index, simpler))),
   );
 };
 
@@ -60,7 +63,7 @@ const shortPauseMs = 700;
 /** Shortens one of the pauses in which no operation starts, and no fault starts or ends. */
 export const shorterPauses: Candidates = ({ plan }) => {
   const faults = faultsIn.of(plan);
-  const operations = listedIn(plan);
+  const operations = listedOperationsOf(plan);
   if (operations === null) return [];
 
   const moments = [
@@ -104,7 +107,7 @@ export const noIdleClients: Candidates = ({ plan }) => {
 /** For a plan that generates its operations instead of listing them: one key, half the time, or half the rate. */
 export const lighterLoad: Candidates = ({ plan }) => {
   const { rate_per_s: rate, time_limit_ms: limitMs, keys } = plan;
-  if (listedIn(plan) !== null) return [];
+  if (listedOperationsOf(plan) !== null) return [];
   const halfMs = Math.ceil(limitMs / 2);
   const earlyFaults = faultsIn.of(plan).filter((fault) => fault.at_ms < halfMs);
   return [
