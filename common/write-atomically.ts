@@ -12,12 +12,11 @@ export const draftOf = (path: string, pid = process.pid): string =>
   `${path}.${Math.random().toString(36).slice(2)}.${placeOfProcess()}.minos-${pid}.tmp`;
 
 /**
- * The process that a name from `draftOf` belongs to, or null for any other name. process-place.ts explains `place`,
- * which is undefined if the name lacks it.
+ * The process that a name from `draftOf` belongs to, or null for any other name. process-place.ts explains `place`.
  */
-export function writerOfDraft(name: string): { readonly pid: number; readonly place: string | undefined } | null {
-  const [, place, pid] = /(?:\.([\da-f]+_\d*_[\da-f]+))?\.minos-(\d+)\.tmp$/.exec(name) ?? [];
-  return pid === undefined ? null : { pid: Number(pid), place };
+export function writerOfDraft(name: string): { readonly pid: number; readonly place: string } | null {
+  const [, place, pid] = /\.([\da-f]+_\d*_[\da-f]+)\.minos-(\d+)\.tmp$/.exec(name) ?? [];
+  return pid === undefined || place === undefined ? null : { pid: Number(pid), place };
 }
 
 /**

@@ -41,7 +41,7 @@ test("an owner on another machine may live, until the user says that its run has
   expect(reasonToKeepRun("r1", currentOwner(), ["r1"])).toBe(`its owner, process ${process.pid}, lives`);
 });
 
-test("the owner of an older Minos has no place, and is looked for here", () => {
+test("an owner without a place is looked for here", () => {
   const { place: _, ...owner } = currentOwner();
   expect([fateOf(owner).is, fateOf({ ...owner, startTime: "1" }).is]).toEqual(["alive", "dead"]);
 });

@@ -149,8 +149,8 @@ export function removeDeadFolders(): CleanReport {
   const kept: string[] = [];
   for (const parent of parents)
     for (const name of namesIn(parent)) {
-      // A name is `<pid>.<place>.<hash>`, or `<pid>-<hash>` if an older version of Minos made it.
-      const [, pid, place, hash] = /^(\d+)(?:-|\.(\w+)\.)(.*)$/.exec(name) ?? [];
+      // A name is `<pid>.<place>.<hash>`.
+      const [, pid, place, hash] = /^(\d+)\.(\w+)\.(.*)$/.exec(name) ?? [];
       if (pid === undefined) continue;
       const fate = fateOfProcess({ pid: Number(pid), place }, () => hash === hashOfProcess(Number(pid)));
       if (fate.is === "dead") dead.push(join(parent, name));
