@@ -4,7 +4,7 @@ import { nodeNames } from "../../cluster/index.js";
 import type { Plan } from "../../run/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
 import { assertRepeatable, huntOf } from "./hunt.js";
-import { onNodes } from "../repro/shrink/named-faults.js";
+import { withOnlyNodes } from "../repro/shrink/named-faults.js";
 import { faultsIn, operationsIn } from "../repro/shrink/plan-lists.js";
 import { retryCase, variationSeeds } from "../repro/variations.js";
 
@@ -20,7 +20,7 @@ test("without a node, faults and clients follow the others to their new names", 
     { kind: "partition", ...times, shape: "custom", mode: "drop", links: ["n3>n0", "n3>n1"] },
   ]);
   const listed = operationsIn.put(withFaults, [{ at_ms: 0, thread: 7, function: "get", key: 0, input: null }]);
-  const smaller = onNodes(listed, nodeNames(4, 0), ["n0", "n2", "n3"]);
+  const smaller = withOnlyNodes(listed, nodeNames(4, 0), ["n0", "n2", "n3"]);
   expect(faultsIn.of(smaller)).toMatchObject([{ links: ["n2>n0"] }]);
   expect(operationsIn.of(smaller)).toMatchObject([{ thread: 5 }]);
 });

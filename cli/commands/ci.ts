@@ -124,7 +124,7 @@ async function keepViolation(result: CheckResult, resultsFolder: string, termina
   const folder = join(resultsFolder, "ci");
   makeResultsFolder(folder);
   const replayFile = join(folder, `${check.name.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-")}.replay.json`);
-  const { plan } = good;
+  const { plan } = simulation;
   writeJson(replayFile, replayOf(simulation));
 
   try {

@@ -424,7 +424,7 @@ class Bisection {
   }
 
   #reportProgress({ commit, tally }: Suspect, stage: BisectProgress["stage"]): void {
-    const needed = what === "deciding" ? this.#cleanRunsNeeded(firstDecisionShare) : null;
+    const needed = stage === "deciding" ? this.#cleanRunsNeeded(firstDecisionShare) : null;
     this.input.onProgress({ commit, stage, tally, needed, left: this.#remainingCommits().length });
   }
 }
