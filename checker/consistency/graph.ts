@@ -21,8 +21,8 @@ export function cycleIn<Link extends Edge>(edges: readonly Link[], first: number
   const tails = Int32Array.from(edges, ({ from }) => from + 1);
   const heads = Int32Array.from(edges, ({ to }) => to + 1);
   // A node without incoming or outgoing edges is on no cycle.
-  const forwards = peel(tails, heads);
-  const backwards = peel(heads, tails);
+  const forwards = sortTopologically(tails, heads);
+  const backwards = sortTopologically(heads, tails);
 
   const edgesFrom = new Map<number, Link[]>();
   for (const [index, edge] of edges.entries())
@@ -45,10 +45,10 @@ export interface TopologicalOrder {
 }
 
 /**
- * Kahn's topological sort, which repeatedly removes ("peels") the nodes without incoming edges.
+ * Kahn's topological sort, which repeatedly removes the nodes without incoming edges.
  * Edge i leads from `tails[i]` to `heads[i]`, and nodes count from 0.
  */
-export function peel(tails: Int32Array, heads: Int32Array): TopologicalOrder {
+export function sortTopologically(tails: Int32Array, heads: Int32Array): TopologicalOrder {
   const size = 1 + tails.reduce((most, tail, edge) => Math.max(most, tail, heads[edge] ?? 0), 0);
   const incoming = new Int32Array(size);
   const lastEdge = new Int32Array(size).fill(-1);

@@ -94,18 +94,18 @@ export function judgeGuarantees(known: Sessions, guess: Sessions | null): readon
 /** Looks for a cycle that rules out the `wanted` models. A successful cas counts as a read followed by a write. */
 function contradictionIn({ sessions, provedBy }: Sessions, wanted: readonly WeakerModel[]) {
   const rows = sessions.flatMap((steps, process) =>
-    steps.flatMap(({ at, sees, writes }) => [
-      ...(sees === null ? [] : [{ at, process, write: sees, writes: false }]),
-      ...(writes ? [{ at, process, write: at, writes }] : []),
+    steps.flatMap(({ position, sees, writes }) => [
+      ...(sees === null ? [] : [{ position, process, write: sees, writes: false }]),
+      ...(writes ? [{ position, process, write: position, writes }] : []),
     ]),
   );
-  const rowOf = new Map(rows.map(({ at }, row) => [at, row])).set(initialWrite, initialWrite);
+  const rowOf = new Map(rows.map(({ position }, row) => [position, row])).set(initialWrite, initialWrite);
   const source = Int32Array.from(rows, ({ write }) => rowOf.get(write) ?? uncertain);
   const isWrite = (row: number) => rows[row]?.writes === true;
   const processOf = (row: number) => rows[row]?.process;
   const { cycle, by } = orderWrites({ source, isWrite, processOf }, wanted);
 
-  const positions = cycle.flatMap((row) => rows[row] ?? []).flatMap(({ at, write }) => [at, write]);
+  const positions = cycle.flatMap((row) => rows[row] ?? []).flatMap(({ position, write }) => [position, write]);
   return { by, witness: withProofs(positions, provedBy) };
 }
 
@@ -132,7 +132,7 @@ export function isSequentialOrder<State>(
   order: readonly number[],
 ): boolean {
   const placed = new Set<number>();
-  const latest = new Map<number, { readonly at: number; readonly callNs: number }>();
+  const latest = new Map<number, { readonly position: number; readonly callNs: number }>();
   let state = initial;
 
   for (const position of order) {
@@ -143,9 +143,9 @@ export function isSequentialOrder<State>(
     // A session's operations do not overlap, so calls give their order. Positions break ties.
     const { process, callNs } = operation;
     const before = latest.get(process);
-    if (before !== undefined && (before.callNs > callNs || (before.callNs === callNs && before.at > position)))
+    if (before !== undefined && (before.callNs > callNs || (before.callNs === callNs && before.position > position)))
       return false;
-    latest.set(process, { at: position, callNs });
+    latest.set(process, { position, callNs });
 
     const after = model.step(state, operation);
     if (after === "illegal") return false;

@@ -82,7 +82,7 @@ export function wrongRead(rows: Rows, promise: WeakerModel): readonly number[] {
   }
 
   const endNs = (row: number): number => (row < count ? (rows.return[row] ?? 0) : Infinity);
-  /** By row: the acknowledged write from there on that ends first, or `count`. */
+  /** For each row, the acknowledged write from there on that ends first, or `count`. */
   const firstToEnd = new Int32Array(count + 1).fill(count);
   if (promise === "regular") {
     let first = count;
@@ -92,7 +92,7 @@ export function wrongRead(rows: Rows, promise: WeakerModel): readonly number[] {
     }
   }
 
-  /** By value: the first write that has certainly replaced all of its writes so far, or `count`. */
+  /** For each value, the first write that has certainly replaced all of its writes so far, or `count`. */
   const replacedBy = new Int32Array(rows.values.size).fill(noWrite).fill(firstToEnd[0] ?? count, 0, 1);
   for (let row = 0; row < count; row++) {
     const rowValue = value[row] ?? 0;

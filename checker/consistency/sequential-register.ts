@@ -9,7 +9,7 @@
 //
 // Each session orders the blocks that it visits, and a topological sort of the blocks gives the answer.
 // engines/no-search/chains.ts uses the same chains, but orders them by real time.
-import { cycleIn, peel } from "./graph.js";
+import { cycleIn, sortTopologically } from "./graph.js";
 import { initialWrite, withProofs, type Sessions } from "./sessions.js";
 
 /** Either an order of all operations, or some operations that have no such order. Both lists hold positions. */
@@ -22,11 +22,11 @@ export function judgeBlocks({ sessions, provedBy }: Sessions): BlocksAnswer {
 
   /** For each write, the cas that replaced its value. Two such cas contradict each other. */
   const nextCas = new Map<number, number>();
-  for (const { at, sees } of writes) {
+  for (const { position, sees } of writes) {
     if (sees === null) continue;
     const rival = nextCas.get(sees);
-    if (rival !== undefined) return contradiction([rival, at, sees]);
-    nextCas.set(sees, at);
+    if (rival !== undefined) return contradiction([rival, position, sees]);
+    nextCas.set(sees, position);
   }
 
   const chainFrom = (first: number): readonly number[] => {
@@ -36,20 +36,20 @@ export function judgeBlocks({ sessions, provedBy }: Sessions): BlocksAnswer {
   };
 
   // Block 0 is that of the initial value. Depth 0 is a block's first write, 1 its readers, 2 the next cas, and so on.
-  const puts = writes.filter(({ sees }) => sees === null).map(({ at }) => at);
+  const puts = writes.filter(({ sees }) => sees === null).map(({ position }) => position);
   const chains = [initialWrite, ...puts].map(chainFrom);
   const slots = new Map<number, { readonly block: number; readonly depth: number }>();
   for (const [block, chain] of chains.entries()) {
     for (const [link, write] of chain.entries()) slots.set(write, { block, depth: 2 * link });
   }
   // A write that no chain reaches is in a cycle of cas.
-  const unreached = writes.find(({ at }) => !slots.has(at));
-  if (unreached !== undefined) return contradiction(chainFrom(unreached.at));
+  const unreached = writes.find(({ position }) => !slots.has(position));
+  if (unreached !== undefined) return contradiction(chainFrom(unreached.position));
 
   const placed = sessions.map((steps) =>
-    steps.flatMap(({ at, sees, writes: isWrite }) => {
-      const slot = slots.get(isWrite ? at : (sees ?? NaN));
-      return slot === undefined ? [] : { at, block: slot.block, depth: slot.depth + (isWrite ? 0 : 1) };
+    steps.flatMap(({ position, sees, writes: isWrite }) => {
+      const slot = slots.get(isWrite ? position : (sees ?? NaN));
+      return slot === undefined ? [] : { position, block: slot.block, depth: slot.depth + (isWrite ? 0 : 1) };
     }),
   );
 
@@ -74,11 +74,11 @@ export function judgeBlocks({ sessions, provedBy }: Sessions): BlocksAnswer {
       ...writesBetween(from, earlier.depth, entered),
       ...(isToInitial ? writesBetween(0, 0, later.depth) : []),
     ];
-    return [earlier.at, later.at, ...links];
+    return [earlier.position, later.position, ...links];
   });
   if (witness !== undefined) return contradiction(witness);
 
-  const { order } = peel(
+  const { order } = sortTopologically(
     Int32Array.from(edges, ({ from }) => from),
     Int32Array.from(edges, ({ to }) => to),
   );
@@ -86,5 +86,5 @@ export function judgeBlocks({ sessions, provedBy }: Sessions): BlocksAnswer {
   const rankOf = (block: number): number => ranks.get(block) ?? block;
   // The sort is stable, so steps of equal depth keep their session order.
   const all = placed.flat().sort((one, other) => rankOf(one.block) - rankOf(other.block) || one.depth - other.depth);
-  return { order: all.map(({ at }) => at) };
+  return { order: all.map(({ position }) => position) };
 }

@@ -34,7 +34,7 @@ export function searchSequential<State>(
       if (after === "illegal") continue;
       const heads = point.heads.with(session, (point.heads[session] ?? 0) + 1);
       const answered = point.answered + (operation.outcome === "ok" ? 1 : 0);
-      const next: Point<State> = { heads, state: after.state, answered, last: { at: position, before: point } };
+      const next: Point<State> = { heads, state: after.state, answered, last: { position, before: point } };
       if (model.isRead(operation)) {
         choices.length = 0;
         choices.push({ point: next, call: 0 });
@@ -58,12 +58,12 @@ interface Point<State> {
   /** How many answered operations were taken. */
   readonly answered: number;
   /** The position of the operation that was taken last, and the node before it. Null at the root. */
-  readonly last: { readonly at: number; readonly before: Point<State> } | null;
+  readonly last: { readonly position: number; readonly before: Point<State> } | null;
 }
 
 function orderOf(point: Point<unknown>): readonly number[] {
   const order: number[] = [];
-  for (let step = point.last; step !== null; step = step.before.last) order.push(step.at);
+  for (let step = point.last; step !== null; step = step.before.last) order.push(step.position);
   return order.reverse();
 }
 

@@ -17,7 +17,7 @@ export const initialWrite = -1;
 /** An operation that happened. Operations are identified by their position in the input. */
 export interface Step {
   /** The position of this operation. */
-  readonly at: number;
+  readonly position: number;
   /** Whether the operation wrote a value. */
   readonly writes: boolean;
   /** The position of the write whose value the operation saw. Null if it saw none, or if several writes fit. */
@@ -165,7 +165,7 @@ function bySession(
   inOrder.sort((one, other) => one.call - other.call || one.position - other.position);
   for (const operation of inOrder) {
     const process = originals[operation.position]?.process ?? -1;
-    addTo(sessions, process, { at: operation.position, writes: isWrite(operation), sees: sees(operation) });
+    addTo(sessions, process, { position: operation.position, writes: isWrite(operation), sees: sees(operation) });
   }
   return [...sessions.values()];
 }

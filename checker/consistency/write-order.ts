@@ -14,7 +14,7 @@
 // their pairs form no cycle.
 import type { WeakerModel } from "../common/consistency.js";
 import { getOrCreate } from "../common/values.js";
-import { cycleIn, peel, type Edge } from "./graph.js";
+import { cycleIn, sortTopologically, type Edge } from "./graph.js";
 import { initialWrite } from "./sessions.js";
 
 /** The source of a read whose value has several writes. Such a read orders nothing. */
@@ -116,7 +116,7 @@ export function orderWrites(
   }
   final?.acknowledged.forEach((write) => addEdge(write, final.write, write, final.read));
 
-  const { isLeft } = peel(from.subarray(0, edgeCount), to.subarray(0, edgeCount));
+  const { isLeft } = sortTopologically(from.subarray(0, edgeCount), to.subarray(0, edgeCount));
   const edges = [] as (Edge & { at: number })[];
   for (let edge = 0; edge < edgeCount; edge++)
     if (isLeft(edge)) edges.push({ from: from[edge] ?? 0, to: to[edge] ?? 0, at: edge });

@@ -13,7 +13,7 @@ import type { JsonValue, Operation } from "../../history/index.js";
 export type Claim =
   /** The operation's answer. */
   | { readonly says: "answer"; readonly operation: number }
-  /** These operations together have no linearization, whatever the others did. */
+  /** The listed operations together have no linearization, whatever the others did. */
   | { readonly says: "no order"; readonly operations: readonly number[] }
   /** Like "no order", but there was no time to find a smaller core. */
   | { readonly says: "no linearization"; readonly operations: readonly number[] }

@@ -200,7 +200,7 @@ class Classifier {
     const seen = observedValue(suspect);
     if (seen === null || isWrite(suspect) || this.#original(suspect).function !== "put") return null;
     const by = this.#finishedBefore(suspect, seen, false).find(
-      (other) => !this.#facts.canFollow(seen, other, suspect.return, suspect),
+      (earlier) => !this.#facts.canFollow(seen, earlier, suspect.return, suspect),
     );
     if (by === undefined) return null;
 

@@ -28,7 +28,7 @@ interface ContextMove {
 export type CoreContext = "own-window" | "any-time";
 
 /** All operations of a key, with an index of the writes by value. It supplies the context of a core. */
-export class Surroundings {
+export class WriteIndex {
   /**
    * The writes of each value form a linked list: `#first` is indexed by value, `#next` by operation, and -1 ends it.
    */
@@ -105,12 +105,12 @@ function firstMoment(moments: readonly number[], time: number): number {
 /** Whether a core is inconsistent. Also false if the budget runs out. */
 export function isInconsistentCore(
   core: readonly RegisterOperation[],
-  surroundings: Surroundings,
+  writeIndex: WriteIndex,
   context: CoreContext,
   configurations: number,
 ): boolean {
   const budget = new Budget({ configurations, timeMs: 2_000 });
-  return withinBudget(() => new Placement(core, surroundings.movesAround(core, context), budget).explains()) === false;
+  return withinBudget(() => new Placement(core, writeIndex.movesAround(core, context), budget).explains()) === false;
 }
 
 /** A state of the search. */
@@ -175,10 +175,10 @@ class Placement {
     }
     if (latestCall > deadline) return;
 
-    const candidates = waiting.flatMap((at) => {
-      const operation = this.#required[at];
+    const candidates = waiting.flatMap((index) => {
+      const operation = this.#required[index];
       const after = operation === undefined || operation.call > deadline ? null : valueAfter(value, operation);
-      return operation === undefined || after === null ? [] : [{ at, operation, after }];
+      return operation === undefined || after === null ? [] : [{ index, operation, after }];
     });
 
     // A read that fits and does not move the latest call costs nothing, so no alternative needs to be tried.
@@ -186,12 +186,12 @@ class Placement {
       ({ operation }) => (operation.kind === "read" || operation.kind === "not") && operation.call <= latestCall,
     );
     if (safeRead !== undefined) {
-      this.#place(configuration, safeRead.at, value, latestCall);
+      this.#place(configuration, safeRead.index, value, latestCall);
       return;
     }
 
-    for (const { at, operation, after } of candidates)
-      this.#place(configuration, at, after, Math.max(latestCall, operation.call));
+    for (const { index, operation, after } of candidates)
+      this.#place(configuration, index, after, Math.max(latestCall, operation.call));
 
     for (const [index, operation] of this.#indeterminate.entries()) {
       if (operation.call > deadline) break;

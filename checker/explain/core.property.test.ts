@@ -13,10 +13,10 @@ import { tinyHistory } from "../testing/tiny-history.js";
 import { verifyCore } from "../verifier/verifier-core.js";
 import { registerSpecification } from "../verifier/verifier.js";
 import { tickAtEachClockRead } from "../../test/testing/clock.js";
-import { isInconsistentCore, Surroundings } from "./core-search.js";
+import { isInconsistentCore, WriteIndex } from "./core-search.js";
 import { coreOfModel } from "./explain-model.js";
 import { coreOfRegister, minimise } from "./minimise.js";
-import { firstContradiction, troubleWith, type Trouble } from "./prefix.js";
+import { firstContradiction, findInconsistency, type Inconsistency } from "./prefix.js";
 import { registerModel } from "../models/register.js";
 import { cases } from "../../test/testing/cases.js";
 
@@ -42,7 +42,7 @@ describe("a random core", () => {
       const { random, operations, initial, normal } = drawn(seed);
       if (normal === null) continue;
       const core = normal.operations.filter(() => random.chance(0.6));
-      const all = new Surroundings(normal.operations);
+      const all = new WriteIndex(normal.operations);
       const claim = { operations: core.map(({ position }) => position), context };
       const truth = verifyCore(registerSpecification(initial), operations, claim);
       if (truth === "undecided") throw new Error(`seed ${seed}: too large`);
@@ -57,7 +57,7 @@ describe("a random core", () => {
     const { normal } = drawn(2);
     if (normal === null) throw new Error("invariant: no operation contradicts itself");
     for (const core of normal.operations.map((one) => [one]))
-      expect(isInconsistentCore(core, new Surroundings(normal.operations), "own-window", 0)).toBe(false);
+      expect(isInconsistentCore(core, new WriteIndex(normal.operations), "own-window", 0)).toBe(false);
   });
 });
 
@@ -71,7 +71,7 @@ describe("the first contradiction", () => {
       times.sort((one, other) => one - other);
       const truth = times.find((time) => bruteForce(knownAt(operations, time), initial) === null);
       const near = random.pick(normal.operations).position;
-      const known = troubleWith(normal, budget());
+      const known = findInconsistency(normal, budget());
       if (known === null) throw new Error(`seed ${seed}: no trouble`);
       for (const trouble of [known, { stuck: -1, conflict: [] }, { stuck: near, conflict: [] }])
         expect([seed, firstContradiction(normal, trouble, budget)?.operation.return]).toEqual([seed, truth]);
@@ -85,7 +85,7 @@ describe("the first contradiction", () => {
     for (let seed = 0; seed < histories / 4; seed++) {
       const { operations, initial, normal } = drawn(seed);
       if (normal === null || bruteForce(operations, initial) === null) continue;
-      expect([seed, troubleWith(normal, budget())]).toEqual([seed, null]);
+      expect([seed, findInconsistency(normal, budget())]).toEqual([seed, null]);
       expect([seed, firstContradiction(normal, { stuck: -1, conflict: [] }, budget)]).toEqual([seed, null]);
       sound += 1;
     }
@@ -107,7 +107,7 @@ describe("looking for the first contradiction among 600 operations", () => {
   const normal = normalised(operations(...steps), null);
   if (normal === null) throw new Error("invariant: no operation contradicts itself");
 
-  const checksFrom = (trouble: Trouble): number => {
+  const checksFrom = (trouble: Inconsistency): number => {
     let checks = 0;
     const first = firstContradiction(normal, trouble, () => {
       checks += 1;
@@ -146,7 +146,7 @@ describe("a core", () => {
       if (normal === null || bruteForce(operations, initial) !== null) continue;
       const first = firstContradiction(normal, { stuck: -1, conflict: [] }, budget);
       if (first === null) throw new Error(`seed ${seed}: no contradiction`);
-      for (const hint of [first.trouble.conflict, []]) {
+      for (const hint of [first.inconsistency.conflict, []]) {
         const core = coreOfRegister(normal, first.operation.return, 20_000, hint);
         if (core === null) throw new Error(`seed ${seed}: no core`);
         const { positions, context } = core;

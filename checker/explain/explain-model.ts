@@ -1,9 +1,9 @@
 // Explains a violation of any model other than a register.
 //
 // The core is a small set of answers that no order explains, even if every other operation is treated as indeterminate.
-// It is found by dropping answers for as long as the general search still fails. The class is found by experiment: if
-// the core becomes consistent when its last read may begin earlier, that is a stale read, and likewise for a failed
-// write that took effect, or a write that took effect twice.
+// The core is found by dropping answers for as long as the general search still fails. The class is found by
+// experiment: if the core becomes consistent when its last read may begin earlier, that is a stale read, and likewise
+// for a failed write that took effect, or a write that took effect twice.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
 import type { Model } from "../common/model.js";
@@ -118,7 +118,7 @@ function classifyByChecks<State>(
   const denied = input.operations
     .filter(({ outcome, callNs }) => outcome === "fail" && callNs <= (last.returnNs ?? Infinity))
     .slice(-maxDenied)
-    .find((operation) => explains([...kept, ...blindOf(model, operation)]));
+    .find((operation) => explains([...kept, ...withoutAnswer(model, operation)]));
   if (denied !== undefined) {
     const [, ...advice] = denial(null, last.index, denied);
     return {
@@ -130,7 +130,7 @@ function classifyByChecks<State>(
   // Dequeues are not repeated: a second dequeue would lose a message, and not bring one back.
   const withRepeats = [
     ...kept,
-    ...kept.flatMap((operation) => (operation.function === "dequeue" ? [] : blindOf(model, operation))),
+    ...kept.flatMap((operation) => (operation.function === "dequeue" ? [] : withoutAnswer(model, operation))),
   ];
   // A plainly wrong answer can look like a repetition, but then the other answers refute it.
   if (explains(withRepeats) && judgeCore(model, initial, withRepeats, isAnswered, deadlineMs) !== "inconsistent")
@@ -229,7 +229,9 @@ function judgeCore<State>(
   isInside: (operation: Operation) => boolean,
   deadlineMs: number,
 ): "consistent" | "inconsistent" | "unknown" {
-  const weaker = operations.flatMap((operation) => (isInside(operation) ? [operation] : blindOf(model, operation)));
+  const weaker = operations.flatMap((operation) =>
+    isInside(operation) ? [operation] : withoutAnswer(model, operation),
+  );
   // Until the deadline only the count limits a search, so a busy machine gives the same result.
   const budget = new Budget({ configurations: 20_000, timeMs: Math.max(200, deadlineMs - performance.now()) });
   const answer = withinBudget(() => searchWingGong(model, initial, weaker, budget));
@@ -240,7 +242,7 @@ function judgeCore<State>(
 /**
  * A list with an indeterminate copy of the operation. The list is empty for a read, which is void without its answer.
  */
-export function blindOf<State>(model: Model<State>, operation: Operation): readonly Operation[] {
+export function withoutAnswer<State>(model: Model<State>, operation: Operation): readonly Operation[] {
   // Without its answer, even an operation that changed nothing may have been a write.
   const blind: Operation = { ...operation, outcome: "info", output: null, returnNs: null };
   return model.isRead(blind) ? [] : [blind];

@@ -14,10 +14,10 @@ import type { LoggedCommand } from "../common/judge-input.js";
 import type { ViolationClass } from "../common/verdict.js";
 import type { Claim } from "./claims.js";
 import { classify, type Evidence } from "./classify.js";
-import { isInconsistentCore, Surroundings } from "./core-search.js";
+import { isInconsistentCore, WriteIndex } from "./core-search.js";
 import type { UndescribedViolation } from "./describe-violation.js";
 import { coreOfRegister, type Core } from "./minimise.js";
-import { firstContradiction, troubleFound, troubleWith, type Trouble } from "./prefix.js";
+import { firstContradiction, inconsistencyOf, findInconsistency, type Inconsistency } from "./prefix.js";
 import { RegisterFacts } from "./register-facts.js";
 import { classifyWithLog, logEvidenceOf, type LogEvidence } from "./log-evidence.js";
 
@@ -55,7 +55,7 @@ export function explainRegister(
   // A comparison that saw an old value looks like a stale read, but the reads may show that it is a dirty read.
   if (ofWrites !== null && ofWrites.class !== "stale read" && ofWrites.class !== "wrong answer") return ofWrites;
 
-  const ofAll = explainPart(input, facts, { focus: normal, known: troubleFound(normal, found) }, time);
+  const ofAll = explainPart(input, facts, { focus: normal, known: inconsistencyOf(normal, found) }, time);
   if (ofAll?.class === "dirty read") return ofAll;
   return ofWrites ?? ofAll ?? unexplained(input);
 }
@@ -67,7 +67,7 @@ function budgetForOneSearch({ leftMs }: Budget): Budget {
 /** An inconsistent subset of the operations, and what is known about the conflict. */
 interface Part {
   readonly focus: NormalisedRegister;
-  readonly known: Trouble;
+  readonly known: Inconsistency;
 }
 
 /** Explains one part of the operations. Returns null if the time is too short to find the contradiction again. */
@@ -81,7 +81,7 @@ function explainPart(input: ExplainInput, allFacts: RegisterFacts, { focus, know
 
   // The searches may have used up the time, but only a small core can be read and verified.
   const coreMs = Math.max(200, time.leftMs, input.timeMs / 4);
-  const smallCore = coreOfRegister(focus, last.return, coreMs, (first?.trouble ?? known).conflict);
+  const smallCore = coreOfRegister(focus, last.return, coreMs, (first?.inconsistency ?? known).conflict);
   if (first === null && smallCore?.positions.includes(last.position) !== true) return null;
   // If there was no time to find a small core, all operations together serve as the core.
   const core = smallCore ?? { positions: unfailedPositions(operations), context: "own-window", minimal: false };
@@ -117,7 +117,7 @@ function wasRightEarlier(witness: RegisterOperation, core: Core, operations: rea
   );
   const members = earlier.filter(({ position }) => core.positions.includes(position));
   const context = core.context === "any-time" ? "any-time" : "own-window";
-  return !isInconsistentCore(members, new Surroundings(earlier), context, configurationsPerSearch);
+  return !isInconsistentCore(members, new WriteIndex(earlier), context, configurationsPerSearch);
 }
 
 /**
@@ -129,7 +129,7 @@ function withoutReads(normal: NormalisedRegister, originals: readonly Operation[
   // Blind writes are consistent in any order.
   if (operations.every(({ kind }) => kind === "write")) return null;
   const focus = { ...normal, operations };
-  const known = troubleWith(focus, budget);
+  const known = findInconsistency(focus, budget);
   return known === null ? null : { focus, known };
 }
 

@@ -79,7 +79,7 @@ export function repeatedWrite(seenBy: RegisterOperation, value: number, evidence
 
 /**
  * Finds a retried write of the value that was answered shortly before the value reappeared.
- * It need not be the latest writer. A cas that finally answered "mismatch" may have succeeded in an
+ * That write need not be the latest writer. A cas that finally answered "mismatch" may have succeeded in an
  * earlier attempt.
  */
 function sentAgain(callNs: number, untilNs: number, value: number, evidence: Evidence): Operation | undefined {

@@ -101,7 +101,7 @@ export function missingWrites(
 
 /**
  * The time up to which the log must contain every acknowledged write.
- * It is the latest call that the log certainly contains. Later writes may be known only to a leader
+ * That time is the latest call that the log certainly contains. Later writes may be known only to a leader
  * that answered and died without a successor. If the log has n equal requests, one of them was
  * called no earlier than the n-th in the history.
  */

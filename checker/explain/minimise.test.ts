@@ -6,7 +6,7 @@ import { anyModel } from "../common/model.js";
 import { counter, kv } from "../models/index.js";
 import { normaliseRegister } from "../engines/register/normalise.js";
 import { cas, get, operation, operations, put } from "../testing/builders.js";
-import { blindOf, coreOfModel } from "./explain-model.js";
+import { withoutAnswer, coreOfModel } from "./explain-model.js";
 import { coreOfRegister, minimise, type Core } from "./minimise.js";
 
 type Maker = (index: number) => Operation;
@@ -149,8 +149,8 @@ test("outside a core, reads and all answers are dropped", () => {
   const notFound = operation(2, "delete", null, { status: "not-found" }, 4, 5);
   if (read === undefined || write === undefined) throw new Error("invariant: two were made");
   kv.open((model) => {
-    expect(blindOf(model, read)).toEqual([]);
-    expect(blindOf(model, write)).toEqual([{ ...write, outcome: "info", output: null, returnNs: null }]);
-    expect(blindOf(model, notFound)).toEqual([{ ...notFound, outcome: "info", output: null, returnNs: null }]);
+    expect(withoutAnswer(model, read)).toEqual([]);
+    expect(withoutAnswer(model, write)).toEqual([{ ...write, outcome: "info", output: null, returnNs: null }]);
+    expect(withoutAnswer(model, notFound)).toEqual([{ ...notFound, outcome: "info", output: null, returnNs: null }]);
   });
 });

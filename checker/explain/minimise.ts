@@ -6,7 +6,7 @@
 import { observedValue, type RegisterOperation, type NormalisedRegister } from "../engines/register/normalise.js";
 import type { ViolationCertificate } from "../common/verdict.js";
 import { timeLeftMs } from "../common/deadline.js";
-import { isInconsistentCore, Surroundings } from "./core-search.js";
+import { isInconsistentCore, WriteIndex } from "./core-search.js";
 
 export interface Core {
   /** Positions in the list of operations given, ascending. */
@@ -60,7 +60,7 @@ export function coreOfRegister(
   hint: readonly number[],
 ): Core | null {
   const deadlineMs = performance.now() + Math.min(timeMs, timeLeftMs());
-  const all = new Surroundings(operations);
+  const all = new WriteIndex(operations);
 
   const isOwnWindowCore = (items: readonly RegisterOperation[]): boolean =>
     isInconsistentCore(items, all, "own-window", 5 * configurationsPerTest);
@@ -89,14 +89,14 @@ const maxChainLength = 64;
 /** Grows a conflict by the writes and comparisons that link it, until it is a core. Null if it never becomes one. */
 function coreFromConflict(
   hint: readonly number[],
-  surroundings: Surroundings,
+  writeIndex: WriteIndex,
   isCore: (items: readonly RegisterOperation[]) => boolean,
 ): readonly RegisterOperation[] | null {
   const positions = new Set(hint);
-  let core: readonly RegisterOperation[] = surroundings.operations.filter(({ position }) => positions.has(position));
+  let core: readonly RegisterOperation[] = writeIndex.operations.filter(({ position }) => positions.has(position));
   for (let length = 0; length < maxChainLength; length++) {
     if (isCore(core)) return core;
-    const grown = [...new Set([...core, ...writesSeenBy(core, surroundings)])];
+    const grown = [...new Set([...core, ...writesSeenBy(core, writeIndex)])];
     if (grown.length === core.length) return null;
     core = grown;
   }
@@ -128,9 +128,9 @@ function coreAmongLatest(
 }
 
 /** Every write of a value that the core looks at. */
-function writesSeenBy(core: readonly RegisterOperation[], surroundings: Surroundings): readonly RegisterOperation[] {
+function writesSeenBy(core: readonly RegisterOperation[], writeIndex: WriteIndex): readonly RegisterOperation[] {
   const observed = new Set(core.flatMap((operation) => observedValue(operation) ?? []));
-  return [...observed].flatMap((value) => surroundings.writersOf(value));
+  return [...observed].flatMap((value) => writeIndex.writersOf(value));
 }
 
 function coreOf(items: readonly RegisterOperation[], context: Core["context"], minimal: boolean): Core {

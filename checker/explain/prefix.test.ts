@@ -5,7 +5,7 @@ import type { Operation } from "../../history/index.js";
 import { Budget } from "../common/budget.js";
 import { normaliseRegister, type NormalisedRegister } from "../engines/register/normalise.js";
 import { cas, get, operations, put } from "../testing/builders.js";
-import { firstContradiction, troubleFound, troubleWith } from "./prefix.js";
+import { firstContradiction, inconsistencyOf, findInconsistency } from "./prefix.js";
 
 function normal(...makers: readonly ((index: number) => Operation)[]): NormalisedRegister {
   const normalised = normaliseRegister(operations(...makers), 0);
@@ -19,27 +19,27 @@ const stale = normal(put(1, 0, 1), put(2, 2, 3), get(1, 4, 5));
 
 describe("the trouble with a history", () => {
   test("with distinct values is a conflict, stuck at its last return", () => {
-    const trouble = troubleWith(stale, ample());
+    const trouble = findInconsistency(stale, ample());
     expect(trouble?.stuck).toBe(2);
     expect(new Set(trouble?.conflict)).toEqual(new Set([0, 1, 2]));
   });
 
   test("of values written again is where the search got stuck", () => {
     const again = normal(put(1, 0, 1), put(2, 2, 3), put(1, 2, 3), put(2, 4, 5), get(1, 6, 7), get(2, 8, 9));
-    expect(troubleWith(again, ample())).toEqual({ stuck: 4, conflict: [] });
+    expect(findInconsistency(again, ample())).toEqual({ stuck: 4, conflict: [] });
   });
 
   test("with a repeated value and an obvious contradiction is at the later operation", () => {
     const early = normal(get(7, 0, 1), put(7, 2, 3), put(1, 4, 5), put(1, 6, 7), cas(1, 2, 8, 9));
-    expect(troubleWith(early, ample())).toEqual({ stuck: 0, conflict: [] });
+    expect(findInconsistency(early, ample())).toEqual({ stuck: 0, conflict: [] });
     const unwritten = normal(put(1, 4, 5), put(1, 6, 7), cas(1, 2, 8, 9), get(7, 10, 11));
-    expect(troubleWith(unwritten, ample())).toEqual({ stuck: 3, conflict: [] });
+    expect(findInconsistency(unwritten, ample())).toEqual({ stuck: 3, conflict: [] });
   });
 
   test("is null for a valid history, or if the budget runs out", () => {
-    expect(troubleWith(normal(put(1, 0, 1), get(1, 2, 3)), ample())).toBeNull();
-    expect(troubleWith(normal(put(1, 0, 1), put(1, 2, 3), get(1, 4, 5)), ample())).toBeNull();
-    expect(troubleWith(normal(put(1, 0, 1), put(1, 2, 3), put(2, 4, 5), get(1, 6, 7)), none())).toBeNull();
+    expect(findInconsistency(normal(put(1, 0, 1), get(1, 2, 3)), ample())).toBeNull();
+    expect(findInconsistency(normal(put(1, 0, 1), put(1, 2, 3), get(1, 4, 5)), ample())).toBeNull();
+    expect(findInconsistency(normal(put(1, 0, 1), put(1, 2, 3), put(2, 4, 5), get(1, 6, 7)), none())).toBeNull();
   });
 
   test("does not hide other errors", () => {
@@ -49,20 +49,20 @@ describe("the trouble with a history", () => {
       return 0;
     });
     const again = normal(put(1, 0, 1), put(1, 2, 3), put(2, 4, 5), get(1, 6, 7));
-    expect(() => troubleWith(again, broken)).toThrow("no clock");
+    expect(() => findInconsistency(again, broken)).toThrow("no clock");
   });
 
   test("comes from the engine's answer, if that has it", () => {
-    expect(troubleFound(stale, { valid: false, stuck: null })).toEqual({ stuck: -1, conflict: [] });
-    expect(troubleFound(stale, { valid: false, stuck: 3 })).toEqual({ stuck: 3, conflict: [] });
+    expect(inconsistencyOf(stale, { valid: false, stuck: null })).toEqual({ stuck: -1, conflict: [] });
+    expect(inconsistencyOf(stale, { valid: false, stuck: 3 })).toEqual({ stuck: 3, conflict: [] });
     const pending = normal(put(1, 0, null), put(2, 2, 3), get(1, 4, 9), get(1, 5, 7));
     const conflict = { operations: [1, 2, 3], unknown: [0], reason: "cycle" as const };
-    expect(troubleFound(pending, { valid: false, stuck: null, conflict })).toEqual({
+    expect(inconsistencyOf(pending, { valid: false, stuck: null, conflict })).toEqual({
       stuck: 2,
       conflict: [0, 1, 2, 3],
     });
     const unanswered = { operations: [], unknown: [0], reason: "cycle" as const };
-    expect(troubleFound(pending, { valid: false, stuck: null, conflict: unanswered })).toEqual({
+    expect(inconsistencyOf(pending, { valid: false, stuck: null, conflict: unanswered })).toEqual({
       stuck: -1,
       conflict: [0],
     });
@@ -75,8 +75,8 @@ describe("the first contradiction", () => {
   test("is found from a later one, with the conflict as it was then", () => {
     const first = firstContradiction(twice, { stuck: 5, conflict: [3, 4, 5] }, ample);
     expect(first?.operation.position).toBe(2);
-    expect(first?.trouble.stuck).toBe(2);
-    expect(new Set(first?.trouble.conflict)).toEqual(new Set([0, 1, 2]));
+    expect(first?.inconsistency.stuck).toBe(2);
+    expect(new Set(first?.inconsistency.conflict)).toEqual(new Set([0, 1, 2]));
   });
 
   test("is found from any starting point, or without one", () => {

@@ -11,7 +11,7 @@ import { searchRegister } from "../engines/register/sweep.js";
 import { withScratch } from "../common/scratch.js";
 
 /** Where a search got stuck, and the conflicting operations if they are known. */
-export interface Trouble {
+export interface Inconsistency {
   /** The position of the operation that could not be linearized, or -1 if there is no particular one. */
   readonly stuck: number;
   /** The positions of operations that contradict each other. Empty if the engine names none. */
@@ -20,7 +20,7 @@ export interface Trouble {
 
 /**
  * The operations called by a given time. Those still open then become optional.
- * Their final result still counts: a comparison that failed later cannot have written.
+ * The final result of an operation still counts: a comparison that failed later cannot have written.
  */
 function knownAt(operations: readonly RegisterOperation[], time: number): RegisterOperation[] {
   const known: RegisterOperation[] = [];
@@ -34,7 +34,7 @@ function knownAt(operations: readonly RegisterOperation[], time: number): Regist
 }
 
 /** Finds what makes a history inconsistent. Null if it is consistent or the budget runs out. */
-export function troubleWith(normal: NormalisedRegister, budget: Budget): Trouble | null {
+export function findInconsistency(normal: NormalisedRegister, budget: Budget): Inconsistency | null {
   return withinBudget(() => {
     const quick = withoutSearch(normal, budget);
     if (quick !== "search") return quick;
@@ -49,7 +49,7 @@ export function troubleWith(normal: NormalisedRegister, budget: Budget): Trouble
 /**
  * Tries the engine that needs no search. Returns "search" if it does not apply, and null if the history is consistent.
  */
-function withoutSearch({ operations, values }: NormalisedRegister, budget: Budget): Trouble | null | "search" {
+function withoutSearch({ operations, values }: NormalisedRegister, budget: Budget): Inconsistency | null | "search" {
   return withScratch(bytesPerOperation * operations.length, (scratch) => {
     const columns = emptyColumns(operations.length, { size: values.length, strings: () => [...values] }, scratch);
     for (const [row, operation] of operations.entries()) {
@@ -65,44 +65,44 @@ function withoutSearch({ operations, values }: NormalisedRegister, budget: Budge
     if (answer.kind === "linearizable") return null;
     if (answer.kind === "not-applicable") return "search";
     const rows = [...answer.conflict.operations, ...answer.conflict.unknown];
-    return troubleAmong(rows.flatMap((row) => operations[row] ?? []));
+    return inconsistencyAmong(rows.flatMap((row) => operations[row] ?? []));
   });
 }
 
-function troubleAmong(members: readonly RegisterOperation[]): Trouble {
+function inconsistencyAmong(members: readonly RegisterOperation[]): Inconsistency {
   const answered = members.filter(({ required }) => required);
   const last = answered.toSorted((one, other) => other.return - one.return)[0];
   return { stuck: last?.position ?? -1, conflict: members.map(({ position }) => position) };
 }
 
-/** Turns an engine's negative answer into a `Trouble`. */
-export function troubleFound(
+/** Turns an engine's negative answer into an `Inconsistency`. */
+export function inconsistencyOf(
   { operations }: NormalisedRegister,
   { stuck, conflict }: EngineAnswer & { readonly valid: false },
-): Trouble {
+): Inconsistency {
   if (conflict === undefined) return { stuck: stuck ?? -1, conflict: [] };
   const positions = new Set([...conflict.operations, ...conflict.unknown]);
-  return troubleAmong(operations.filter(({ position }) => positions.has(position)));
+  return inconsistencyAmong(operations.filter(({ position }) => positions.has(position)));
 }
 
 /** Finds the operation whose return made the history inconsistent. Null if the budget runs out. */
 export function firstContradiction(
   normal: NormalisedRegister,
-  known: Trouble,
+  known: Inconsistency,
   newBudget: () => Budget,
-): { readonly operation: RegisterOperation; readonly trouble: Trouble } | null {
+): { readonly operation: RegisterOperation; readonly inconsistency: Inconsistency } | null {
   // A conflict is certain when its last operation returns. Usually nothing was wrong before.
-  let trouble = known;
-  while (trouble.conflict.length > 0) {
-    const stuck = normal.operations.find(({ position }) => position === trouble.stuck);
+  let inconsistency = known;
+  while (inconsistency.conflict.length > 0) {
+    const stuck = normal.operations.find(({ position }) => position === inconsistency.stuck);
     if (stuck === undefined) break;
-    const earlier = troubleWith(knownBefore(normal, stuck.return), newBudget());
+    const earlier = findInconsistency(knownBefore(normal, stuck.return), newBudget());
     const operation =
       normal.operations.find((candidate) => candidate.required && candidate.return === stuck.return) ?? stuck;
-    if (earlier === null) return { operation, trouble };
-    trouble = earlier;
+    if (earlier === null) return { operation, inconsistency };
+    inconsistency = earlier;
   }
-  return firstByGalloping(normal, trouble.stuck, newBudget);
+  return firstByGalloping(normal, inconsistency.stuck, newBudget);
 }
 
 /** The history as it was known at the last return before a given time. */
@@ -119,11 +119,11 @@ function firstByGalloping(normal: NormalisedRegister, near: number, newBudget: (
     .filter(({ required }) => required)
     .sort((left, right) => left.return - right.return);
 
-  let trouble: Trouble | null = null;
+  let inconsistency: Inconsistency | null = null;
   const isInconsistentAt = (index: number): boolean => {
     const operations = knownAt(normal.operations, returns[index]?.return ?? Infinity);
-    const found = troubleWith({ ...normal, operations }, newBudget());
-    if (found !== null) trouble = found;
+    const found = findInconsistency({ ...normal, operations }, newBudget());
+    if (found !== null) inconsistency = found;
     return found !== null;
   };
 
@@ -150,5 +150,5 @@ function firstByGalloping(normal: NormalisedRegister, near: number, newBudget: (
   }
 
   const operation = returns[low + countWhile(high - low, (offset) => !isInconsistentAt(low + offset))];
-  return operation === undefined || trouble === null ? null : { operation, trouble };
+  return operation === undefined || inconsistency === null ? null : { operation, inconsistency };
 }

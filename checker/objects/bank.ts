@@ -11,7 +11,7 @@ import type { ModelTraits } from "../common/model-traits.js";
 import { answers, shapedModel, takes, yesOrNo } from "../common/shapes.js";
 import { canonical, fieldOf, getOrCreate, numberIn, show } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../common/verdict.js";
-import { endNs, unless, who, describeWith } from "./common.js";
+import { endNs, unknownUnless, clientOf, describeWith } from "./common.js";
 
 /** What a bank began with. */
 interface Opening {
@@ -104,8 +104,8 @@ function judgeBank(operations: Sequence<Operation>, { initial, clock }: Recorded
     const { name, description } = mistake;
     const reference = name === "wrong total" ? opening.shownBy : undefined;
     const message = describeWith(clock, (at) => {
-      const asInReference = reference === undefined ? "" : ` as in the read by ${who(reference)} ${at(reference)}`;
-      return `A read by ${who(read)} returned the balances ${show(read.output)} ${at(read)}: ${description}${asInReference}.`;
+      const asInReference = reference === undefined ? "" : ` as in the read by ${clientOf(reference)} ${at(reference)}`;
+      return `A read by ${clientOf(read)} returned the balances ${show(read.output)} ${at(read)}: ${description}${asInReference}.`;
     });
     violations.set(
       name,
@@ -135,7 +135,7 @@ function checkBanks(run: Recorded, mayOverdraw: boolean): CheckerResult {
   const unobserved = keys.length - banks.filter((bank) => bank.isObserved).length;
   const isObserved = unobserved < keys.length;
   const warning = `in ${unobserved} of ${keys.length} banks no read shows a transfer, so a mistake there cannot show`;
-  const unknown = unless(isObserved, "no read shows balances after a successful transfer that moves money");
+  const unknown = unknownUnless(isObserved, "no read shows balances after a successful transfer that moves money");
   const guessed = `each read adds up to ${guess}; if the bank began with that, say --initial ${guess}`;
   if (guess !== undefined) unknown.push({ code: "not-applicable", message: guessed });
 

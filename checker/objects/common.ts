@@ -18,7 +18,8 @@ export function lastWriteNs(operations: Iterable<Operation>): number {
 }
 
 /** Names the client of an operation, such as `process 3 (n2)`. */
-export const who = ({ process, node }: Operation): string => `process ${process}${node === null ? "" : ` (${node})`}`;
+export const clientOf = ({ process, node }: Operation): string =>
+  `process ${process}${node === null ? "" : ` (${node})`}`;
 
 /**
  * Builds a sentence that names moments. `write` gets a function `at`, which formats an operation's return (or its call)
@@ -30,5 +31,5 @@ export const describeWith = (
 ): string => withMoments((moments) => write((operation, end = "return") => moments.at(operation, end)), clock);
 
 /** The reasons for an unknown verdict: none if the history shows what a test needs, and otherwise this message. */
-export const unless = (isShown: boolean, message: string): UnknownReason[] =>
+export const unknownUnless = (isShown: boolean, message: string): UnknownReason[] =>
   isShown ? [] : [{ code: "nothing-to-judge", message }];

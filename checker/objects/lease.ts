@@ -17,7 +17,7 @@ import { answers, shapedModel, takes, yesOrNo } from "../common/shapes.js";
 import { grouped, numberIn } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../common/verdict.js";
 import type { Clock } from "../explain/moments.js";
-import { endNs, maxShown, unless, who, describeWith } from "./common.js";
+import { endNs, maxShown, unknownUnless, clientOf, describeWith } from "./common.js";
 
 const name = "lease";
 
@@ -75,7 +75,7 @@ function grantViolation(pair: readonly [TokenUse, TokenUse], clock?: Clock): Vio
   const [first, second] = pair;
   const message = describeWith(clock, (at) => {
     const both = pair
-      .map(({ operation, token }) => `${who(operation)} got the lock with token ${token} ${at(operation)}`)
+      .map(({ operation, token }) => `${clientOf(operation)} got the lock with token ${token} ${at(operation)}`)
       .join(", and ");
     if (overlap(pair))
       return `Mutual exclusion broke: ${both}, though neither lease can have ended before the other began.`;
@@ -91,7 +91,7 @@ function fencingViolation([newer, old]: readonly [TokenUse, TokenUse], clock?: C
   const message = describeWith(
     clock,
     (at) =>
-      `Fencing broke: a write with token ${old.token} by ${who(old.operation)} began ${at(old.operation, "call")} and was accepted, though a write with token ${newer.token} had been accepted ${at(newer.operation)}.`,
+      `Fencing broke: a write with token ${old.token} by ${clientOf(old.operation)} began ${at(old.operation, "call")} and was accepted, though a write with token ${newer.token} had been accepted ${at(newer.operation)}.`,
   );
   return violationAt("stale token accepted", [name, "writes"], [newer.operation, old.operation], message);
 }
@@ -114,7 +114,7 @@ function endedEarly(operations: Sequence<Operation>, renewals: readonly TokenUse
     const message = describeWith(
       clock,
       (at) =>
-        `A renewed lease ended early: ${who(renewal)} renewed the lease of token ${token} for ${ttlMsOf(renewal)} ms, in a call that began ${at(renewal, "call")} and succeeded, but ${who(end)} ${outcome} ${at(end)}.`,
+        `A renewed lease ended early: ${clientOf(renewal)} renewed the lease of token ${token} for ${ttlMsOf(renewal)} ms, in a call that began ${at(renewal, "call")} and succeeded, but ${clientOf(end)} ${outcome} ${at(end)}.`,
     );
     return violationAt("lease ended early", [name, "renewals"], [renewal, end], message);
   });
@@ -237,9 +237,12 @@ function check(run: Recorded): CheckerResult {
 
   // A valid result needs a history that has put each guarantee to the test.
   const unknown = [
-    ...unless(isContested, clockFault === null ? "no client was refused a lock" : `${unjudged}: ${clockFault.advice}`),
-    ...unless(counts.expired > 0, "no lock passed to another client because its lease expired"),
-    ...unless(counts.fenced > 0, "no write with an old token followed an accepted write"),
+    ...unknownUnless(
+      isContested,
+      clockFault === null ? "no client was refused a lock" : `${unjudged}: ${clockFault.advice}`,
+    ),
+    ...unknownUnless(counts.expired > 0, "no lock passed to another client because its lease expired"),
+    ...unknownUnless(counts.fenced > 0, "no write with an old token followed an accepted write"),
   ];
 
   const warnings: string[] = [];

@@ -16,7 +16,7 @@ import { resultOf, type CheckerResult, type Violation } from "../common/verdict.
 import type { Found } from "../engines/direct/answer.js";
 import { missed, trackElements, type Element } from "../engines/direct/set-elements.js";
 import { violationsOf } from "../explain/describe-violation.js";
-import { endNs, maxShown, unless } from "./common.js";
+import { endNs, maxShown, unknownUnless } from "./common.js";
 
 const name = "set-full";
 
@@ -79,7 +79,10 @@ function check(run: Recorded): CheckerResult {
 
   const allowed = (count: number, description: string): string[] =>
     count === 0 ? [] : [`elements that ${description}: ${count}; set-full allows that, and --model set does not`];
-  const unknown = unless(addedAndStable + violations.length > 0, "the last read shows no element that was added");
+  const unknown = unknownUnless(
+    addedAndStable + violations.length > 0,
+    "the last read shows no element that was added",
+  );
   const cutShort = `the last read got no answer, and no earlier one shows ${plural(mayBeLateCount, "element")}`;
   if (mayBeLateCount > 0) unknown.unshift(unknownReason("final-reads-missing", cutShort));
   return {

@@ -12,7 +12,7 @@ import { emptyList, isEnqueue } from "../common/model-traits.js";
 import { anyShape, isSome, shapedModel, takes } from "../common/shapes.js";
 import { show } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
-import { PlacesByValue } from "../engines/direct/places-by-value.js";
+import { MentionsByValue } from "../engines/direct/mentions-by-value.js";
 import type { Clock } from "../explain/moments.js";
 import { subject } from "../explain/describe-claims.js";
 import { endNs, maxShown, describeWith } from "./common.js";
@@ -30,14 +30,14 @@ interface Message {
 }
 
 function* messagesIn(operations: Sequence<Operation>): Generator<Message> {
-  const mentions = new PlacesByValue(operations.length);
+  const mentions = new MentionsByValue(operations.length);
   for (let position = 0; position < operations.length; position++) {
     const operation = itemAt(operations, position);
     mentions.add(isEnqueue(operation) ? operation.input : operation.output, position);
   }
 
   for (const [number, value] of mentions.values.entries()) {
-    const ofMessage = value === null ? [] : mentions.placesOf(number).map((position) => itemAt(operations, position));
+    const ofMessage = value === null ? [] : mentions.mentionsOf(number).map((position) => itemAt(operations, position));
     const ok = (called: string) =>
       ofMessage.filter((operation) => operation.outcome === "ok" && operation.function === called);
     yield { attempts: ofMessage.filter(isEnqueue).length, acknowledged: ok("enqueue"), taken: ok("dequeue") };

@@ -8,7 +8,7 @@ import { answers, isSome, shapedModel } from "../common/shapes.js";
 import { canonical, getOrCreate } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../common/verdict.js";
 import { nodeOf } from "../explain/moments.js";
-import { maxShown, unless, describeWith } from "./common.js";
+import { maxShown, unknownUnless, describeWith } from "./common.js";
 
 const name = "unique-ids";
 
@@ -42,7 +42,7 @@ function check(run: Recorded): CheckerResult {
     }
   }
 
-  const unknown = unless(idCount > keys.length, "fewer than two ids were given, so none could repeat");
+  const unknown = unknownUnless(idCount > keys.length, "fewer than two ids were given, so none could repeat");
   return { ...resultOf(name, violations, { repeats }, unknown), message: `${idCount - repeats} ids differ.` };
 }
 

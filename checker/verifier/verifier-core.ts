@@ -51,7 +51,7 @@ function observableWrites(others: readonly Operation[], core: readonly Operation
 
 /**
  * Decides whether the core is inconsistent in its context, or answers `undecided` after `maxSteps` steps.
- * It calls `onStep` for each step and each branch, which may throw to end the search.
+ * `onStep` is called for each step and each branch, and may throw to end the search.
  */
 export function verifyCore<State>(
   { initial, step, text: identify }: Specification<State>,

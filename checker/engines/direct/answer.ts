@@ -40,7 +40,7 @@ export function stepAt(operations: Sequence<Operation>, position: number): Step 
 }
 
 /** A step that builds its `Operation` only on demand, so that a long history can keep many steps in little memory. */
-export class SmallStep implements Step {
+export class LazyStep implements Step {
   readonly callNs: number;
   readonly endNs: number;
 
@@ -59,24 +59,24 @@ export class SmallStep implements Step {
 }
 
 /** A comparator for times. Subtraction would not do, because two infinite times would give NaN. */
-export function earlier(one: number, other: number): number {
+export function compareTimes(one: number, other: number): number {
   if (one < other) return -1;
   return one > other ? 1 : 0;
 }
 
 export const byCall = (one: Step, other: Step): number => one.callNs - other.callNs;
-export const byEnd = (one: Step, other: Step): number => earlier(one.endNs, other.endNs);
+export const byEnd = (one: Step, other: Step): number => compareTimes(one.endNs, other.endNs);
 
 /** A counterexample lists at most so many operations. */
 export const maxShown = 10;
 
 /** A finding for operations that have no order, but no simple reason for it. The last answer among them is blamed. */
-export function unexplained(involved: readonly (Step | null | undefined)[]): Found {
+export function findingWithoutReason(involved: readonly (Step | null | undefined)[]): Found {
   const byPosition = new Map<number, Operation>();
   for (const step of involved) if (step) byPosition.set(step.position, step.operation);
 
   const operations = [...byPosition.values()]
-    .sort((one, other) => earlier(one.returnNs ?? -Infinity, other.returnNs ?? -Infinity))
+    .sort((one, other) => compareTimes(one.returnNs ?? -Infinity, other.returnNs ?? -Infinity))
     .slice(-maxShown);
   return { kind: "order", name: "wrong answer", operations, claims: [{ says: "no place" }] };
 }
@@ -85,9 +85,9 @@ export function unexplained(involved: readonly (Step | null | undefined)[]): Fou
  * Turns findings into an answer, or returns null if there are none. Only the earliest finding of each class is kept,
  * because one mistake tends to repeat all through a history.
  */
-export function refuted(findings: readonly Found[]): DirectAnswer | null {
+export function violationFrom(findings: readonly Found[]): DirectAnswer | null {
   const endOf = ({ operations }: Found): number => operations.at(-1)?.returnNs ?? Infinity;
-  const sorted = findings.toSorted((one, other) => earlier(endOf(one), endOf(other)));
+  const sorted = findings.toSorted((one, other) => compareTimes(endOf(one), endOf(other)));
   const found = [...grouped(sorted, ({ name }) => name).values()].flatMap((ofClass) => ofClass.slice(0, 1));
 
   // A finding without a reason adds nothing to one that has a reason.

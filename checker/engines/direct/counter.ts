@@ -6,7 +6,7 @@
 import { pickWhere, itemAt, findLast, toArray, lazySequence, filter } from "../../../history/index.js";
 import type { JsonValue, Operation, Sequence } from "../../../history/index.js";
 import type { Claim } from "../../explain/claims.js";
-import { byEnd, maxShown, refuted, stepAt, unexplained } from "./answer.js";
+import { byEnd, maxShown, violationFrom, stepAt, findingWithoutReason } from "./answer.js";
 import type { DirectAnswer, Found, Step } from "./answer.js";
 import { outOfBounds, showsTotal } from "./counter-bounds.js";
 import { amountOf, orderOfCounter, totalBefore } from "./counter-order.js";
@@ -41,9 +41,9 @@ export function judgeCounter(operations: Sequence<Operation>, initial: JsonValue
   const seen = all.filter(({ operation }) => showsTotal(operation));
   const ofOneWayCounter = sign === 0 ? null : (fellBehind(all, seen, sign) ?? overlap(seen, sign));
   const explained = ofOneWayCounter ?? unreachableTotal(seen, start, amounts);
-  const found = explained ?? (isExact ? unexplained(attempt.stuck) : null);
+  const found = explained ?? (isExact ? findingWithoutReason(attempt.stuck) : null);
   const proved = sign === 0 ? withinBounds : `${withinBounds}, and none falls behind an earlier answer`;
-  return refuted(found === null ? [] : [found]) ?? { kind: "undecided", proved };
+  return violationFrom(found === null ? [] : [found]) ?? { kind: "undecided", proved };
 }
 
 /**
@@ -130,7 +130,7 @@ const greatestCommonDivisor = (left: number, right: number): number =>
 function unreachableTotal(seen: readonly Step[], start: number, amounts: ReadonlySet<number>): Found | null {
   const divisor = [...amounts].reduce(greatestCommonDivisor, 0) || 1;
   const unreachable = seen.find(({ operation }) => (Number(operation.output) - start) % divisor !== 0);
-  return unreachable === undefined ? null : unexplained([unreachable]);
+  return unreachable === undefined ? null : findingWithoutReason([unreachable]);
 }
 
 /**
@@ -143,5 +143,5 @@ function overlap(seen: readonly Step[], sign: number): Found | null {
   const found = sorted.findIndex(
     (step, index) => index > 0 && sign * totalBefore(step) < sign * Number(sorted[index - 1]?.operation.output),
   );
-  return found === -1 ? null : unexplained([sorted[found - 1], sorted[found]]);
+  return found === -1 ? null : findingWithoutReason([sorted[found - 1], sorted[found]]);
 }

@@ -6,8 +6,8 @@ import { itemAt, lazySequence, type JsonValue, type Operation, type Sequence } f
 import { selected } from "../../common/keys.js";
 import { canonical, listOf } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";
-import { byCall, byEnd, maxShown, phantom, SmallStep, unexplained, type Found, type Step } from "./answer.js";
-import { PlacesByValue } from "./places-by-value.js";
+import { byCall, byEnd, maxShown, phantom, LazyStep, findingWithoutReason, type Found, type Step } from "./answer.js";
+import { MentionsByValue } from "./mentions-by-value.js";
 
 export interface Message {
   readonly value: JsonValue;
@@ -27,7 +27,7 @@ export const copiesOf = ({ initially, puts }: Message): number => initially.leng
  */
 export function messagesOf(operations: Sequence<Operation>, initial: JsonValue): Sequence<Message> {
   // A mention is one integer: ~index for the initial list, 2 · position for an enqueue, and one more for a dequeue.
-  const mentions = new PlacesByValue(operations.length);
+  const mentions = new MentionsByValue(operations.length);
   for (const [index, value] of listOf(initial).entries()) mentions.add(value, ~index);
   for (let position = 0; position < operations.length; position++) {
     const { function: name, input, output, outcome } = itemAt(operations, position);
@@ -39,10 +39,10 @@ export function messagesOf(operations: Sequence<Operation>, initial: JsonValue):
     const initially: number[] = [];
     const puts: Step[] = [];
     const takes: Step[] = [];
-    for (const mention of mentions.placesOf(valueNumber)) {
+    for (const mention of mentions.mentionsOf(valueNumber)) {
       if (mention < 0) initially.push(~mention);
-      else if (mention % 2 === 0) puts.push(new SmallStep(operations, mention >> 1));
-      else takes.push(new SmallStep(operations, mention >> 1));
+      else if (mention % 2 === 0) puts.push(new LazyStep(operations, mention >> 1));
+      else takes.push(new LazyStep(operations, mention >> 1));
     }
 
     if (puts.length > 1) puts.sort(byCall);
@@ -69,7 +69,7 @@ export function* wronglyTaken(messages: Iterable<Message>, operations: Sequence<
     const taken = takes.length;
     const put = copiesOf(message);
     if (early === 0) yield phantom(value, first, denied.get(canonical(value)) ?? null, null);
-    else if (taken <= put) yield unexplained(takes.slice(0, early + 1));
+    else if (taken <= put) yield findingWithoutReason(takes.slice(0, early + 1));
     else {
       const claim: Claim = { says: "taken again", value, operation: last.index, other: first.index, taken, put };
       const later = takes.slice(1).slice(1 - maxShown);

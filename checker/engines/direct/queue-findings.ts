@@ -2,7 +2,7 @@
 // cannot have been, or a value overtook an older one. queue-order.ts defines a `Stay`.
 import { drainPlaceOf, type Operation } from "../../../history/index.js";
 import type { Claim } from "../../explain/claims.js";
-import { byEnd, maxShown, unexplained, type Found, type Step } from "./answer.js";
+import { byEnd, maxShown, findingWithoutReason, type Found, type Step } from "./answer.js";
 import type { Stay } from "./queue-order.js";
 
 interface Queue {
@@ -30,7 +30,7 @@ const unknownBy = (timeNs: number, { unknown }: Queue): number =>
   unknown.filter(({ callNs }) => callNs <= timeNs).length;
 
 /** Explains why the dequeue of `moment` found nothing, though some value was inside throughout its interval. */
-export function notEmpty(moment: Stay | undefined, queue: Queue): readonly Found[] {
+export function explainEmptyDequeue(moment: Stay | undefined, queue: Queue): readonly Found[] {
   if (moment?.take == null) return [];
   const { operation: empty, callNs, endNs } = moment.take;
   const operation = empty.index;
@@ -59,17 +59,17 @@ export function notEmpty(moment: Stay | undefined, queue: Queue): readonly Found
   }
 
   const inside = queue.stays.filter((stay) => stay.inByNs < Math.min(endNs, stay.outFromNs) && stay.outFromNs > callNs);
-  const { operations, ...found } = unexplained(inside.flatMap(({ put }) => put ?? []).slice(0, maxShown - 1));
+  const { operations, ...found } = findingWithoutReason(inside.flatMap(({ put }) => put ?? []).slice(0, maxShown - 1));
   return [{ ...found, operations: [...operations, empty] }];
 }
 
 /** Explains that the value of `behind` came out while that of `ahead`, which is older, was still inside. */
-export function overtaking(ahead: Stay, behind: Stay, queue: Queue): Found {
+export function explainOvertaking(ahead: Stay, behind: Stay, queue: Queue): Found {
   const older = ahead.put;
   const newer = behind.put;
   const wrong = answeredDequeue(behind);
   const later = answeredDequeue(ahead);
-  const fallback = unexplained([older, newer, behind.take, later === null ? null : ahead.take]);
+  const fallback = findingWithoutReason([older, newer, behind.take, later === null ? null : ahead.take]);
   if (older === null || newer === null || wrong === null || older.endNs >= newer.callNs) return fallback;
 
   const endNs = wrong.returnNs ?? Infinity;

@@ -4,7 +4,7 @@
 //   inFromNs |-- enqueue --| inByNs        outFromNs |-- dequeue --| outByNs
 //
 // So between `inByNs` and `outFromNs` the value is certainly inside.
-import { earlier, type Step } from "./answer.js";
+import { compareTimes, type Step } from "./answer.js";
 
 /** One value's time in a queue: the intervals in which it can enter and leave. */
 export interface Stay {
@@ -22,18 +22,18 @@ export interface Stay {
   turn?: number;
 }
 
-const byTurn = (left: Stay, right: Stay): number => earlier(left.turn ?? 0, right.turn ?? 0);
+const byTurn = (left: Stay, right: Stay): number => compareTimes(left.turn ?? 0, right.turn ?? 0);
 
 /**
  * Orders the stays of a first-in, first-out queue, and returns the positions of their operations.
  * The next value is either the one that must enter first (`ahead`) or the one that must leave first (`behind`). If each
  * of the two has to wait for the other, `behind` has overtaken `ahead`, and the two are returned.
  */
-export function inOrder(
+export function linearizeFifo(
   stays: readonly Stay[],
 ): { readonly order: readonly number[] } | { readonly ahead: Stay; readonly behind: Stay } {
-  const entering = stays.toSorted((one, other) => earlier(one.inByNs, other.inByNs) || byTurn(one, other));
-  const leaving = stays.toSorted((one, other) => earlier(one.outByNs, other.outByNs) || byTurn(one, other));
+  const entering = stays.toSorted((one, other) => compareTimes(one.inByNs, other.inByNs) || byTurn(one, other));
+  const leaving = stays.toSorted((one, other) => compareTimes(one.outByNs, other.outByNs) || byTurn(one, other));
 
   const done = new Set<Stay>();
   const order: number[] = [];
@@ -73,7 +73,7 @@ export function inOrder(
 }
 
 /** Orders the stays of an unordered queue: each value enters as late as it must, and leaves as early as it can. */
-export function inAnyOrder(stays: readonly Stay[]): readonly number[] {
+export function linearizeUnordered(stays: readonly Stay[]): readonly number[] {
   // `rank` orders the moves of one moment: values leave (0), then the queue is found empty (1), then others enter (2).
   const moves: { readonly timeNs: number; readonly rank: number; readonly position: number }[] = [];
   for (const { put, take, inByNs, outFromNs, isEmpty } of stays) {

@@ -17,11 +17,11 @@ import { drainPlaceOf, pickWhere, toArray } from "../../../history/index.js";
 import type { JsonValue, Operation, Sequence } from "../../../history/index.js";
 import { grouped } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";
-import { byCall, byEnd, earlier, refuted, SmallStep, unexplained } from "./answer.js";
+import { byCall, byEnd, compareTimes, violationFrom, LazyStep, findingWithoutReason } from "./answer.js";
 import type { DirectAnswer, Found, Step } from "./answer.js";
 import { copiesOf, messagesOf, wronglyTaken, type Message } from "./messages.js";
-import { notEmpty, overtaking } from "./queue-findings.js";
-import { inAnyOrder, inOrder, type Stay } from "./queue-order.js";
+import { explainEmptyDequeue, explainOvertaking } from "./queue-findings.js";
+import { linearizeUnordered, linearizeFifo, type Stay } from "./queue-order.js";
 
 const weakerProperty =
   "no value comes out too early or too often, none is missing when the queue is last found empty, and the values that are enqueued once are linearizable";
@@ -34,8 +34,8 @@ export function judgeQueue(operations: Sequence<Operation>, initial: JsonValue, 
   for (let position = 0; position < operations.length; position++) {
     const operation = operations.at(position);
     if (operation?.function !== "dequeue" || operation.outcome === "fail") continue;
-    if (operation.returnNs === null) unknown.push(new SmallStep(operations, position));
-    else if (operation.output === null) empties.push(new SmallStep(operations, position));
+    if (operation.returnNs === null) unknown.push(new LazyStep(operations, position));
+    else if (operation.output === null) empties.push(new LazyStep(operations, position));
   }
   unknown.sort(byCall);
 
@@ -53,7 +53,7 @@ export function judgeQueue(operations: Sequence<Operation>, initial: JsonValue, 
   const found = [...wrong, ...("found" in part ? part.found : [])];
   const last = empties.toSorted(byCall).at(-1);
   if (found.length === 0 && last !== undefined) found.push(...missingAt(last, toArray(messages), unknown));
-  return refuted(found) ?? { kind: "undecided", proved: weakerProperty };
+  return violationFrom(found) ?? { kind: "undecided", proved: weakerProperty };
 }
 
 const isTakenEarly = ({ puts: [put], takes: [take] }: Message): boolean =>
@@ -67,7 +67,7 @@ function missingAt(empty: Step, messages: readonly Message[], unknown: readonly 
   const maxTaken = unknown.filter(({ callNs }) => callNs <= empty.endNs).length;
   if (left.length <= maxTaken) return [];
 
-  const { operations } = unexplained([...left, empty]);
+  const { operations } = findingWithoutReason([...left, empty]);
   const claim: Claim = { says: "copies left", operation: empty.operation.index, count: left.length, unknown: maxTaken };
   const isLost = messages.some(({ puts, takes }) => puts.filter(({ endNs }) => endNs < Infinity).length > takes.length);
   return [{ kind: "left", name: isLost ? "lost write" : "wrong answer", operations, claims: [claim] }];
@@ -134,23 +134,23 @@ function judgeStays(
   const context = { stays, unknown };
 
   const swap = isOrdered ? drains.map(findSwap).find((pair) => pair !== null) : undefined;
-  if (swap !== undefined) return { found: [overtaking(...swap, context)] };
+  if (swap !== undefined) return { found: [explainOvertaking(...swap, context)] };
 
   for (const turns of drains) followTurns(turns, isOrdered);
   const impossible = stays.find((stay) => stay.inFromNs > stay.inByNs || stay.outFromNs > stay.outByNs);
-  if (impossible !== undefined) return { found: [unexplained([impossible.put, impossible.take])] };
+  if (impossible !== undefined) return { found: [findingWithoutReason([impossible.put, impossible.take])] };
 
   const blocked = placeMoments(moments, stays);
   if (blocked.length > 0) {
     // The last blocked dequeue tells best how many values are lost.
-    const last = notEmpty(blocked.at(-1), context);
-    return { found: last[0]?.kind === "lost" ? last : notEmpty(blocked[0], context) };
+    const last = explainEmptyDequeue(blocked.at(-1), context);
+    return { found: last[0]?.kind === "lost" ? last : explainEmptyDequeue(blocked[0], context) };
   }
 
   for (const turns of drains) followTurns(turns, isOrdered);
-  if (!isOrdered) return { order: inAnyOrder(all) };
-  const ordered = inOrder(all);
-  return "order" in ordered ? ordered : { found: [overtaking(ordered.ahead, ordered.behind, context)] };
+  if (!isOrdered) return { order: linearizeUnordered(all) };
+  const ordered = linearizeFifo(all);
+  return "order" in ordered ? ordered : { found: [explainOvertaking(ordered.ahead, ordered.behind, context)] };
 }
 
 const drainPlaceOfStay = ({ take }: Stay) => drainPlaceOf(take?.operation.input ?? null);
@@ -169,7 +169,7 @@ function turnsOf(stays: readonly Stay[], isOrdered: boolean): Turns {
     if (stay.isEmpty === true) stay.turn = Infinity;
     else stay.turn = isOrdered ? (drainPlaceOfStay(stay)?.place ?? 0) : 0;
   }
-  const sorted = stays.toSorted((one, other) => earlier(one.turn ?? 0, other.turn ?? 0));
+  const sorted = stays.toSorted((one, other) => compareTimes(one.turn ?? 0, other.turn ?? 0));
   return [...grouped(sorted, ({ turn }) => turn).values()];
 }
 

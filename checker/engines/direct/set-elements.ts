@@ -9,7 +9,7 @@ import { itemAt, type JsonValue, type Operation, type Sequence } from "../../../
 import { listOf } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";
 import { phantom, type Found } from "./answer.js";
-import { PlacesByValue } from "./places-by-value.js";
+import { MentionsByValue } from "./mentions-by-value.js";
 
 /** What the history says about one element. */
 export interface Element {
@@ -42,7 +42,7 @@ export function trackElements(
   visit?: (element: Element, reads: readonly Operation[]) => void,
 ): readonly Found[] {
   // A mention is the position of an operation, or ~index for the get at that index of `reads`.
-  const mentions = new PlacesByValue(operations.length);
+  const mentions = new MentionsByValue(operations.length);
   const reads: Operation[] = [];
   for (let position = 0; position < operations.length; position++) {
     const operation = itemAt(operations, position);
@@ -65,7 +65,7 @@ export function trackElements(
   const initials = new Set(listOf(initial).map((value) => mentions.numberOf(value)));
   for (const [number, value] of mentions.values.entries()) {
     const element = newElement(value, initials.has(number));
-    for (const mention of mentions.placesOf(number))
+    for (const mention of mentions.mentionsOf(number))
       recordOperation(element, mention < 0 ? itemAt(reads, ~mention) : itemAt(operations, mention));
     const mistake = tooEarly(element) ?? missed(element, reads);
     if (mistake !== null) found.push(mistake);

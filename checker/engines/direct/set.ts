@@ -15,9 +15,9 @@ import { placesBelow, type JsonValue, type Operation, type Sequence } from "../.
 import { sortByTime } from "../../common/sort-by-time.js";
 import { listOf } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";
-import { byCall, byEnd, refuted, stepAt, unexplained } from "./answer.js";
+import { byCall, byEnd, violationFrom, stepAt, findingWithoutReason } from "./answer.js";
 import type { DirectAnswer, Found, Step } from "./answer.js";
-import { PlacesByValue } from "./places-by-value.js";
+import { MentionsByValue } from "./mentions-by-value.js";
 import { trackElements } from "./set-elements.js";
 
 /** Judges a register. Returns a linearization as positions, or else the position at which it got stuck, if known. */
@@ -48,7 +48,7 @@ const weakerProperty = "each element by itself is linearizable, but a read may n
 
 /** Judges the validated operations of one key. */
 export function judgeSet(operations: Sequence<Operation>, initial: JsonValue, judge: JudgeRegister): DirectAnswer {
-  const members = new PlacesByValue(operations.length);
+  const members = new MentionsByValue(operations.length);
   for (const value of listOf(initial)) members.numberOf(value);
   const initialCount = members.values.length;
 
@@ -69,7 +69,7 @@ export function judgeSet(operations: Sequence<Operation>, initial: JsonValue, ju
     (removed.size === 0 ? listOf(output) : listOf(output).filter(isNeverRemoved)).length;
   const chain = gets.map((get) => ({ ...get, size: sizeOf(get) })).sort((one, other) => one.size - other.size);
   const memberOf = (number: number): Member => ({
-    steps: members.placesOf(number).map((position) => stepAt(operations, position)),
+    steps: members.mentionsOf(number).map((position) => stepAt(operations, position)),
     isInitial: number < initialCount,
   });
 
@@ -83,7 +83,7 @@ export function judgeSet(operations: Sequence<Operation>, initial: JsonValue, ju
   const layers = layersOf(chain, members, removed);
   let found = "kind" in layers ? layers : placeLayers(chain, layers, memberOf, schedule);
   for (const [number, shownBy] of removed) found ??= placeRemoved(memberOf(number), shownBy, gets, judge, schedule);
-  if (found !== null) return refuted(trackElements(operations, initial)) ?? { kind: "violation", found: [found] };
+  if (found !== null) return violationFrom(trackElements(operations, initial)) ?? { kind: "violation", found: [found] };
   if (removed.size > 0 && gets.length > 0) return { kind: "undecided", proved: weakerProperty };
 
   const order = placesBelow(positions.length);
@@ -98,7 +98,7 @@ type Layers = readonly (readonly number[])[];
  * Sorts the members that are never removed into layers, and notes in `removed` which reads show the others.
  * Returns a finding if a read lacks an element of the read before it, or holds one twice.
  */
-function layersOf(chain: readonly Read[], members: PlacesByValue, removed: Removed): Layers | Found {
+function layersOf(chain: readonly Read[], members: MentionsByValue, removed: Removed): Layers | Found {
   // For each member, the first and the latest read that show it, as indices into the chain, or -1.
   const first = new Int32Array(members.values.length).fill(-1);
   const latest = first.slice();
@@ -109,7 +109,7 @@ function layersOf(chain: readonly Read[], members: PlacesByValue, removed: Remov
     let gained: JsonValue | undefined;
     for (const value of listOf(read.operation.output)) {
       const number = members.numberOf(value);
-      if (number >= latest.length || latest[number] === rank) return unexplained([read]);
+      if (number >= latest.length || latest[number] === rank) return findingWithoutReason([read]);
       if (removed.size > 0 && removed.has(number)) removed.get(number)?.push(read);
       else if (latest[number] === -1) {
         first[number] = rank;
@@ -152,7 +152,7 @@ function placeLayers(
 ): Found | null {
   // Every read must show the initial members, which have the lowest numbers.
   if (layers.slice(1).some(([lowest]) => lowest !== undefined && memberOf(lowest).isInitial))
-    return unexplained([chain[0]]);
+    return findingWithoutReason([chain[0]]);
 
   let wait: Wait | null = null;
   let next: Wait | null = null;
@@ -168,7 +168,7 @@ function placeLayers(
 
     if (read === undefined) break;
     if (layer.length > 0) wait = next;
-    if (wait !== null && read.endNs < wait.step.callNs) return unexplained([wait.step, wait.read, read]);
+    if (wait !== null && read.endNs < wait.step.callNs) return findingWithoutReason([wait.step, wait.read, read]);
     schedule(read, Math.max(read.callNs, wait?.step.callNs ?? -Infinity));
     if (read.callNs > (next?.step.callNs ?? -Infinity)) next = { step: read, read };
   }
@@ -197,20 +197,20 @@ function placeMember(
     }
     if (step.endNs < (prover?.endNs ?? Infinity)) prover = step;
     if (!mayPutIn(step)) continue;
-    if (reportsInsertion(step) && (isInitial || reportsInsertion(adder))) return unexplained([adder, step]);
+    if (reportsInsertion(step) && (isInitial || reportsInsertion(adder))) return findingWithoutReason([adder, step]);
     if (adder === undefined || reportsInsertion(step) || (!reportsInsertion(adder) && step.callNs < adder.callNs))
       adder = step;
   }
 
-  if (isInitial && misser !== undefined) return unexplained([misser]);
+  if (isInitial && misser !== undefined) return findingWithoutReason([misser]);
   if (isInitial) adder = undefined;
   else if (read === undefined && prover === undefined) return null;
-  else if (adder === undefined) return unexplained([read ?? prover]);
+  else if (adder === undefined) return findingWithoutReason([read ?? prover]);
 
   const latest = adder && lastCalled(misser, adder);
   const timeNs = Math.max(latest?.callNs ?? -Infinity, wait?.step.callNs ?? -Infinity);
   if (prover !== undefined && prover.endNs < timeNs)
-    return wait === null || latest?.callNs === timeNs ? unexplained([latest, prover]) : skipped(wait, prover);
+    return wait === null || latest?.callNs === timeNs ? findingWithoutReason([latest, prover]) : skipped(wait, prover);
 
   if (adder !== undefined) schedule(adder, timeNs);
   for (const step of steps)
@@ -230,7 +230,8 @@ const reportsInsertion = (add: Step | undefined): boolean =>
 function skipped({ step, read }: Wait, prover: Step): Found {
   const later = step.operation;
   const since = prover.operation;
-  if (read === undefined || later.function !== "add" || later.output === true) return unexplained([step, read, prover]);
+  if (read === undefined || later.function !== "add" || later.output === true)
+    return findingWithoutReason([step, read, prover]);
   const claim: Claim = { says: "skips", operation: read.operation.index, since: since.index, later: later.index };
   return { kind: "skipped", name: "wrong answer", operations: [since, later, read.operation], claims: [claim] };
 }
@@ -267,7 +268,7 @@ function placeRemoved(
   );
   if ("stuck" in answer) {
     const untilNs = steps[answer.stuck ?? -1]?.endNs ?? Infinity;
-    return unexplained(steps.filter(({ endNs }) => endNs <= untilNs).sort(byEnd));
+    return findingWithoutReason(steps.filter(({ endNs }) => endNs <= untilNs).sort(byEnd));
   }
 
   let timeNs = -Infinity;

@@ -178,7 +178,8 @@ export class Extension {
       }
       const satisfiesReturning = name === "read" ? kind.value === value : name === "not" && kind.value !== value;
       if (satisfiesReturning) this.#tryKind(kind);
-      else if ((kind.value !== state || gapHelps) && this.open.isWorth(kind.value, this.#now)) this.#tryKind(kind);
+      else if ((kind.value !== state || gapHelps) && this.open.isWorthWriting(kind.value, this.#now))
+        this.#tryKind(kind);
     }
   }
 
@@ -241,7 +242,7 @@ export class Extension {
 
     const mustCas = !kind.isCas || (unknown && !satisfiedReads);
     if (mustCas) to[valueCell] = 2 * value + 1;
-    const isDeadEnd = mustCas && !(this.open.isWorth(value, this.#now) && this.open.casPossible(to, value));
+    const isDeadEnd = mustCas && !(this.open.isWorthWriting(value, this.#now) && this.open.casPossible(to, value));
     if (isDeadEnd || !this.#enter()) this.log.drop(entry);
   }
 

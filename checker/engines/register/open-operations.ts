@@ -25,7 +25,7 @@ export class OpenOperations {
   readonly #readsOf: Int32Array;
   readonly #comparisonsOf: Int32Array;
   readonly #readWords: number;
-  /** The cache of `isWorth`, with an entry for each value. It is valid at the event `#worthAt`. */
+  /** The cache of `isWorthWriting`, with an entry for each value. It is valid at the event `#worthAt`. */
   readonly #worth: Uint8Array;
   #worthAt = -1;
 
@@ -178,7 +178,7 @@ export class OpenOperations {
    * Whether writing this value can be of use, because a chain of cas leads from it to a required cas or an open read.
    * The answer errs towards true, because it covers all configurations. `now` is the index of the current event.
    */
-  isWorth(value: number, now: number): boolean {
+  isWorthWriting(value: number, now: number): boolean {
     if (this.#worthAt !== now) this.#findWorth();
     this.#worthAt = now;
     return this.#worth[value] === 1;

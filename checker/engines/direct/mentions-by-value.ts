@@ -7,7 +7,7 @@ import { ValueNumbers } from "../register/value-numbers.js";
  * Keeps a list of mentions for each distinct value. A mention is any integer that the caller chooses, usually the
  * position of an operation. The values are numbered from 0, in the order of their first use.
  */
-export class PlacesByValue {
+export class MentionsByValue {
   /** The distinct values, by number. */
   readonly values: JsonValue[] = [];
   readonly #numbers: ValueNumbers;
@@ -46,7 +46,7 @@ export class PlacesByValue {
   }
 
   /** The mentions of the value with this number, in the order in which they were added. */
-  placesOf(number: number): readonly number[] {
+  mentionsOf(number: number): readonly number[] {
     const mentions: number[] = [];
     for (let end = this.#last[number] ?? 0; end > 0; end = this.#links[end - 1] ?? 0)
       mentions.push(this.#links[end - 2] ?? 0);
