@@ -5,7 +5,7 @@ import {
   isMicroOperation,
   MalformedHistory,
   notJsonIn,
-  tellsMore,
+  hasStepsBeyond,
   transactionFunction,
   transactionModels,
   transactionsOf,
@@ -166,7 +166,7 @@ function isRecorded(given: GivenTransactions): given is readonly RecordedTransac
 function operationOf({ steps, ...fields }: RecordedTransaction, position: number, hasTimes: boolean): object {
   for (const [name, value] of Object.entries<unknown>(fields)) {
     const other = Array.isArray(value) && notJsonIn([value, steps]) === null ? value.filter(isMicroOperation) : [];
-    if (other.length > 0 && Array.isArray(steps) && tellsMore(other, steps.filter(isMicroOperation)))
+    if (other.length > 0 && Array.isArray(steps) && hasStepsBeyond(other, steps.filter(isMicroOperation)))
       throw new MalformedHistory(
         `operation ${position}: \`${name}\` has steps that \`steps\` lacks; move them, or remove the field`,
       );

@@ -3,7 +3,7 @@
 import { digestOf, type JsonValue, type Operation, type Sequence } from "../history/index.js";
 import { completed } from "./common/complete-result.js";
 import type { Observed } from "./common/judge-input.js";
-import { fieldOf, firstOfEach, listOf, stringIn } from "./common/values.js";
+import { fieldOf, firstOfEach, arrayOrEmpty, stringIn } from "./common/values.js";
 import { resultOf, type CheckerResult, type Result, type Verdict, type Violation } from "./common/verdict.js";
 
 /** Of each checker. The run's verdict.json has all. */
@@ -43,8 +43,10 @@ function briefly(violations: readonly Violation[]) {
 
 /** What the checkers of a stored history must know of its run. A file may hold anything. */
 export function circumstancesIn(findings: JsonValue): Circumstances {
-  const nodes = listOf(fieldOf(findings, "nodes")).filter((node) => typeof node === "string");
-  const reasons = listOf(fieldOf(findings, "results")).flatMap((result) => listOf(fieldOf(result, "unknown")));
+  const nodes = arrayOrEmpty(fieldOf(findings, "nodes")).filter((node) => typeof node === "string");
+  const reasons = arrayOrEmpty(fieldOf(findings, "results")).flatMap((result) =>
+    arrayOrEmpty(fieldOf(result, "unknown")),
+  );
   return {
     ...(nodes.length === 0 ? {} : { nodes }),
     onlyLeaderServes: fieldOf(findings, "onlyLeaderServes") === true,
@@ -58,21 +60,23 @@ export function circumstancesIn(findings: JsonValue): Circumstances {
 /** What the run has tested, and what not. Empty if the findings have no such lists. A file may hold anything. */
 export function testedInFindings(findings: JsonValue): Pick<Verdict, "notTested" | "tested"> {
   const entries = (name: string): readonly unknown[] =>
-    listOf(fieldOf(findings, name)).filter((one) => stringIn(one, "id") !== null && stringIn(one, "message") !== null);
+    arrayOrEmpty(fieldOf(findings, name)).filter(
+      (one) => stringIn(one, "id") !== null && stringIn(one, "message") !== null,
+    );
   const lists = { notTested: entries("notTested"), tested: entries("tested") };
   return lists.notTested.length === 0 ? {} : (lists as Pick<Verdict, "notTested" | "tested">);
 }
 
 /** The results of the run's checkers. Null if they are missing, or are about other operations. */
 export function resultsIn(findings: JsonValue, operations: Sequence<Operation>): readonly CheckerResult[] | null {
-  const results = listOf(fieldOf(findings, "results"));
+  const results = arrayOrEmpty(fieldOf(findings, "results"));
   if (results.length === 0 || fieldOf(findings, "operationsSha256") !== digestOf(operations)) return null;
   return results.map((one) => {
     const [valid, violations, unknown] = ["valid", "violations", "unknown"].map((name) => fieldOf(one, name));
     // `completed` trusts nothing in a result.
     const result = { valid, violations, unknown } as unknown as Result;
     const whole = completed(stringIn(one, "checker") ?? "recorded", result, operations);
-    const by = (at: number): string => stringIn(listOf(violations)[at], "by") ?? "recorded";
+    const by = (at: number): string => stringIn(arrayOrEmpty(violations)[at], "by") ?? "recorded";
     return { ...whole, violations: whole.violations.map((violation, at) => ({ ...violation, checker: by(at) })) };
   });
 }

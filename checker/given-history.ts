@@ -9,16 +9,16 @@ import {
   KeySuspects,
   MalformedHistory,
   misplaced,
-  nothingIn,
+  emptyValueOf,
   notJsonIn,
   ofEvents,
-  onlyJson,
+  notJsonMessage,
   operationsOf,
   outcomes,
   problemOfEvent,
   takesValue,
   unclearDequeue,
-  type Extra,
+  type ExtraField,
   type Fields,
   type HistoryDocument,
   type HistoryEvent,
@@ -77,7 +77,7 @@ export function requireKnownOptions(options: { readonly budget?: object }, names
 /** Throws MalformedHistory. */
 export function requireJson(value: unknown, place: string): void {
   const found = notJsonIn(value);
-  if (found !== null) throw new MalformedHistory(onlyJson(place, found));
+  if (found !== null) throw new MalformedHistory(notJsonMessage(place, found));
 }
 
 /** The operations of a history in any accepted form. Throws MalformedHistory. */
@@ -119,7 +119,7 @@ function asAnswer(operation: Operation, model: string): Operation {
   const { function: name, outcome, output } = operation;
   if (foundQueueEmpty(model, outcome, operation)) return { ...operation, outcome: "ok", output: null };
   const isNil = name === "get" && outcome === "ok" && output === null;
-  return isNil ? { ...operation, output: nothingIn(model) } : operation;
+  return isNil ? { ...operation, output: emptyValueOf(model) } : operation;
 }
 
 const hasUndefined = (value: unknown): boolean =>
@@ -226,12 +226,12 @@ class Given {
       throw new MalformedHistory(`the field \`${this.#keyLike}\` may be the key: call it \`key\`, or remove it`);
   }
 
-  #detectKey(extras: readonly Extra[], process: unknown): void {
+  #detectKey(extras: readonly ExtraField[], process: unknown): void {
     for (const extra of extras)
       if (notJsonIn(extra[1]) === null && this.#suspects.take(extra, process)) this.#keyLike ??= extra[0];
   }
 
-  #misplaced(name: string, fields: Fields, extras: readonly Extra[]): string | null {
+  #misplaced(name: string, fields: Fields, extras: readonly ExtraField[]): string | null {
     return fields[name] === undefined || takesValue.has(String(fields["function"]))
       ? misplaced(name, fields[name], extras)
       : null;
@@ -246,7 +246,7 @@ class Given {
     if (this.isBuiltIn && hasOutput && !("output" in fields) && reads.includes(name))
       throw this.#bad(index, `\`output\` of a ${String(name)} is missing; write null if there was no value`);
     const found = notJsonIn(key ?? null) ?? notJsonIn(input ?? null) ?? (hasOutput ? notJsonIn(output ?? null) : null);
-    if (found !== null) throw new MalformedHistory(onlyJson(`${this.#noun} ${index}`, found));
+    if (found !== null) throw new MalformedHistory(notJsonMessage(`${this.#noun} ${index}`, found));
   }
 
   #bad(index: number, problem: string): MalformedHistory {

@@ -45,7 +45,16 @@ export { operationsIn, type GivenHistory } from "./given-history.js";
 export { defineModel, replay, type ModelDefinition, type OperationOf } from "./models/define-model.js";
 export type { AnyModel } from "./common/model.js";
 export { modelNamed, modelNames } from "./models/index.js";
-export { addTo, canonical, finished, getOrCreate, grouped, listOf, numberIn, show } from "./common/values.js";
+export {
+  addTo,
+  canonical,
+  runToCompletion,
+  getOrCreate,
+  groupBy,
+  arrayOrEmpty,
+  numberIn,
+  show,
+} from "./common/values.js";
 export { transactionVerdict } from "./transaction-verdict.js";
 export * from "./common/verdict.js";
 export { isAsBad } from "./common/worst-first.js";

@@ -18,7 +18,7 @@ import { decidedLogs, type DecidedLogs } from "./checkers/decided-logs.js";
 import { withCircumstances } from "./explain/circumstances.js";
 import { byClock } from "./explain/describe-violation.js";
 import { promiseIn, startOfPhase } from "./common/events.js";
-import { dispensable, faultSpans } from "./common/faults.js";
+import { toleratedMisses, faultSpans } from "./common/faults.js";
 import type { Observed } from "./common/judge-input.js";
 import { finishedRun, type PackedRun } from "./common/packed-run.js";
 import { countErrors } from "./common/errors.js";
@@ -314,7 +314,7 @@ function warningsOf(history: History): string[] {
 }
 
 function missedFaults({ faults }: PackedRun): string[] {
-  const missed = dispensable(faults).map(({ fault, kind }) => `${fault} (${kind})`);
+  const missed = toleratedMisses(faults).map(({ fault, kind }) => `${fault} (${kind})`);
   if (missed.length === 0) return [];
   const named = `${missed.slice(0, 5).join(", ")}${missed.length > 5 ? ", and others" : ""}`;
   return [

@@ -6,7 +6,7 @@ import {
   adviceOf,
   causeOf,
   formatErrors,
-  grouped,
+  groupBy,
   topicsOf,
   withoutSymptoms,
   type FaultSpan,
@@ -133,7 +133,7 @@ function documentedLines({ violations }: Verdict): readonly string[] {
 /** Each cause gets one line, so that none hides behind another. The report has all reasons. */
 function unknownLines({ verdict, faults }: EndOfRun, label: string): readonly string[] {
   const causes: { readonly why: string; readonly next: string }[] = [];
-  for (const [reason, ...alike] of grouped(withoutSymptoms(verdict.unknown), causeOf).values()) {
+  for (const [reason, ...alike] of groupBy(withoutSymptoms(verdict.unknown), causeOf).values()) {
     if (reason === undefined) continue;
     const more = alike.length === 0 ? "" : ` (and ${alike.length} more of this kind)`;
     causes.push({ why: `${reason.brief ?? reason.message}${more}`, next: adviceOf(reason) });

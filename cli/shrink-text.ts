@@ -13,7 +13,7 @@ import {
   type ShrunkRun,
 } from "../campaign/index.js";
 import { plural, formatDuration } from "../common/index.js";
-import { grouped } from "../checker/index.js";
+import { groupBy } from "../checker/index.js";
 import { timingOf, describeFault, type Fault } from "../nemesis/index.js";
 import { allowingCode } from "../plan/index.js";
 import { quoted } from "../run/index.js";
@@ -67,7 +67,7 @@ export function shrinkDocument({ directory, plan, signature, kinds }: PreparedSh
   );
   // The fresh runs are the last ones.
   const fresh = reproduced.slice(reproduced.length - shrunk.withAll.reproduced);
-  const byClass = grouped(fresh, ({ reproducedAs }) => reproducedAs ?? "");
+  const byClass = groupBy(fresh, ({ reproducedAs }) => reproducedAs ?? "");
 
   return {
     run: directory.path,

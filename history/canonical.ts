@@ -9,19 +9,19 @@ export function canonical(value: JsonValue): string {
 }
 
 /** Whether two values have the same canonical text. Making the texts takes ten times as long. */
-export function same(one: JsonValue | undefined, other: JsonValue | undefined): boolean {
+export function isSameJson(one: JsonValue | undefined, other: JsonValue | undefined): boolean {
   if (typeof one !== "object" || typeof other !== "object" || one === null || other === null) return one === other;
   if (Array.isArray(one) || Array.isArray(other))
     return (
       Array.isArray(one) &&
       Array.isArray(other) &&
       one.length === other.length &&
-      one.every((item, at) => same(item, other[at]))
+      one.every((item, at) => isSameJson(item, other[at]))
     );
   const names = Object.keys(one);
   return (
     names.length === Object.keys(other).length &&
-    names.every((name) => Object.hasOwn(other, name) && same(fieldOf(one, name), fieldOf(other, name)))
+    names.every((name) => Object.hasOwn(other, name) && isSameJson(fieldOf(one, name), fieldOf(other, name)))
   );
 }
 

@@ -1,6 +1,6 @@
 // What clients saw: operations, the events of a run, the recorder, and all history formats. This
 // folder knows nothing about systems, faults or checkers.
-export { asWritten, canonical, same } from "./canonical.js";
+export { asWritten, canonical, isSameJson } from "./canonical.js";
 export * from "./document.js";
 export { drainPlaceOf } from "./drain-place.js";
 export { jsonToEdn } from "./edn/values.js";
@@ -16,9 +16,9 @@ export { fieldOf } from "./field-of.js";
 export { formatEvent } from "./jsonl.js";
 export * from "./malformed.js";
 export { fieldsIn } from "./meaning/answers.js";
-export { fieldMeanings, KeySuspects, type Extra } from "./meaning/fields.js";
-export { ignoredFunction, knownFunction, nothingIn, takesValue } from "./meaning/functions.js";
-export { notJsonIn, onlyJson } from "./meaning/json.js";
+export { fieldMeanings, KeySuspects, type ExtraField } from "./meaning/fields.js";
+export { ignoredFunction, knownFunction, emptyValueOf, takesValue } from "./meaning/functions.js";
+export { notJsonIn, notJsonMessage } from "./meaning/json.js";
 export * from "./meaning/records.js";
 export * from "./operation.js";
 export { operationsOf } from "./operations.js";
@@ -40,13 +40,13 @@ export * from "./recorder.js";
 export * from "./secrets.js";
 export * from "./secrets-in-files.js";
 export * from "./sink.js";
-export { History, type Open } from "./table/history.js";
+export { History, type Mutable } from "./table/history.js";
 export { IntList } from "./table/int-list.js";
 export * from "./table/sequence.js";
 export { ReasonTally, type CountedReason } from "./tally.js";
 export { TransactionHistoryBuilder } from "./transactions/builder.js";
-export { grown } from "./transactions/column.js";
-export { tellsMore } from "./transactions/ambiguities.js";
+export { withMoreCapacity } from "./transactions/column.js";
+export { hasStepsBeyond } from "./transactions/ambiguities.js";
 export * from "./transactions/micro-operation.js";
 export * from "./transactions/operations.js";
 export { stepFormatter } from "./transactions/step-formatter.js";

@@ -12,9 +12,9 @@ import type { CompleteEvent, HeaderEvent, HistoryEvent, InvokeEvent } from "./ev
 import type { JsonValue, TimeNs } from "./operation.js";
 import { canonical } from "./canonical.js";
 import { asMeant, formatEvent } from "./jsonl.js";
-import { notJsonIn, onlyJson } from "./meaning/json.js";
+import { notJsonIn, notJsonMessage } from "./meaning/json.js";
 import type { AppendSink } from "./sink.js";
-import { History, type Open } from "./table/history.js";
+import { History, type Mutable } from "./table/history.js";
 
 /** Returns nanoseconds since the run began. It may repeat a value, but must never go back. */
 export type MonotonicClock = () => TimeNs;
@@ -72,7 +72,7 @@ export class RecorderMisuse extends Error {
 /** A line would hold `{}` for every Map and null for NaN, and different values would look equal. */
 function requireJson(name: string, key: unknown, value: unknown): void {
   const found = notJsonIn(key) ?? notJsonIn(value);
-  if (found !== null) throw new RecorderMisuse(onlyJson(`the operation ${name}`, found));
+  if (found !== null) throw new RecorderMisuse(notJsonMessage(`the operation ${name}`, found));
 }
 
 /** A verdict depends on the errors that Minos words itself, so a mask must leave their meaning. */
@@ -151,7 +151,7 @@ export class Recorder {
     if (returned < open.clockNs) throw new RecorderMisuse(`process ${record.process} was answered before it called`);
     const { type, process, function: name, key, output, attempts, error, systemIndex } = record;
     const time = this.#stamp(returned);
-    const event: Open<CompleteEvent> = { type, time, process, function: name, key, output };
+    const event: Mutable<CompleteEvent> = { type, time, process, function: name, key, output };
     if (attempts !== undefined) event.attempts = attempts;
     if (error !== undefined) event.error = maskedError(error);
     if (systemIndex !== undefined) event.systemIndex = systemIndex;

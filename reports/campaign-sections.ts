@@ -1,6 +1,6 @@
 // The lower half of a campaign's page: violations by fingerprint, scores of the canary and the
 // mutants, and the slowest and worst runs.
-import { grouped } from "../checker/index.js";
+import { groupBy } from "../checker/index.js";
 import { plural } from "../common/index.js";
 import { stateStyles, markup, section, stateSign, table, type Content, type Html } from "./html.js";
 import type { CampaignPageRun, RunState } from "./campaign-page.js";
@@ -37,7 +37,7 @@ const marks = (runs: readonly CampaignPageRun[]): Html =>
 /** Groups violations by fingerprint. One fingerprint usually means one bug. */
 export function fingerprints(runs: readonly CampaignPageRun[], allRuns = runs.length): Content {
   const seen = runs.flatMap((run) => run.violations.map((violation) => ({ ...violation, run })));
-  const groups = [...grouped(seen, (one) => one.known?.title ?? one.fingerprint)].map(([fingerprint, all]) => ({
+  const groups = [...groupBy(seen, (one) => one.known?.title ?? one.fingerprint)].map(([fingerprint, all]) => ({
     fingerprint,
     name: all[0]?.class ?? "",
     message: all[0]?.message ?? "",
@@ -70,7 +70,7 @@ const canaryStates: Readonly<Record<CanaryRow["outcome"], RunState>> = {
 /** Shows which settings, such as mutants, and which canaries led to violations. */
 export function scores(runs: readonly CampaignPageRun[], canary: readonly CanaryRow[] | null): Content {
   const varied = runs.filter(({ settings }) => settings !== null);
-  const variants = grouped(varied, ({ settings }) => settings ?? "");
+  const variants = groupBy(varied, ({ settings }) => settings ?? "");
   const parts: Html[] = [];
   if (variants.size > 0) {
     const rows = [...variants].map(([settings, own]) => {

@@ -8,7 +8,7 @@ import {
   type RunnerEvent,
   type TimeNs,
 } from "../history/index.js";
-import { getOrCreate, grouped } from "../checker/index.js";
+import { getOrCreate, groupBy } from "../checker/index.js";
 import type { ReportStatusSample } from "./nodes.js";
 import { byName } from "./order.js";
 import type { FaultRecord, GroupRecord, LeaderRecord, MarkRecord, PhaseRecord } from "./payload.js";
@@ -32,7 +32,7 @@ function stateOf(events: readonly FaultEvent[]): FaultRecord["state"] {
 
 export function gatherFaults(events: Iterable<HistoryEvent>): readonly FaultRecord[] {
   const ofFaults = filter(events, (event) => event.type === "fault") as Iterable<FaultEvent>;
-  const records = [...grouped(ofFaults, ({ fault }) => fault)].map(([fault, own]): FaultRecord => {
+  const records = [...groupBy(ofFaults, ({ fault }) => fault)].map(([fault, own]): FaultRecord => {
     const time = (stage: FaultEvent["stage"]): TimeNs | null =>
       own.find((event) => event.stage === stage)?.time ?? null;
     const { kind = "", spec = null } = own.at(-1) ?? {};

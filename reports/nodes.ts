@@ -1,6 +1,6 @@
 // Turns status samples into a time series for each node, downsampled to a fixed size. Pure.
 import { ReasonTally, type CountedReason } from "../history/index.js";
-import { grouped } from "../checker/index.js";
+import { groupBy } from "../checker/index.js";
 import type { StatusSample } from "../cluster/index.js";
 import { byName } from "./order.js";
 
@@ -41,7 +41,7 @@ export function sinceLoad<Sample extends Pick<StatusSample, "time_ns" | "node">>
 }
 
 export function gatherNodes(samples: readonly ReportStatusSample[]): readonly NodeSeries[] {
-  return [...grouped(samples, ({ node }) => node)]
+  return [...groupBy(samples, ({ node }) => node)]
     .toSorted(([one], [other]) => byName(one, other))
     .map(([node, own]) => ({ ...seriesOf(node, thinned(own)), silences: silencesOf(own) }));
 }

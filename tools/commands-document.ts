@@ -1,6 +1,6 @@
 // docs/commands.md, made from the commands themselves.
 import type { Command } from "commander";
-import { grouped } from "../checker/index.js";
+import { groupBy } from "../checker/index.js";
 import { exitCodes } from "../run/index.js";
 import { loadCommands } from "../cli/all-commands.js";
 import { programOf } from "../cli/cli.js";
@@ -63,7 +63,7 @@ function section(invocation: string, command: Command, earlier: readonly (readon
   const help = command.createHelp();
   const explainedIn = (cells: readonly string[]): string | undefined =>
     earlier.find(([, other]) => optionRows(other).some((row) => row.join() === cells.join()))?.[0];
-  const options = grouped(optionRows(command), explainedIn);
+  const options = groupBy(optionRows(command), explainedIn);
   const rows = [
     ...help
       .visibleArguments(command)

@@ -1,5 +1,5 @@
 // docs/workloads.md, made from the registry so that it cannot go stale.
-import { grouped } from "../checker/index.js";
+import { groupBy } from "../checker/index.js";
 import { burstOption, shapeOptions } from "../workloads/load-shape.js";
 import type { Workload } from "../workloads/workload.js";
 
@@ -41,7 +41,7 @@ function section(workload: Workload, earlier: readonly Workload[], title: string
       : [`- Calls ${functions.map((one) => `\`${one}\``).join(", ")}`]),
     ...(question === ofRegisters.question ? [] : [`- ${judged}`]),
     ...(sizes.length === 0 ? [] : [`- Default size: ${sizes.join(", ")}`]),
-    ...[...grouped(options, explainedIn)].flatMap(([where, some]) =>
+    ...[...groupBy(options, explainedIn)].flatMap(([where, some]) =>
       where === undefined ? some.map(optionLine) : `- As in \`${where}\`: ${some.map(withDefault).join(", ")}`,
     ),
   ];

@@ -10,7 +10,7 @@
 import {
   checkCounter,
   describeAnswers,
-  grouped,
+  groupBy,
   sequencesOf,
   violationAt,
   type Recorded,
@@ -140,7 +140,7 @@ function checkLock(steps: readonly LockStep[]): readonly Violation[] {
 function check(run: Recorded) {
   const { operations } = sequencesOf(run);
   const steps = transitionsOf(operations, parseLock);
-  const locks = grouped(steps, ({ object }) => JSON.stringify(object));
+  const locks = groupBy(steps, ({ object }) => JSON.stringify(object));
   const lockTokens = transitionsOf(operations, (text) => parseLock(text)?.token ?? null);
   const guardedTokens = transitionsOf(operations, (text) => parseGuarded(text)?.token ?? null);
   const guarded = counterHistory(operations, (text) => parseGuarded(text)?.count ?? null);

@@ -4,7 +4,7 @@
 // - A key with a "small domain" takes only a few values, such as A, B and C. All other keys get unique numbers.
 // - A "follow-up" is a read of a key that was just written, through another node than the write.
 // - A "retired" key has been replaced by a new one. Clients still read it, but start no more writes to it.
-import { grouped } from "../checker/index.js";
+import { groupBy } from "../checker/index.js";
 import type { NodeName } from "../cluster/index.js";
 import { createRandom, type Random } from "../common/index.js";
 import { type JsonValue } from "../history/index.js";
@@ -255,6 +255,6 @@ export class RegisterLoad implements Generator {
 
 /** Chooses the keys with a small domain. They are the first of each group, so that every group gets both sorts of keys. */
 function smallDomainKeys(keys: readonly string[], options: WorkloadOptions, share: number): ReadonlySet<string> {
-  const byGroup = grouped(keys, options.groupOfKey);
+  const byGroup = groupBy(keys, options.groupOfKey);
   return new Set([...byGroup.values()].flatMap((inGroup) => inGroup.slice(0, Math.floor(inGroup.length * share))));
 }

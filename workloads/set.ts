@@ -1,7 +1,7 @@
 // The workload `set`, for a store that has only get, put and cas. Each key holds a set that only grows, as a list of
 // numbers with commas (objects.ts). To add an element, a client reads the set and replaces it by cas. A lost cas, a
 // stale read, and a cas that two nodes granted each show as a missing element.
-import { checkMonotonic, checkSet, countsOf, grouped, sequencesOf, type Recorded } from "../checker/index.js";
+import { checkMonotonic, checkSet, countsOf, groupBy, sequencesOf, type Recorded } from "../checker/index.js";
 import type { Operation } from "../history/index.js";
 import { derivedOf, judgeDerived } from "./derived.js";
 import { objectText, swap, transitionsOf, type Change } from "./objects.js";
@@ -32,7 +32,7 @@ export function setHistory(operations: Iterable<Operation>): readonly Operation[
   const attempts = transitions
     .map((transition) => ({ ...transition, added: addedBy(transition.from, transition.to) }))
     .filter(({ added }) => added !== null);
-  const attemptsByElement = grouped(attempts, ({ object, added }) => JSON.stringify([object, added]));
+  const attemptsByElement = groupBy(attempts, ({ object, added }) => JSON.stringify([object, added]));
   const adds = [...attemptsByElement.values()].map((ofElement) =>
     derivedOf(ofElement, { function: "add", input: ofElement[0]?.added ?? null, output: null }),
   );

@@ -4,7 +4,7 @@
 //
 // Source of both workloads: Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations"
 // (2020).
-import { grouped, isolation } from "../checker/index.js";
+import { groupBy, isolation } from "../checker/index.js";
 import type { ClientRequest } from "../cluster/index.js";
 import type { Random } from "../common/index.js";
 import { transactionFunction, type JsonValue, type MicroOperation, type TransactionModel } from "../history/index.js";
@@ -48,7 +48,7 @@ const transactionOf = (input: readonly MicroOperation[]): ClientRequest => ({
 
 /** The final reads: transactions that each read a few keys of one group. */
 function readsOf(keys: readonly JsonValue[], { groupOfKey }: WorkloadOptions): readonly ClientRequest[] {
-  const parts = [...grouped(keys, groupOfKey).values()].flatMap((keysOfGroup) =>
+  const parts = [...groupBy(keys, groupOfKey).values()].flatMap((keysOfGroup) =>
     chainsOf(keysOfGroup, keysInFinalRead),
   );
   return parts.map((part) => transactionOf(part.map((key) => ["r", key, null])));
@@ -82,7 +82,7 @@ export class Transactions {
     private readonly keyOf: (key: string) => string | number = (key) => key,
   ) {
     const { keys, options } = loadContext;
-    this.#groups = [...grouped(keys, options.groupOfKey).values()].map((keysOfGroup) => ({
+    this.#groups = [...groupBy(keys, options.groupOfKey).values()].map((keysOfGroup) => ({
       inUse: keysOfGroup.map(newKeyState),
       retired: [],
     }));

@@ -4,7 +4,7 @@
 // The draw adapts to the runs so far. It prefers what is untried, and the families that still reach new crash points
 // (places in the system where Minos can kill a node). It avoids what has already led to a failure, so that one bug does
 // not use up the hunt. And sometimes it repeats, with a new seed, a run that alone has reached some state.
-import { grouped } from "../../checker/index.js";
+import { groupBy } from "../../checker/index.js";
 import { createRandom, type Random } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
 import type { Cell } from "../record/header.js";
@@ -75,7 +75,7 @@ export function drawRun({ choices }: Pick<RealHunt, "choices">, tally: Tally, se
 }
 
 function earlierRunsOf(tally: Tally): EarlierRun[] {
-  const runsByFailure = grouped(tally.listed(), (run) => tally.state(run).last?.find);
+  const runsByFailure = groupBy(tally.listed(), (run) => tally.state(run).last?.find);
   return [...tally.drawn].map(([run, cell]) => {
     const { last } = tally.state(run);
     const gain = ((tally.newPoints.get(run) ?? 0) * msPerNewPoint) / (cell.time_limit_ms ?? Infinity);

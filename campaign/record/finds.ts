@@ -1,6 +1,6 @@
 // A hunt on real nodes keeps going after a violation, and often meets the same bug again. A find is one distinct
 // failure, together with all runs that ended in it. `failureKeyOf` in `../real-hunt/runner.ts` decides which are the same.
-import { grouped } from "../../checker/index.js";
+import { groupBy } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { allowingCode } from "../../plan/index.js";
 import { quoted } from "../../run/index.js";
@@ -26,7 +26,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<st
   const violated = rows.filter(({ valid }) => valid === false);
   const finds: Find[] = [];
 
-  for (const sameRuns of grouped(violated, (row) => row.find ?? classesOf(row).join()).values()) {
+  for (const sameRuns of groupBy(violated, (row) => row.find ?? classesOf(row).join()).values()) {
     const [first] = sameRuns;
     if (first === undefined) continue;
     const { summary = "", report, again, find, violations = [] } = first;

@@ -1,6 +1,6 @@
 // Reads from a history which faults really took place. They differ from the faults of the plan: a planned fault may
 // have found no target, and a trigger (a rule that injects a fault when a node sends or receives some message) adds more.
-import { grouped } from "../../checker/index.js";
+import { groupBy } from "../../checker/index.js";
 import type { FaultEvent, HistoryEvent } from "../../history/index.js";
 import { parseFaults, builtInKinds, type Fault, type FaultKinds } from "../../nemesis/index.js";
 import type { Plan } from "../../run/index.js";
@@ -26,7 +26,7 @@ export function injectedFaults(
   kinds: FaultKinds,
 ): readonly InjectedFault[] {
   const faultEvents = events.filter((event): event is FaultEvent => event.type === "fault");
-  return [...grouped(faultEvents, ({ fault }) => fault)].flatMap(([index, eventsOfFault]) => {
+  return [...groupBy(faultEvents, ({ fault }) => fault)].flatMap(([index, eventsOfFault]) => {
     const first = eventsOfFault[0];
     const last = eventsOfFault.at(-1);
     const foundNoTarget = eventsOfFault.some(({ stage }) => stage === "void");

@@ -5,7 +5,7 @@ import { placesByKey, stepsIn } from "../common/access.js";
 import { isCalledIn } from "../common/events.js";
 import type { Recorded } from "../common/judge-input.js";
 import type { Sequences } from "../common/packed-run.js";
-import { canonical, grouped, listOf, show } from "../common/values.js";
+import { canonical, groupBy, arrayOrEmpty, show } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
 import { secondsOf } from "../explain/moments.js";
 
@@ -21,7 +21,7 @@ export function checkDurability({ events, operations, onlyLeaderServes = false }
   const all = toArray(operations);
   const committed = all.filter(({ outcome }) => outcome === "ok");
   const shownThrough = new Map(
-    [...grouped(committed.filter(isFinal), ({ node }) => node)].map(([node, reads]) => [
+    [...groupBy(committed.filter(isFinal), ({ node }) => node)].map(([node, reads]) => [
       node,
       new Set(reads.flatMap(elementsRead)),
     ]),
@@ -82,4 +82,4 @@ const appendsOf = (writer: Operation) =>
   );
 
 const elementsRead = ({ output }: Operation): readonly string[] =>
-  stepsIn(output).flatMap(({ key, value }) => listOf(value).map((one) => canonical([key, one])));
+  stepsIn(output).flatMap(({ key, value }) => arrayOrEmpty(value).map((one) => canonical([key, one])));

@@ -8,7 +8,7 @@ import { denial, type Claim } from "../explain/claims.js";
 import { wrongAnswer } from "../explain/describe-violation.js";
 import { valueWritten } from "../common/access.js";
 import type { KeySequence } from "../common/keys.js";
-import { canonical, fieldOf, listOf } from "../common/values.js";
+import { canonical, fieldOf, arrayOrEmpty } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
 /** Checks registers, key-value stores and queues. Reports at most one violation per key. */
@@ -18,7 +18,7 @@ export function checkFailedButSeen(keys: readonly KeySequence[], initial: JsonVa
     const own = toArray(operations);
     const failed = new Map<string, Operation>();
     // A queue's initial value is the list of its elements.
-    const possible = new Set([initial, null, ...listOf(initial)].map((value) => canonical(value)));
+    const possible = new Set([initial, null, ...arrayOrEmpty(initial)].map((value) => canonical(value)));
     for (const operation of own) {
       const value = valueWritten(operation);
       if (value === undefined) continue;

@@ -4,13 +4,13 @@ import { plural } from "../../common/index.js";
 import { type NodeEvent } from "../../history/index.js";
 import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
-import { grouped } from "../common/values.js";
+import { groupBy } from "../common/values.js";
 import { seconds } from "../explain/moments.js";
 
 /** Names each node that was started again and has not served since, in one sentence. Null if there is none. */
 export function nodesNotBack({ history, onlyLeaderServes = false }: PackedRun): string | null {
   const events = history.others.filter((event): event is NodeEvent => event.type === "node");
-  const sentences = [...grouped(events, ({ node }) => node)].flatMap(([node, own]) => {
+  const sentences = [...groupBy(events, ({ node }) => node)].flatMap(([node, own]) => {
     const starts = own.filter(({ what }) => what === "started");
     if (starts.length === 0 || own.some(({ what }) => what === "refused")) return [];
     // Any answer speaks for a node that gets no requests of its own.

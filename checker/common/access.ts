@@ -1,9 +1,9 @@
 // Which keys an operation reads and writes. Only a transaction has more than one.
-import { itemAt, logTransaction, lazySequence, Picked, transactionFunction } from "../../history/index.js";
+import { itemAt, logTransaction, lazySequence, SequenceView, transactionFunction } from "../../history/index.js";
 import type { History, JsonValue, Operation, Sequence } from "../../history/index.js";
 import { ByValue } from "./by-value.js";
 import type { KeyHistory } from "./keys.js";
-import { canonical, fieldOf, listOf } from "./values.js";
+import { canonical, fieldOf, arrayOrEmpty } from "./values.js";
 
 export type Request = Pick<Operation, "function" | "key" | "input">;
 
@@ -11,8 +11,8 @@ export const isTransaction = ({ function: name }: Pick<Request, "function">): bo
 
 /** The micro-operations in a transaction's input or output. */
 export function stepsIn(steps: JsonValue) {
-  return listOf(steps).map((step) => {
-    const [action, key = null, value = null] = listOf(step);
+  return arrayOrEmpty(steps).map((step) => {
+    const [action, key = null, value = null] = arrayOrEmpty(step);
     return { isWrite: action !== "r", key, value };
   });
 }
@@ -21,7 +21,7 @@ export function stepsIn(steps: JsonValue) {
 export function keysOf(request: Request): readonly JsonValue[] {
   // A poll of Jepsen names no key.
   if (request.function === logTransaction) {
-    const keys = listOf(request.input).map((step) => listOf(step)[1] ?? null);
+    const keys = arrayOrEmpty(request.input).map((step) => arrayOrEmpty(step)[1] ?? null);
     return keys.filter((key, at) => key !== null && keys.indexOf(key) === at);
   }
   if (!isTransaction(request)) return [request.key];
@@ -65,7 +65,7 @@ export const hasKey = (keys: readonly JsonValue[], key: JsonValue): boolean =>
 const touched = new WeakMap<History, { readonly length: number; readonly keys: ReturnType<History["byKey"]> }>();
 
 /** The operations on each key. A transaction is listed under each of its keys. */
-export function touchedKeys(history: History): readonly KeyHistory<Picked<Operation>>[] {
+export function touchedKeys(history: History): readonly KeyHistory<SequenceView<Operation>>[] {
   if (!history.hasFunction(transactionFunction) && !history.hasFunction(logTransaction)) return history.byKey();
   const known = touched.get(history);
   if (known?.length === history.length) return known.keys;
@@ -76,7 +76,7 @@ export function touchedKeys(history: History): readonly KeyHistory<Picked<Operat
   });
   const keys = placesByKey(lazySequence(history.length, requestAt)).map(([key, places]) => ({
     key,
-    operations: new Picked(history, Int32Array.from(places)),
+    operations: new SequenceView(history, Int32Array.from(places)),
   }));
   touched.set(history, { length: history.length, keys });
   return keys;

@@ -1,7 +1,7 @@
 // The faults of a run as intervals. The widest interval, from the request to the confirmed heal,
 // counts in the system's favour. The narrowest, from the confirmation to the heal request, counts as evidence.
 import type { FaultEvent, FaultEvidence, FaultStage, HistoryEvent, LinkEvidence, TimeNs } from "../../history/index.js";
-import { grouped } from "./values.js";
+import { groupBy } from "./values.js";
 
 export interface FaultSpan {
   readonly fault: number;
@@ -20,7 +20,7 @@ export interface FaultSpan {
   /** The fault was skipped because its group had no leader. */
   readonly lackedLeader?: true;
   /** The run has seen that it could have no effect where it was aimed, such as a crash point of a gateway. */
-  readonly isNeedless?: true;
+  readonly isInapplicable?: true;
   /** The clients went around the relay of a fault of connections. */
   readonly isBypassed?: true;
   /** A fault of clocks that stayed within what its system must tolerate. */
@@ -44,7 +44,7 @@ export interface Cut {
 
 export function faultSpans(events: readonly HistoryEvent[]): readonly FaultSpan[] {
   const stages = events.filter((event) => event.type === "fault");
-  const stagesOf = grouped(stages, ({ fault }) => fault);
+  const stagesOf = groupBy(stages, ({ fault }) => fault);
   return [...stagesOf].map(([fault, stages]) => spanOf(fault, stages)).sort((left, right) => left.fault - right.fault);
 }
 
@@ -76,7 +76,7 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
     confirmedOff: timeOf("confirmed-off"),
     trouble: failed === undefined ? null : troubleOf(failed),
     ...(cause === "no-leader" ? { lackedLeader: true } : {}),
-    ...(cause === "no-crash-point" ? { isNeedless: true } : {}),
+    ...(cause === "no-crash-point" ? { isInapplicable: true } : {}),
     ...(cause === "relay-bypassed" ? { isBypassed: true } : {}),
     ...(firstTarget?.clock_is_tolerated === true ? { isTolerated: true } : {}),
     offeredBytes: sumOfCounts(Object.values(links).map((link) => link.offered_bytes)),
@@ -113,8 +113,8 @@ export function hitOnlyUnusedLinks({ confirmedOn, targets, unusedLinks = [] }: F
 }
 
 /** Whether the system does nothing where the fault acts. A run with other faults can do without it. */
-export const isPointless = (fault: FaultSpan): boolean =>
-  fault.isNeedless === true || fault.isBypassed === true || hitOnlyUnusedLinks(fault);
+export const cannotHaveEffect = (fault: FaultSpan): boolean =>
+  fault.isInapplicable === true || fault.isBypassed === true || hitOnlyUnusedLinks(fault);
 
 /** A run may miss one in so many faults, if the same kind has worked at least `provenAfter` times. */
 const missOneIn = 50;
@@ -126,7 +126,7 @@ const provenAfter = 10;
  * A fault that may still be on is never among them, and neither is a kind that has stopped working.
  * Steps often leave each other no target or no traffic, so it is enough that a third of them have shown an effect.
  */
-export function dispensable(all: readonly FaultSpan[]): readonly FaultSpan[] {
+export function toleratedMisses(all: readonly FaultSpan[]): readonly FaultSpan[] {
   const steps = all.filter(({ isStep }) => isStep);
   const unseen = steps.filter(({ confirmedOn }) => confirmedOn === null);
   const over = unseen.filter(({ requested, confirmedOff }) => requested === null || confirmedOff !== null);
@@ -135,8 +135,8 @@ export function dispensable(all: readonly FaultSpan[]): readonly FaultSpan[] {
 
 function fewMisses(faults: readonly FaultSpan[]): readonly FaultSpan[] {
   const confirmed = faults.filter(({ confirmedOn, confirmedOff }) => confirmedOn !== null && confirmedOff !== null);
-  const missed = faults.filter((fault) => fault.confirmedOn === null && !isPointless(fault));
-  if (missed.length > faults.filter((fault) => !isPointless(fault)).length / missOneIn) return [];
+  const missed = faults.filter((fault) => fault.confirmedOn === null && !cannotHaveEffect(fault));
+  if (missed.length > faults.filter((fault) => !cannotHaveEffect(fault)).length / missOneIn) return [];
   return missed.filter(({ kind, requested, confirmedOff }) => {
     const proofs = confirmed.filter((one) => one.kind === kind);
     const missedSince = missed.filter((one) => one.kind === kind && one.fault > (proofs.at(-1)?.fault ?? 0));

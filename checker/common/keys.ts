@@ -1,5 +1,5 @@
 // Linearizability is local, so each key is judged separately (Herlihy and Wing, 1990).
-import { pickWhere, History, toArray, MalformedHistory, Picked, placesBelow } from "../../history/index.js";
+import { pickWhere, History, toArray, MalformedHistory, SequenceView, indicesBelow } from "../../history/index.js";
 import type { JsonValue, Operation, Outcome, Sequence } from "../../history/index.js";
 import { ByValue } from "./by-value.js";
 import type { AnyModel } from "./model.js";
@@ -23,10 +23,10 @@ export function keysIn(
 
 /** The operations whose function and outcome pass a test. It makes none of a packed history. */
 export function selected(operations: Sequence<Operation>, holds: (name: string, outcome: Outcome) => boolean) {
-  const { all, places } = operations instanceof Picked ? operations : { all: operations, places: null };
+  const { all, places } = operations instanceof SequenceView ? operations : { all: operations, places: null };
   if (!(all instanceof History)) return pickWhere(operations, (one) => holds(one.function, one.outcome));
-  const kept = (places ?? placesBelow(all.length)).filter((index) => holds(all.function(index), all.outcome(index)));
-  return new Picked(all, kept);
+  const kept = (places ?? indicesBelow(all.length)).filter((index) => holds(all.function(index), all.outcome(index)));
+  return new SequenceView(all, kept);
 }
 
 /** The operations of these functions whose outcome is `ok`. */

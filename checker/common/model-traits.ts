@@ -1,9 +1,9 @@
 // What a model declares about itself, and the rules that follow from it for every model.
 // The defaults are the strict ones: a model that declares nothing takes no option.
-import { some, nothingIn, type JsonValue, type Operation } from "../../history/index.js";
+import { some, emptyValueOf, type JsonValue, type Operation } from "../../history/index.js";
 import type { Checker } from "./checker.js";
 import { sequencesOf } from "./packed-run.js";
-import { canonical, listOf, show } from "./values.js";
+import { canonical, arrayOrEmpty, show } from "./values.js";
 import type { Result, UnknownReason } from "./verdict.js";
 
 /** The values with which an object can begin, beside null. */
@@ -37,13 +37,13 @@ export const isEnqueue = ({ function: name }: Operation): boolean => name === "e
 /** For sets whose reads list all elements. */
 export function addsOrShowsElement({ function: name, input, output }: Operation, initial: JsonValue): boolean {
   if (name === "contains" || name === "remove") return name === "remove";
-  const first = new Set(listOf(initial).map(canonical));
-  return (name === "get" ? listOf(output) : [input]).some((element) => !first.has(canonical(element)));
+  const first = new Set(arrayOrEmpty(initial).map(canonical));
+  return (name === "get" ? arrayOrEmpty(output) : [input]).some((element) => !first.has(canonical(element)));
 }
 
 /** Why a model cannot begin with this value, or null. `values` are those that it declares. */
 export function problemOfInitial(model: string, values: InitialValues | undefined, value: JsonValue): string | null {
-  const isEmpty = value === null || canonical(value) === canonical(nothingIn(model));
+  const isEmpty = value === null || canonical(value) === canonical(emptyValueOf(model));
   if (isEmpty || values?.fits(value) === true) return null;
   return values === undefined
     ? `the model ${model} takes no initial value, and cannot use ${show(value)}: leave out the option \`initial\` (--initial)`

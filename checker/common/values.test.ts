@@ -1,7 +1,7 @@
 // Canonical JSON, field access, short forms and grouping.
 import { describe, expect, test } from "vitest";
 import type { JsonValue } from "../../history/index.js";
-import { canonical, fieldOf, grouped, show } from "./values.js";
+import { canonical, fieldOf, groupBy, show } from "./values.js";
 
 describe("a value's text", () => {
   test("is JSON with the fields in order, at every depth", () => {
@@ -54,7 +54,7 @@ test("a value is shown whole up to 60 characters, and else its first 57 with an 
 });
 
 test("items with equal names are grouped in their order", () => {
-  const groups = grouped(["apple", "bee", "ant", "bear", "cat"], (word) => word.slice(0, 1));
+  const groups = groupBy(["apple", "bee", "ant", "bear", "cat"], (word) => word.slice(0, 1));
   expect([...groups]).toEqual([
     ["a", ["apple", "ant"]],
     ["b", ["bee", "bear"]],

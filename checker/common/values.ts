@@ -22,7 +22,7 @@ export function show(value: JsonValue): string {
 }
 
 /** Groups items by name and keeps their order. */
-export function grouped<Item, Name>(
+export function groupBy<Item, Name>(
   items: Iterable<Item>,
   nameOf: (item: Item) => Name,
 ): ReadonlyMap<Name, readonly Item[]> {
@@ -33,7 +33,7 @@ export function grouped<Item, Name>(
 
 /** The first item of each name. */
 export const firstOfEach = <Item>(items: Iterable<Item>, nameOf: (item: Item) => unknown): Item[] =>
-  [...grouped(items, nameOf).values()].flatMap((same) => same.slice(0, 1));
+  [...groupBy(items, nameOf).values()].flatMap((same) => same.slice(0, 1));
 
 /** Puts an item at the end of the list of this name. */
 export function addTo<Name, Item>(lists: Map<Name, Item[]>, name: Name, item: Item): void {
@@ -53,12 +53,12 @@ export function getOrCreate<Name, Item>(
 }
 
 /** The items of a list. Any other value has none. */
-export function listOf(value: JsonValue | undefined): readonly JsonValue[] {
+export function arrayOrEmpty(value: JsonValue | undefined): readonly JsonValue[] {
   return Array.isArray(value) ? (value as readonly JsonValue[]) : [];
 }
 
 /** Runs a generator to its end, and returns its result. */
-export function finished<Result>(steps: Generator<unknown, Result>): Result {
+export function runToCompletion<Result>(steps: Generator<unknown, Result>): Result {
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;
@@ -77,6 +77,6 @@ export function freezeDeeply(value: unknown): void {
 }
 
 /** A ratio, rounded to four decimal places. 0 if `whole` is 0. */
-export function share(part: number, whole: number): number {
+export function roundedRatio(part: number, whole: number): number {
   return whole === 0 ? 0 : Math.round((part / whole) * 10_000) / 10_000;
 }

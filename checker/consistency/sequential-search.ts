@@ -4,7 +4,7 @@
 import type { Operation } from "../../history/index.js";
 import type { Budget } from "../common/budget.js";
 import type { Model } from "../common/model.js";
-import { grouped } from "../common/values.js";
+import { groupBy } from "../common/values.js";
 
 /** Returns an order as indices into `operations`, or null if there is none. Throws BudgetExhausted. */
 export function searchSequential<State>(
@@ -74,5 +74,5 @@ function queuesOf<State>(model: Model<State>, operations: readonly Operation[]):
   const kept = inOrder.filter(
     ([, operation]) => operation.outcome === "ok" || (operation.outcome === "info" && !model.isRead(operation)),
   );
-  return [...grouped(kept, ([, { process }]) => process).values()].map((queue) => queue.map(([position]) => position));
+  return [...groupBy(kept, ([, { process }]) => process).values()].map((queue) => queue.map(([position]) => position));
 }

@@ -3,7 +3,7 @@
 //
 // Values are the numbers that engines/register/normalise.ts gives them, and 0 is the initial value.
 import type { Operation } from "../../history/index.js";
-import { addTo, grouped } from "../common/values.js";
+import { addTo, groupBy } from "../common/values.js";
 import {
   isWrite,
   observedValue,
@@ -53,7 +53,7 @@ const maxGuessing = 5_000_000;
  * answer.
  */
 export function readSessions({ operations }: NormalisedRegister, originals: readonly Operation[]): Reading {
-  const writers = grouped(operations.filter(isWrite), ({ value }) => value);
+  const writers = groupBy(operations.filter(isWrite), ({ value }) => value);
   const happened = new Set<RegisterOperation>();
   const known = new Map<RegisterOperation, number>();
   const provedBy = new Map<number, number>();

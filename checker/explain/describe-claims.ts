@@ -2,7 +2,7 @@
 // message. The first claim is usually an answer, such as "get by process 3 returned 7 at 1.203 s". So most other
 // clauses begin with the comma or colon that continues such a sentence.
 import { countWhile, plural } from "../../common/index.js";
-import { drainPlaceOf, History, itemAt, Picked } from "../../history/index.js";
+import { drainPlaceOf, History, itemAt, SequenceView } from "../../history/index.js";
 import type { Operation, Sequence } from "../../history/index.js";
 import { fieldOf, show } from "../common/values.js";
 import type { Claim } from "./claims.js";
@@ -87,7 +87,7 @@ export type OperationFinder = Pick<Map<number, Operation>, "get">;
 export function finderIn(operations: Sequence<Operation>): OperationFinder {
   if (Array.isArray(operations)) return new Map(operations.map((operation: Operation) => [operation.index, operation]));
   // In a packed history, the index of an operation is its position.
-  if (operations instanceof Picked && operations.all instanceof History)
+  if (operations instanceof SequenceView && operations.all instanceof History)
     return { get: (index) => operations.all.at(index) };
   const indexAt = (position: number): number => itemAt(operations, position).index;
   return { get: (index) => operations.at(countWhile(operations.length, (position) => indexAt(position) < index)) };

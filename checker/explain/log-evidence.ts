@@ -8,7 +8,7 @@
 // answers prove.
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { LoggedCommand } from "../common/judge-input.js";
-import { canonical, fieldOf, getOrCreate, grouped } from "../common/values.js";
+import { canonical, fieldOf, getOrCreate, groupBy } from "../common/values.js";
 import type { Claim } from "./claims.js";
 import type { Classified } from "./classify.js";
 import { isTransaction, keysWritten, valueObserved } from "../common/access.js";
@@ -88,11 +88,11 @@ export function missingWrites(
   operations: readonly Operation[],
   beforeNs = Number.POSITIVE_INFINITY,
 ): readonly MissingWrites[] {
-  const logged = grouped(log, requestOf);
+  const logged = groupBy(log, requestOf);
   const early = operations.filter(
     (operation) => isAcknowledgedWrite(operation) && (operation.returnNs ?? Infinity) < beforeNs,
   );
-  const acknowledged = grouped(early, requestOf);
+  const acknowledged = groupBy(early, requestOf);
   return [...acknowledged].flatMap(([text, among]) => {
     const lacking = among.length - countRequests(logged.get(text) ?? []);
     return lacking > 0 ? [{ lacking, among }] : [];
@@ -106,8 +106,8 @@ export function missingWrites(
  * called no earlier than the n-th in the history.
  */
 export function completeUntilNs(log: readonly LoggedCommand[], operations: readonly Operation[]): number {
-  const sent = grouped(operations, requestOf);
-  const logged = grouped(log, requestOf);
+  const sent = groupBy(operations, requestOf);
+  const logged = groupBy(log, requestOf);
   let untilNs = Number.NEGATIVE_INFINITY;
   for (const [text, commands] of logged) {
     const calls = (sent.get(text) ?? []).map(({ callNs }) => callNs).toSorted((one, other) => one - other);
@@ -161,7 +161,7 @@ function replay(log: readonly LoggedCommand[], initial: JsonValue, appliesRepeat
 /** Counts the answers that the log does not explain. Each logged command explains at most one. */
 function countUnexplained(operations: readonly Operation[], answers: Answers): number {
   let count = 0;
-  for (const [text, group] of grouped(operations, requestOf)) {
+  for (const [text, group] of groupBy(operations, requestOf)) {
     const left = new Map(answers.get(text));
     for (const operation of group) {
       const value = valueObserved(operation);

@@ -4,7 +4,7 @@
 // one. To keep each check short, the older part of a key's linearization is cut off afterwards, and only the model's
 // state at the cut is kept. If the rest has a linearization from that state, the whole key has one. If it has none, the
 // cut may have fixed a wrong order. So the key is then judged from its start, and only that check reports a violation.
-import { grown, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { withMoreCapacity, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { Budget, withinBudget, type BudgetLimits } from "../common/budget.js";
 import { ByValue } from "../common/by-value.js";
 import { refusedOperation } from "../common/keys.js";
@@ -84,7 +84,7 @@ export class GrowingHistory {
   #take(operation: Operation, index: number): void {
     const key = this.model.partition?.(operation) ?? operation.key;
     const part = this.#parts.get(key) ?? this.#parts.set(key, emptyPart(key));
-    if (part.size === part.all.length) part.all = grown(part.all);
+    if (part.size === part.all.length) part.all = withMoreCapacity(part.all);
     part.all[part.size++] = index;
     part.rest.push(index);
     this.#due.add(part);

@@ -1,7 +1,7 @@
 // Checks linearizability (Herlihy and Wing, 1990). A history is linearizable iff each of its keys is, so the keys are
 // judged one by one, the smallest first. An engine (checker/engines/) looks for a linearization of a key, and
 // checker/explain/ describes a violation. The independent verifier (checker/verifier/) checks either answer.
-import { toArray, Picked, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
+import { toArray, SequenceView, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { Budget, BudgetExhausted, withinBudget, type WatchedLimits } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import { Deadline, timeLeftMs } from "../common/deadline.js";
@@ -34,7 +34,7 @@ import {
   type Validity,
   type Violation,
 } from "../common/verdict.js";
-import { finished, show } from "../common/values.js";
+import { runToCompletion, show } from "../common/values.js";
 
 /** What a run knows beside the answers. It is used only to classify a violation. */
 type Circumstances = Pick<ExplainInput, "attemptsOf" | "leaderChangesNs" | "settledNs">;
@@ -71,7 +71,7 @@ export function checkLinearizability(
   options: LinearizabilityOptions,
 ): LinearizabilityResult {
   return new Deadline(options.budget?.timeMs).during(() =>
-    finished(judgeKeyByKey(operations, resolveModel(model), options)),
+    runToCompletion(judgeKeyByKey(operations, resolveModel(model), options)),
   );
 }
 
@@ -217,7 +217,7 @@ export function indicesOf(
   prepared: OneKey | null,
 ): number[] {
   if (prepared !== null && prepared.indices === null) return Array.from(positions);
-  const known = prepared?.indices ?? (operations instanceof Picked ? operations.places : null);
+  const known = prepared?.indices ?? (operations instanceof SequenceView ? operations.places : null);
 
   const indices: number[] = [];
   // A list that grows by `push` keeps half as much again in reserve.

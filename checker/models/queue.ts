@@ -7,7 +7,7 @@
 import { drainPlaceOf, refusedAnswer, type JsonValue, type Operation } from "../../history/index.js";
 import { defineModel } from "./define-model.js";
 import { anyModel, type AnyModel } from "../common/model.js";
-import { canonical, listOf } from "../common/values.js";
+import { canonical, arrayOrEmpty } from "../common/values.js";
 
 /** Says what is wrong with the shape of an operation, or returns null. */
 export function validateQueueOperation(operation: Operation): string | null {
@@ -45,7 +45,7 @@ function afterDequeue(elements: State["elements"], { drains }: State, input: Jso
 export const queue = anyModel<State>(
   {
     name: "queue",
-    initial: (value) => ({ elements: listOf(value).map(canonical), drains: {} }),
+    initial: (value) => ({ elements: arrayOrEmpty(value).map(canonical), drains: {} }),
     step(state, { function: name, input, output, outcome }) {
       const { elements, drains } = state;
       if (name === "enqueue") return { state: { elements: [...elements, canonical(input)], drains } };
@@ -71,7 +71,7 @@ export const unorderedQueue: AnyModel = {
   ...defineModel<State>({
     name: "unordered-queue",
     nondeterministic: true,
-    initial: (value) => ({ elements: listOf(value).map(canonical).sort(), drains: {} }),
+    initial: (value) => ({ elements: arrayOrEmpty(value).map(canonical).sort(), drains: {} }),
     step(state, operation) {
       const { elements, drains } = state;
       const { input } = operation;

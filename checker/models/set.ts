@@ -2,7 +2,7 @@
 // answers true or false, and `get` answers the list of all elements, in any order.
 import type { Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
-import { canonical, listOf } from "../common/values.js";
+import { canonical, arrayOrEmpty } from "../common/values.js";
 
 /** The elements as canonical JSON, sorted. */
 type Elements = readonly string[];
@@ -32,12 +32,12 @@ function validate({ function: name, input, output, outcome }: Operation): string
 export const set = anyModel<Elements>(
   {
     name: "set",
-    initial: (value) => sorted(listOf(value).map(canonical)),
+    initial: (value) => sorted(arrayOrEmpty(value).map(canonical)),
     step(state, { function: name, input, output, outcome }) {
       const isAnswered = outcome === "ok";
       if (name === "get") {
         if (!isAnswered) return { state };
-        const seen = listOf(output).map(canonical);
+        const seen = arrayOrEmpty(output).map(canonical);
         // A list with a duplicate matches no set.
         const same = seen.length === state.length && sorted(seen).join(" ") === state.join(" ");
         return same ? { state } : "illegal";

@@ -2,7 +2,7 @@
 // workload builds from registers. One client may offer both of them and registers too, so their functions carry the
 // name of their model: `set-add`, `counter-get`. This file strips that prefix, and hands the history to the ordinary
 // checkers.
-import { History, nothingIn, type JsonValue } from "../../history/index.js";
+import { History, emptyValueOf, type JsonValue } from "../../history/index.js";
 import { linearizable } from "../built-in.js";
 import { checkSet } from "../checkers/set.js";
 import { all, type Checker } from "../common/checker.js";
@@ -21,7 +21,7 @@ function nativeModel(
   const inModel = <Named extends { readonly function: string; readonly output?: JsonValue }>(named: Named): Named => {
     if (named.function === `${model}-add`) return { ...named, function: "add" };
     if (!("output" in named)) return { ...named, function: "get" };
-    return { ...named, function: "get", output: named.output ?? nothingIn(model) };
+    return { ...named, function: "get", output: named.output ?? emptyValueOf(model) };
   };
 
   // The initial value and the logs of a run belong to its registers, so they are left out.

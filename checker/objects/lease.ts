@@ -14,7 +14,7 @@ import type { Recorded } from "../common/judge-input.js";
 import { answered, keysIn, selected } from "../common/keys.js";
 import { sequencesOf } from "../common/packed-run.js";
 import { answers, shapedModel, takes, yesOrNo } from "../common/shapes.js";
-import { grouped, numberIn } from "../common/values.js";
+import { groupBy, numberIn } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../common/verdict.js";
 import type { Clock } from "../explain/moments.js";
 import { endNs, maxShown, unknownUnless, clientOf, describeWith } from "./common.js";
@@ -43,7 +43,7 @@ function overtaken(uses: readonly TokenUse[], counts: (greater: TokenUse) => boo
   const pairs: (readonly [greater: TokenUse, smaller: TokenUse])[] = [];
   const falling = uses.toSorted((one, other) => other.token - one.token);
   let first: TokenUse | null = null;
-  for (const same of grouped(falling, ({ token }) => token).values()) {
+  for (const same of groupBy(falling, ({ token }) => token).values()) {
     for (const use of same) if (first !== null && endNs(first.operation) < use.untilNs) pairs.push([first, use]);
     for (const use of same.filter(counts))
       if (first === null || endNs(use.operation) < endNs(first.operation)) first = use;
@@ -104,7 +104,7 @@ function endedEarly(operations: Sequence<Operation>, renewals: readonly TokenUse
     .filter(({ output }) => (output ?? true) !== true)
     .sort((one, other) => endNs(one) - endNs(other));
 
-  return [...grouped(renewals, ({ token }) => token)].flatMap(([token, ofToken]) => {
+  return [...groupBy(renewals, ({ token }) => token)].flatMap(([token, ofToken]) => {
     const end = changes.find((change) => endsLease(token, change));
     const renewal = end === undefined ? undefined : ofToken.findLast(({ untilNs }) => endNs(end) < untilNs)?.operation;
     if (end === undefined || renewal === undefined) return [];
@@ -125,7 +125,7 @@ const isAccepted = ({ operation }: TokenUse): boolean => operation.output === tr
 /** Judges one lock. From `steadyUntilNs` on, a clock may be wrong, so any lease may end at any time. */
 function judgeLock(operations: Sequence<Operation>, steadyUntilNs: number, clock?: Clock) {
   const released = selected(operations, (called, outcome) => called === "lease-release" && outcome !== "fail");
-  const releases = grouped(released, ({ input }) => input);
+  const releases = groupBy(released, ({ input }) => input);
   // A release that was over before the call belongs to an earlier holder of the same token.
   const releasedNs = ({ token, operation }: Omit<TokenUse, "untilNs">): number =>
     releases.get(token)?.find((release) => endNs(release) >= operation.callNs)?.callNs ?? Infinity;

@@ -5,7 +5,7 @@ import { type JsonValue, type Operation } from "../../history/index.js";
 import { cases } from "../../test/testing/cases.js";
 import type { Checker } from "../common/checker.js";
 import { faultSpans, type FaultSpan } from "../common/faults.js";
-import { listOf } from "../common/values.js";
+import { arrayOrEmpty } from "../common/values.js";
 import { operation } from "../testing/builders.js";
 import { endNs } from "./common.js";
 import { objectModels } from "./index.js";
@@ -220,14 +220,16 @@ test("set-full reports a violation exactly if the last read lacks an element tha
   compare(objectModels.setFull.checker, draw, (all) => {
     const last = answered(all, "get").at(-1);
     const known = answered(all, "add", "get").flatMap((one) =>
-      endNs(one) < (last?.callNs ?? 0) ? listOf(one.output ?? [one.input]) : [],
+      endNs(one) < (last?.callNs ?? 0) ? arrayOrEmpty(one.output ?? [one.input]) : [],
     );
     const mayBeLate = (element: JsonValue): boolean =>
       all.findLast((one) => one.function === "get") !== last &&
-      all.every(({ output }) => !listOf(output).includes(element));
+      all.every(({ output }) => !arrayOrEmpty(output).includes(element));
     return known.every(
       (element) =>
-        listOf(last?.output).includes(element) || mayBeLate(element) || all.every(({ input }) => input !== element),
+        arrayOrEmpty(last?.output).includes(element) ||
+        mayBeLate(element) ||
+        all.every(({ input }) => input !== element),
     );
   });
 });

@@ -22,7 +22,7 @@ import { keysIn } from "../common/keys.js";
 import { boundOf, corruptionKinds, measureRun, type CorruptionKind, type RunMeasure, type Sample } from "./measure.js";
 import type { AnyModel } from "../common/model.js";
 import { casRegister } from "../models/index.js";
-import { canonical, listOf, share } from "../common/values.js";
+import { canonical, arrayOrEmpty, roundedRatio } from "../common/values.js";
 import type { KeyResult } from "../common/verdict.js";
 import { inOnePiece, piecesOf, type Piece, type PlannedPiece } from "./pieces.js";
 
@@ -204,7 +204,7 @@ class Judge {
     const answer = withinBudget(() => judgeOperations(operations, model, initial, budget).answer);
     // A read of a set costs as much as its elements.
     const elements =
-      model.collection === "set" ? operations.reduce((sum, one) => sum + listOf(one.output).length, 0) : 0;
+      model.collection === "set" ? operations.reduce((sum, one) => sum + arrayOrEmpty(one.output).length, 0) : 0;
     this.#left -= operations.length + elements + workOfConfiguration * budget.spent;
     this[answer === null ? "undecided" : "judged"] += 1;
     return answer === null ? null : !answer.valid;
@@ -237,7 +237,7 @@ function exposingShare(parts: readonly Part[], run: CorruptionInput, seed: numbe
   if (reads.length === 0) return [];
   const { exposed, sample } = exposing(reads, (_tried, _exposed, isExhausted) => isExhausted);
   const bound = boundOf("exposing_read_share", run);
-  return [measureRun("exposing_read_share", share(exposed, sample.judged), bound, { ...sample, seed })];
+  return [measureRun("exposing_read_share", roundedRatio(exposed, sample.judged), bound, { ...sample, seed })];
 }
 
 type Stretches = ReturnType<typeof stretchesOf>;
@@ -322,7 +322,7 @@ function caughtCorruptions(
   const caught = corruptionKinds.reduce((sum, kind) => sum + tally[kind].caught, 0);
   const sample: Sample = { judged: judge.judged, of: count, undecided: judge.undecided, seed };
   return [
-    measureRun("corruptions_caught_share", share(caught, judge.judged), null, { ...sample, kinds: tally }),
+    measureRun("corruptions_caught_share", roundedRatio(caught, judge.judged), null, { ...sample, kinds: tally }),
     measureRun("corruptions_judged", judge.judged, null, sample),
   ];
 }

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { HistoryEvent } from "../../history/index.js";
 import { isNightly } from "../../test/testing/cases.js";
-import { dispensable, type FaultSpan } from "../common/faults.js";
+import { toleratedMisses, type FaultSpan } from "../common/faults.js";
 import type { Measure } from "./measure.js";
 import { judge } from "../judge.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
@@ -110,7 +110,7 @@ test.each<[string, Partial<FaultSpan>, readonly number[], readonly number[]]>([
     ...worked,
     ...(changed.includes(fault) && change),
   }));
-  expect(dispensable(faults as unknown as readonly FaultSpan[]).map(({ fault }) => fault)).toEqual(expected);
+  expect(toleratedMisses(faults as unknown as readonly FaultSpan[]).map(({ fault }) => fault)).toEqual(expected);
 });
 
 test.each<[string, Partial<FaultSpan>, number, number]>([
@@ -120,5 +120,5 @@ test.each<[string, Partial<FaultSpan>, number, number]>([
 ])("the steps of sequences %s", (_, change, changed, expected) => {
   const worked = { kind: "pause", targets: ["n1"], isStep: true, requested: 1, confirmedOn: 2, confirmedOff: 3 };
   const steps = Array.from({ length: 9 }, (__, fault) => ({ fault, ...worked, ...(fault < changed && change) }));
-  expect(dispensable(steps as unknown as readonly FaultSpan[])).toHaveLength(expected);
+  expect(toleratedMisses(steps as unknown as readonly FaultSpan[])).toHaveLength(expected);
 });

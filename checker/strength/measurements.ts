@@ -11,7 +11,7 @@ import { hasKey, keysRead, keysWritten, touchedKeys } from "../common/access.js"
 import { quantile } from "../common/quantile.js";
 import { droppedIn } from "./diagnosis.js";
 import { sweepOverlaps } from "./overlaps.js";
-import { getOrCreate, listOf, share } from "../common/values.js";
+import { getOrCreate, arrayOrEmpty, roundedRatio } from "../common/values.js";
 
 export interface MeasuredRun {
   readonly history: History;
@@ -28,7 +28,7 @@ export const servedBy = (history: History, node: string): number =>
 
 export function infoShare({ history }: MeasuredRun): number {
   const indeterminate = history.count((index) => history.outcome(index) === "info");
-  return share(indeterminate, history.length);
+  return roundedRatio(indeterminate, history.length);
 }
 
 /** By Little's law, the clients can complete no more than their number in each median latency. */
@@ -171,7 +171,7 @@ export function contendedTransactions(history: History): number {
     const writers = new Set(own.flatMap((one) => (hasKey(keysWritten(one), key) ? one.index : [])));
     const open = new OpenOperations(history, [...writers]);
     for (const one of own) {
-      if (one.outcome !== "ok" || listOf(one.input).length < 2 || !hasKey(keysRead(one), key)) continue;
+      if (one.outcome !== "ok" || arrayOrEmpty(one.input).length < 2 || !hasKey(keysRead(one), key)) continue;
       if (open.countBetween(one.callNs, one.returnNs ?? one.callNs) > (writers.has(one.index) ? 1 : 0))
         contended.add(one.index);
     }

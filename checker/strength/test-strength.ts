@@ -2,11 +2,11 @@
 import { History } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { leaderChanges } from "../common/events.js";
-import { dispensable, hitOnlyUnusedLinks, type FaultSpan } from "../common/faults.js";
+import { toleratedMisses, hitOnlyUnusedLinks, type FaultSpan } from "../common/faults.js";
 import type { PackedRun } from "../common/packed-run.js";
 import { boundOf, keepsBound, measurePart, measureRun, describeMeasure } from "./measure.js";
 import type { Measure, MeasureId, PartMeasure, RunMeasure } from "./measure.js";
-import { share } from "../common/values.js";
+import { roundedRatio } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
 import {
   requirementNames,
@@ -77,7 +77,7 @@ export function measureOptional(run: RunWithRequirements): readonly RunMeasure[]
 
 /** Lowers the minimum of confirmed faults, so that it ignores faults on unused links, and the few that a long run may miss. */
 function minFaults(requirement: number, faults: readonly FaultSpan[]): number {
-  const others = faults.filter((fault) => !hitOnlyUnusedLinks(fault)).length - dispensable(faults).length;
+  const others = faults.filter((fault) => !hitOnlyUnusedLinks(fault)).length - toleratedMisses(faults).length;
   return others === faults.length ? requirement : Math.min(requirement, Math.max(1, others));
 }
 
@@ -114,7 +114,7 @@ function concurrencyByKey(history: History): { readonly concurrent: number; read
       last = index;
     },
   });
-  return { concurrent: share(overlapped, history.count(isAnswered)), max };
+  return { concurrent: roundedRatio(overlapped, history.count(isAnswered)), max };
 }
 
 /** Why the run is too weak, or its runner was too slow, for it to be called valid. */

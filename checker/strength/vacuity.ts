@@ -2,7 +2,7 @@
 import { filter, transactionFunction, type JsonValue, type Operation } from "../../history/index.js";
 import { unknownReason, type Cause } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
-import { dispensable, isPointless, type FaultSpan } from "../common/faults.js";
+import { toleratedMisses, cannotHaveEffect, type FaultSpan } from "../common/faults.js";
 import type { PackedRun } from "../common/packed-run.js";
 import { contendedTransactions } from "./measurements.js";
 import { canonical, show } from "../common/values.js";
@@ -24,13 +24,13 @@ const vacuous = (cause: Cause, message: string): UnknownReason => unknownReason(
 
 function faultGaps({ faults, expectedFaults = 0, history }: VacuityInput): UnknownReason[] {
   const gaps: UnknownReason[] = [];
-  const exempt = new Set(dispensable(faults).map(({ fault }) => fault));
+  const exempt = new Set(toleratedMisses(faults).map(({ fault }) => fault));
   for (let fault = 0; fault < expectedFaults; fault++) {
     if (exempt.has(fault)) continue;
     const span = faults.find((one) => one.fault === fault);
     const name = `fault ${fault}${span === undefined ? "" : ` (${span.kind})`}`;
     if (span === undefined) gaps.push(vacuous("fault-not-begun", `${name} of the schedule was never begun`));
-    else if (isPointless(span)) continue;
+    else if (cannotHaveEffect(span)) continue;
     else if (span.trouble?.stage === "void") gaps.push(withTrouble(causeOfSkip(span), `${name} was skipped`, span));
     else if (span.confirmedOn === null)
       gaps.push(withTrouble("fault-unconfirmed", `${name} was never confirmed at its target`, span));
@@ -38,7 +38,7 @@ function faultGaps({ faults, expectedFaults = 0, history }: VacuityInput): Unkno
       gaps.push(withTrouble("fault-not-ended", `${name} was never seen to end`, span));
   }
   const bypassed = faults.find(({ isBypassed }) => isBypassed);
-  if (expectedFaults > 0 && faults.length > 0 && faults.every(isPointless))
+  if (expectedFaults > 0 && faults.length > 0 && faults.every(cannotHaveEffect))
     gaps.push(
       bypassed === undefined
         ? vacuous("links-unused", "no fault affected a link that the system uses")

@@ -10,7 +10,7 @@ import { Budget, BudgetExhausted } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import { defaultIsolation, isolationLevels, type IsolationLevel } from "../common/isolation.js";
 import { isolationLevelNamed, whyNoLevel } from "../common/level-names.js";
-import { finished, getOrCreate } from "../common/values.js";
+import { runToCompletion, getOrCreate } from "../common/values.js";
 import type { UnknownReason, Validity } from "../common/verdict.js";
 import { verifyOrder } from "../verifier/transactions/verify-order.js";
 import { assumptionsOf, whyUnusable } from "./assumptions.js";
@@ -35,7 +35,7 @@ const shortWork = { min: 100_000, perStep: 20 };
  * CertificateMismatch if the verifier refutes an answer, which is a bug in Minos.
  */
 export function judgeTransactions(history: TransactionHistory, options: TransactionOptions = {}): TransactionResult {
-  return finished(judgeLevelByLevel(history, options));
+  return runToCompletion(judgeLevelByLevel(history, options));
 }
 
 /** Like `judgeTransactions`, but yields the verdicts so far: after the flaws, and after each answer of an engine. */

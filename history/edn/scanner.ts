@@ -7,7 +7,7 @@
 // Most of the time for reading a history is spent here. So the code works on bytes, and finds the cell of a token that
 // it has seen before without making a string (see `RecentTokens`).
 import * as ascii from "../ascii.js";
-import { grown } from "../transactions/column.js";
+import { withMoreCapacity } from "../transactions/column.js";
 import { cellOf, endOf, kindOf, Leaves, nilCell } from "./cells.js";
 import * as kinds from "./kinds.js";
 import * as tokens from "./tokens.js";
@@ -290,7 +290,7 @@ export class Scanner {
   #requirePairs(head: number, count: number, start: number): void {
     if ((count & 1) === 1) throw new SyntaxMistake("a map needs an even number of forms", start);
     const { cells, size, leaves } = this;
-    while (this.#keyIn.length < leaves.list.length) this.#keyIn = grown(this.#keyIn);
+    while (this.#keyIn.length < leaves.list.length) this.#keyIn = withMoreCapacity(this.#keyIn);
     const keyIn = this.#keyIn;
     const map = ++this.#maps;
     for (let offset = head + 1; offset < size; offset = endOf(cells, endOf(cells, offset))) {

@@ -14,7 +14,7 @@ import { Unjudged } from "../meaning/unjudged.js";
 import type { JsonValue, TimeNs } from "../operation.js";
 import { Pairing } from "../operations.js";
 import { guardLimits } from "../read-file.js";
-import { History, type Open } from "../table/history.js";
+import { History, type Mutable } from "../table/history.js";
 import { IntList } from "../table/int-list.js";
 import type { PackedValues } from "../table/packed-values.js";
 import { repeats } from "../transactions/ambiguities.js";
@@ -213,7 +213,7 @@ class HistoryWriter {
 
     const completion = interpreted?.operation.completion ?? null;
     const form = fieldIn(entry, "node");
-    const event: Open<InvokeEvent> = {
+    const event: Mutable<InvokeEvent> = {
       type: "invoke",
       time,
       process,

@@ -7,12 +7,12 @@
 // This file turns them into operations of the model `offset-log`, where each key is a log of `[offset value]` messages.
 // A poll does not say at which offset it began. So the reader follows each consumer through its polls, assignments and
 // crashes, and records for each poll where it had to begin.
-import { same } from "../canonical.js";
+import { isSameJson } from "../canonical.js";
 import type { Edn } from "../edn/cells.js";
 import { ednToJson, printEdn } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue } from "../operation.js";
-import type { Open } from "../table/history.js";
+import type { Mutable } from "../table/history.js";
 import type { PackedValues } from "../table/packed-values.js";
 import type { Entries } from "./entries.js";
 import { fieldIn, itemsIn, nameIn, pairOf, excerptOf, untag, type Entry } from "./entry.js";
@@ -214,7 +214,7 @@ function answerOf(
     consumer.finalKeys = null;
   } else if (finalKeys !== null) consumer.finalKeys = [];
 
-  const answer: Open<LogAnswer> = { offsets, batches };
+  const answer: Mutable<LogAnswer> = { offsets, batches };
   if (consumer.isMember) answer.isMember = true;
   if (isPartial) answer.isPartial = true;
   return finalKeys === null ? answer : { ...answer, finalKeys, isAfterSeek: hasFields };
@@ -228,7 +228,7 @@ const stepsDiffer = ({ place }: Entry) =>
  */
 function offsetOf(step: Edn, key: string, value: JsonValue, end: Entry): number | null {
   const { 1: name, 2: answer = null } = listIn(step);
-  const repeats = (form: Edn | null): boolean => form !== null && same(ednToJson(form), value);
+  const repeats = (form: Edn | null): boolean => form !== null && isSameJson(ednToJson(form), value);
   const { 0: form = null, 1: sent = null } = repeats(answer) ? [null, answer] : (pairOf(answer) ?? []);
   if (name === undefined || nameOf(name) !== key || !repeats(sent)) throw stepsDiffer(end);
   const offset = form === null ? null : ednToJson(form);

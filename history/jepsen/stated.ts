@@ -5,7 +5,7 @@ import type { Reading } from "../document.js";
 import type { Edn } from "../edn/cells.js";
 import { ednToJson, objectOf, printEdn } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
-import { fieldAdvice, KeySuspects, type Extra } from "../meaning/fields.js";
+import { fieldAdvice, KeySuspects, type ExtraField } from "../meaning/fields.js";
 import { isSet, knownFunction, writingFunctions } from "../meaning/functions.js";
 import type { StatedOperation } from "../meaning/stated.js";
 import { reasonIn } from "../meaning/reasons.js";
@@ -14,12 +14,12 @@ import type { Call } from "./calls.js";
 import { itemsIn, isIndeterminate, pairOf, excerptOf, type Entry } from "./entry.js";
 
 const standardFields: ReadonlySet<string> = new Set(["f", "error", "node"]);
-const none: readonly Extra[] = [];
+const none: readonly ExtraField[] = [];
 
 /** The fields of an entry that Jepsen does not define. */
-export function extrasOf(entry: Entry | null): readonly Extra[] {
+export function extrasOf(entry: Entry | null): readonly ExtraField[] {
   if (entry === null || entry.fields.length === 0) return none;
-  const extras: Extra[] = [];
+  const extras: ExtraField[] = [];
   for (const field of entry.fields) if (!standardFields.has(field[0])) extras.push([field[0], ednToJson(field[1])]);
   return extras;
 }

@@ -7,7 +7,7 @@ import { MalformedHistory } from "../malformed.js";
 import { fieldAdvice, deniesSuccess, roleOf } from "../meaning/fields.js";
 import { namesOutcome } from "../meaning/records.js";
 import { flagOf, reasonOf } from "../meaning/reasons.js";
-import { tellsMore } from "../transactions/ambiguities.js";
+import { hasStepsBeyond } from "../transactions/ambiguities.js";
 import { nameIn, excerptOf, type Entry } from "./entry.js";
 import { noProcess } from "./pairing.js";
 import { stepsOfEntry } from "./steps.js";
@@ -48,7 +48,7 @@ export function requirePlainFields(entry: Entry, hasCall: boolean): void {
     const stepsInField = stepsOfEntry({ value: form }) ?? [];
     if (stepsInField.length === 0) continue;
     const steps = stepsOfEntry(entry) ?? [];
-    if ((type === "ok" || (!hasCall && steps.length === 0)) && tellsMore(stepsInField, steps))
+    if ((type === "ok" || (!hasCall && steps.length === 0)) && hasStepsBeyond(stepsInField, steps))
       throw refusal(`the field "${name}" has steps that :value lacks: ${fieldAdvice(name, "value")}`);
   }
 }

@@ -7,7 +7,7 @@ import { parseEdn } from "../edn/parse.js";
 import { ednToJson, printEdn } from "../edn/values.js";
 import { fieldOf } from "../field-of.js";
 import type { JsonValue } from "../operation.js";
-import { deniesSuccess, roleOf, wordsOf, type Extra } from "./fields.js";
+import { deniesSuccess, roleOf, wordsOf, type ExtraField } from "./fields.js";
 import { flagOf, reasonIn, stringOf } from "./reasons.js";
 
 /**
@@ -53,7 +53,7 @@ function classifyText(text: string): AnswerKind {
   return isId && !isError ? "value" : "unclear";
 }
 
-function classifyFields(fields: readonly Extra[]): AnswerKind {
+function classifyFields(fields: readonly ExtraField[]): AnswerKind {
   const flags = fields.filter(([name]) => roleOf(name) === "success").map(([, value]) => classifyAnswer(value));
   const signsOfFailure = fields.filter(([name, value]) => {
     const role = roleOf(name);
@@ -74,10 +74,10 @@ const isFailure = (value: JsonValue): boolean =>
   !["yes", "value"].includes(classifyAnswer(value));
 
 /** A cache by EDN text. Maps such as the transfers of a bank repeat, and parsing one is slow. */
-const fieldsOfTexts = new Map<string, readonly Extra[]>();
+const fieldsOfTexts = new Map<string, readonly ExtraField[]>();
 
 /** The fields of a map, whether keywords or strings name them. Null for any other value. */
-export function fieldsIn(value: JsonValue | undefined): readonly Extra[] | null {
+export function fieldsIn(value: JsonValue | undefined): readonly ExtraField[] | null {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return null;
   const edn = fieldOf(value, "edn");
   // `Object.entries` takes several times as long if the names are numbers.
@@ -88,7 +88,7 @@ export function fieldsIn(value: JsonValue | undefined): readonly Extra[] | null 
   try {
     const [form] = edn.startsWith("{") ? parseEdn(edn).forms : [];
     if (form?.kind !== "map") return null;
-    const fields = form.entries.map(([name, fieldValue]): Extra => [
+    const fields = form.entries.map(([name, fieldValue]): ExtraField => [
       printEdn(name).replaceAll(/^:|"/g, ""),
       ednToJson(fieldValue),
     ]);

@@ -66,10 +66,10 @@ export function roleOf(name: string): Role | null {
 }
 
 /** A field of an event besides those that its format defines. */
-export type Extra = readonly [name: string, value: JsonValue];
+export type ExtraField = readonly [name: string, value: JsonValue];
 
 /** Whether the field says that its operation did not simply succeed. */
-export function deniesSuccess([name, value]: Extra): boolean {
+export function deniesSuccess([name, value]: ExtraField): boolean {
   if (value === null) return false;
   const role = roleOf(name);
   // A number under :applied or :acked may be an index or a count.
@@ -85,7 +85,7 @@ export function deniesSuccess([name, value]: Extra): boolean {
  * If the value `isMissing` altogether, any field that is not harmless may hold it. If it is recorded as null, only a
  * field with a name such as "result" may.
  */
-export function fieldHoldingValue(extras: readonly Extra[], isMissing: boolean): string | null {
+export function fieldHoldingValue(extras: readonly ExtraField[], isMissing: boolean): string | null {
   const suspects = extras.filter(([, value]) => isMissing || value !== null).map(([name]) => name);
   const named = suspects.find((name) => roleOf(name) === "value");
   return named ?? (isMissing ? suspects.find((name) => roleOf(name) !== "harmless") : null) ?? null;
@@ -120,7 +120,7 @@ export class KeySuspects {
   readonly #shared = new Set<string>();
 
   /** Takes a field of a call. Returns whether it is now known to look like a key. */
-  take([name, value]: Extra, process: unknown): boolean {
+  take([name, value]: ExtraField, process: unknown): boolean {
     const isNamed = roleOf(name) === "key" || (/key/i.test(name) && !otherUseOfKey.test(name));
     if (!isNamed && !possibleKey.test(name)) return false;
 

@@ -49,7 +49,7 @@ export const isCounter = (model: string): boolean => model.endsWith("counter");
 export const isSet = (model: string): boolean => /(?:^|-)set(?:-|$)/.test(model);
 
 /** What a read of nil stands for. A counter, a set or a text does not exist before its first write. */
-export function nothingIn(model: string): JsonValue {
+export function emptyValueOf(model: string): JsonValue {
   if (isCounter(model)) return 0;
   if (isSet(model)) return [];
   return model === "kv-append" ? "" : null;

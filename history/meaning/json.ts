@@ -27,6 +27,6 @@ export function notJsonIn(value: unknown, depth = 0): string | null {
 }
 
 /** The error message for a result of `notJsonIn`. `place` names the value that was checked. */
-export function onlyJson(place: string, found: string): string {
+export function notJsonMessage(place: string, found: string): string {
   return `${place} must hold only JSON values, and holds ${found}; turn others into strings, lists or plain objects`;
 }

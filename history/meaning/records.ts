@@ -8,17 +8,17 @@ import { answeringFunctions, jsonToEdn } from "../edn/values.js";
 import type { CompleteEvent } from "../event.js";
 import { outcomes, type JsonValue, type Operation } from "../operation.js";
 import { fieldsIn, classifyAnswer } from "./answers.js";
-import { fieldHoldingValue, deniesSuccess, roleOf, type Extra } from "./fields.js";
+import { fieldHoldingValue, deniesSuccess, roleOf, type ExtraField } from "./fields.js";
 import { takesValue } from "./functions.js";
 import { reasonIn } from "./reasons.js";
 import { Unjudged } from "./unjudged.js";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-const none: readonly Extra[] = [];
+const none: readonly ExtraField[] = [];
 
 /** The fields of a record beside the `known` ones. */
-export function extrasOf(record: Fields, known: ReadonlySet<string>): readonly Extra[] {
+export function extrasOf(record: Fields, known: ReadonlySet<string>): readonly ExtraField[] {
   let extras = none;
   for (const name in record)
     if (!known.has(name) && record[name] !== undefined) extras = [...extras, [name, record[name] as JsonValue]];
@@ -26,7 +26,7 @@ export function extrasOf(record: Fields, known: ReadonlySet<string>): readonly E
 }
 
 /** The problem of an operation that is recorded as ok, if its error or another field says otherwise. */
-export function againstSuccess({ error, attempts }: Fields, extras: readonly Extra[]): string | null {
+export function againstSuccess({ error, attempts }: Fields, extras: readonly ExtraField[]): string | null {
   // After several attempts, the error may be that of an earlier one.
   const hasError = error !== undefined && error !== null && attempts === undefined;
   const reason = hasError ? reasonIn(textOf(error)) : "success";
@@ -40,14 +40,14 @@ export function againstSuccess({ error, attempts }: Fields, extras: readonly Ext
 const textOf = (error: unknown): string => (typeof error === "string" ? error : "an object");
 
 /** Whether a field holds "fail" or "info", and so may be the outcome under a misspelt name. */
-export function namesOutcome([name, value]: Extra): boolean {
+export function namesOutcome([name, value]: ExtraField): boolean {
   return (
     value !== "ok" && outcomes.some((outcome) => outcome === value) && roleOf(name) !== "harmless" && name !== "level"
   );
 }
 
 /** The problem of a field `name` that has no value, if that value may be in one of the `extras`. */
-export function misplaced(name: string, value: unknown, extras: readonly Extra[]): string | null {
+export function misplaced(name: string, value: unknown, extras: readonly ExtraField[]): string | null {
   const carrier =
     extras.length === 0 || (value ?? null) !== null ? null : fieldHoldingValue(extras, value === undefined);
   return carrier === null ? null : `\`${name}\` has no value, and \`${carrier}\` has one; move it, or remove the field`;
@@ -78,7 +78,7 @@ export function unclearDequeue(failed: Fields, known: ReadonlySet<string>): stri
   if (failed["function"] !== "dequeue") return null;
   const { error = null } = failed;
   if (error !== null && typeof error !== "string") return "the `error` of a failed dequeue must be a text";
-  const saysEmpty = ([, value]: Extra): boolean => typeof value === "string" && reasonIn(value) === "empty";
+  const saysEmpty = ([, value]: ExtraField): boolean => typeof value === "string" && reasonIn(value) === "empty";
   const [name] = extrasOf(failed, known).find(saysEmpty) ?? [];
   return name === undefined ? null : `\`${name}\` says that the queue was empty; move it to \`error\`, or remove it`;
 }

@@ -6,7 +6,7 @@ import { jsonToEdn } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue, Outcome } from "../operation.js";
 import { isBlank } from "./answers.js";
-import { fieldAdvice, fieldHoldingValue, deniesSuccess, roleOf, type Extra } from "./fields.js";
+import { fieldAdvice, fieldHoldingValue, deniesSuccess, roleOf, type ExtraField } from "./fields.js";
 import { flagOf, reasonIn } from "./reasons.js";
 
 /** An operation as its file states it. A value that the file lacks is undefined. */
@@ -20,9 +20,9 @@ export interface StatedOperation {
   readonly answer: JsonValue | undefined;
   readonly error: string | null;
   /** The further fields of the call. */
-  readonly callFields: readonly Extra[];
+  readonly callFields: readonly ExtraField[];
   /** The further fields of the completion. */
-  readonly completionFields: readonly Extra[];
+  readonly completionFields: readonly ExtraField[];
   readonly place: TextPlace;
 }
 
@@ -47,7 +47,7 @@ export const valueExcerpt = (value: JsonValue | undefined): string => jsonToEdn(
 /** An error that points to the operation's line. */
 export const refusal = ({ place }: StatedOperation, problem: string) => new MalformedHistory(problem, place);
 /** The value of the field with the name `wanted`, or undefined. */
-export const valueOf = (extras: readonly Extra[], wanted: string) => extras.find(([name]) => name === wanted)?.[1];
+export const valueOf = (extras: readonly ExtraField[], wanted: string) => extras.find(([name]) => name === wanted)?.[1];
 
 /** The answers that many languages take for no. */
 export const isFalsy = (answer: JsonValue): boolean =>

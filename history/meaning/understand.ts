@@ -7,7 +7,7 @@
 //
 // The readers of all such formats pass through here, so that one rule holds for all: a field that bears on the meaning
 // is used or refused. Fields named `minos/…` are those that Minos itself writes into history.edn.
-import { canonical, same } from "../canonical.js";
+import { canonical, isSameJson } from "../canonical.js";
 import { answeringFunctions } from "../edn/values.js";
 import { fieldOf } from "../field-of.js";
 import { MalformedHistory } from "../malformed.js";
@@ -16,7 +16,7 @@ import { guardLimits } from "../read-file.js";
 import { some, filter } from "../table/sequence.js";
 import { fieldsIn, idIn, isBlank, isErrorCode, classifyAnswer, type AnswerKind } from "./answers.js";
 import { fieldAdvice, fieldHoldingValue, deniesSuccess, roleOf } from "./fields.js";
-import { otherWritingFunctions, isCounter, nothingIn, takesValue, writingFunctions } from "./functions.js";
+import { otherWritingFunctions, isCounter, emptyValueOf, takesValue, writingFunctions } from "./functions.js";
 import { ambiguityOfNames, ambiguityOfTokens, createOwnerTest, answersOnlyCodes, tokenIn } from "./locks.js";
 import { flagOf, reasonIn, stringOf, type Reason } from "./reasons.js";
 import {
@@ -69,7 +69,7 @@ export class Interpreter {
     private readonly options: InterpreterOptions,
     private readonly unjudged = new Unjudged(options.fields),
   ) {
-    this.#emptyValue = nothingIn(options.model);
+    this.#emptyValue = emptyValueOf(options.model);
   }
 
   /** The meaning of the next operation, or null for a read that says nothing. */
@@ -83,7 +83,7 @@ export class Interpreter {
     const hasFields = callFields.length + completionFields.length > 0 || isComposite(input) || isComposite(answer);
     if (!hasFields || meaning?.outcome === "fail") return meaning;
     const isAnswerJudged =
-      meaning === null || same(answer, meaning.input) || (writingFunctions.has(name) && meaning.output !== null);
+      meaning === null || isSameJson(answer, meaning.input) || (writingFunctions.has(name) && meaning.output !== null);
     // A call may hold nil in place of its answer.
     const extras =
       callFields.length === 0
@@ -104,7 +104,7 @@ export class Interpreter {
     const recordedOutput = valueOf(stated.completionFields, "minos/output");
     if (recordedOutput !== undefined) return { input, outcome, output: recordedOutput };
 
-    const repeats = same(answer, input) && !mayRepeat.has(name);
+    const repeats = isSameJson(answer, input) && !mayRepeat.has(name);
     const answerKind =
       otherWritingFunctions.has(name) && (answer === null || !repeats) ? this.#answerKindOf(stated) : "value";
     // An add that changes nothing answers false too.
@@ -145,7 +145,7 @@ export class Interpreter {
       otherKinds = new Set();
       this.#answerKinds.set(name, otherKinds);
       for (const { function: otherName, outcome, input = null, answer: otherAnswer = null } of this.all)
-        if (otherName === name && outcome === "ok" && otherAnswer !== null && !same(otherAnswer, input))
+        if (otherName === name && outcome === "ok" && otherAnswer !== null && !isSameJson(otherAnswer, input))
           otherKinds.add(classifyAnswer(otherAnswer));
     }
 
@@ -279,7 +279,7 @@ export class Interpreter {
       throw refusal(stated, `no model knows the field "${condition}" of this ${name}: ${fieldAdvice(condition)}`);
 
     const { writeAnswer } = this.options;
-    const repeats = answer === null || same(answer, input);
+    const repeats = answer === null || isSameJson(answer, input);
     if (outcome === "info") {
       if (repeats || isErrorInsteadOfValue(input, answer) || writeAnswer === "ignored" || writeAnswer === "result")
         return { input, outcome, output: null };
@@ -302,7 +302,7 @@ export class Interpreter {
     if (outcome === "info") return { input, outcome, output: null };
     requireAcknowledgement(stated);
 
-    const isEcho = answer !== null && same(answer, statedInput);
+    const isEcho = answer !== null && isSameJson(answer, statedInput);
     // A lock that is taken may answer with its holder, or with an empty grant such as `{:token nil}`.
     const isHolder = stringOf(answer) !== null && this.#isWritten(answer);
     const isEmpty = name === "acquire" && fieldsIn(answer)?.every(([, value]) => isFalsy(value)) === true;
@@ -436,11 +436,11 @@ export class Interpreter {
     if (name === "delete")
       return { ...succeeded, output: flag === null ? { previous: answer } : { status: flag ? "ok" : "not-found" } };
     if (name === "cas") {
-      const status = (flag ?? same(answer, fieldOf(input, "expected") ?? null)) ? "ok" : "mismatch";
+      const status = (flag ?? isSameJson(answer, fieldOf(input, "expected") ?? null)) ? "ok" : "mismatch";
       return { ...succeeded, output: flag === null ? { status, observed: answer } : { status } };
     }
 
-    const answerKind = answer !== null && same(answer, input) ? "yes" : this.#answerKindOf(stated);
+    const answerKind = answer !== null && isSameJson(answer, input) ? "yes" : this.#answerKindOf(stated);
     if (answerKind === "no" || (answerKind === "unclear" && isFalsy(answer)))
       return { input, outcome: "fail", output: null };
     if (answerKind === "yes" || flagOf(answer) === true) return succeeded;

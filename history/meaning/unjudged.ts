@@ -6,7 +6,7 @@
 import type { Ambiguity, ReadOptions } from "../document.js";
 import type { JsonValue } from "../operation.js";
 import { fieldsIn, classifyAnswer } from "./answers.js";
-import { meaningsByName, plainName, roleOf, wordsOf, type Extra } from "./fields.js";
+import { meaningsByName, plainName, roleOf, wordsOf, type ExtraField } from "./fields.js";
 import { otherWritingFunctions, takesValue, writingFunctions } from "./functions.js";
 import { flagOf, reasonOf, stringOf } from "./reasons.js";
 
@@ -36,7 +36,7 @@ const hasWord = (name: string, kind: RegExp): boolean => wordsOf(name).some((wor
 const bearsOnMeaning = (name: string): boolean => hasWord(name, expiring) || hasWord(name, promising);
 
 /** Whether a field may explain a violation. `:lease 0`, `:nx false` and `:exclusive true` cannot. */
-function mayExplain([name, value]: Extra, functionName: string): boolean {
+function mayExplain([name, value]: ExtraField, functionName: string): boolean {
   // A lock that is taken may answer with an empty grant.
   if (functionName === "acquire" && (value === null || value === "")) return /token|fenc|grant/i.test(name);
 
@@ -94,7 +94,7 @@ export class Unjudged {
    * Takes an operation that may have happened: its function's name, its further fields, its input and its answer.
    * `place` locates the operation in messages.
    */
-  take(name: string, extras: readonly Extra[], input: JsonValue, answer: JsonValue, place: string): void {
+  take(name: string, extras: readonly ExtraField[], input: JsonValue, answer: JsonValue, place: string): void {
     for (const extra of extras) this.#takeField(extra, false, name, place);
     if (!writingFunctions.has(name) && !otherWritingFunctions.has(name) && name !== "lease-acquire") return;
     // A model compares written values as a whole.
@@ -109,7 +109,7 @@ export class Unjudged {
     if (!this.#notes.has(subject)) this.#notes.set(subject, describe());
   }
 
-  #takeField([name, value]: Extra, isInValue: boolean, functionName: string, place: string): void {
+  #takeField([name, value]: ExtraField, isInValue: boolean, functionName: string, place: string): void {
     // The readers use or refuse each status that they understand.
     if (roleOf(name) === "status" && reasonOf(value) !== "other") return;
 

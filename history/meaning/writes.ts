@@ -1,10 +1,10 @@
 // Helpers of the `Interpreter` (understand.ts) for writes: which values a history writes, and what the answer of a
 // write says about its value.
-import { canonical, same } from "../canonical.js";
+import { canonical, isSameJson } from "../canonical.js";
 import { fieldOf } from "../field-of.js";
 import type { JsonValue } from "../operation.js";
 import { classifyAnswer } from "./answers.js";
-import { roleOf, type Extra } from "./fields.js";
+import { roleOf, type ExtraField } from "./fields.js";
 import { takesValue } from "./functions.js";
 import { reasonIn, stringOf } from "./reasons.js";
 import { type Meaning, type StatedOperation } from "./stated.js";
@@ -43,13 +43,15 @@ export function isErrorInsteadOfValue(input: JsonValue, answer: JsonValue): bool
  * The value that a failed cas has found, or undefined if the file does not say. If the recorded value is the expected
  * one, it can only come from a later read, and so does not count.
  */
-export function valueFoundByCas(input: JsonValue, answered: readonly Extra[]): JsonValue | undefined {
+export function valueFoundByCas(input: JsonValue, answered: readonly ExtraField[]): JsonValue | undefined {
   const [, found] = answered.find(([name]) => roleOf(name) === "observed") ?? [];
-  return found === undefined || found === null || same(found, fieldOf(input, "expected") ?? null) ? undefined : found;
+  return found === undefined || found === null || isSameJson(found, fieldOf(input, "expected") ?? null)
+    ? undefined
+    : found;
 }
 
 /** The meaning of a cas whose comparison failed. To the models, that is an answer, so its outcome is ok. */
-export function mismatch(input: JsonValue, answered: readonly Extra[]): Meaning {
+export function mismatch(input: JsonValue, answered: readonly ExtraField[]): Meaning {
   const observed = valueFoundByCas(input, answered);
   return { input, outcome: "ok", output: { status: "mismatch", ...(observed === undefined ? {} : { observed }) } };
 }

@@ -6,7 +6,7 @@
 import type { Edn } from "../edn/cells.js";
 import { ednToJson } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
-import { fieldAdvice, KeySuspects, roleOf, type Extra } from "../meaning/fields.js";
+import { fieldAdvice, KeySuspects, roleOf, type ExtraField } from "../meaning/fields.js";
 import { takesValue } from "../meaning/functions.js";
 import { classifyAnswer } from "../meaning/answers.js";
 import type { StatedOperation } from "../meaning/stated.js";
@@ -40,7 +40,7 @@ export function parsedOf(recorded: RecordedOperation, request: ParsedInput, resp
 
 const isRead = (name: string): boolean => name === "get" || name === "dequeue";
 const malformed = ({ record }: ParsedOperation, problem: string) => new MalformedHistory(problem, record.place);
-const none: readonly Extra[] = [];
+const none: readonly ExtraField[] = [];
 
 /** Knows the conventions of one file. The constructor and the methods throw MalformedHistory. */
 export class FileConventions {
@@ -177,7 +177,7 @@ export class FileConventions {
   }
 }
 
-function extrasOf(fields: Fields): readonly Extra[] {
+function extrasOf(fields: Fields): readonly ExtraField[] {
   if (fields.size === 0) return none;
   return [...fields].map(([plain, { name, form }]) => [plain === "previous" ? plain : name, ednToJson(form)]);
 }

@@ -11,12 +11,12 @@ import { Keys, CallKinds, type CallKind } from "./dictionaries.js";
 import { IntList } from "./int-list.js";
 import { packedNull, PackedValues, type Packed } from "./packed-values.js";
 import { field, Rows, time } from "./rows.js";
-import { itemsOf, toArray, Picked, sequenceOf, type Sequence } from "./sequence.js";
+import { itemsOf, toArray, SequenceView, sequenceOf, type Sequence } from "./sequence.js";
 
 /** The operations on one key, in order of call. */
 export interface KeyPart {
   readonly key: JsonValue;
-  readonly operations: Picked<Operation>;
+  readonly operations: SequenceView<Operation>;
 }
 
 const noKind: CallKind = { function: "", node: null, phase: undefined };
@@ -283,7 +283,7 @@ export class History implements Sequence<Operation> {
     const indices = new Int32Array(length);
     const parts = this.keys.map((key, number) => ({
       key,
-      operations: new Picked(this, indices.subarray(next[number], next[number + 1])),
+      operations: new SequenceView(this, indices.subarray(next[number], next[number + 1])),
     }));
     for (let index = 0; index < length; index++) indices[increment(next, this.keyNumber(index))] = index;
     this.#parts = { length, parts };
@@ -371,7 +371,7 @@ export class History implements Sequence<Operation> {
       const thread = this.#value(index, field.thread) as number;
       const input = this.#value(index, field.input);
       const time = this.callNs(index);
-      const call: Open<InvokeEvent> = { type: "invoke", time, process, thread, node, function: name, key, input };
+      const call: Mutable<InvokeEvent> = { type: "invoke", time, process, thread, node, function: name, key, input };
       const intended = this.intendedNs(index);
       if (intended !== null) call.intended = intended;
       if (phase !== undefined) call.phase = phase;
@@ -380,7 +380,7 @@ export class History implements Sequence<Operation> {
 
     const output = this.#value(index, field.output);
     const time = this.completedNs(index);
-    const end: Open<CompleteEvent> = { type: this.outcome(index), time, process, function: name, key, output };
+    const end: Mutable<CompleteEvent> = { type: this.outcome(index), time, process, function: name, key, output };
     const attempts = this.attempts(index);
     const error = this.#value(index, field.error) as string | null;
     const systemIndex = this.#value(index, field.systemIndex) as number | null;
@@ -392,7 +392,7 @@ export class History implements Sequence<Operation> {
 }
 
 /** The same type without `readonly`, for an event to which optional fields are still being added. */
-export type Open<Event> = { -readonly [Name in keyof Event]: Event[Name] };
+export type Mutable<Event> = { -readonly [Name in keyof Event]: Event[Name] };
 
 const timeOf = (event: HistoryEvent | undefined): TimeNs =>
   event === undefined || event.type === "header" ? -Infinity : event.time;

@@ -10,7 +10,7 @@ export interface Sequence<Item> extends Iterable<Item> {
 }
 
 /** A view of the items at some indices of another sequence. */
-export class Picked<Item> implements Sequence<Item> {
+export class SequenceView<Item> implements Sequence<Item> {
   readonly length: number;
 
   constructor(
@@ -97,13 +97,13 @@ export function lazySequence<Item>(length: number, make: (index: number) => Item
 }
 
 /** Like an array's `filter`, but it keeps only the indices of the items. */
-export function pickWhere<Item>(items: Sequence<Item>, holds: (item: Item) => boolean): Picked<Item> {
-  const places = placesBelow(items.length).filter((index) => holds(itemAt(items, index)));
-  return new Picked(items, places);
+export function pickWhere<Item>(items: Sequence<Item>, holds: (item: Item) => boolean): SequenceView<Item> {
+  const places = indicesBelow(items.length).filter((index) => holds(itemAt(items, index)));
+  return new SequenceView(items, places);
 }
 
 /** The numbers from 0 to `length - 1`. */
-export function placesBelow(length: number): Int32Array {
+export function indicesBelow(length: number): Int32Array {
   const places = new Int32Array(length);
   for (let index = 0; index < length; index++) places[index] = index;
   return places;

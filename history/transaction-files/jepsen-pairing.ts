@@ -9,7 +9,7 @@ import { MalformedHistory } from "../malformed.js";
 import type { Outcome } from "../operation.js";
 import type { TransactionHistoryBuilder } from "../transactions/builder.js";
 import type { Version } from "../transactions/micro-operation.js";
-import { grown } from "../transactions/column.js";
+import { withMoreCapacity } from "../transactions/column.js";
 import { requireWriters } from "../transactions/ambiguities.js";
 import type { TransactionHistory } from "../transactions/transaction-history.js";
 import { Steps, type JepsenEvent } from "./jepsen-event.js";
@@ -132,7 +132,7 @@ export class JepsenPairing {
     steps.tellModel(this.builder);
     this.#pairing.call(client, ++this.#latestCall);
     this.builder.call(client.session, this.clock.nowNs);
-    if (2 * client.open === this.#positions.length) this.#positions = grown(this.#positions);
+    if (2 * client.open === this.#positions.length) this.#positions = withMoreCapacity(this.#positions);
     this.#positions[2 * client.open] = position;
   }
 

@@ -1,5 +1,5 @@
 // Remembers where each transaction stands in its file, so that an explanation can name it, as in "client 3 (line 12)".
-import { grown } from "../transactions/column.js";
+import { withMoreCapacity } from "../transactions/column.js";
 
 /**
  * Two numbers for each transaction, which become text only when a message needs them. The reader chooses what they are:
@@ -9,7 +9,7 @@ export class Places {
   #cells = new Float64Array(16);
 
   set(transaction: number, first: number, second = 0): void {
-    while (2 * transaction >= this.#cells.length) this.#cells = grown(this.#cells);
+    while (2 * transaction >= this.#cells.length) this.#cells = withMoreCapacity(this.#cells);
     this.#cells[2 * transaction] = first;
     this.#cells[2 * transaction + 1] = second;
   }

@@ -5,7 +5,7 @@ import type { TransactionsRead } from "../document.js";
 import { integerOf } from "../edn/values.js";
 import type { JsonValue, Outcome } from "../operation.js";
 import { TransactionHistoryBuilder } from "../transactions/builder.js";
-import { grown } from "../transactions/column.js";
+import { withMoreCapacity } from "../transactions/column.js";
 import type { Atom, Atoms } from "../transactions/interning.js";
 import { Places } from "./places.js";
 
@@ -40,7 +40,7 @@ export class Sessions {
   /** Begins the session's next transaction at a line or a byte, and returns its number. */
   begin(session: number, outcome: Outcome, place: number): number {
     const transaction = this.outcomes.push(outcome) - 1;
-    if (3 * transaction === this.#rows.length) this.#rows = grown(this.#rows);
+    if (3 * transaction === this.#rows.length) this.#rows = withMoreCapacity(this.#rows);
     this.#rows[3 * transaction] = session;
     this.#places.set(transaction, place, session);
     return transaction;
@@ -53,7 +53,7 @@ export class Sessions {
   /** Adds a step to a transaction. The steps of different transactions may alternate. */
   add(transaction: number, isWrite: boolean, key: Atom, value: Atom): void {
     const step = this.#size;
-    if (step === this.#cells.length) this.#cells = grown(this.#cells);
+    if (step === this.#cells.length) this.#cells = withMoreCapacity(this.#cells);
     const last = this.#rows[3 * transaction + 2] ?? 0;
     if (last === 0) this.#rows[3 * transaction + 1] = step;
     else this.#cells[last + 3] = step;

@@ -1,20 +1,20 @@
 // Checks that all readers of transactions share. A file may give the steps of a transaction twice, in the call and in
 // the completion or in another field, and these must agree. A file may also lack the writes of a transaction.
-import { asWritten, canonical, same } from "../canonical.js";
+import { asWritten, canonical, isSameJson } from "../canonical.js";
 import { MalformedHistory } from "../malformed.js";
 import type { MicroOperation } from "./micro-operation.js";
 import type { TransactionHistory } from "./transaction-history.js";
 
 /** Whether the step `answer` of a completion repeats a step of its call. Only a read may get a new value. */
 export function repeats([action, key, value, version]: MicroOperation, answer: MicroOperation | undefined): boolean {
-  if (answer?.[0] !== action || !same(key, answer[1])) return false;
+  if (answer?.[0] !== action || !isSameJson(key, answer[1])) return false;
   if (action === "r") return true;
   // Either of the two may omit the version.
-  return same(value, answer[2]) && same(version ?? answer[3] ?? null, answer[3] ?? version ?? null);
+  return isSameJson(value, answer[2]) && isSameJson(version ?? answer[3] ?? null, answer[3] ?? version ?? null);
 }
 
 /** Whether `candidate` has a write or an answered read that `steps` lack. A mere copy of the request has none. */
-export function tellsMore(candidate: readonly MicroOperation[], steps: readonly MicroOperation[]): boolean {
+export function hasStepsBeyond(candidate: readonly MicroOperation[], steps: readonly MicroOperation[]): boolean {
   const known = new Set(steps.map((step) => canonical(step.slice(0, 3))));
   return candidate.some(
     (step) => steps.length === 0 || ((step[0] !== "r" || step[2] !== null) && !known.has(canonical(step.slice(0, 3)))),

@@ -10,7 +10,7 @@ import { asWritten } from "../canonical.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue, Outcome } from "../operation.js";
 import { guardTime } from "../read-file.js";
-import { grown } from "./column.js";
+import { withMoreCapacity } from "./column.js";
 import { Atoms, nullAtom, Numbering, type Atom } from "./interning.js";
 import type { MicroOperation, TransactionModel, Version } from "./micro-operation.js";
 import { outcomeCodes, type TransactionHistory } from "./transaction-history.js";
@@ -71,12 +71,12 @@ export class TransactionHistoryBuilder {
   call(process: number, callNs: number): number {
     if (this.#count % 4096 === 0) guardTime();
     if (this.#count + 1 === this.#process.length) {
-      this.#process = grown(this.#process);
-      this.#outcome = grown(this.#outcome);
-      this.#callNs = grown(this.#callNs);
-      this.#returnNs = grown(this.#returnNs);
-      this.#completion = grown(this.#completion);
-      this.#firstStep = grown(this.#firstStep);
+      this.#process = withMoreCapacity(this.#process);
+      this.#outcome = withMoreCapacity(this.#outcome);
+      this.#callNs = withMoreCapacity(this.#callNs);
+      this.#returnNs = withMoreCapacity(this.#returnNs);
+      this.#completion = withMoreCapacity(this.#completion);
+      this.#firstStep = withMoreCapacity(this.#firstStep);
     }
     this.#process[this.#count] = process;
     this.#callNs[this.#count] = callNs;
@@ -193,9 +193,9 @@ export class TransactionHistoryBuilder {
   #addStep(isWrite: 0 | 1, key: Atom): number {
     const step = this.#stepCount++;
     if (step + 1 === this.#key.length) {
-      this.#isWrite = grown(this.#isWrite);
-      this.#key = grown(this.#key);
-      this.#firstValue = grown(this.#firstValue);
+      this.#isWrite = withMoreCapacity(this.#isWrite);
+      this.#key = withMoreCapacity(this.#key);
+      this.#firstValue = withMoreCapacity(this.#firstValue);
     }
     this.#isWrite[step] = isWrite;
     this.#firstValue[step] = this.#valueCount;
@@ -205,7 +205,7 @@ export class TransactionHistoryBuilder {
   }
 
   #addValue(key: number, value: Atom): void {
-    if (this.#valueCount === this.#values.length) this.#values = grown(this.#values);
+    if (this.#valueCount === this.#values.length) this.#values = withMoreCapacity(this.#values);
     this.#lastValue = this.#distinctValues.of(key, value);
     this.#values[this.#valueCount++] = this.#lastValue;
   }

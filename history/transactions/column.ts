@@ -7,7 +7,7 @@ type Column = Int32Array | Float64Array | Uint8Array;
  * A copy with four times the room. That wastes little, because the operating system gives memory only to pages that are
  * written.
  */
-export function grown<Kind extends Column>(column: Kind): Kind {
+export function withMoreCapacity<Kind extends Column>(column: Kind): Kind {
   const larger = new (column.constructor as new (length: number) => Kind)(4 * column.length);
   larger.set(column);
   return larger;

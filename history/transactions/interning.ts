@@ -4,7 +4,7 @@
 // `Numbering` then counts the atoms that occur from 0 up, so that they can serve as indices.
 import { canonical } from "../canonical.js";
 import type { JsonValue } from "../operation.js";
-import { grown } from "./column.js";
+import { withMoreCapacity } from "./column.js";
 
 /**
  * A JSON value as a 32-bit integer. Integers from 0 to below 2^31 stand for themselves, and other values are negative.
@@ -71,8 +71,8 @@ export class Numbering {
 
   #add(group: number, atom: Atom): number {
     if (this.count === this.atom.length) {
-      this.atom = grown(this.atom);
-      this.#group = grown(this.#group);
+      this.atom = withMoreCapacity(this.atom);
+      this.#group = withMoreCapacity(this.#group);
       this.#next = new Int32Array(this.atom.length);
       this.#buckets = new Int32Array(this.atom.length);
       for (let number = 0; number < this.count; number++) this.#link(number);

@@ -4,7 +4,7 @@
 // have more digits than a double holds. If any version is that long, all versions are replaced by their ranks.
 import { exactNumber } from "../exact-number.js";
 import { MalformedHistory } from "../malformed.js";
-import { grown } from "./column.js";
+import { withMoreCapacity } from "./column.js";
 import { digitsOf, type Version } from "./micro-operation.js";
 import type { TransactionHistory } from "./transaction-history.js";
 
@@ -70,7 +70,7 @@ export class Versions {
   /** Returns `#rounded`, grown so that it has room for this value. */
   #roundedUpTo(value: number): Float64Array {
     let rounded = this.#rounded ?? new Float64Array(8).fill(NaN);
-    while (rounded.length <= value) rounded = grown(rounded).fill(NaN, rounded.length);
+    while (rounded.length <= value) rounded = withMoreCapacity(rounded).fill(NaN, rounded.length);
     this.#rounded = rounded;
     return rounded;
   }

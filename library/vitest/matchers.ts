@@ -3,7 +3,7 @@
 import {
   checkInSlices,
   completed,
-  finished,
+  runToCompletion,
   formatExplanation,
   operationsIn,
   type AnyModel,
@@ -65,7 +65,7 @@ export function matchLinearizable(
   isNot: boolean,
 ): Matched {
   const name = typeof model === "string" ? model : model.name;
-  const checked = finished(checkInSlices(historyIn(received), model, options));
+  const checked = runToCompletion(checkInSlices(historyIn(received), model, options));
   // If the search runs out of budget, it may still prove a weaker property. That is not what this matcher asserts.
   const message = `the search did not end; it is only proved that ${checked.proved}`;
   const result = checked.proved === undefined ? checked : unknownResult({ code: "budget", message });

@@ -1,7 +1,7 @@
 // The general checkers name an anomaly. A learner also needs the mistake in the code that typically causes it.
 // Many mistakes cause the same anomaly, so each cause has a condition on the history.
 import { fieldOf, find, some, filter, type JsonValue, type Operation } from "../../history/index.js";
-import { endNs, isRefusedCas, keysWritten, listOf, stepsIn, type Violation } from "../../checker/index.js";
+import { endNs, isRefusedCas, keysWritten, arrayOrEmpty, stepsIn, type Violation } from "../../checker/index.js";
 import { faultBetween, operationsOf, type ProgramRun } from "./common.js";
 
 const staleRead = "a node answers from its own copy, such as a cache, although another node has accepted a newer write";
@@ -18,7 +18,7 @@ function valuesOf(operation: Operation, key: JsonValue) {
   const steps = stepsIn(outcome === "ok" ? output : input).filter((step) => step.key === key);
   const ofSteps = (isWrite: boolean): readonly JsonValue[] =>
     steps.flatMap((step) =>
-      step.isWrite !== isWrite ? [] : Array.isArray(step.value) ? listOf(step.value) : [step.value],
+      step.isWrite !== isWrite ? [] : Array.isArray(step.value) ? arrayOrEmpty(step.value) : [step.value],
     );
   if (operation.key !== key) return { written: ofSteps(true), found: outcome === "ok" ? ofSteps(false) : [] };
   const swaps = name === "cas" && !isRefusedCas(operation);

@@ -3,7 +3,7 @@ import { toArray, filter, type HistoryEvent, type Operation, type Sequence } fro
 import {
   answered,
   endOf,
-  grouped,
+  groupBy,
   isCalledIn,
   keysIn,
   lastWriteNs,
@@ -65,7 +65,7 @@ export function pauseBefore({ events }: Pick<ProgramRun, "events">, operation: O
 
 /** The first operation of each node. */
 export const firstOfEachNode = (operations: readonly Operation[]): readonly Operation[] =>
-  [...grouped(operations, nodeOf).values()].flatMap((own) => own.slice(0, 1));
+  [...groupBy(operations, nodeOf).values()].flatMap((own) => own.slice(0, 1));
 
 /** The answered reads at the end of a run, and an unknown reason if some node has none. */
 export function finalReadsOf(run: ProgramRun) {

@@ -5,7 +5,7 @@ import {
   canonical,
   checkCounter,
   getOrCreate,
-  listOf,
+  arrayOrEmpty,
   resultOf,
   seconds,
   selected,
@@ -51,14 +51,14 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
   const elements = elementsOf(selected(operations, (name) => name !== "get"));
   const strangers: Violation[] = [];
   for (const read of answered(operations, "get")) {
-    const shown = new Set(listOf(read.output).map(nameOf));
+    const shown = new Set(arrayOrEmpty(read.output).map(nameOf));
     const readNs = read.returnNs ?? Infinity;
     for (const [name, element] of elements) {
       if (element.add.callNs > readNs) break;
       if (!shown.has(name)) element.lackedNs = read.callNs;
       else if (readNs < (element.known?.returnNs ?? Infinity)) element.known = read;
     }
-    const stranger = listOf(read.output).find((value) => {
+    const stranger = arrayOrEmpty(read.output).find((value) => {
       const add = elements.get(nameOf(value))?.add;
       return add === undefined || add.outcome === "fail" || add.callNs > readNs;
     });
@@ -68,7 +68,7 @@ export function checkEventualSet(run: ProgramRun): CheckerResult {
   const required = [...elements.values()].filter(({ add, known }) => known !== null && add.outcome !== "fail");
   const { reads, unknownReasons } = finalReadsOf(run);
   const lacks = ({ output }: Operation): boolean => {
-    const shown = new Set(listOf(output).map(nameOf));
+    const shown = new Set(arrayOrEmpty(output).map(nameOf));
     return required.some(({ add }) => !shown.has(nameOf(add.input)));
   };
   const losses = firstOfEachNode(reads.filter(lacks)).flatMap((read) => lossIn(read, required, run) ?? []);
@@ -111,11 +111,11 @@ function strangerIn(read: Operation, value: JsonValue, add: Operation | undefine
 }
 
 function lossIn(read: Operation, required: readonly Element[], run: ProgramRun): Violation | null {
-  const shown = new Set(listOf(read.output).map(nameOf));
+  const shown = new Set(arrayOrEmpty(read.output).map(nameOf));
   const missing = required.filter(({ add }) => !shown.has(nameOf(add.input)));
   const own = [...filter(answered(run.operations, "get"), ({ node }) => node === read.node)];
   const lacked = new Map(missing.map((element) => [nameOf(element.add.input), element]));
-  const lackedIn = ({ output }: Operation) => listOf(output).find((value) => lacked.has(nameOf(value)));
+  const lackedIn = ({ output }: Operation) => arrayOrEmpty(output).find((value) => lacked.has(nameOf(value)));
   const before = own.find((one) => (one.returnNs ?? Infinity) < read.callNs && lackedIn(one) !== undefined);
   // An element that the node has forgotten says most about the mistake.
   const acknowledged = missing.find(({ add }) => add.node === read.node && add.outcome === "ok");
@@ -152,7 +152,10 @@ function whyLost(
   if (missing.every(({ times }) => times > 1) && (missing.length > 1 || faults.length === 0))
     return ["added twice", `It lacks only what was added twice. A second addition must change nothing.`];
   const later = findLast(answered(operations, "get"), (one) => one.node === read.node && one.callNs > read.callNs);
-  if (before === undefined && listOf(later?.output ?? []).some((value) => nameOf(value) === nameOf(first.add.input)))
+  if (
+    before === undefined &&
+    arrayOrEmpty(later?.output ?? []).some((value) => nameOf(value) === nameOf(first.add.input))
+  )
     return ["late", `${node} shows it in a later read. ${firstReadCounts}`];
   if (before !== undefined) {
     const kill = faults.some(({ kind, targets }) => kind === "kill" && targets.includes(node));

@@ -12,8 +12,8 @@ import {
 import type { HistoryEvent, Operation } from "../../history/index.js";
 import {
   unknownReason,
-  grouped,
-  listOf,
+  groupBy,
+  arrayOrEmpty,
   resultOf,
   withCommonestError,
   canonical,
@@ -78,7 +78,7 @@ function faultDuringSetup({ faults }: ProgramRun, node: string, untilNs: number)
 
 /** Whether a transaction read a value before it wrote that key itself. */
 function readsForeignWrite({ outcome, output }: Operation): boolean {
-  const steps = outcome === "ok" ? listOf(output).map((step) => listOf(step)) : [];
+  const steps = outcome === "ok" ? arrayOrEmpty(output).map((step) => arrayOrEmpty(step)) : [];
   return steps.some(
     ([action, key, value = null], at) =>
       action === "r" &&
@@ -102,7 +102,7 @@ export function checkReplies(
   const violations: Violation[] = [];
   const unknownReasons: UnknownReason[] = [];
   const warnings: string[] = [];
-  const byFunction = grouped(operations, ({ function: name }) => name);
+  const byFunction = groupBy(operations, ({ function: name }) => name);
   const isSilent = ({ error }: Operation): boolean => error === noReply;
   const mistakes = mistakesOf(run);
   for (const { node, violation } of mistakes.filter(({ shape }) => shape === "no-setup")) {

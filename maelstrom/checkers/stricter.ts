@@ -1,7 +1,7 @@
 // Where Minos finds a violation and Maelstrom may not. docs/maelstrom.md lists the same differences.
 // Source: Maelstrom at commit cb7f072, with Jepsen 0.3.7 and Elle.
 import { fieldOf, some, findLast, type Operation } from "../../history/index.js";
-import { isRefusedCas, listOf, selected, stepsIn, type Violation } from "../../checker/index.js";
+import { isRefusedCas, arrayOrEmpty, selected, stepsIn, type Violation } from "../../checker/index.js";
 import { answered, finalReadsOf, operationsOf, pauseBefore, recoveryNs, type ProgramRun } from "./common.js";
 import { overwrittenBy } from "./write-cycles.js";
 
@@ -25,7 +25,7 @@ const registers: Difference = (_, __, run) =>
 const convergence: Difference = (violation, shape, run) => {
   const read = operationsOf(violation, run).at(-1);
   const isSet = Array.isArray(read?.output);
-  if (shape === "stranger" && typeof listOf(read?.output ?? []).at(0) === "number")
+  if (shape === "stranger" && typeof arrayOrEmpty(read?.output ?? []).at(0) === "number")
     return "Maelstrom overlooks values that no client sent";
   if (shape === "added twice") return "Maelstrom adds each element only once";
   if (shape === "refused" || (!isSet && !run.remainsWith(({ outcome }) => (outcome === "fail" ? "info" : outcome))))
@@ -33,11 +33,11 @@ const convergence: Difference = (violation, shape, run) => {
   if (read === undefined || shape === "stranger") return false;
   // Timers are not exact.
   if ((pauseBefore(run, read) ?? recoveryNs) < 0.99 * recoveryNs) return "Maelstrom lets the nodes converge for 10 s";
-  const sizeOf = ({ output }: Operation): number => new Set(listOf(output)).size;
+  const sizeOf = ({ output }: Operation): number => new Set(arrayOrEmpty(output)).size;
   const last = finalReadsOf(run).reads.filter((one) => sizeOf(one) > sizeOf(read));
   const added = selected(run.operations, (name, outcome) => name !== "get" && outcome === "ok");
   const isComplete = ({ output }: Operation): boolean => {
-    const shown = new Set(listOf(output));
+    const shown = new Set(arrayOrEmpty(output));
     return !some(added, ({ input }) => !shown.has(input));
   };
   return last.some(isComplete) && "each node must be complete, and Maelstrom looks only at the last read of all";
@@ -49,7 +49,7 @@ const offsetLog: Difference = (violation, shape, run) => {
   const { key } = violation;
   if (poll === undefined || typeof key !== "string" || (shape !== "skip" && shape !== "poll start")) return false;
   const offsetsIn = ({ output }: Operation) =>
-    listOf(fieldOf(output, key) ?? []).map((pair) => Number(listOf(pair)[0]));
+    arrayOrEmpty(fieldOf(output, key) ?? []).map((pair) => Number(arrayOrEmpty(pair)[0]));
   const previous = findLast(
     answered(run.operations, "poll"),
     (one) => one.index < poll.index && one.process === poll.process && offsetsIn(one).length > 0,
@@ -73,7 +73,7 @@ const isolation: Difference = ({ class: name, counterexample }, _, { level, oper
     const [step] = stepsIn(transactions[from]?.steps.slice(fromStep ?? 0) ?? []);
     const later = operations.at(transactions[to]?.index ?? operations.length);
     if ((kind !== "ww" && kind !== "rw") || step?.value == null || later === undefined) return false;
-    const writesRegister = listOf(later.input).some((one) => listOf(one)[0] === "w");
+    const writesRegister = arrayOrEmpty(later.input).some((one) => arrayOrEmpty(one)[0] === "w");
     return writesRegister && !overwrittenBy(later).some(({ key, value }) => key === step.key && value === step.value);
   });
   return isInferred && "Maelstrom orders two writes to a register only if the later transaction has read the earlier";

@@ -1,6 +1,6 @@
 // A cluster of programs as the host of overlapping faults, on either clock. A program names no leader, so the
 // node that sends most stands for it.
-import { unknownReason, listOf, resultOf, type Checker } from "../../checker/index.js";
+import { unknownReason, arrayOrEmpty, resultOf, type Checker } from "../../checker/index.js";
 import {
   diskFaults,
   linkName,
@@ -73,7 +73,8 @@ export class ProgramHost implements FaultHost {
   readonly checker: Checker = {
     name: "rough-faults",
     check: ({ endedByViolation }) => {
-      const required = endedByViolation === true ? [] : listOf(this.run.schedule.options[roughOptions.requiredKinds]);
+      const required =
+        endedByViolation === true ? [] : arrayOrEmpty(this.run.schedule.options[roughOptions.requiredKinds]);
       const unknownReasons = required
         .filter((kind) => !this.#injectedKinds.has(kind))
         .map((kind) => `--nemesis asks for ${JSON.stringify(kind)}, but no such fault was injected`)

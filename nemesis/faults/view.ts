@@ -1,5 +1,5 @@
 // A snapshot of the cluster as seen from outside, for resolving targets.
-import { grouped } from "../../checker/index.js";
+import { groupBy } from "../../checker/index.js";
 import {
   linkName,
   type DirectedLink,
@@ -36,7 +36,7 @@ export const majoritySize = (members: number): number => Math.floor(members / 2)
 
 /** Splits a group into its tiers. Only the members of one tier can stand in for each other. */
 export const tiersOf = (layout: GroupLayout, services: System["services"]): readonly GroupLayout[] =>
-  [...grouped(layout.members, (node) => services?.[node]).values()].map((members) => ({ ...layout, members }));
+  [...groupBy(layout.members, (node) => services?.[node]).values()].map((members) => ({ ...layout, members }));
 
 /** The problem of a fault that needs a group with a minority, if there is none. */
 export const unlessThreeMembers = ({ groups }: Pick<ClusterView, "groups">, why: string): readonly string[] =>

@@ -4,7 +4,7 @@ import {
   canonical,
   fieldOf,
   find,
-  same,
+  isSameJson,
   type History,
   type JsonValue,
   type Operation,
@@ -19,8 +19,8 @@ const showsWhole: Readonly<Record<string, JsonValue>> = { counter: 0, set: [], "
 function mayHaveLeft({ function: name, input }: Operation, value: JsonValue, model: string): boolean {
   if (name === "get" || name === "contains") return false;
   if (!showsOneValue.includes(model)) return true;
-  if (name === "cas") return same(fieldOf(input, "new") ?? null, value);
-  return same(name === "delete" ? null : input, value);
+  if (name === "cas") return isSameJson(fieldOf(input, "new") ?? null, value);
+  return isSameJson(name === "delete" ? null : input, value);
 }
 
 /** The indices of the reads of one key that end before its first write, and differ from most such reads. */
@@ -68,7 +68,7 @@ export function valueBefore(history: History, model: string, assumed: JsonValue)
   const first = history.byKey().flatMap(({ operations }) => firstRead(operations, model));
   if (first.every(({ isOverwritten }) => isOverwritten)) return undefined;
   const [shown, ...others] = first.map(({ value }) => value);
-  if (shown === undefined || same(shown, assumed ?? nothing) || others.some((other) => !same(other, shown)))
+  if (shown === undefined || isSameJson(shown, assumed ?? nothing) || others.some((other) => !isSameJson(other, shown)))
     return undefined;
   return shown;
 }

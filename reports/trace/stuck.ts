@@ -1,6 +1,6 @@
 // Explains why a group stayed unavailable after all faults had ended: what each node waited for,
 // and which messages it repeated without success.
-import { grouped } from "../../checker/index.js";
+import { groupBy } from "../../checker/index.js";
 import type { TraceEvent } from "../../cluster/index.js";
 import type { Membership } from "./quorums.js";
 import { compareBallots } from "./replicas.js";
@@ -71,7 +71,7 @@ function waits(events: readonly TraceEvent[], { event, sinceNs }: Last, quietSin
     .filter((one) => one.what === "send")
     .filter((one) => one.node === node && one.message.topic === "agreement")
     .filter((one) => one.time_ns >= Math.max(quietSinceNs, sinceNs));
-  const asked = grouped(sent, ({ to, message }) => `${to} ${message.kind}`);
+  const asked = groupBy(sent, ({ to, message }) => `${to} ${message.kind}`);
   const [repeated] = [...asked.values()]
     .filter((sends) => sends.length >= repeatsMin)
     .toSorted((a, b) => b.length - a.length);

@@ -3,7 +3,7 @@
 // A canary sees every call of a run. An opportunity is a call whose answer it could falsify, such as a read of a key that
 // has an earlier value. The seed picks about one in `oneIn` opportunities, so most answers stay true, as with a real bug.
 // A canary has no clock or socket of its own, and so works in real and in simulated runs.
-import { allowsStaleReads, getOrCreate, listOf } from "../../checker/index.js";
+import { allowsStaleReads, getOrCreate, arrayOrEmpty } from "../../checker/index.js";
 import type { ClientReply, ClientRequest, Invocation } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import { fieldOf, type JsonValue } from "../../history/index.js";
@@ -255,10 +255,10 @@ function readFromNowhere({ isDue }: CanaryContext): Falsifier {
   return changingReplies((call, reply) => {
     const { output } = reply;
     // A poll answers with a list of [offset, message]. Its first message is replaced.
-    const [first, ...rest] = call.function === "poll" ? listOf(output) : [];
+    const [first, ...rest] = call.function === "poll" ? arrayOrEmpty(output) : [];
     if (first !== undefined && isDue()) {
       invented += 1;
-      const offset = listOf(first)[0] ?? null;
+      const offset = arrayOrEmpty(first)[0] ?? null;
       return { ...reply, output: [[offset, `?${invented}`], ...rest] };
     }
 

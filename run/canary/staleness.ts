@@ -3,7 +3,7 @@
 // That run has many stale reads, and one violation would hide the others. So each stale read is judged alone, in a copy
 // of its key's history in which all other falsified answers are true again. The results are counted in bins, by how
 // long ago the value had been replaced.
-import { decide, grouped } from "../../checker/index.js";
+import { decide, groupBy } from "../../checker/index.js";
 import type { HistoryDocument, Operation } from "../../history/index.js";
 import type { FalsifiedAnswer } from "./canary-driver.js";
 
@@ -33,7 +33,7 @@ export function stalenessOf(
   const staleReads = falsified.flatMap(({ operation, key, stale_ms: staleMs }) =>
     staleMs === null ? [] : [{ index: operation, key: JSON.stringify(key), staleMs }],
   );
-  const operationsByKey = grouped(operations, ({ key }) => JSON.stringify(key));
+  const operationsByKey = groupBy(operations, ({ key }) => JSON.stringify(key));
   const bins = binStartsMs.map((fromMs): Bin => ({ from_ms: fromMs, falsified: 0, caught: 0 }));
 
   for (const { index, key, staleMs } of staleReads.slice(0, maxJudged)) {

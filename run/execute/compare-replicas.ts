@@ -3,7 +3,7 @@
 import {
   canonical,
   endsUnsettled,
-  grouped,
+  groupBy,
   resultOf,
   show,
   systemViolation,
@@ -90,9 +90,9 @@ async function readReplicas({ cluster, system, groups, heal }: ComparisonInput, 
   );
   await Promise.all(asked);
   replicas.sort((one, other) => one.node.localeCompare(other.node));
-  const sets = [...grouped(replicas, ({ group, shard }) => canonical([group, shard ?? null])).values()].map((all) => {
+  const sets = [...groupBy(replicas, ({ group, shard }) => canonical([group, shard ?? null])).values()].map((all) => {
     // Two that both lag may be in the middle of a catch-up, so only the commonest position counts.
-    const byPosition = [...grouped(all, ({ position }) => position ?? null).values()];
+    const byPosition = [...groupBy(all, ({ position }) => position ?? null).values()];
     const [most = [], ...others] = byPosition.toSorted((one, other) => other.length - one.length);
     for (const { node, position } of others.flat())
       missed.push(`${node} was at position ${position}, and ${most[0]?.node} at ${most[0]?.position}`);
@@ -107,7 +107,7 @@ const keysOf = (set: readonly Replica[]): string[] => [...new Set(set.flatMap(({
 
 /** Who holds what under the first key that differs, and how long that must stay. Null if the replicas are equal. */
 function differenceIn(set: readonly Replica[], boundMs: number) {
-  const holders = (key: string) => grouped(set, ({ data }) => canonical([key in data, data[key] ?? null]));
+  const holders = (key: string) => groupBy(set, ({ data }) => canonical([key in data, data[key] ?? null]));
   const keys = keysOf(set).filter((key) => holders(key).size > 1);
   const [key] = keys.toSorted(new Intl.Collator("en", { numeric: true }).compare);
   if (key === undefined) return null;

@@ -8,7 +8,7 @@ import {
   type Invocation,
 } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
-import { canonical, type JsonValue, type Open, type Outcome, type BrokenConnection } from "../../history/index.js";
+import { canonical, type JsonValue, type Mutable, type Outcome, type BrokenConnection } from "../../history/index.js";
 import type { ClientCounts, ConnectionFault } from "../../nemesis/index.js";
 
 /**
@@ -36,7 +36,7 @@ export interface BreakerMemory {
 }
 
 /** The counters of a node's clients that confirm the fault. */
-type Counts = Open<Pick<ClientCounts, "broken" | "relayed" | "bypassed" | "relayProblem">>;
+type Counts = Mutable<Pick<ClientCounts, "broken" | "relayed" | "bypassed" | "relayProblem">>;
 
 type Asked = Pick<Invocation, "thread" | "function" | "key" | "timeoutMs">;
 

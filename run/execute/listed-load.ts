@@ -1,5 +1,5 @@
 // A load from a list of operations. Shrinking can remove one without changing the others.
-import { keysOf, grouped } from "../../checker/index.js";
+import { keysOf, groupBy } from "../../checker/index.js";
 import type { GroupLayout, NodeName } from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import { finalReads, getsOf, type Generator, type PlannedOperation, type WorkloadRun } from "../../workloads/index.js";
@@ -28,7 +28,7 @@ const maxOperations = 100_000;
 /** The operations of a run's load as a list. */
 export function listOperations(events: readonly HistoryEvent[]): readonly ListedOperation[] {
   const calls = events.filter((event) => event.type === "invoke");
-  const ofThreads = [...grouped(calls, ({ thread }) => thread)];
+  const ofThreads = [...groupBy(calls, ({ thread }) => thread)];
   const roaming = new Set(
     ofThreads.flatMap(([thread, own]) => (own.some(({ node }) => node !== own[0]?.node) ? thread : [])),
   );

@@ -5,7 +5,7 @@ import { setMaxListeners } from "node:events";
 import {
   allowsStaleReads,
   canonical,
-  grouped,
+  groupBy,
   judgesRegisters,
   seconds,
   show,
@@ -246,7 +246,7 @@ class Evidence {
       if (!isUnsettled && (miss.lastNs ?? -Infinity) >= this.lostFromNs) return { ...miss, kind: "lost write" };
       return this.mayLag ? [] : { ...miss, kind: "stale read" };
     });
-    const violations = [...grouped(found, ({ reader, kind }) => `${reader} ${kind}`).values()].flatMap((same) =>
+    const violations = [...groupBy(found, ({ reader, kind }) => `${reader} ${kind}`).values()].flatMap((same) =>
       same.slice(0, 1).map(({ kind, reader, written: { key, value, acknowledgedNs }, output, callNs, lastNs }) => {
         const end = lastNs === null ? "A later get returned it" : `Its last get, at ${seconds(lastNs)}, lacked it`;
         const more = same.length === 1 ? "" : ` The same holds for ${plural(same.length - 1, "more key")}.`;

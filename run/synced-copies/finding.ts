@@ -1,5 +1,5 @@
 // Counts the synced copies of each write, and describes the counts.
-import { grouped, type Result, type Verdict } from "../../checker/index.js";
+import { groupBy, type Result, type Verdict } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import type { DiskTrace } from "./disk-trace.js";
 import type { Write } from "./tags.js";
@@ -27,7 +27,7 @@ export function countCopies(writes: readonly Write[], disks: readonly DiskTrace[
   );
   const found = unique.filter((copies) => copies !== null).toSorted((one, other) => one - other);
   return {
-    counted: [...grouped(found, Number)].map(([copies, { length }]) => ({ copies, writes: length })),
+    counted: [...groupBy(found, Number)].map(([copies, { length }]) => ({ copies, writes: length })),
     not_found: unique.length - found.length,
     not_unique: writes.length - unique.length,
   };

@@ -3,7 +3,7 @@
 //
 // No later event can undo such a contradiction, so the same code judges a history that is still growing. Each call of
 // `catchUp` takes only the answers that are new.
-import { addTo, ByValue, listOf, show, type Violation } from "../../checker/index.js";
+import { addTo, ByValue, arrayOrEmpty, show, type Violation } from "../../checker/index.js";
 import { guardLimits, itemAt, logTransaction, lazySequence } from "../../history/index.js";
 import type { JsonValue, LogBatch, Operation, Sequence } from "../../history/index.js";
 import type { Dependency } from "./cycles.js";
@@ -150,7 +150,7 @@ export class Logs {
 
   #classifyTransaction(transaction: Operation, index: number, hasSends: boolean): void {
     const { batches, finalKeys, isPartial, isMember = false } = answerOf(transaction);
-    this.maxSteps = Math.max(this.maxSteps, listOf(transaction.input).length);
+    this.maxSteps = Math.max(this.maxSteps, arrayOrEmpty(transaction.input).length);
     this.hasConsumerGroup ||= isMember;
 
     if (hasSends) {

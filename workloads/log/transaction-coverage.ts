@@ -4,7 +4,7 @@
 // - `judgeUnplaced`: polls show, without a gap, the messages that were sent before and after it.
 // - `judgeFinalPolls`: Jepsen ends a test with final polls, in which consumers go back to the beginning of all logs.
 //   These polls reached the end of the log, and waited there for long enough.
-import { endOf, grouped, nodeOf, sequencesOf, show, unhealedFault } from "../../checker/index.js";
+import { endOf, groupBy, nodeOf, sequencesOf, show, unhealedFault } from "../../checker/index.js";
 import type { Recorded, UnknownReason } from "../../checker/index.js";
 import { countWhile, plural } from "../../common/index.js";
 import { itemAt, toArray, lazySequence, type JsonValue, type Operation } from "../../history/index.js";
@@ -142,10 +142,10 @@ function endOfTest(logs: Logs, run: Recorded): EndOfTest {
   const polls = logs.ofKind("polling");
   const firstLate = countWhile(polls.length, (index) => itemAt(polls, index).callNs <= quietNs);
   const lateEnds = lazySequence(polls.length - firstLate, (index) => endsOfBatches(itemAt(polls, firstLate + index)));
-  const latePolls = grouped(toArray(lateEnds).flat(), ({ key }) => logs.logOf(key));
+  const latePolls = groupBy(toArray(lateEnds).flat(), ({ key }) => logs.logOf(key));
 
   const undecided = toArray(logs.ofKind("undecided")).flatMap((transaction) => undecidedSendsOf(logs, transaction));
-  const undecidedSends = grouped(undecided, ({ key }) => logs.logOf(key));
+  const undecidedSends = groupBy(undecided, ({ key }) => logs.logOf(key));
 
   return { logs, consumers, quietNs, hasFaults: fault !== undefined, unhealed, latePolls, undecidedSends };
 }

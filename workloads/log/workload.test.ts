@@ -1,6 +1,6 @@
 // The workload and its final polls, against brokers in virtual time that have one defect each.
 import { expect, test } from "vitest";
-import { judge, listOf, type JudgeInput } from "../../checker/index.js";
+import { judge, arrayOrEmpty, type JudgeInput } from "../../checker/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { PlannedOperation } from "../generator.js";
 import { testOptions } from "../testing/options.js";
@@ -41,7 +41,7 @@ const loses = (start: number, count: number) => (state: BrokerState) => {
 const shows = (places: readonly number[], isShown: (offset: number, nowMs: number) => boolean): Defects => ({
   answer: ({ function: name, phase, thread }, truth, nowMs) =>
     name === "poll" && phase === "final-read" && places.includes(thread % 2)
-      ? listOf(truth).filter((pair) => isShown(Number(listOf(pair)[0]), nowMs))
+      ? arrayOrEmpty(truth).filter((pair) => isShown(Number(arrayOrEmpty(pair)[0]), nowMs))
       : truth,
 });
 

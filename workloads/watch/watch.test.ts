@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { judgeDocument } from "../../plan/index.js";
-import { growingRun, grouped } from "../../checker/index.js";
+import { growingRun, groupBy } from "../../checker/index.js";
 import { fieldOf, formatEdn, History, readHistory } from "../../history/index.js";
 import { testOptions } from "../testing/options.js";
 import { maxChangesOfEntry } from "./directory.js";
@@ -75,7 +75,7 @@ test("a system that calls every revision compacted is not valid", () => {
 
 test("no entry gets more changes than a system with a short history keeps", () => {
   const writes = play(compact, { ratePerS: Infinity }).planned.filter((one) => one.function.endsWith("-entry"));
-  const ofEntries = [...grouped(writes, ({ input }) => fieldOf(input, "name")).values()];
+  const ofEntries = [...groupBy(writes, ({ input }) => fieldOf(input, "name")).values()];
   expect(Math.max(...ofEntries.map(({ length }) => length))).toBe(maxChangesOfEntry);
 });
 

@@ -6,7 +6,7 @@
 // The count then measures the result with fresh runs: how often it fails with all its faults, and how often without
 // each one. That tells the user which faults are needed. The search keeps whichever candidate happened to fail, so its
 // runs would overstate the rates, and none of them is counted.
-import { grouped } from "../../../checker/index.js";
+import { groupBy } from "../../../checker/index.js";
 import type { RunSummary } from "../../batch/run-summary.js";
 import type { InjectedFault } from "../injected-faults.js";
 import { cleanRunsNeeded, rateLowerBound } from "../rates.js";
@@ -99,7 +99,7 @@ const needsMoreRuns = (tally: Tally, wanted: number): boolean =>
 
 /** Groups the faults by the series in which the nemesis drew them. A fault outside any series is a group of its own. */
 const seriesOf = (injected: readonly InjectedFault[]): readonly (readonly InjectedFault[])[] => [
-  ...grouped(injected, ({ fault, index }) => fault.series ?? index).values(),
+  ...groupBy(injected, ({ fault, index }) => fault.series ?? index).values(),
 ];
 
 /** Some of the faults, still at their recorded times, and the function that gives them their new times. */

@@ -1,7 +1,7 @@
 // What the direct checks of sets, counters and queues (see index.ts) share: the type of their answer, their view of an
 // operation, and helpers that build findings. A "position" is an index into the key's list of operations.
 import { itemAt, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
-import { grouped } from "../../common/values.js";
+import { groupBy } from "../../common/values.js";
 import type { ViolationClass } from "../../common/verdict.js";
 import type { Claim } from "../../explain/claims.js";
 
@@ -88,7 +88,7 @@ export function findingWithoutReason(involved: readonly (Step | null | undefined
 export function violationFrom(findings: readonly Found[]): DirectAnswer | null {
   const endOf = ({ operations }: Found): number => operations.at(-1)?.returnNs ?? Infinity;
   const sorted = findings.toSorted((one, other) => compareTimes(endOf(one), endOf(other)));
-  const found = [...grouped(sorted, ({ name }) => name).values()].flatMap((ofClass) => ofClass.slice(0, 1));
+  const found = [...groupBy(sorted, ({ name }) => name).values()].flatMap((ofClass) => ofClass.slice(0, 1));
 
   // A finding without a reason adds nothing to one that has a reason.
   const explained = found.filter(({ kind }) => kind !== "order");

@@ -6,7 +6,7 @@
 // If all amounts are equal, this choice is never wrong: any other choice can be exchanged for it. With different
 // amounts it can be, so at a dead end the search takes back some of its last choices, for a limited amount of work.
 import { pickWhere, itemAt, lazySequence, filter, type Sequence } from "../../../history/index.js";
-import { addTo, grouped } from "../../common/values.js";
+import { addTo, groupBy } from "../../common/values.js";
 import { byCall, byEnd, type Step } from "./answer.js";
 import { showsTotal } from "./counter-bounds.js";
 
@@ -137,7 +137,7 @@ class Moves {
     this.#answers = pickWhere(steps, ({ operation }) => showsTotal(operation));
     this.#adds = pickWhere(steps, ({ operation, endNs }) => endNs < Infinity && !showsTotal(operation));
     const unknown = filter(steps, (step) => step.endNs === Infinity && amountOf(step) !== 0);
-    this.#unknown = [...grouped(unknown, amountOf)]
+    this.#unknown = [...groupBy(unknown, amountOf)]
       .slice(0, maxAmounts)
       .sort(([one], [other]) => Math.abs(other) - Math.abs(one));
   }

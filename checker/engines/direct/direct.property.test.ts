@@ -4,7 +4,7 @@ import { createRandom, type Random } from "../../../common/index.js";
 import { drainPlaceOf, type JsonValue, type Operation } from "../../../history/index.js";
 import { isNightly } from "../../../test/testing/cases.js";
 import type { Collection } from "../../common/model.js";
-import { listOf } from "../../common/values.js";
+import { arrayOrEmpty } from "../../common/values.js";
 import { decide } from "../../decide.js";
 import { checkLinearizability } from "../../linearizability/linearizability.js";
 import { collectionHistory, type CollectionShape } from "../../testing/collection-history.js";
@@ -22,7 +22,7 @@ function after(model: Collection, state: readonly number[], one: Operation): rea
     const total = (state[0] ?? 0) + input;
     return maySay(total) ? [[total]] : [];
   }
-  if (name === "get") return says(null) || sorted(listOf(output)) === sorted(state) ? [state] : [];
+  if (name === "get") return says(null) || sorted(arrayOrEmpty(output)) === sorted(state) ? [state] : [];
   const rest = state.filter((element) => element !== input);
   if (name === "contains") return says(state.includes(input)) ? [state] : [];
   if (name === "add") return maySay(!state.includes(input)) ? [[...rest, input]] : [];
@@ -53,7 +53,7 @@ function isLinearizable(model: Collection, operations: readonly Operation[], ini
     );
   };
   const possible = operations.filter(({ outcome }) => outcome !== "fail");
-  return search(possible, model === "counter" ? [Number(initial)] : listOf(initial).map(Number));
+  return search(possible, model === "counter" ? [Number(initial)] : arrayOrEmpty(initial).map(Number));
 }
 
 function damaged(operations: readonly Operation[], random: Random): readonly Operation[] {
@@ -72,7 +72,7 @@ function damaged(operations: readonly Operation[], random: Random): readonly Ope
   if (typeof output === "boolean") return instead({ output: !output });
   if (one.function === "dequeue") return instead({ output: random.pick([null, 1, 2, 3, 4]) });
   if (typeof output === "number") return instead({ output: output + random.pick([-2, -1, 1, 2]) });
-  const rest = random.shuffle(listOf(output)).slice(random.integer(0, 1));
+  const rest = random.shuffle(arrayOrEmpty(output)).slice(random.integer(0, 1));
   return instead({ output: random.chance(0.5) ? rest : [...rest, random.integer(1, 5)] });
 }
 

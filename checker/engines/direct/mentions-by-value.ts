@@ -1,6 +1,6 @@
 // An index from each element or message to the operations that mention it. All lists are linked lists in one typed
 // array, so a mention takes 8 bytes and no object.
-import { grown, type JsonValue } from "../../../history/index.js";
+import { withMoreCapacity, type JsonValue } from "../../../history/index.js";
 import { ValueNumbers } from "../register/value-numbers.js";
 
 /**
@@ -27,7 +27,7 @@ export class MentionsByValue {
     const number = this.#numbers.numberOf(value);
     if (number === this.values.length) {
       this.values.push(value);
-      if (this.values.length > this.#last.length) this.#last = grown(this.#last);
+      if (this.values.length > this.#last.length) this.#last = withMoreCapacity(this.#last);
     }
     return number;
   }
@@ -38,7 +38,7 @@ export class MentionsByValue {
     const before = this.#last[number] ?? 0;
     if (before > 0 && this.#links[before - 2] === mention) return false;
 
-    if (this.#used === this.#links.length) this.#links = grown(this.#links);
+    if (this.#used === this.#links.length) this.#links = withMoreCapacity(this.#links);
     this.#links[this.#used++] = mention;
     this.#links[this.#used++] = before;
     this.#last[number] = this.#used;

@@ -4,7 +4,7 @@
 // - duplicated: a message was dequeued more often than it was enqueued.
 import { itemAt, lazySequence, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
 import { selected } from "../../common/keys.js";
-import { canonical, listOf } from "../../common/values.js";
+import { canonical, arrayOrEmpty } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";
 import { byCall, byEnd, maxShown, phantom, LazyStep, findingWithoutReason, type Found, type Step } from "./answer.js";
 import { MentionsByValue } from "./mentions-by-value.js";
@@ -28,7 +28,7 @@ export const copiesOf = ({ initially, puts }: Message): number => initially.leng
 export function messagesOf(operations: Sequence<Operation>, initial: JsonValue): Sequence<Message> {
   // A mention is one integer: ~index for the initial list, 2 · position for an enqueue, and one more for a dequeue.
   const mentions = new MentionsByValue(operations.length);
-  for (const [index, value] of listOf(initial).entries()) mentions.add(value, ~index);
+  for (const [index, value] of arrayOrEmpty(initial).entries()) mentions.add(value, ~index);
   for (let position = 0; position < operations.length; position++) {
     const { function: name, input, output, outcome } = itemAt(operations, position);
     if (name === "enqueue" && outcome !== "fail") mentions.add(input, 2 * position);

@@ -15,7 +15,7 @@
 import { countWhile } from "../../../common/index.js";
 import { drainPlaceOf, pickWhere, toArray } from "../../../history/index.js";
 import type { JsonValue, Operation, Sequence } from "../../../history/index.js";
-import { grouped } from "../../common/values.js";
+import { groupBy } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";
 import { byCall, byEnd, compareTimes, violationFrom, LazyStep, findingWithoutReason } from "./answer.js";
 import type { DirectAnswer, Found, Step } from "./answer.js";
@@ -127,7 +127,7 @@ function judgeStays(
   const all = [...stays, ...moments];
 
   const drained = all.filter(({ take }) => take !== null && take.endNs < Infinity && take.operation.input !== null);
-  const drains = [...grouped(drained, (stay) => drainPlaceOfStay(stay)?.drain).values()].map((ofDrain) =>
+  const drains = [...groupBy(drained, (stay) => drainPlaceOfStay(stay)?.drain).values()].map((ofDrain) =>
     turnsOf(ofDrain, isOrdered),
   );
   for (const stay of stays) narrow(stay);
@@ -170,7 +170,7 @@ function turnsOf(stays: readonly Stay[], isOrdered: boolean): Turns {
     else stay.turn = isOrdered ? (drainPlaceOfStay(stay)?.place ?? 0) : 0;
   }
   const sorted = stays.toSorted((one, other) => compareTimes(one.turn ?? 0, other.turn ?? 0));
-  return [...grouped(sorted, ({ turn }) => turn).values()];
+  return [...groupBy(sorted, ({ turn }) => turn).values()];
 }
 
 /** Finds two values that a drain lists against the order of their enqueues. The older one comes first. */

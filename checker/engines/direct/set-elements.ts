@@ -6,7 +6,7 @@
 // - duplicated: shown twice by one read.
 import { countWhile } from "../../../common/index.js";
 import { itemAt, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
-import { listOf } from "../../common/values.js";
+import { arrayOrEmpty } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";
 import { phantom, type Found } from "./answer.js";
 import { MentionsByValue } from "./mentions-by-value.js";
@@ -55,14 +55,14 @@ export function trackElements(
 
   const found: Found[] = [];
   for (const [index, read] of reads.entries())
-    for (const value of listOf(read.output)) {
+    for (const value of arrayOrEmpty(read.output)) {
       const isRepeated = !mentions.add(value, ~index);
       if (!isRepeated || found.at(-1)?.operations[0] === read) continue;
       const claims: readonly Claim[] = [{ says: "holds twice", operation: read.index, value }];
       found.push({ kind: "duplicated", name: "resurrected write", operations: [read], claims });
     }
 
-  const initials = new Set(listOf(initial).map((value) => mentions.numberOf(value)));
+  const initials = new Set(arrayOrEmpty(initial).map((value) => mentions.numberOf(value)));
   for (const [number, value] of mentions.values.entries()) {
     const element = newElement(value, initials.has(number));
     for (const mention of mentions.mentionsOf(number))

@@ -11,9 +11,9 @@
 // An element that a client removes is judged by itself, as a register that holds true or false. That is exact if the
 // whole set is never read, because linearizability is local. Otherwise it proves only a weaker property.
 import { countWhile } from "../../../common/index.js";
-import { placesBelow, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
+import { indicesBelow, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
 import { sortByTime } from "../../common/sort-by-time.js";
-import { listOf } from "../../common/values.js";
+import { arrayOrEmpty } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";
 import { byCall, byEnd, violationFrom, stepAt, findingWithoutReason } from "./answer.js";
 import type { DirectAnswer, Found, Step } from "./answer.js";
@@ -49,7 +49,7 @@ const weakerProperty = "each element by itself is linearizable, but a read may n
 /** Judges the validated operations of one key. */
 export function judgeSet(operations: Sequence<Operation>, initial: JsonValue, judge: JudgeRegister): DirectAnswer {
   const members = new MentionsByValue(operations.length);
-  for (const value of listOf(initial)) members.numberOf(value);
+  for (const value of arrayOrEmpty(initial)) members.numberOf(value);
   const initialCount = members.values.length;
 
   const gets: Step[] = [];
@@ -66,7 +66,7 @@ export function judgeSet(operations: Sequence<Operation>, initial: JsonValue, ju
 
   const isNeverRemoved = (value: JsonValue): boolean => !removed.has(members.numberOf(value));
   const sizeOf = ({ operation: { output } }: Step) =>
-    (removed.size === 0 ? listOf(output) : listOf(output).filter(isNeverRemoved)).length;
+    (removed.size === 0 ? arrayOrEmpty(output) : arrayOrEmpty(output).filter(isNeverRemoved)).length;
   const chain = gets.map((get) => ({ ...get, size: sizeOf(get) })).sort((one, other) => one.size - other.size);
   const memberOf = (number: number): Member => ({
     steps: members.mentionsOf(number).map((position) => stepAt(operations, position)),
@@ -86,7 +86,7 @@ export function judgeSet(operations: Sequence<Operation>, initial: JsonValue, ju
   if (found !== null) return violationFrom(trackElements(operations, initial)) ?? { kind: "violation", found: [found] };
   if (removed.size > 0 && gets.length > 0) return { kind: "undecided", proved: weakerProperty };
 
-  const order = placesBelow(positions.length);
+  const order = indicesBelow(positions.length);
   sortByTime(order, new Float64Array(timesNs));
   return { kind: "linearizable", order: order.map((index) => positions[index] ?? -1) };
 }
@@ -107,7 +107,7 @@ function layersOf(chain: readonly Read[], members: MentionsByValue, removed: Rem
     const before = chain[rank - 1];
     let kept = 0;
     let gained: JsonValue | undefined;
-    for (const value of listOf(read.operation.output)) {
+    for (const value of arrayOrEmpty(read.operation.output)) {
       const number = members.numberOf(value);
       if (number >= latest.length || latest[number] === rank) return findingWithoutReason([read]);
       if (removed.size > 0 && removed.has(number)) removed.get(number)?.push(read);
@@ -120,7 +120,7 @@ function layersOf(chain: readonly Read[], members: MentionsByValue, removed: Rem
     if (before === undefined || gained === undefined || kept === before.size) continue;
 
     const isLacking = (number: number): boolean => !removed.has(number) && latest[number] !== rank;
-    const lacking = listOf(before.operation.output).find((value) => isLacking(members.numberOf(value))) ?? null;
+    const lacking = arrayOrEmpty(before.operation.output).find((value) => isLacking(members.numberOf(value))) ?? null;
     const isLater = read.endNs >= before.endNs;
     const rival = isLater ? before.operation : read.operation;
     const wrong = isLater ? read.operation : before.operation;

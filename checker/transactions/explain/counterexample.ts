@@ -6,7 +6,7 @@ import { outcomes, stepsOf, type TransactionHistory } from "../../../history/ind
 import { CertificateMismatch } from "../../common/certificate.js";
 import { timeLeftMs } from "../../common/deadline.js";
 import type { Dependency, ShownTransaction } from "../../common/isolation.js";
-import { grouped } from "../../common/values.js";
+import { groupBy } from "../../common/values.js";
 import { verifyCounterexample } from "../../verifier/transactions/verify-counterexample.js";
 import { lastValueOf, stepsIn, valuesOf, type Facts } from "../common/facts.js";
 import { isolationChecker, type Anomaly } from "../result.js";
@@ -19,7 +19,7 @@ export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
   const describer = new Describer(facts, finding.named);
   const { name, message, edges } = finding.describe(describer);
 
-  const steps = grouped(
+  const steps = groupBy(
     [...neededSteps(facts, finding)].sort((one, other) => one - other),
     (step) => transactionOf[step] ?? 0,
   );

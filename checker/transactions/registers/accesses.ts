@@ -3,8 +3,8 @@
 //
 // A version is the value that the final write of a committed transaction gives to a key. A version is named by the
 // number of that write's step.
-import { placesBelow } from "../../../history/index.js";
-import { grouped } from "../../common/values.js";
+import { indicesBelow } from "../../../history/index.js";
+import { groupBy } from "../../common/values.js";
 import { lastValueOf, roles, type Facts } from "../common/facts.js";
 import { addRealTime, addSessions } from "../common/graph.js";
 import type { LevelRule } from "../common/levels.js";
@@ -100,9 +100,9 @@ export function* pairsByVersionNumber(accesses: Accesses): Generator<readonly [n
   const number = (write: number): number => versionNumberOf(accesses, write);
   const numberedWrites = [...accesses.writes].filter((write) => !Number.isNaN(number(write)));
   numberedWrites.sort((one, other) => number(one) - number(other));
-  for (const writes of grouped(numberedWrites, (write) => accesses.history.key[write]).values()) {
+  for (const writes of groupBy(numberedWrites, (write) => accesses.history.key[write]).values()) {
     let before: readonly number[] = [];
-    for (const equals of grouped(writes, number).values()) {
+    for (const equals of groupBy(writes, number).values()) {
       for (const earlier of before) for (const later of equals) yield [earlier, later];
       before = equals;
     }
@@ -120,7 +120,7 @@ export interface Vertices {
 }
 
 function oneVertexEach({ history: { count } }: Facts): Vertices {
-  const identity = placesBelow(count);
+  const identity = indicesBelow(count);
   return { count, snapshot: identity, commit: identity };
 }
 
@@ -161,7 +161,7 @@ export function knownGraph(
  * session of its own, so that each session is in one order.
  */
 export function sessionsFrom(previous: Int32Array): Int32Array {
-  const sessions = placesBelow(previous.length);
+  const sessions = indicesBelow(previous.length);
   const next = new Int32Array(previous.length);
   for (let transaction = 0; transaction < previous.length; transaction++)
     if (previous[transaction] !== -1) next[previous[transaction] ?? 0] = transaction;

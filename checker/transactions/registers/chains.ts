@@ -9,7 +9,7 @@
 //
 // Chains of one key cannot interleave. So a search need only find out whether all of a precedes all of b, or the
 // reverse.
-import { placesBelow } from "../../../history/index.js";
+import { indicesBelow } from "../../../history/index.js";
 import { sortByTime } from "../../common/sort-by-time.js";
 import { emptyColumn, lastValueOf, roles } from "../common/facts.js";
 import { positionsIn } from "../common/graph.js";
@@ -207,11 +207,11 @@ function likelyOrder(accesses: Accesses, hasSnapshots: boolean): Vertices {
     times[verticesEach * writer + verticesEach - 1] = commitNs[writer] ?? 0;
   }
 
-  const order = placesBelow(times.length);
+  const order = indicesBelow(times.length);
   sortByTime(order, times);
   const vertex = positionsIn(order);
   const column = (offset: number) =>
-    placesBelow(history.count).map((transaction) => vertex[verticesEach * transaction + offset] ?? 0);
+    indicesBelow(history.count).map((transaction) => vertex[verticesEach * transaction + offset] ?? 0);
   return { count: times.length, snapshot: column(0), commit: column(verticesEach - 1) };
 }
 

@@ -6,7 +6,7 @@
 import { TransactionHistoryBuilder } from "../../../history/index.js";
 import { withinBudget, type Budget } from "../../common/budget.js";
 import type { IsolationLevel } from "../../common/isolation.js";
-import { grouped } from "../../common/values.js";
+import { groupBy } from "../../common/values.js";
 import { shapeOf, workBudget } from "../common/cycles.js";
 import type { Cycle, Edge } from "../common/engine.js";
 import { factsOf, lastValueOf } from "../common/facts.js";
@@ -91,7 +91,7 @@ function shrinkCore(
 function partOf(whole: Accesses, steps: readonly number[]): Accesses {
   const { history, transactionOf } = whole;
   const builder = new TransactionHistoryBuilder({ model: "rw-register" });
-  for (const [transaction, ownSteps] of grouped(steps, (step) => transactionOf[step] ?? 0)) {
+  for (const [transaction, ownSteps] of groupBy(steps, (step) => transactionOf[step] ?? 0)) {
     const called = builder.call(history.process[transaction] ?? 0, history.callNs[transaction] ?? 0);
     builder.complete(called, "ok", history.returnNs[transaction] ?? 0);
     for (const step of ownSteps) {

@@ -6,7 +6,7 @@ import { TransactionHistoryBuilder, type MicroOperation, type TransactionHistory
 import { cases } from "../../../test/testing/cases.js";
 import { Budget } from "../../common/budget.js";
 import { isolationLevels, type IsolationLevel } from "../../common/isolation.js";
-import { grouped } from "../../common/values.js";
+import { groupBy } from "../../common/values.js";
 import { factsOf, lastValueOf, type Facts } from "../common/facts.js";
 import { flawRules } from "../common/flaws.js";
 import { implies, levelRules } from "../common/levels.js";
@@ -89,7 +89,7 @@ test.each([
     const facts = factsOf(generate(createRandom(seed)));
     const writes = [...accessesOf(facts).writes];
     let orders: number[][] = [[]];
-    for (const ofKey of grouped(writes, (write) => facts.history.key[write]).values())
+    for (const ofKey of groupBy(writes, (write) => facts.history.key[write]).values())
       orders = ordersOf(facts, ofKey).flatMap((more) => orders.map((order) => [...order, ...more]));
     const judges = orders.map((order) => judgeOf(facts, order));
     const engine = registerEngine(facts);

@@ -3,7 +3,7 @@
 // One chain must precede another if the opposite order would close a cycle. Each such order adds edges, which may
 // force further orders, so the derivation runs in rounds. In a long history, only chains that lie close together are
 // compared. The search finds the other forced orders when it needs them.
-import { placesBelow } from "../../../history/index.js";
+import { indicesBelow } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
 import { topologicalOrder, positionsIn, type Graph } from "../common/graph.js";
 import { groupsOf, lastBelow } from "./accesses.js";
@@ -104,7 +104,7 @@ export class ForcedOrders {
     const { count, key, rw, accesses } = this.chains;
     const { position } = this.#ancestors;
     const begins = rw.to.subarray(0, count).map((vertex) => position[vertex] ?? 0);
-    const inOrder = groupsOf(placesBelow(count), begins, position.length).items;
+    const inOrder = groupsOf(indicesBelow(count), begins, position.length).items;
     const { first, items } = groupsOf(inOrder, key, accesses.history.keyCount);
     const ascending = items.map((chain) => begins[chain] ?? 0);
 

@@ -3,7 +3,7 @@
 // An edge follows from some steps of the history, and perhaps from older edges. Storing that for millions of edges
 // would be too costly, so each edge has only two numbers, its notes. A function turns them into the grounds of the edge
 // on demand. If the graph gets a cycle, the steps behind its edges form a core: they break the level on their own.
-import { grown } from "../../../history/index.js";
+import { withMoreCapacity } from "../../../history/index.js";
 import type { Answer } from "../common/engine.js";
 import { componentsOf, Graph, kinds } from "../common/graph.js";
 
@@ -53,7 +53,7 @@ export class ProofGraph extends Graph {
   /** Adds an edge with its two notes. Until the first `explainNext`, the notes are the steps behind the edge. */
   link(from: number, to: number, firstNote = -1, secondNote = -1): void {
     const index = 3 * this.edgeCount;
-    if (index === this.#notes.length) this.#notes = grown(this.#notes);
+    if (index === this.#notes.length) this.#notes = withMoreCapacity(this.#notes);
     this.#notes[index] = from;
     this.#notes[index + 1] = firstNote;
     this.#notes[index + 2] = secondNote;

@@ -4,7 +4,7 @@
 // (Marchetti-Spaccamela, Nanni and Rohnert, 1996). To replay it means to walk along it, and to check that no chain of
 // versions (see chains.ts) begins before the previous chain of its key has ended. The first failure is an obstacle,
 // which the search must remove. After a change, the replay resumes at the first vertex that has moved.
-import { placesBelow } from "../../../history/index.js";
+import { indicesBelow } from "../../../history/index.js";
 import type { Budget } from "../../common/budget.js";
 import { emptyColumn } from "../common/facts.js";
 import { moveToEnd, positionsIn } from "../common/graph.js";
@@ -46,8 +46,8 @@ export class Schedule {
     this.position = positionsIn(order);
     this.following = emptyColumn(key.length);
     this.#preceding = emptyColumn(count);
-    this.#current = placesBelow(key.length).slice(count);
-    this.#beginning = groupsOf(placesBelow(count), rw.to, order.length);
+    this.#current = indicesBelow(key.length).slice(count);
+    this.#beginning = groupsOf(indicesBelow(count), rw.to, order.length);
   }
 
   /**

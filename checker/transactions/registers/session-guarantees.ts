@@ -5,7 +5,7 @@
 // key's versions satisfies it. It holds if an order satisfies it in which each write also follows its client's earlier
 // steps on the key. Between these two cases, the decision is unknown.
 import type { IsolationLevel } from "../../common/isolation.js";
-import { grouped } from "../../common/values.js";
+import { groupBy } from "../../common/values.js";
 import { emptyColumn } from "../common/facts.js";
 import { componentsOf, topologicalOrder } from "../common/graph.js";
 import { groupsOf, lastBelow, pairsByVersionNumber, sessionsFrom, type Accesses } from "./accesses.js";
@@ -37,8 +37,8 @@ export function decideGuarantee(accesses: Accesses, level: IsolationLevel): Deci
 function followClients(accesses: Accesses, graph: ProofGraph): void {
   const { history, reads, writes, shownWrite, transactionOf } = accesses;
   const steps = [...new Int32Array([...reads, ...writes]).sort()];
-  for (const session of grouped(steps, (step) => history.process[transactionOf[step] ?? 0]).values())
-    for (const ofKey of grouped(session, (step) => history.key[step]).values()) {
+  for (const session of groupBy(steps, (step) => history.process[transactionOf[step] ?? 0]).values())
+    for (const ofKey of groupBy(session, (step) => history.key[step]).values()) {
       const known: number[] = [];
       for (const step of ofKey) {
         if (history.isWrite[step] === 1)

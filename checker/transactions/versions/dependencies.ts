@@ -3,7 +3,7 @@
 // A ww edge leads from the writer of a version to the writer of the next, a wr edge from a writer to its readers, and
 // an rw edge from a reader to the writer of the next version. To save memory, the graph holds only the kinds of its
 // edges. `cycleOf` finds the steps behind the few edges of a cycle again.
-import { grouped } from "../../common/values.js";
+import { groupBy } from "../../common/values.js";
 import type { Cycle, Edge } from "../common/engine.js";
 import { lastValueOf, roles, stepsIn } from "../common/facts.js";
 import { addRealTime, addSessions, Graph, kinds } from "../common/graph.js";
@@ -77,7 +77,7 @@ export function conflictOf(
     stepsIn(history, transaction).filter(
       (step) => versionIndex[step] !== -1 && history.isWrite[step] === Number(action === "w"),
     );
-  const later = grouped(stepsOf(to, kind[1]), (step) => history.key[step]);
+  const later = groupBy(stepsOf(to, kind[1]), (step) => history.key[step]);
   const min = kind === "rw" ? 0 : 1;
   const max = kind === "wr" && history.model === "rw-register" ? 1 : Infinity;
 

@@ -5,7 +5,7 @@
 // forbidden cycle, the search returns to the latest choice that has a part in those cycles. That is conflict-directed
 // backjumping (Prosser, "Hybrid Algorithms for the Constraint Satisfaction Problem", 1993).
 import type { Budget } from "../../common/budget.js";
-import { grouped } from "../../common/values.js";
+import { groupBy } from "../../common/values.js";
 import { edgeOfSteps, type Answer, type Edge } from "../common/engine.js";
 import {
   allKinds,
@@ -170,7 +170,7 @@ export function orderWriters(versions: Versions, graph: Graph, mask: number, bud
   const { rank } = componentsOf(graph, mask);
   const pairs: Edge[] = [];
   for (const rivals of rivalsOf(versions)) {
-    for (const appends of grouped(rivals, (step) => rank[versions.facts.transactionOf[step] ?? 0]).values()) {
+    for (const appends of groupBy(rivals, (step) => rank[versions.facts.transactionOf[step] ?? 0]).values()) {
       for (const [index, later] of appends.entries()) {
         budget.spend(index);
         for (const earlier of appends.slice(0, index)) pairs.push(edgeOfSteps(versions.facts, "ww", earlier, later));

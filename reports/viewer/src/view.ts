@@ -123,7 +123,7 @@ export function debounced(act: () => void, quietMs = 90): () => void {
 }
 
 /** Renders again when the picked part of the view changes. */
-export function useView<Picked>(viewModel: ViewModel, pick: (view: View) => Picked): Picked {
+export function useView<SequenceView>(viewModel: ViewModel, pick: (view: View) => SequenceView): SequenceView {
   const [picked, setPicked] = useState(() => pick(viewModel.view));
   useEffect(() => {
     setPicked(() => pick(viewModel.view));
