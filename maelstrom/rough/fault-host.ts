@@ -161,7 +161,7 @@ export class ProgramHost implements FaultHost {
     return planned.type === "planned" ? { ...planned, spec } : null;
   }
 
-  async see({ spec, action }: Injection, step: "begin" | "end"): Promise<Observation> {
+  async observe({ spec, action }: Injection, step: "begin" | "end"): Promise<Observation> {
     const isOn = step === "begin";
     const observation =
       "links" in action

@@ -9,7 +9,7 @@ import type { RefusedNode } from "./contract.js";
 const firstWaitMs = 500;
 
 /** Starts each of the nodes that is down, again and again, until the signal aborts. Some systems need their last leader to serve. */
-export async function bringBack(
+export async function keepRestarting(
   cluster: Cluster,
   nodes: readonly NodeName[],
   delay: Polling["delay"],
@@ -62,12 +62,12 @@ export async function refusedNodes(
 }
 
 /** Confirms that the nodes are ready and the links deliver. The evidence lists the exceptions. */
-export function confirmWhole(nodes: readonly NodeName[], links: Confirmation): Confirmation {
+export function confirmAllHealthy(nodes: readonly NodeName[], links: Confirmation): Confirmation {
   return {
     probes: () => ({ ...links.probes(), processes: nodes, ready: nodes }),
-    see: (sample) => {
+    evaluate: (sample) => {
       const down = nodes.filter((node) => sample.processes.get(node)?.state !== "running" || !sample.ready.get(node));
-      const { confirmed, evidence } = links.see(sample);
+      const { confirmed, evidence } = links.evaluate(sample);
       const ofLinks = confirmed ? {} : evidence;
       return {
         confirmed: down.length === 0 && confirmed,

@@ -3,7 +3,7 @@
 import { setMaxListeners } from "node:events";
 import { linkName, type Cluster, type DirectedLink, type NodeName } from "../../cluster/index.js";
 import type { FaultEvidence, FaultStage } from "../../history/index.js";
-import { bringBack, confirmWhole, refusedNodes } from "./bring-back.js";
+import { keepRestarting, confirmAllHealthy, refusedNodes } from "./bring-back.js";
 import { linksOf, probesBefore, type FaultAction, type Baseline } from "../faults/actions.js";
 import { Planner } from "./planner.js";
 import { confirm, type Polling } from "../faults/confirm.js";
@@ -20,15 +20,15 @@ import {
 import { NodeControl } from "../faults/node-control.js";
 import { delayWithTimer } from "./delay.js";
 import { describeFault, type Fault } from "../faults/index.js";
-import { groupsDisturbed, withoutJobs } from "../faults/roles.js";
-import { bounded, type Observer, type Sample } from "../faults/observe.js";
-import { keepPace } from "./pace.js";
+import { groupsDisturbed, avoidFinishedJobs } from "../faults/roles.js";
+import { withTimeLimit, type Observer, type Sample } from "../faults/observe.js";
+import { runPaced } from "./pace.js";
 import { Sequences, type Step } from "./sequence.js";
 import { isStep } from "../faults/definition.js";
-import { inVain, pointsChecker } from "../faults/points/checker.js";
-import { keepTimetable, type TimetableOptions } from "./timetable.js";
+import { noCrashPointEvidence, pointsChecker } from "../faults/points/checker.js";
+import { runTimetable, type TimetableOptions } from "./timetable.js";
 import { confirmFlowing, type Observation, type Confirmation } from "../faults/confirmation.js";
-import { confirmUsed } from "../faults/unused-links.js";
+import { confirmOnUsedLinks } from "../faults/unused-links.js";
 import type { ClusterView } from "../faults/view.js";
 
 /** How often the load is polled. Many operations take hardly longer. */
@@ -103,8 +103,8 @@ class ConfirmingExecutor implements Executor {
     const carryOut = async (spec: Fault, index: number): Promise<void> => {
       if (stopped.aborted) return;
       pending.delete(index);
-      if (this.#control.points.isInVain(spec)) return this.#record({ fault: index, spec, targets: [] }, "void", inVain);
-      this.#control.points.allServe();
+      if (this.#control.points.hasNoCrashPoint(spec)) return this.#record({ fault: index, spec, targets: [] }, "void", noCrashPointEvidence);
+      this.#control.points.markAllServing();
       const open = await this.#request(spec, index, signal);
       if (open !== null) await this.#begin(open);
       if (open?.stage === "confirmed-on") await sleepUntil(nowMs() + spec.for_ms);
@@ -123,7 +123,7 @@ class ConfirmingExecutor implements Executor {
       sleepUntil,
       carryOut: (spec, index) => carryOut(spec, index).catch((error: unknown) => this.#fail(error)),
     };
-    if (pace === undefined) await keepTimetable(faults, options);
+    if (pace === undefined) await runTimetable(faults, options);
     else {
       const sequences = new Sequences({
         ...this.#polling,
@@ -134,11 +134,11 @@ class ConfirmingExecutor implements Executor {
         leaderOf: this.#options.leaderOf,
         request: (spec, index, mayWait) => {
           pending.delete(index);
-          if (mayWait) this.#control.points.allServe();
+          if (mayWait) this.#control.points.markAllServing();
           return this.#requestStep(spec, index, mayWait, signal);
         },
       });
-      await keepPace(faults, options, sequences, pace, stopped).catch((error: unknown) => this.#fail(error));
+      await runPaced(faults, options, sequences, pace, stopped).catch((error: unknown) => this.#fail(error));
     }
     signal.removeEventListener("abort", stop);
     if (this.#failure !== null) {
@@ -194,7 +194,7 @@ class ConfirmingExecutor implements Executor {
   /** Gives a due fault its targets, and records that. Null: it found none. */
   async #request(given: Fault, index: number, signal: AbortSignal, mayWait = true): Promise<OpenFault | null> {
     const { nodes, exits } = this.#cluster;
-    const spec = exits === undefined ? given : withoutJobs(given, nodes, nodes.filter(exits.isFinishedJob));
+    const spec = exits === undefined ? given : avoidFinishedJobs(given, nodes, nodes.filter(exits.isFinishedJob));
     const planned = await this.#resolve(spec, index, signal, mayWait ? this.#limits.resolveMs : 0);
     if (planned.type === "void") {
       const { cause = "no-target", reason } = planned;
@@ -291,7 +291,7 @@ class ConfirmingExecutor implements Executor {
   /** Returns the error of a failed or hung call as evidence. Only observation confirms a fault. */
   async #call(what: string, action: () => Promise<unknown>, hasSteps = false): Promise<string | null> {
     try {
-      await bounded(action(), this.#control.callLimitMs(hasSteps), what);
+      await withTimeLimit(action(), this.#control.callLimitMs(hasSteps), what);
       return null;
     } catch (error) {
       return asError(error).message;
@@ -306,7 +306,7 @@ class ConfirmingExecutor implements Executor {
   #confirmLinks({ action, spec }: OpenFault, healed: boolean, confirmation: Confirmation): Confirmation {
     if (!("links" in action) || action.isSeenOnUnusedLinks?.(healed) === true) return confirmation;
     const { unusedMs, observationMs } = this.#limits;
-    return confirmUsed(action.links, confirmation, { unusedMs: isStep(spec) ? observationMs : unusedMs, healed });
+    return confirmOnUsedLinks(action.links, confirmation, { unusedMs: isStep(spec) ? observationMs : unusedMs, healed });
   }
 
   /** Heals a fault and waits for its confirmation. */
@@ -341,7 +341,7 @@ class ConfirmingExecutor implements Executor {
     const off = action.confirmOff(this.#seen(open.before), beforeHeal);
     const confirmation: Confirmation = {
       probes: () => off.probes(),
-      see: (one) => off.see({ ...one, corrupt: this.#control.corrupt }),
+      evaluate: (one) => off.evaluate({ ...one, corrupt: this.#control.corrupt }),
     };
     const seen = await this.#confirm(
       // After a heal that failed, a silent link may well be a cut one.
@@ -372,12 +372,12 @@ class ConfirmingExecutor implements Executor {
     note(await this.#control.settleMembers());
     const { nodes, exits } = this.#cluster;
     const whole = nodes.filter((node) => !this.#control.damaged.has(node) && exits?.isFinishedJob(node) !== true);
-    const confirmation = confirmWhole(
+    const confirmation = confirmAllHealthy(
       whole,
-      confirmUsed(links, confirmFlowing(links, beforeHeal), { unusedMs: this.#limits.unusedMs, healed: true }),
+      confirmOnUsedLinks(links, confirmFlowing(links, beforeHeal), { unusedMs: this.#limits.unusedMs, healed: true }),
     );
     const watched = new AbortController();
-    const back = bringBack(this.#cluster, whole, this.#delay, watched.signal);
+    const back = keepRestarting(this.#cluster, whole, this.#delay, watched.signal);
     const seen = await this.#confirm(confirmation, signal, this.#limits.bootMs);
     watched.abort();
     await back;

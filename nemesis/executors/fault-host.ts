@@ -37,7 +37,7 @@ export interface FaultHost extends Pick<Executor, "checker"> {
   /** Reports each message between nodes. Null stops that. */
   listen(notice: Notice | null): void;
   /** Looks at the targets after a step of a built-in fault. */
-  see(injection: Injection, step: "begin" | "end"): Observation | Promise<Observation>;
+  observe(injection: Injection, step: "begin" | "end"): Observation | Promise<Observation>;
   /** One sentence for each problem that the final heal has left. */
   problemsAfterHeal(): Promise<readonly string[]>;
   /** The fault that is injected in place of a planned one. Default: that one. */

@@ -18,7 +18,7 @@ import {
 import { builtInKinds, describeFault, type Fault } from "../faults/index.js";
 import { NodeControl } from "../faults/node-control.js";
 import { createObserver } from "../faults/observe.js";
-import { whyNotHarmed } from "../faults/planning.js";
+import { whyDisksMustBeSpared } from "../faults/planning.js";
 import { notYet, type Observation } from "../faults/confirmation.js";
 import { isChangeOfMembers as isChange, type FaultHost, type BeginInjection, type Injection } from "./fault-host.js";
 import { watchTriggers, type Trigger } from "../triggers.js";
@@ -167,7 +167,7 @@ export class OverlappingExecutor implements Executor {
     if (action.harmsDisks !== true) return true;
     // Damage may hit only a minority of each group in one run.
     if (action.nodes.some((node) => this.#control.damaged.has(node))) return false;
-    return whyNotHarmed(action.nodes, { groups: this.options.groups(), ...this.#harmed }) === null;
+    return whyDisksMustBeSpared(action.nodes, { groups: this.options.groups(), ...this.#harmed }) === null;
   }
 
   async #carryOut(injection: Injection, signal: AbortSignal, cause: string | null): Promise<void> {
@@ -217,7 +217,7 @@ export class OverlappingExecutor implements Executor {
       // Another fault may have started or resumed a node already, and that is no failure.
       if (isOwn || isChange(spec) || step === "begin") return notYet({ call_error: messageOf(error) });
     }
-    if (!isOwn) return this.host.see(injection, step);
+    if (!isOwn) return this.host.observe(injection, step);
     // A host does not show a user's fault.
     const observer = createObserver(this.options.cluster, this.#polling.nowMs);
     const last = await observer.poll({});

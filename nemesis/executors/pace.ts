@@ -1,6 +1,6 @@
 // A paced schedule has no fixed times: each fault begins as soon as the system has served again.
 import type { Fault } from "../faults/index.js";
-import { stepsAt, type Sequences } from "./sequence.js";
+import { stepsStartingAt, type Sequences } from "./sequence.js";
 import type { TimetableOptions } from "./timetable.js";
 
 /** What a run tells a paced schedule. */
@@ -19,7 +19,7 @@ const warmUpMs = 3_000;
 const beginMs = 150;
 
 /** Carries out the faults in the order of their list, until the time is up or the system stops serving. */
-export async function keepPace(
+export async function runPaced(
   faults: readonly Fault[],
   { nowMs, sleepUntil, carryOut }: Pick<TimetableOptions, "nowMs" | "sleepUntil" | "carryOut">,
   sequences: Pick<Sequences, "carryOut">,
@@ -39,7 +39,7 @@ export async function keepPace(
       pace.holdLoad?.(fault.idle_ms + beginMs);
       await sleepUntil(nowMs() + fault.idle_ms);
     }
-    const steps = stepsAt(faults, index);
+    const steps = stepsStartingAt(faults, index);
     next = index + steps.length;
     await (steps.length === 0 ? carryOut(fault, index) : sequences.carryOut(steps, index, isDropped));
     if (!(await pace.untilServed(signal))) return;

@@ -280,8 +280,8 @@ describe("a delay is proved by byte counts", () => {
     const proved = (isTimed: boolean): boolean => {
       const action = { links: [link], shape: { latencyMs: 150, jitterMs: 0 } };
       const confirmation = confirmDelayed(action, [sample(0, 0, 0, isTimed)]);
-      confirmation.see(sample(200, 50, 0, isTimed));
-      return confirmation.see(sample(310, 50, 0, isTimed)).confirmed;
+      confirmation.evaluate(sample(200, 50, 0, isTimed));
+      return confirmation.evaluate(sample(310, 50, 0, isTimed)).confirmed;
     };
     expect([proved(false), proved(true)]).toEqual([false, true]);
   });

@@ -4,7 +4,7 @@ import type { FaultAction } from "../faults/actions.js";
 import { isStep } from "../faults/definition.js";
 import { definitionOf, type Fault, type FaultKinds } from "../faults/index.js";
 import type { Planned, PlannedFault } from "../faults/planning.js";
-import { castRoles, groupOfRoles, played, type Cast } from "../faults/roles.js";
+import { assignRoles, groupOfRoles, withRolesResolved, type RoleAssignment } from "../faults/roles.js";
 import { resolveGroup, resolveLeader } from "../faults/targets.js";
 import type { ClusterView } from "../faults/view.js";
 
@@ -21,7 +21,7 @@ function withTargetsOf(fault: Fault, { action, targets, targetNodes }: Planned):
 /** Plans the faults of a schedule, and remembers what those of one series have in common. */
 export class Planner {
   /** The nodes behind the roles of each series. */
-  readonly #casts = new Map<string, Cast>();
+  readonly #casts = new Map<string, RoleAssignment>();
   /** What the first fault of each series did. */
   readonly #first = new Map<string, Planned>();
 
@@ -39,7 +39,7 @@ export class Planner {
     if ("type" in cast) return cast;
     const { series = null } = fault;
     const first = series === null || isStep(fault) ? undefined : this.#first.get(series);
-    const named = played(fault, cast);
+    const named = withRolesResolved(fault, cast);
     const targeted = first === undefined ? named : withTargetsOf(named, first);
     const planned = definitionOf(fault, this.kinds).plan(targeted, view, this.random.fork(label));
     if (planned.type === "planned" && series !== null) this.#first.set(series, planned);
@@ -49,14 +49,14 @@ export class Planner {
   /** Like `plan`. A step leaves alone the nodes that the other steps hold, since each would undo what the other did. */
   planStep(step: Fault, label: string, view: ClusterView, others: readonly FaultAction[]): PlannedFault {
     const held = (action: FaultAction) => ("nodes" in action && action.isRequest !== true ? action.nodes : []);
-    const planned = this.plan(step, label, { ...view, isOfStep: true });
+    const planned = this.plan(step, label, { ...view, isForStep: true });
     const taken =
       planned.type === "planned" && held(planned.action).find((node) => others.flatMap(held).includes(node));
     return taken ? { type: "void", reason: `${taken}: another step is on there`, transient: true } : planned;
   }
 
   /** Assigns roles when the first fault that names a role begins. */
-  #castOf(fault: Fault, view: ClusterView): Cast | Extract<PlannedFault, { readonly type: "void" }> {
+  #castOf(fault: Fault, view: ClusterView): RoleAssignment | Extract<PlannedFault, { readonly type: "void" }> {
     const group = groupOfRoles(fault);
     if (group === null) return new Map();
     const name = `${group} ${fault.series ?? ""}`;
@@ -66,7 +66,7 @@ export class Planner {
     if (layout.type === "void") return layout;
     const leader = resolveLeader(layout.value, view);
     if (leader.type === "void") return leader;
-    const cast = castRoles(layout.value, leader.value, this.random.fork(`roles ${name}`));
+    const cast = assignRoles(layout.value, leader.value, this.random.fork(`roles ${name}`));
     this.#casts.set(name, cast);
     return cast;
   }

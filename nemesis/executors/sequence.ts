@@ -30,7 +30,7 @@ export interface SequenceOptions {
 }
 
 /** The steps of the sequence that begins at `index`; none if that fault is no step. */
-export function stepsAt(faults: readonly Fault[], index: number): readonly Fault[] {
+export function stepsStartingAt(faults: readonly Fault[], index: number): readonly Fault[] {
   const end = faults.findIndex((one, at) => at >= index && (!isStep(one) || one.series !== faults[index]?.series));
   return faults.slice(index, end < 0 ? undefined : end);
 }
@@ -64,7 +64,7 @@ export class Sequences {
       if (nowMs() < dueMs()) await delay(dueMs() - nowMs(), stopped);
       const hasCome = spec.when === "catch-up" ? this.#catchUp(ended, leader) : replaces(lastLeader, leader);
       if (spec.when !== undefined)
-        await control.untilSeen(() => stopped.aborted || hasCome(), Math.max(spec.for_ms, lastForMs));
+        await control.pollUntil(() => stopped.aborted || hasCome(), Math.max(spec.for_ms, lastForMs));
       if (stopped.aborted) break;
       const step = await request(spec, index + at, at === 0 || spec.until !== undefined);
       lastLeader = leader() ?? lastLeader;
@@ -77,7 +77,7 @@ export class Sequences {
       const lasting =
         spec.until === undefined
           ? delay(spec.for_ms, stopped)
-          : control.untilSeen(() => stopped.aborted || isReplaced(), spec.for_ms);
+          : control.pollUntil(() => stopped.aborted || isReplaced(), spec.for_ms);
       const lasted = lasting.then(() => over.abort());
       // A catch-up that a later step waits for is that of this step's node.
       if (spec.until !== undefined) ended.length = 0;
@@ -106,7 +106,7 @@ export class Sequences {
     const { nowMs, control } = this.options;
     const isReplaced = replaces(leader(), leader);
     const sinceMs = nowMs();
-    await control.untilSeen(() => over.aborted || isReplaced(), spec.for_ms);
+    await control.pollUntil(() => over.aborted || isReplaced(), spec.for_ms);
     // If the expected election has not come, it takes at least this long.
     if (isReplaced() || spec.for_ms > this.#expectedMs) this.#electionsMs.push(nowMs() - sinceMs);
   }

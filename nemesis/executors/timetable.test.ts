@@ -4,7 +4,7 @@ import type { Fault } from "../faults/index.js";
 import { groupsDisturbed } from "../faults/roles.js";
 import { fourStages, never, setUp } from "../testing/fake-executor.js";
 import { createVirtualTime } from "../testing/virtual-time.js";
-import { keepTimetable } from "./timetable.js";
+import { runTimetable } from "./timetable.js";
 
 const kill = (group: number | "random", at_ms: number, for_ms = 1_000): Fault => ({
   kind: "kill",
@@ -19,7 +19,7 @@ const pause = (at_ms: number): Fault => ({ kind: "pause", target: { by: "leader"
 async function beginnings(lateMs: number, ...faults: readonly Fault[]): Promise<readonly number[]> {
   const { nowMs, delay, drive } = createVirtualTime();
   const begun: number[] = [];
-  const kept = keepTimetable(faults, {
+  const kept = runTimetable(faults, {
     groupsOf: (fault) => groupsDisturbed(fault, []),
     gapMs: 500,
     nowMs,

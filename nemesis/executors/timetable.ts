@@ -28,7 +28,7 @@ const meet = (one: Turn["groups"], other: Turn["groups"]): boolean =>
  * ones of its group. Groups do not wait for each other. Overlapping faults move together, because
  * their effect depends on the time between their starts.
  */
-export async function keepTimetable(faults: readonly Fault[], options: TimetableOptions): Promise<void> {
+export async function runTimetable(faults: readonly Fault[], options: TimetableOptions): Promise<void> {
   const { groupsOf, gapMs, nowMs, sleepUntil, carryOut } = options;
   const turns: Turn[] = [];
   /** Faults that are due at once share a timer, so that nothing happens between their starts. */

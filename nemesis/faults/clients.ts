@@ -5,7 +5,7 @@ import type { ClientCounts, ClientTrouble } from "./client-control.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
 import { confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
-import { defineKind, oneNode } from "./definition.js";
+import { defineKind, singleNodeRoles } from "./definition.js";
 import { whole } from "./fields.js";
 
 /** More copies of one request only fill buffers. */
@@ -30,7 +30,7 @@ export const clientFaults = [
     layer: "clients",
     needs: ["client-death"],
     plan: planOnNodes((nodes) => troubleClients(nodes, { how: "die" })),
-    draw: ({ target }) => ({ target: target(oneNode) }),
+    draw: ({ target }) => ({ target: target(singleNodeRoles) }),
   }),
   defineKind("duplicate-requests", {
     fields: { copies: whole(1, maxCopies), every_ms: whole(1) },
@@ -42,7 +42,7 @@ export const clientFaults = [
     ),
     // The last copy comes long after most requests were answered, and after the client's next
     // one.
-    draw: ({ target, between }) => ({ target: target(oneNode), copies: between(1, 4), every_ms: between(40, 5) }),
+    draw: ({ target, between }) => ({ target: target(singleNodeRoles), copies: between(1, 4), every_ms: between(40, 5) }),
   }),
   defineKind("retry-storm", {
     fields: { every_ms: whole(1) },
@@ -56,7 +56,7 @@ export const clientFaults = [
       }),
     ),
     // Operations take about 2 ms, so a longer interval would cause no retries.
-    draw: ({ target, between }) => ({ target: target(oneNode), every_ms: between(2, 1) }),
+    draw: ({ target, between }) => ({ target: target(singleNodeRoles), every_ms: between(2, 1) }),
   }),
 ] as const;
 
@@ -73,7 +73,7 @@ const troubleClients = (nodes: readonly NodeName[], trouble: Trouble): Action =>
 });
 
 /** How much a counter of a node's clients has grown. */
-export const growth = (
+export const counterIncrease = (
   node: NodeName,
   name: Exclude<keyof ClientCounts, "relayProblem">,
   before: Sample,
@@ -83,17 +83,17 @@ export const growth = (
 /** A client of each node died during a request; or copies were sent, and one was answered again. */
 const confirmClientTrouble = (trouble: Trouble, nodes: readonly NodeName[], before: Sample): Confirmation =>
   confirmNodes(nodes, { clients: nodes }, (node, sample) => {
-    const lost = growth(node, "lost", before, sample);
+    const lost = counterIncrease(node, "lost", before, sample);
     if (trouble.how === "die") return seenAtNode(lost > 0, { extra: { operations_lost: lost } });
-    const copies = growth(node, "copies", before, sample);
-    const again = growth(node, "answeredAgain", before, sample);
+    const copies = counterIncrease(node, "copies", before, sample);
+    const again = counterIncrease(node, "answeredAgain", before, sample);
     return seenAtNode(copies > 0 && again > 0, { extra: { copies_sent: copies, answered_again: again } });
   });
 
 /** Each new client got an answer. */
 const confirmAnswered = (nodes: readonly NodeName[]): Confirmation => ({
   probes: () => ({ clients: nodes }),
-  see: (sample) => {
+  evaluate: (sample) => {
     const unanswered = nodes.map((node) => [node, sample.clients?.get(node)?.unanswered ?? null] as const);
     const evidence = { extra: { clients_not_answered_since: Object.fromEntries(unanswered) } };
     return { confirmed: unanswered.every(([, clients]) => clients === 0), evidence };
@@ -111,10 +111,10 @@ export function confirmQuiet(
   let since = beforeHeal;
   return {
     probes: () => ({ clients: nodes }),
-    see: (sample) => {
+    evaluate: (sample) => {
       // A copy or a break may have been under way when the fault was healed.
-      if (nodes.some((node) => growth(node, counter, since, sample) > 0)) since = sample;
-      const called = nodes.map((node) => [node, growth(node, "called", since, sample)] as const);
+      if (nodes.some((node) => counterIncrease(node, counter, since, sample) > 0)) since = sample;
+      const called = nodes.map((node) => [node, counterIncrease(node, "called", since, sample)] as const);
       const forMs = sample.startedMs - since.endedMs;
       // A fault of connections targets whole groups, in which only the leader may take clients.
       const hasLoad = called[counter === "broken" ? "some" : "every"](([, operations]) => operations > 0);

@@ -25,7 +25,9 @@ async function seen(fields: Record<string, JsonValue>, readings: Partial<ClockRe
   const confirmation = action.confirmOn({} as Baseline);
   return readings
     .map((reading, at) => ({ machineMs: 300 * at, wallAheadMs: 0, monotonicAheadMs: 0, isOwn: true, ...reading }))
-    .map((reading) => confirmation.see({ clocks: new Map([[n1, reading]]), ready: new Map() } as unknown as Sample))
+    .map((reading) =>
+      confirmation.evaluate({ clocks: new Map([[n1, reading]]), ready: new Map() } as unknown as Sample),
+    )
     .at(-1);
 }
 

@@ -8,9 +8,9 @@ import {
 } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planOnNodes } from "./planning.js";
-import { confirmNodes, noted, once, seenAtNode } from "./confirmation.js";
+import { confirmNodes, noted, seenAtNode, stayConfirmed } from "./confirmation.js";
 import { defineKind } from "./definition.js";
-import { eitherWay, number, whole } from "./fields.js";
+import { signedInteger, number, whole } from "./fields.js";
 import type { ExtraEvidence } from "../../history/index.js";
 
 /** Ten years, which exceeds any certificate, lease or file time worth testing. */
@@ -50,7 +50,7 @@ const common = {
 
 export const clockFaults = [
   defineKind("clock-jump", {
-    fields: { offset_ms: eitherWay(minOffsetMs, longestOffsetMs) },
+    fields: { offset_ms: signedInteger(minOffsetMs, longestOffsetMs) },
     ...common,
     description: "Moves the target's time of day by `offset_ms`, and back afterwards. Its monotonic clock stays right.",
     confirmedOn: "in a reading of the node, its time of day was ahead by the offset, to within 20 ms",
@@ -63,7 +63,7 @@ export const clockFaults = [
     }),
   }),
   defineKind("clock-drift", {
-    fields: { ms_per_s: eitherWay(20, 900) },
+    fields: { ms_per_s: signedInteger(20, 900) },
     ...common,
     description:
       "Lets the target's time of day gain or lose `ms_per_s` milliseconds a second, in steps 50 ms apart. Its monotonic clock stays right.",
@@ -76,7 +76,7 @@ export const clockFaults = [
     }),
   }),
   defineKind("clock-strobe", {
-    fields: { offset_ms: eitherWay(minOffsetMs, longestOffsetMs), period_ms: whole(100) },
+    fields: { offset_ms: signedInteger(minOffsetMs, longestOffsetMs), period_ms: whole(100) },
     ...common,
     description: "Moves the target's time of day forward and back, once every period. Its monotonic clock stays right.",
     confirmedOn:
@@ -118,7 +118,7 @@ function setClock(nodes: readonly NodeName[], trouble: ClockTrouble): Action {
     return confirmNodes(
       nodes,
       { clocks: nodes, ready: isEnd ? nodes : [] },
-      once((node: NodeName, { clocks, ready }) => {
+      stayConfirmed((node: NodeName, { clocks, ready }) => {
         const reading = clocks?.get(node);
         if (reading === undefined) return seenAtNode(false, noted("the node's clock cannot be seen"));
         if (!reading.isOwn && !isEnd) return seenAtNode(false, noted("no process of the node has read a clock"));

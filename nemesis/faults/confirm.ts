@@ -23,7 +23,7 @@ export async function confirm(
   const reasons = new Map<string, ReasonTally>();
   for (;;) {
     const sample = await observer.poll(confirmation.probes());
-    const observation = confirmation.see(sample);
+    const observation = confirmation.evaluate(sample);
     if (observation.confirmed || observation.isFinal === true) return observation;
     for (const [node, why] of sample.notReady ?? []) getOrCreate(reasons, node, () => new ReasonTally()).add(why);
     if (nowMs() >= giveUpMs || signal.aborted) {

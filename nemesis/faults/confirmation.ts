@@ -53,7 +53,7 @@ export interface ObservedLink extends LinkDoubts {
 export interface Confirmation {
   /** What the next sample must hold. */
   probes(): Probes;
-  see(sample: Sample): Observation;
+  evaluate(sample: Sample): Observation;
 }
 
 // TypeScript refuses an unknown field in a literal that is passed as an argument, but not in one that a callback
@@ -110,8 +110,8 @@ function withBothExtras<Evidence extends FaultEvidence | NodeEvidence>(first: Ev
 export function confirmAll(...parts: readonly Confirmation[]): Confirmation {
   return {
     probes: () => parts.reduce((probes: Probes, part) => ({ ...probes, ...part.probes() }), {}),
-    see: (sample) => {
-      const observations = parts.map((part) => part.see(sample));
+    evaluate: (sample) => {
+      const observations = parts.map((part) => part.evaluate(sample));
       return {
         confirmed: observations.every(({ confirmed }) => confirmed),
         evidence: observations.map(({ evidence }) => evidence).reduce(mergeEvidence, {}),
@@ -121,36 +121,36 @@ export function confirmAll(...parts: readonly Confirmation[]): Confirmation {
 }
 
 /** A confirmation that needs no sample, because the fault's action has gathered the evidence by itself. */
-export const confirmGathered = (see: () => Observation): Confirmation => ({ probes: () => ({}), see });
+export const confirmGathered = (evaluate: () => Observation): Confirmation => ({ probes: () => ({}), evaluate });
 
-/** Confirms when `see` confirms every node. */
+/** Confirms when `evaluate` confirms every node. */
 export const confirmNodes = (
   nodes: readonly NodeName[],
   probes: Probes,
-  see: (node: NodeName, sample: Sample) => ObservedNode,
+  evaluate: (node: NodeName, sample: Sample) => ObservedNode,
 ): Confirmation => ({
   probes: () => probes,
-  see: (sample) => observationOfNodes(nodes.map((node) => [node, see(node, sample)])),
+  evaluate: (sample) => observationOfNodes(nodes.map((node) => [node, evaluate(node, sample)])),
 });
 
-/** Confirms when `see` confirms every link. Each sample holds the links' byte counts, and what `probes` asks for. */
+/** Confirms when `evaluate` confirms every link. Each sample holds the links' byte counts, and what `probes` asks for. */
 export const confirmLinks = (
   links: readonly DirectedLink[],
-  see: (name: string, sample: Sample, link: DirectedLink) => ObservedLink,
+  evaluate: (name: string, sample: Sample, link: DirectedLink) => ObservedLink,
   probes: Probes = {},
 ): Confirmation => ({
   probes: () => ({ links: true, ...probes }),
-  see: (sample) => observationOfLinks(links.map((link) => [linkName(link), see(linkName(link), sample, link)])),
+  evaluate: (sample) => observationOfLinks(links.map((link) => [linkName(link), evaluate(linkName(link), sample, link)])),
 });
 
-/** Wraps `see` so that a node or a link stays confirmed once it was confirmed. */
-export function once<Name extends string, Rest extends readonly unknown[], Seen extends ObservedNode | ObservedLink>(
-  see: (name: Name, ...rest: Rest) => Seen,
+/** Wraps `evaluate` so that a node or a link stays confirmed once it was confirmed. */
+export function stayConfirmed<Name extends string, Rest extends readonly unknown[], Seen extends ObservedNode | ObservedLink>(
+  evaluate: (name: Name, ...rest: Rest) => Seen,
 ): (name: Name, ...rest: Rest) => Seen {
   const confirmed = new Map<Name, Seen>();
 
   return (name, ...rest) => {
-    const seen = confirmed.get(name) ?? see(name, ...rest);
+    const seen = confirmed.get(name) ?? evaluate(name, ...rest);
     if (seen.confirmed) confirmed.set(name, seen);
     return seen;
   };

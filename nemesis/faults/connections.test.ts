@@ -9,7 +9,7 @@ const sampleOf = (counts: Partial<ClientCounts>) =>
   ({
     clients: new Map([[n1, { broken: 0, relayed: 0, bypassed: 0, relayProblem: null, ...counts }]]),
   }) as unknown as Sample;
-const seen = (counts: Partial<ClientCounts>) => confirmBroken([n1], sampleOf({})).see(sampleOf(counts));
+const seen = (counts: Partial<ClientCounts>) => confirmBroken([n1], sampleOf({})).evaluate(sampleOf(counts));
 
 test("a break counts only if most operations go through their relay", () => {
   expect(seen({ broken: 1, relayed: 5 }).confirmed).toBe(true);

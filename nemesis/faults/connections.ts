@@ -2,7 +2,7 @@
 import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { cannotUseRelays, minBypassing, type ConnectionFault } from "./client-control.js";
-import { confirmQuiet, growth } from "./clients.js";
+import { confirmQuiet, counterIncrease } from "./clients.js";
 import { notYet, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import type { Sample } from "./observe.js";
@@ -15,13 +15,13 @@ const failing = "no operation succeeded through a relay, whose address a certifi
 /** In some systems only the leader takes clients, so a break at any of the targets is enough. */
 export const confirmBroken = (nodes: readonly NodeName[], before: Sample): Confirmation => ({
   probes: () => ({ clients: nodes }),
-  see(sample) {
+  evaluate(sample) {
     const sum = (name: "broken" | "relayed" | "bypassed"): number =>
-      nodes.reduce((total, node) => total + growth(node, name, before, sample), 0);
+      nodes.reduce((total, node) => total + counterIncrease(node, name, before, sample), 0);
     const broken = sum("broken");
     const relayed = sum("relayed");
     const bypassed = sum("bypassed");
-    const byNode = Object.fromEntries(nodes.map((node) => [node, growth(node, "broken", before, sample)]));
+    const byNode = Object.fromEntries(nodes.map((node) => [node, counterIncrease(node, "broken", before, sample)]));
     const extra = { connections_broken: byNode, operations_relayed: relayed, operations_not_relayed: bypassed };
     const all = nodes.flatMap((node) => sample.clients?.get(node) ?? []);
     // A library that asks its first address only for the others still sends something there.

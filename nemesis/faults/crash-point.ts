@@ -8,14 +8,14 @@ import { planProcessFault } from "./planning.js";
 import {
   PointWait,
   heldMs,
-  isError,
-  isNamed,
-  isShort,
+  isCallError,
+  isExactPoint,
+  isShortWrite,
   defaultReleaseMs,
   type PointSpec,
 } from "./points/wait-at-point.js";
 import { confirmAll, confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
-import { defineKind, oneNode } from "./definition.js";
+import { defineKind, singleNodeRoles } from "./definition.js";
 import { flag, name, oneOf, optional, whole } from "./fields.js";
 import { problemsOfAdminAction } from "./admin-action.js";
 import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
@@ -74,8 +74,8 @@ export const crashPoint = defineKind("crash-point", {
   ],
   problems(spec, limits) {
     const { how, point: at = "write *", starting, operation, target, unsynced: fate, power_cut: cutsPower } = spec;
-    if ("live_ms" in spec && !isError(how)) return [`live_ms needs an error; set how to ${callErrors.join(", ")}`];
-    if (isShort(how) && !at.startsWith("write ")) return ['only a write can be short; name a point such as "write *"'];
+    if ("live_ms" in spec && !isCallError(how)) return [`live_ms needs an error; set how to ${callErrors.join(", ")}`];
+    if (isShortWrite(how) && !at.startsWith("write ")) return ['only a write can be short; name a point such as "write *"'];
     if (fate !== undefined && how === "any") return ["how: any also chooses what a cut leaves; leave unsynced out"];
     if (fate !== undefined && cutsPower !== true) return ["a kill loses no unsynced data; add power_cut: true"];
     if (operation === undefined) return [];
@@ -89,7 +89,7 @@ export const crashPoint = defineKind("crash-point", {
     return planProcessFault(nodes, view, injectAtPoint(targeted, peers, spec, seedOfCut(random)));
   },
   draw: ({ target, members, random }) => ({
-    target: target(oneNode.slice(0, members.length)),
+    target: target(singleNodeRoles.slice(0, members.length)),
     how: random.pick(["hang", "hold", "release"] as const),
   }),
   onlyByName: true,
@@ -115,7 +115,7 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, given: Given
     const marker = cut?.marker ?? null;
     const files = [...(waits.get(node)?.files ?? []), ...(cut?.files ?? [])];
 
-    const isAtPoint = point !== null || !isNamed(spec.point);
+    const isAtPoint = point !== null || !isExactPoint(spec.point);
     const hasLostPower = spec.power_cut !== true || marker === "lost";
     return seenAtNode(isAtPoint && hasLostPower, { crash_point: point, files, extra: { marker } });
   });
@@ -125,10 +125,10 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, given: Given
       const { how } = given;
       const tier = points.tiers[targeted[0] ?? ""];
       const way =
-        how === "any" ? points.chooseWay(given, tier) : { ...(isShort(how) && { point: "write *" }), ...given, how };
+        how === "any" ? points.chooseFailureMode(given, tier) : { ...(isShortWrite(how) && { point: "write *" }), ...given, how };
       const steered = (spec = points.memory.steer(way, cluster, targeted[0], tier));
       const [first, second] = spec.starting === true ? [targeted, behind] : [behind, []];
-      await allOrFirstError(first.map((node) => control.stopFully(node, "kill")));
+      await allOrFirstError(first.map((node) => control.stopAndWait(node, "kill")));
       await control.wait((spec.behind_ms ?? 0) + (spec.absent_ms ?? 0));
       await killAll(cluster, second);
       const cut = { hangMs: 0, flush: false, unsynced: spec.unsynced ?? "drop", seed };
@@ -152,7 +152,7 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, given: Given
     callMustSucceed: true,
     confirmOn({ last }): Confirmation {
       const all = confirmAll(interceptors, confirmStopped(nodes, last));
-      return { ...all, see: (sample) => ({ ...all.see(sample), isFinal: !interceptors.see(sample).confirmed }) };
+      return { ...all, evaluate: (sample) => ({ ...all.evaluate(sample), isFinal: !interceptors.evaluate(sample).confirmed }) };
     },
     confirmOff: ({ last }) => confirmRecovered(nodes, last),
   };

@@ -6,7 +6,7 @@ import type { Action } from "./actions.js";
 import type { Damage } from "./damage/damager.js";
 import type { NodeControl } from "./node-control.js";
 import { planOnNodes } from "./planning.js";
-import { unlessThreeMembers } from "./view.js";
+import { problemsUnlessThreeMembers } from "./view.js";
 import { confirmNodes, seenAtNode } from "./confirmation.js";
 import { point } from "./crash-point.js";
 import { defineKind } from "./definition.js";
@@ -14,9 +14,9 @@ import { flag, name, oneOf, optional, whole } from "./fields.js";
 import { endsWithRestart, confirmRestarted } from "./processes.js";
 import type { NodeEvidence } from "../../history/index.js";
 
-export const pieceWays = ["flip", "zero", "truncate", "swap"] as const;
-export const damageWays = [...pieceWays, "remove"] as const;
-export type DamageWay = (typeof damageWays)[number];
+export const pieceDamageModes = ["flip", "zero", "truncate", "swap"] as const;
+export const damageModes = [...pieceDamageModes, "remove"] as const;
+export type DamageMode = (typeof damageModes)[number];
 
 const sectorBytes = 512;
 
@@ -27,7 +27,7 @@ const filePattern = v.pipe(
 );
 
 const fields = {
-  how: v.pipe(oneOf(damageWays), v.description("Flips a bit, zeroes or swaps pieces, truncates, or removes the file.")),
+  how: v.pipe(oneOf(damageModes), v.description("Flips a bit, zeroes or swaps pieces, truncates, or removes the file.")),
   file: optional(
     filePattern,
     "A pattern of paths below the data directory. Default: the system's `dataFiles`, or any file.",
@@ -60,11 +60,11 @@ export const damageFile = defineKind("damage-file", {
     spec.stop ?? "kill",
     ...(spec.file === undefined && spec.point !== undefined ? (["crash-points"] as const) : []),
   ],
-  problems: (_, limits) => unlessThreeMembers(limits, "only a minority is damaged"),
+  problems: (_, limits) => problemsUnlessThreeMembers(limits, "only a minority is damaged"),
   // Always the same member, so that the damaged nodes stay a minority.
   draw: ({ members, random }) => ({
     target: { by: "name", nodes: members.slice(-1) },
-    how: random.pick(pieceWays),
+    how: random.pick(pieceDamageModes),
     undo: true,
   }),
   onlyByName: true,
@@ -84,9 +84,9 @@ function patternsOf({ file, point: at }: DamageSpec, cluster: Cluster, control: 
 /** A damaged node may end by itself at any moment, or ignore its stop signal. */
 async function stopAnyhow(node: NodeName, how: DamageSpec["stop"], control: NodeControl): Promise<void> {
   try {
-    await control.stopFully(node, how ?? "kill");
+    await control.stopAndWait(node, how ?? "kill");
   } catch {
-    if (!(await control.hasExited(node))) await control.stopFully(node, "kill");
+    if (!(await control.hasExited(node))) await control.stopAndWait(node, "kill");
   }
 }
 
@@ -102,7 +102,7 @@ function damage(nodes: readonly NodeName[], spec: DamageSpec, random: Random): A
   async function begin(node: NodeName, cluster: Cluster, control: NodeControl): Promise<void> {
     if (spec.undo === true && (await control.hasExited(node))) {
       await revive(node, control);
-      if (!(await control.untilReady(node))) broken.add(node);
+      if (!(await control.waitUntilReady(node))) broken.add(node);
     }
     partOf(cluster, "disks").keepCache?.(node);
     await stopAnyhow(node, spec.stop, control);
@@ -112,7 +112,7 @@ function damage(nodes: readonly NodeName[], spec: DamageSpec, random: Random): A
   }
   async function end(node: NodeName, control: NodeControl): Promise<void> {
     await control.startIfDown(node);
-    if (spec.undo !== true || !done.has(node) || (await control.untilReady(node))) return;
+    if (spec.undo !== true || !done.has(node) || (await control.waitUntilReady(node))) return;
     refused.add(node);
     await stopAnyhow(node, "kill", control);
     await revive(node, control);

@@ -116,12 +116,12 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   /** It is drawn only where it is named, and so never for the preset `varied`. */
   readonly onlyByName?: true;
   /** It is confirmed quickly enough to flap. */
-  readonly comesAndGoes?: true;
+  readonly canFlap?: true;
 }
 
 export type Role = Extract<Target, { readonly group: unknown }>["by"];
 /** Only one node is targeted, so that the group still answers and the fault can be confirmed. */
-export const oneNode = ["leader", "follower"] as const satisfies readonly Role[];
+export const singleNodeRoles = ["leader", "follower"] as const satisfies readonly Role[];
 
 /** The inputs for drawing one fault. */
 export interface Draw {

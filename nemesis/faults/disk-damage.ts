@@ -5,7 +5,7 @@ import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
 import { confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
-import { isRenewed, confirmStopped } from "./processes.js";
+import { isNewProcess, confirmStopped } from "./processes.js";
 
 export type DiskDamage = "damage-file" | "latent-error" | "wipe-disk";
 
@@ -37,7 +37,7 @@ const damage = (nodes: readonly NodeName[], how: "latent-error" | "wipe-disk"): 
       nodes.map(async (node) => {
         await cluster.processes.kill(node);
         // Only a stopped node's disk may be touched.
-        await control.until(node, "exited");
+        await control.waitForState(node, "exited");
         await (how === "wipe-disk" ? partOf(cluster, "disks").wipe(node) : partOf(cluster, "disks").breakSector(node));
         control.damaged.set(node, how);
       }),
@@ -61,5 +61,5 @@ const confirmRefused = (nodes: readonly NodeName[], before: Sample): Confirmatio
       ready: sample.ready.get(node) ?? false,
     };
     const started = is?.state === "running" || (is?.state === "exited" && is.exitCode !== 0);
-    return seenAtNode(started && isRenewed(node, before, sample), { state: is?.state ?? "unseen", extra });
+    return seenAtNode(started && isNewProcess(node, before, sample), { state: is?.state ?? "unseen", extra });
   });

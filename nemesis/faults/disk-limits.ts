@@ -5,7 +5,7 @@ import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
 import { confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
-import { defineKind, oneNode } from "./definition.js";
+import { defineKind, singleNodeRoles } from "./definition.js";
 import { whole } from "./fields.js";
 
 export const diskLimitFaults = [
@@ -22,7 +22,7 @@ export const diskLimitFaults = [
       "wipe-disk": "a run with disk-full cannot wipe disks",
     },
     plan: planOnNodes((nodes) => fillDisk(nodes)),
-    draw: ({ target }) => ({ target: target(oneNode) }),
+    draw: ({ target }) => ({ target: target(singleNodeRoles) }),
   }),
   defineKind("disk-slow", {
     fields: { rate_kb_per_s: whole(1) },
@@ -32,7 +32,7 @@ export const diskLimitFaults = [
     confirmedOff: "the same write takes less than that",
     needs: ["disk-slow"],
     plan: planOnNodes((nodes, { rate_kb_per_s }) => slowDisk(nodes, rate_kb_per_s * 1_000)),
-    draw: ({ target, between }) => ({ target: target(oneNode), rate_kb_per_s: between(200, 30) }),
+    draw: ({ target, between }) => ({ target: target(singleNodeRoles), rate_kb_per_s: between(200, 30) }),
   }),
 ] as const;
 

@@ -24,7 +24,7 @@ const limit = (max: number | undefined, message: Message) =>
     : v.maxValue<number, number, Message>(max, expected(`at most ${max}`));
 
 /** Positive or negative, and large enough to be seen. */
-export function eitherWay(min: number, max: number): v.GenericSchema<number> {
+export function signedInteger(min: number, max: number): v.GenericSchema<number> {
   const between = (low: number, high: number) => v.pipe(v.number(), v.integer(), v.minValue(low), v.maxValue(high));
   return v.union(
     [between(-max, -min), between(min, max)],

@@ -24,7 +24,7 @@ import { resourceFaults } from "./resources.js";
 import { shortConnectionFaults } from "./short-connections.js";
 import { simulatedDiskFaults } from "./simulated-disks.js";
 import { slowClose } from "./slow-close.js";
-import { standstillFaults } from "./standstill.js";
+import { partialPauseFaults } from "./partial-pause.js";
 import { upgradeNode } from "./upgrade-node.js";
 import type { FaultEvent, FaultSpec } from "../../history/index.js";
 
@@ -54,7 +54,7 @@ const definitions = [
   adminAction,
   upgradeNode,
   linkLatency,
-  ...standstillFaults,
+  ...partialPauseFaults,
   unsyncedNames,
 ] as const;
 

@@ -48,7 +48,7 @@ function untilWritesRest(control: NodeControl, nodes: readonly NodeName[]): Prom
     writes = control.clients().writesThrough(nodes);
     return writes === before;
   };
-  return control.untilSeen(isUnchanged, maxWaitMs, quietMs);
+  return control.pollUntil(isUnchanged, maxWaitMs, quietMs);
 }
 
 function operateAndKill(operation: string, asked: NodeName, nodes: readonly NodeName[]): Action {

@@ -44,10 +44,10 @@ function killRepeatedly(nodes: readonly NodeName[], times: number, upMs: number)
   return {
     async begin(_, control) {
       while (lives.length < times) {
-        await allOrFirstError(nodes.map((node) => control.stopFully(node, "kill")));
+        await allOrFirstError(nodes.map((node) => control.stopAndWait(node, "kill")));
         await allOrFirstError(nodes.map((node) => control.startIfDown(node)));
         const led = await control.withTimeout(upMs, (done) =>
-          Promise.race(nodes.map((node) => control.untilStatus(node, namesLeader, done))),
+          Promise.race(nodes.map((node) => control.waitForStatus(node, namesLeader, done))),
         );
         lives.push({ had_leader: led !== null });
       }

@@ -48,12 +48,12 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
   async function untilRead(control: NodeControl): Promise<void> {
     const reads = (): number => control.clients().counts(leader).readsCalled;
     const before = reads();
-    await control.untilSeen(() => reads() > before, readMs);
+    await control.pollUntil(() => reads() > before, readMs);
     await control.wait(travelMs);
   }
 
   async function untilReplaced(cluster: Cluster, control: NodeControl): Promise<void> {
-    const isElected = await control.untilElected(async () => {
+    const isElected = await control.waitForElection(async () => {
       // The old leader's status may hang while it is cut off.
       const named = agreedLeader(await statusesOf(cluster, others), group);
       seen.new_leader = named === leader ? null : named;
@@ -62,7 +62,7 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
     if (!isElected) return;
     const writes = (): number => control.clients().writesThrough(others);
     const before = writes();
-    await control.untilSeen(() => (seen.writes_since = writes() - before) > 0, control.recoveryMs);
+    await control.pollUntil(() => (seen.writes_since = writes() - before) > 0, control.recoveryMs);
   }
 
   return {

@@ -11,14 +11,14 @@ import {
   confirmLinks,
   noted,
   observationOfLinks,
-  once,
+  stayConfirmed,
   seenOnLink,
   type Confirmation,
   type ObservedLink,
 } from "./confirmation.js";
-import { defineKind, oneNode, timed, type FaultDefinition } from "./definition.js";
+import { defineKind, singleNodeRoles, timed, type FaultDefinition } from "./definition.js";
 import { object, whole, type Frozen } from "./fields.js";
-import { hasCarried, lastOver, LinkReadings, shaping, waitingBefore, type LinkReading } from "./shaping.js";
+import { hasCarried, latestWindow, LinkReadings, shaping, waitingBefore, type LinkReading } from "./shaping.js";
 import { confirmChurning, confirmSettled } from "./short-connections.js";
 
 interface Delay {
@@ -50,7 +50,7 @@ export const latency = defineKind("latency", {
   // A round trip takes longer than a client's retry interval, and less than its timeout. Byte
   // counts cannot prove much less, because readings through Docker are about 40 ms apart.
   draw: ({ target, random, between }) => ({
-    target: target(oneNode),
+    target: target(singleNodeRoles),
     latency_ms: between(140, 180),
     jitter_ms: random.integer(0, 20),
   }),
@@ -100,9 +100,9 @@ function withLimit({ also }: Delay, all: Confirmation, confirmLimited: typeof co
   const limited = confirmLimited(also.links, also.limitBytes);
   return {
     probes: all.probes,
-    see: (sample) => {
-      const delays = all.see(sample).byLink ?? [];
-      const limits = limited.see(sample).byLink;
+    evaluate: (sample) => {
+      const delays = all.evaluate(sample).byLink ?? [];
+      const limits = limited.evaluate(sample).byLink;
       return observationOfLinks([...delays].map(([name, observation]) => [name, both(observation, limits?.get(name))]));
     },
   };
@@ -148,7 +148,7 @@ export function confirmDelayed(action: Delay, before: readonly Sample[]): Confir
   const readings = new LinkReadings();
   const fast = new Set<string>();
   let isAnyProved = false;
-  const see = once((name: string, sample: Sample, link: DirectedLink) => {
+  const evaluate = stayConfirmed((name: string, sample: Sample, link: DirectedLink) => {
     const all = readings.add(link, sample);
     const [early, late] = all.slice(-2);
     if (early === undefined || late === undefined) return seenOnLink(false, noted("not measured yet"));
@@ -168,14 +168,14 @@ export function confirmDelayed(action: Delay, before: readonly Sample[]): Confir
       },
     );
   });
-  return confirmLinks(action.links, see);
+  return confirmLinks(action.links, evaluate);
 }
 
 /** Within the delay, bytes entered and left each link. None proved to be late, and none waits. */
 function confirmPrompt(action: Delay, before: readonly Sample[]): Confirmation {
   const readings = new LinkReadings();
-  const see = once((_: string, sample: Sample, link: DirectedLink) => {
-    const recent = lastOver(action.shape.latencyMs, readings.add(link, sample));
+  const evaluate = stayConfirmed((_: string, sample: Sample, link: DirectedLink) => {
+    const recent = latestWindow(action.shape.latencyMs, readings.add(link, sample));
     if (recent === null) return seenOnLink(false, noted("not measured yet"));
     const { first, last, all } = recent;
     const delayMs = delayIn(all, link, before);
@@ -185,5 +185,5 @@ function confirmPrompt(action: Delay, before: readonly Sample[]): Confirmation {
       extra: { delay_at_least_ms: Math.round(delayMs), waiting_bytes: last.waiting },
     });
   });
-  return confirmLinks(action.links, see);
+  return confirmLinks(action.links, evaluate);
 }

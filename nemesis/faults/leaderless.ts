@@ -3,7 +3,7 @@ import type { GroupLayout } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import type { Fault } from "./index.js";
 import { needsLeader, shapeLinks } from "./partition-shapes.js";
-import { castRoles, namesOf, played, roleOf } from "./roles.js";
+import { assignRoles, namesOf, withRolesResolved, roleOf } from "./roles.js";
 
 /** The shape, target or role that makes the fault wait for a leader; null if it needs none. */
 export function partThatNeedsLeader(fault: Fault): string | null {
@@ -16,7 +16,7 @@ export function partThatNeedsLeader(fault: Fault): string | null {
 export function withoutLeader(faults: readonly Fault[], group: GroupLayout, random: Random, tier = group): Fault[] {
   const standIn = random.pick(tier.members);
   const others = random.shuffle(group.members.filter((member) => member !== standIn));
-  const cast = castRoles(group, standIn, random);
+  const cast = assignRoles(group, standIn, random);
   const targets = new Map([
     ["leader", [standIn]],
     ["follower", [others.find((one) => tier.members.includes(one)) ?? others[0] ?? standIn]],
@@ -28,8 +28,8 @@ export function withoutLeader(faults: readonly Fault[], group: GroupLayout, rand
       const links = shapeLinks(shape, group.members, standIn, random).map(({ from, to }) => `${from}>${to}`);
       return { ...rest, shape: "custom", links };
     }
-    if (!("target" in fault)) return played(fault, cast);
+    if (!("target" in fault)) return withRolesResolved(fault, cast);
     const nodes = targets.get(fault.target.by);
-    return nodes === undefined ? played(fault, cast) : { ...fault, target: { by: "name", nodes } };
+    return nodes === undefined ? withRolesResolved(fault, cast) : { ...fault, target: { by: "name", nodes } };
   });
 }

@@ -5,7 +5,7 @@ import { allOrFirstError } from "../../common/index.js";
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { linksAround, planLinkFault } from "./planning.js";
-import { unlessThreeMembers } from "./view.js";
+import { problemsUnlessThreeMembers } from "./view.js";
 import { confirmFlowing, confirmGathered, evidenceOfCut, mergeEvidence } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
@@ -31,7 +31,7 @@ export const leftBehind = defineKind("left-behind", {
   layer: "links",
   needs: ["cut-reset", "kill", "lose-majority"],
   onlyByName: true,
-  problems: (_, limits) => unlessThreeMembers(limits, "the others must write without the target"),
+  problems: (_, limits) => problemsUnlessThreeMembers(limits, "the others must write without the target"),
   plan({ writes }, [node, ...more], view) {
     const members = view.groups.find((one) => node !== undefined && one.members.includes(node))?.members ?? [];
     if (node === undefined || more.length > 0 || members.length < 3)
@@ -57,11 +57,11 @@ function leaveBehind(node: NodeName, members: readonly NodeName[], writes: numbe
       await partOf(cluster, "links").cut(links, "reset");
       const before = { bytes: await delivered(), writes: written() };
       const missed = (): number => (seen.missed_writes = written() - before.writes);
-      await control.untilSeen(() => missed() >= writes, maxWaitMs);
+      await control.pollUntil(() => missed() >= writes, maxWaitMs);
       // The target may have led a group that no status shows, so the others may need an election first.
-      await control.untilSeen(() => missed() > 0, control.recoveryMs);
+      await control.pollUntil(() => missed() > 0, control.recoveryMs);
       await allOrFirstError(others.map((other) => control.restart(other, "kill")));
-      await control.untilOneLeads(others);
+      await control.waitForLeaderAmong(others);
       seen.delivered_bytes = (await delivered()) - before.bytes;
     },
     end: (cluster) => partOf(cluster, "links").heal(links),

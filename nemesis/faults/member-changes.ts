@@ -43,7 +43,7 @@ const retryMs = { serving: 50, stopping: 200 } as const;
 const timeoutAfter = (failures: number): number => Math.min(4_000, 500 * 2 ** Math.floor(failures / 3));
 
 /** Whether to stop trying for now. */
-export type IsLate = () => boolean;
+export type IsPastDeadline = () => boolean;
 
 export class MemberChanges {
   readonly #pending = new Map<NodeName, PendingChange>();
@@ -65,26 +65,26 @@ export class MemberChanges {
   /** Makes the change, or goes on with it. If that is not confirmed, the evidence says which step is open, and why. */
   begin(
     { how, group, nodes }: Changing & { readonly nodes: readonly NodeName[] },
-    isLate: IsLate,
+    isPastDeadline: IsPastDeadline,
   ): Promise<Observation> {
     const { begin, end } = this.stopsNodes ? stepsIfStopping : stepsIfServing[how];
     for (const node of nodes)
       if (!this.#pending.has(node))
         this.#pending.set(node, { how, group, steps: [...begin, ...end], ending: end.length });
-    return this.#workOff(nodes, "begin", isLate);
+    return this.#workOff(nodes, "begin", isPastDeadline);
   }
 
   /** Completes the changes of these nodes, and undoes them. */
-  end(nodes: readonly NodeName[], isLate: IsLate): Promise<Observation> {
-    return this.#workOff(nodes, "end", isLate);
+  end(nodes: readonly NodeName[], isPastDeadline: IsPastDeadline): Promise<Observation> {
+    return this.#workOff(nodes, "end", isPastDeadline);
   }
 
-  async #workOff(nodes: readonly NodeName[], upTo: keyof Steps, isLate: IsLate): Promise<Observation> {
-    const observations = nodes.map(async (node) => [node, await this.#workOffNode(node, upTo, isLate)] as const);
+  async #workOff(nodes: readonly NodeName[], upTo: keyof Steps, isPastDeadline: IsPastDeadline): Promise<Observation> {
+    const observations = nodes.map(async (node) => [node, await this.#workOffNode(node, upTo, isPastDeadline)] as const);
     return observationOfNodes(await Promise.all(observations));
   }
 
-  async #workOffNode(node: NodeName, upTo: keyof Steps, isLate: IsLate): Promise<ObservedNode> {
+  async #workOffNode(node: NodeName, upTo: keyof Steps, isPastDeadline: IsPastDeadline): Promise<ObservedNode> {
     const pending = this.#pending.get(node);
     let observation = seenAtNode(true, {});
     if (pending === undefined) return observation;
@@ -99,7 +99,7 @@ export class MemberChanges {
         if (step === "stop" || step === "add") this.#turn = null;
         pending.steps.shift();
       } catch (error) {
-        if (isLate()) return seenAtNode(false, { extra: { open_step: step, why: messageOf(error) } });
+        if (isPastDeadline()) return seenAtNode(false, { extra: { open_step: step, why: messageOf(error) } });
         failures += 1;
         await this.options.wait(this.stopsNodes ? retryMs.stopping : retryMs.serving);
       }
@@ -133,7 +133,7 @@ export class MemberChanges {
       members: (await members.list(one.node).catch(() => [])) ?? one.members,
     }));
     // After a wipe, a group may have added the disk that it remembers. Then this must be repeated.
-    const observation = seeChange(change, await Promise.all(lists));
+    const observation = observeChange(change, await Promise.all(lists));
     if (!observation.confirmed)
       throw new Error(`acknowledged, but the nodes list ${JSON.stringify(observation.evidence.extra)}`);
     if (change.how === "add") members.mark(change.node, "member");
@@ -158,7 +158,7 @@ export interface Report {
  * Confirms that a list of members has the change, and that a majority of them report this list. An added
  * node must be among them. If the system has epochs, only the newest counts.
  */
-export function seeChange({ how, node }: MemberChange, reports: readonly Report[]): ObservedNode {
+export function observeChange({ how, node }: MemberChange, reports: readonly Report[]): ObservedNode {
   const newest = Math.max(...reports.map(({ epoch = 0 }) => epoch));
   const current = reports.filter(({ epoch = 0 }) => epoch === newest);
   for (const { epoch, members } of current) {

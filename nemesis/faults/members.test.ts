@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { nodeNames, type NodeName, type Members, type RemovedNode } from "../../cluster/index.js";
 import { createRandom } from "../../common/index.js";
-import { MemberChanges, seeChange } from "./member-changes.js";
-import { whyNotHarmed, withClaims } from "./planning.js";
+import { MemberChanges, observeChange } from "./member-changes.js";
+import { whyDisksMustBeSpared, withClaims } from "./planning.js";
 import { limitsOf, problemsOf } from "../testing/schedule-limits.js";
 import type { Changing, ClusterView } from "./view.js";
 import { planMembers } from "./members.js";
@@ -53,9 +53,9 @@ test("one node may leave while a spare joins", () => {
 });
 
 test("a disk is not damaged while that may cost a changing group its majority", () => {
-  expect(whyNotHarmed([n1], viewOf())).toBeNull();
-  expect(whyNotHarmed([n1], viewOf(under(n2, "remove")))).toContain("not a minority");
-  expect(whyNotHarmed([n4], viewOf(under(n4, "add")))).toContain("joins or leaves");
+  expect(whyDisksMustBeSpared([n1], viewOf())).toBeNull();
+  expect(whyDisksMustBeSpared([n1], viewOf(under(n2, "remove")))).toContain("not a minority");
+  expect(whyDisksMustBeSpared([n4], viewOf(under(n4, "add")))).toContain("joins or leaves");
 });
 
 test.each([true, false])("only a majority with the added node confirms a change (with epochs: %s)", (hasEpochs) => {
@@ -65,7 +65,7 @@ test.each([true, false])("only a majority with the added node confirms a change 
       epoch: hasEpochs ? Number(reporters.includes(node)) : undefined,
       members: reporters.includes(node) ? nodes : [n1, n2, n3],
     }));
-    return seeChange({ how: "add", node: n4 }, reports).confirmed;
+    return observeChange({ how: "add", node: n4 }, reports).confirmed;
   };
   expect([grown(n1, n2, n4), grown(), grown(n1, n4), grown(n1, n2, n3)]).toEqual([true, false, false, false]);
 });
@@ -75,7 +75,7 @@ test("a list of an old epoch confirms no removal", () => {
     { node: n1, epoch: 1, members: [n1] },
     { node: n2, epoch: 2, members: [n1, n2] },
   ];
-  expect(seeChange({ how: "remove", node: n2 }, reports).confirmed).toBe(false);
+  expect(observeChange({ how: "remove", node: n2 }, reports).confirmed).toBe(false);
 });
 
 /** Three members without epochs, whose statuses never show a change. */
@@ -136,7 +136,7 @@ test.each([
 test("a removal that is only planned already protects the disks of the other members", () => {
   const planned = planMembers({ how: "remove" }, [n1], viewOf(), random);
   const view = withClaims(viewOf(), planned.type === "planned" ? [planned.action] : []);
-  expect(whyNotHarmed([n2], view)).toContain("not a minority");
+  expect(whyDisksMustBeSpared([n2], view)).toContain("not a minority");
 });
 
 test("a removal from two members is refused, and so is the length of a nested fault without such a fault", () => {

@@ -5,7 +5,7 @@ import type { Action } from "./actions.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import type { NodeControl } from "./node-control.js";
 import { planProcessFault, type PlannedFault } from "./planning.js";
-import { stayingIn, unlessThreeMembers, whyNoMajority, type Changing, type ClusterView } from "./view.js";
+import { stayingIn, problemsUnlessThreeMembers, whyNoMajority, type Changing, type ClusterView } from "./view.js";
 import { notYet, confirmAll, confirmGathered, type Observation } from "./confirmation.js";
 import {
   amidFields,
@@ -14,9 +14,9 @@ import {
   injectNestedFault,
   type NestedFault,
   type AmidFields,
-} from "./amid.js";
-import { defineKind, oneNode, type Draw } from "./definition.js";
-import { confirmRenewed } from "./processes.js";
+} from "./during-member-change.js";
+import { defineKind, singleNodeRoles, type Draw } from "./definition.js";
+import { confirmNewProcess } from "./processes.js";
 
 interface Wanted extends AmidFields {
   readonly how: Changing["how"];
@@ -58,7 +58,7 @@ const disturbable = (kind: string, ...needs: readonly CapabilityName[]) => ({
 });
 const problemsOfRemoval = (fault: AmidFields, limits: ScheduleLimits): readonly string[] => [
   ...problemsOfAmid(fault),
-  ...unlessThreeMembers(limits, "two members must stay"),
+  ...problemsUnlessThreeMembers(limits, "two members must stay"),
 ];
 const isOut = "a majority of the remaining members list the same members, without the target";
 const isIn = "a majority of the members, and the target among them, list the same members, with the target";
@@ -122,7 +122,7 @@ export const memberFaults = [
         ? { type: "void", reason: "the target must be one member of a larger group", transient: false }
         : planMembers({ how: "remove", minMembers: 1 }, others, view, random);
     },
-    draw: ({ target }) => ({ target: target(oneNode) }),
+    draw: ({ target }) => ({ target: target(singleNodeRoles) }),
   }),
 ] as const;
 
@@ -135,8 +135,8 @@ function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] 
     stopsNodes = control.members.stopsNodes;
     const work = async (): Promise<Observation> => ({
       confirmed: true,
-      evidence: await control.changeMembers((changes, isLate) =>
-        half === "begin" ? changes.begin(change, isLate) : changes.end(nodes, isLate),
+      evidence: await control.changeMembers((changes, isPastDeadline) =>
+        half === "begin" ? changes.begin(change, isPastDeadline) : changes.end(nodes, isPastDeadline),
       ),
     });
     observations[half] = await (amid?.during === half ? injectNestedFault(amid, work, cluster, control) : work());
@@ -156,7 +156,7 @@ function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] 
     confirmOn: () => watch("begin"),
     confirmOff: ({ last }) =>
       how === "replace" && observations.end.confirmed
-        ? confirmAll(watch("end"), confirmRenewed(nodes, last))
+        ? confirmAll(watch("end"), confirmNewProcess(nodes, last))
         : watch("end"),
   };
 }

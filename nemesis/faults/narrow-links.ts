@@ -4,10 +4,10 @@ import type { DirectedLink, LinkShape } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { linksAround, planOnLinks } from "./planning.js";
-import { confirmLinks, noted, observationOfLinks, once, seenOnLink, type Confirmation } from "./confirmation.js";
+import { confirmLinks, noted, observationOfLinks, seenOnLink, stayConfirmed, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
-import { lastOver, LinkReadings, shaping, waitingBefore } from "./shaping.js";
+import { latestWindow, LinkReadings, shaping, waitingBefore } from "./shaping.js";
 
 const narrowing = {
   confirmedOff: "for a while each link delivered bytes, and as many as went in",
@@ -70,7 +70,7 @@ function confirmThrottled(links: readonly DirectedLink[], rateKbPerS: number, be
   const held = new Set<string>();
   const confirmation = confirmLinks(links, (name, sample, link) => {
     held.delete(name);
-    const stretch = lastOver(stretchMs, readings.add(link, sample));
+    const stretch = latestWindow(stretchMs, readings.add(link, sample));
     if (stretch === null) return seenOnLink(false, noted("not measured yet"));
     const { first, last, all } = stretch;
     const overMs = last.endedMs - first.startedMs;
@@ -89,8 +89,8 @@ function confirmThrottled(links: readonly DirectedLink[], rateKbPerS: number, be
   });
   return {
     ...confirmation,
-    see: (sample) => {
-      const observation = confirmation.see(sample);
+    evaluate: (sample) => {
+      const observation = confirmation.evaluate(sample);
       if (held.size > 0) return observation;
       const parts = [...(observation.byLink ?? [])];
       return observationOfLinks(
@@ -106,8 +106,8 @@ function confirmThrottled(links: readonly DirectedLink[], rateKbPerS: number, be
  */
 function confirmUnthrottled(links: readonly DirectedLink[]): Confirmation {
   const readings = new LinkReadings();
-  const see = once((_: string, sample: Sample, link: DirectedLink) => {
-    const stretch = lastOver(2 * stretchMs, readings.add(link, sample));
+  const evaluate = stayConfirmed((_: string, sample: Sample, link: DirectedLink) => {
+    const stretch = latestWindow(2 * stretchMs, readings.add(link, sample));
     if (stretch === null) return seenOnLink(false, noted("not measured yet"));
     const { first, last } = stretch;
     const offered = last.offered - first.offered;
@@ -118,5 +118,5 @@ function confirmUnthrottled(links: readonly DirectedLink[]): Confirmation {
       delivered_bytes: delivered,
     });
   });
-  return confirmLinks(links, see);
+  return confirmLinks(links, evaluate);
 }

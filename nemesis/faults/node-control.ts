@@ -6,7 +6,7 @@ import { confirm, type Polling } from "./confirm.js";
 import type { ExecutorLimits } from "../executors/contract.js";
 import { Damager } from "./damage/damager.js";
 import type { DiskDamage } from "./disk-damage.js";
-import { MemberChanges, type IsLate } from "./member-changes.js";
+import { MemberChanges, type IsPastDeadline } from "./member-changes.js";
 import { createObserver, statusesOf, type Observer } from "./observe.js";
 import { PointCoverage } from "./points/coverage.js";
 import { PointMemory } from "./points/memory.js";
@@ -27,7 +27,7 @@ export interface NodeControlOptions
   /** Null: no fault of clients can be carried out. */
   readonly clients: ClientControl | null;
   /** Starts the time that a membership change may take. Default: most of a call's time. */
-  readonly deadline?: () => IsLate;
+  readonly deadline?: () => IsPastDeadline;
 }
 
 export class NodeControl {
@@ -69,14 +69,14 @@ export class NodeControl {
   }
 
   /** Stops the node, and waits until it has ended. */
-  async stopFully(node: NodeName, how: "kill" | "terminate"): Promise<void> {
+  async stopAndWait(node: NodeName, how: "kill" | "terminate"): Promise<void> {
     await this.stop(node, how);
-    if (!(await this.until(node, "exited", how === "terminate" ? this.options.stopMs : 0)))
+    if (!(await this.waitForState(node, "exited", how === "terminate" ? this.options.stopMs : 0)))
       throw new Error(`${node} did not end, so it was not started again`);
   }
 
   async restart(node: NodeName, how: "kill" | "terminate"): Promise<void> {
-    await this.stopFully(node, how);
+    await this.stopAndWait(node, how);
     await this.cluster.processes.start(node);
   }
 
@@ -84,11 +84,11 @@ export class NodeControl {
     const { state } = await this.cluster.processes.observe(node);
     if (state !== "running" && state !== "paused") return;
     await this.cluster.processes.kill(node);
-    if (!(await this.until(node, "exited"))) throw new Error(`${node} did not end, so its disk was not touched`);
+    if (!(await this.waitForState(node, "exited"))) throw new Error(`${node} did not end, so its disk was not touched`);
   }
 
   /** Works on membership changes, and returns the evidence. Throws if one stays open. */
-  async changeMembers(work: (changes: MemberChanges, isLate: IsLate) => Promise<Observation>): Promise<FaultEvidence> {
+  async changeMembers(work: (changes: MemberChanges, isPastDeadline: IsPastDeadline) => Promise<Observation>): Promise<FaultEvidence> {
     const { nowMs, deadline } = this.options;
     const giveUpMs = nowMs() + this.callLimitMs(true) - callTimeoutMs;
     const { confirmed, evidence } = await work(this.members, deadline?.() ?? (() => nowMs() >= giveUpMs));
@@ -99,7 +99,7 @@ export class NodeControl {
   /** Completes and undoes the changes that faults have left open. Returns the problem, or null. */
   settleMembers(): Promise<string | null> {
     const nodes = [...this.members.changing.keys()];
-    return this.changeMembers((changes, isLate) => changes.end(nodes, isLate)).then(() => null, messageOf);
+    return this.changeMembers((changes, isPastDeadline) => changes.end(nodes, isPastDeadline)).then(() => null, messageOf);
   }
 
   /** Confirms one step of an action. It waits as long as a boot may take. */
@@ -133,7 +133,7 @@ export class NodeControl {
   }
 
   /** Asks the node until its status fits. Null once it has exited, or `done` has aborted. */
-  async untilStatus(
+  async waitForStatus(
     node: NodeName,
     fits: (status: NodeStatus) => boolean,
     done: AbortSignal,
@@ -146,21 +146,21 @@ export class NodeControl {
   }
 
   /** False if a started node ends, or is not ready within the time of a boot. */
-  async untilReady(node: NodeName): Promise<boolean> {
+  async waitUntilReady(node: NodeName): Promise<boolean> {
     const limitMs = Math.max(this.options.bootMs, callTimeoutMs / 2);
-    return (await this.withTimeout(limitMs, (done) => this.untilStatus(node, ({ ready }) => ready, done))) !== null;
+    return (await this.withTimeout(limitMs, (done) => this.waitForStatus(node, ({ ready }) => ready, done))) !== null;
   }
 
   /** Waits until a started node is ready and has a leader, or until `sooner` resolves. It gives up quietly. */
-  async untilJoined(node: NodeName, sooner: Promise<unknown>): Promise<void> {
+  async waitUntilJoined(node: NodeName, sooner: Promise<unknown>): Promise<void> {
     const until = (limitMs: number, fits: (status: NodeStatus) => boolean) =>
-      this.withTimeout(limitMs, (done) => Promise.race([sooner, this.untilStatus(node, fits, done)]));
+      this.withTimeout(limitMs, (done) => Promise.race([sooner, this.waitForStatus(node, fits, done)]));
     await until(this.options.bootMs, ({ ready }) => ready);
     await until(this.options.resolveMs, ({ groups }) => groups.every(({ leader }) => leader !== null));
   }
 
   /** Calls a user's code. Rejects if it fails or hangs; the limit is on the cluster's clock. */
-  async within<T>(what: string, call: () => T): Promise<Awaited<T>> {
+  async callWithTimeout<T>(what: string, call: () => T): Promise<Awaited<T>> {
     const done = new AbortController();
     const late = this.options.delay(callTimeoutMs, done.signal).then(() => {
       throw new Error(`it took longer than ${callTimeoutMs} ms`);
@@ -175,18 +175,18 @@ export class NodeControl {
   }
 
   /** Waits for a process state after a signal. Returns false on timeout. */
-  until(node: NodeName, state: "exited" | "paused", timeoutMs = 0): Promise<boolean> {
+  waitForState(node: NodeName, state: "exited" | "paused", timeoutMs = 0): Promise<boolean> {
     const hasState = async (): Promise<boolean> => (await this.cluster.processes.observe(node)).state === state;
-    return this.untilSeen(hasState, Math.max(callTimeoutMs / 2, timeoutMs));
+    return this.pollUntil(hasState, Math.max(callTimeoutMs / 2, timeoutMs));
   }
 
   /** Waits as long as a slow election takes. `isElected` may ask for statuses. Returns false on timeout. */
-  untilElected(isElected: () => Promise<boolean>): Promise<boolean> {
-    return this.untilSeen(isElected, this.options.resolveMs + callTimeoutMs / 2, statusPollMs);
+  waitForElection(isElected: () => Promise<boolean>): Promise<boolean> {
+    return this.pollUntil(isElected, this.options.resolveMs + callTimeoutMs / 2, statusPollMs);
   }
 
   /** Asks at least once, and for at most `limitMs`. Returns false on timeout. */
-  async untilSeen(
+  async pollUntil(
     isSeen: () => boolean | Promise<boolean>,
     limitMs: number,
     everyMs = this.options.pollMs,
@@ -214,7 +214,7 @@ export class NodeControl {
    * Waits until the nodes are ready and follow one of themselves.
    * It gives up quietly, because a system may rightly wait for the other nodes.
    */
-  async untilOneLeads(nodes: readonly NodeName[]): Promise<void> {
+  async waitForLeaderAmong(nodes: readonly NodeName[]): Promise<void> {
     const { nowMs, bootMs, resolveMs } = this.options;
     const follows = ({ groups }: NodeStatus): boolean =>
       groups.some(({ members, leader }) =>

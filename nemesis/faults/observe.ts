@@ -84,7 +84,7 @@ export async function statusesOf(
 }
 
 /** Rejects when `promise` takes longer than `limitMs`; the late result is ignored. */
-export function bounded<T>(promise: Promise<T>, limitMs: number, what: string): Promise<T> {
+export function withTimeLimit<T>(promise: Promise<T>, limitMs: number, what: string): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
     timer = setTimeout(() => reject(new Error(`${what} took longer than ${limitMs} ms`)), limitMs);
@@ -130,7 +130,7 @@ export function createObserver(cluster: Cluster, nowMs: () => number, clients: C
         const found = new Map<K, T>();
         const reads = targets.map(async (target) => {
           try {
-            found.set(target, await bounded(one(target), limitMs, "looking"));
+            found.set(target, await withTimeLimit(one(target), limitMs, "looking"));
           } catch (error) {
             failures.push(`${what} of ${typeof target === "string" ? target : linkName(target)}: ${messageOf(error)}`);
           }

@@ -17,7 +17,7 @@ const sampleOf = (...counts: readonly PacketCounts[]): Sample => ({
   failures: [],
 });
 const see = (droppedPackets: number, percent = 30) =>
-  confirmPacketsDropped([link], percent).see(sampleOf({ link, offeredPackets: 90, droppedPackets }));
+  confirmPacketsDropped([link], percent).evaluate(sampleOf({ link, offeredPackets: 90, droppedPackets }));
 
 test("dropped packets confirm the fault, and the evidence counts them", () => {
   expect(see(30)).toMatchObject({
@@ -33,5 +33,5 @@ test("a link that dropped no packet, or wrongly dropped all, is not confirmed", 
 });
 
 test("a link without a rule is not confirmed", () => {
-  expect(confirmPacketsDropped([link], 30).see(sampleOf()).confirmed).toBe(false);
+  expect(confirmPacketsDropped([link], 30).evaluate(sampleOf()).confirmed).toBe(false);
 });

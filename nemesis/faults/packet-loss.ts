@@ -3,7 +3,7 @@ import { partOf, type DirectedLink } from "../../cluster/index.js";
 import type { Sample } from "./observe.js";
 import { linksFrom, planOnLinks } from "./planning.js";
 import { confirmLinks, deliveredSince, seenOnLink, type Confirmation } from "./confirmation.js";
-import { defineKind, oneNode } from "./definition.js";
+import { defineKind, singleNodeRoles } from "./definition.js";
 import { number } from "./fields.js";
 
 export const packetLoss = defineKind("packet-loss", {
@@ -20,7 +20,7 @@ export const packetLoss = defineKind("packet-loss", {
     confirmOn: () => confirmPacketsDropped(links, percent),
     confirmOff: (_, beforeHeal) => confirmPacketsPass(links, beforeHeal),
   })),
-  draw: ({ target, between }) => ({ target: target(oneNode), percent: between(10, 40) }),
+  draw: ({ target, between }) => ({ target: target(singleNodeRoles), percent: between(10, 40) }),
 });
 
 /** If a working rule passes all packets more often than this, they were too few to judge it. */

@@ -84,14 +84,14 @@ export const partition: FaultDefinition<Partition> = {
   title: ({ shape, mode }) => `partition ${shape}, ${mode}`,
   plan: (fault, view, random) =>
     fault.shape === "custom" ? planCut(customLinks(fault.links), fault.mode, view) : planShaped(fault, view, random),
-  comesAndGoes: true,
+  canFlap: true,
   unseatsLeader: ({ shape }) => shape === "isolate-leader",
   draw: ({ group, shape, mode }) => ({ shape: shape(), mode: mode(), group, scope: "group" }),
 };
 
 export function planCut(wanted: readonly DirectedLink[], mode: CutMode, view: ClusterView): PlannedFault {
   // An earlier step may have cut some of these links already.
-  const links = view.isOfStep === true ? wanted.filter((link) => !view.busyLinks.has(linkName(link))) : wanted;
+  const links = view.isForStep === true ? wanted.filter((link) => !view.busyLinks.has(linkName(link))) : wanted;
   return planLinkFault(links, view, {
     begin: (cluster) => partOf(cluster, "links").cut(links, mode),
     end: (cluster) => partOf(cluster, "links").heal(links),

@@ -16,7 +16,7 @@ test.each([
   const calls = [] as string[];
   const control = {
     startIfDown: async () => void calls.push("start"),
-    untilOneLeads: async () => void calls.push("elect"),
+    waitForLeaderAmong: async () => void calls.push("elect"),
   } as unknown as NodeControl;
   await startUpToDateLast(control, targeted, peersOf(targeted, view, createRandom(1)));
   expect(calls.join(" ")).toBe(expected);

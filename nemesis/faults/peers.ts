@@ -46,6 +46,6 @@ export async function startUpToDateLast(
   const start = (nodes: readonly NodeName[]) => allOrFirstError(nodes.map((node) => control.startIfDown(node)));
   const first = [...targeted, ...behind];
   await start(first);
-  if (upToDate.length > 0 && canElect) await control.untilOneLeads(first);
+  if (upToDate.length > 0 && canElect) await control.waitForLeaderAmong(first);
   await start(upToDate);
 }

@@ -36,7 +36,7 @@ export function withClaims(view: ClusterView, actions: readonly FaultAction[]): 
 }
 
 /** Why the disks of these nodes must not be harmed now; null if they may. */
-export function whyNotHarmed(
+export function whyDisksMustBeSpared(
   nodes: readonly NodeName[],
   view: Pick<ClusterView, "groups" | "services" | "lost" | "changing">,
 ): string | null {
@@ -56,7 +56,7 @@ export function planLinkFault(links: readonly DirectedLink[], view: ClusterView,
   if (links.length === 0) return { type: "void", reason: "the fault touches no link", transient: false };
   const ends = new Set(links.flatMap((link) => [link.from, link.to]));
   const down = [...ends].filter((node) => view.processes.get(node) !== "running");
-  if (down.length > 0 && view.isOfStep !== true)
+  if (down.length > 0 && view.isForStep !== true)
     return { type: "void", reason: `${down.join(", ")}: not running, so the links are idle`, transient: true };
   const targets = links.map(linkName);
   const busy = targets.filter((name) => view.busyLinks.has(name));
@@ -73,7 +73,7 @@ export const planOnNodes =
   <F>(actionOf: (nodes: readonly NodeName[], fault: F) => Action) =>
   (fault: F, nodes: readonly NodeName[], view: ClusterView): PlannedFault => {
     const plan = planProcessFault(nodes, view, actionOf(nodes, fault));
-    const reason = plan.type === "planned" && plan.action.harmsDisks === true ? whyNotHarmed(nodes, view) : null;
+    const reason = plan.type === "planned" && plan.action.harmsDisks === true ? whyDisksMustBeSpared(nodes, view) : null;
     return reason === null ? plan : { type: "void", reason, transient: (view.changing?.size ?? 0) > 0 };
   };
 

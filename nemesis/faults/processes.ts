@@ -28,7 +28,7 @@ const stopping = {
 
 /** Shared by faults that may last or flap. */
 const lasting = {
-  comesAndGoes: true,
+  canFlap: true,
   unseatsLeader: ({ target }: { readonly target: Target }) => target.by === "leader",
   draw: ({ target }: Draw) => ({ target: target() }),
 } as const;
@@ -59,7 +59,7 @@ export const processFaults = [
       begin: (_, control) => Promise.all(nodes.map((node) => control.restart(node, how))),
       end: (_, control) => Promise.all(nodes.map((node) => control.startIfDown(node))),
       startsNodes: true,
-      confirmOn: ({ last }) => confirmRenewed(nodes, last),
+      confirmOn: ({ last }) => confirmNewProcess(nodes, last),
       confirmOff: ({ last }) => confirmRestarted(nodes, last),
     })),
     draw: ({ target, random }) => ({ target: target(), how: random.pick(ways) }),
@@ -109,7 +109,7 @@ export const confirmStopped = (nodes: readonly NodeName[], before: Sample, renew
   });
 
 /** A new process runs. Whether it is ready is checked when the fault ends. */
-export const confirmRenewed = (nodes: readonly NodeName[], before: Sample): Confirmation =>
+export const confirmNewProcess = (nodes: readonly NodeName[], before: Sample): Confirmation =>
   confirmNodes(nodes, { processes: nodes }, (node, sample) => {
     const was = before.processes.get(node);
     const is = sample.processes.get(node);
@@ -118,14 +118,14 @@ export const confirmRenewed = (nodes: readonly NodeName[], before: Sample): Conf
       pid: [was?.pid ?? null, is?.pid ?? null],
       incarnation: [was?.incarnation ?? null, is?.incarnation ?? null],
     };
-    return seenAtNode(ran && is?.state === "running" && isRenewed(node, before, sample), {
+    return seenAtNode(ran && is?.state === "running" && isNewProcess(node, before, sample), {
       state: is?.state ?? "unseen",
       extra,
     });
   });
 
 /** Whether the sample shows a newer process than `before`. */
-export function isRenewed(node: NodeName, before: Sample, sample: Sample): boolean {
+export function isNewProcess(node: NodeName, before: Sample, sample: Sample): boolean {
   const incarnation = sample.processes.get(node)?.incarnation ?? null;
   return incarnation !== null && incarnation !== (before.processes.get(node)?.incarnation ?? null);
 }
@@ -151,7 +151,7 @@ export function confirmRestarted(
     };
     const hasFailedToStart = is?.state === "exited" || sample.endedMs - sinceMs >= damagedStartMs;
     const isOver = (is?.state === "running" && ready) || (hasFailedToStart && sample.corrupt?.includes(node) === true);
-    return seenAtNode(isOver && isRenewed(node, before, sample), {
+    return seenAtNode(isOver && isNewProcess(node, before, sample), {
       state: is?.state ?? "unseen",
       ...more?.(node, ready),
       extra,
@@ -166,12 +166,12 @@ const downForGoodMs = 3_000;
 export function confirmRecovered(nodes: readonly NodeName[], before: Sample): Confirmation {
   const confirmation = confirmRestarted(nodes, before);
   let downSinceMs = Infinity;
-  function see(sample: Sample): Observation {
+  function evaluate(sample: Sample): Observation {
     const isDown = nodes.some((node) => sample.processes.get(node)?.state === "exited");
     downSinceMs = isDown ? Math.min(downSinceMs, sample.endedMs) : Infinity;
-    return { ...confirmation.see(sample), isFinal: sample.startedMs - downSinceMs >= downForGoodMs };
+    return { ...confirmation.evaluate(sample), isFinal: sample.startedMs - downSinceMs >= downForGoodMs };
   }
-  return { ...confirmation, see };
+  return { ...confirmation, evaluate };
 }
 
 /** The system reports a stopped process, whose CPU time does not grow for a while. */

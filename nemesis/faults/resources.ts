@@ -7,12 +7,12 @@ import {
   confirmNodes,
   mergeEvidence,
   noted,
-  once,
+  stayConfirmed,
   seenAtNode,
   type Confirmation,
   type ObservedNode,
 } from "./confirmation.js";
-import { defineKind, oneNode } from "./definition.js";
+import { defineKind, singleNodeRoles } from "./definition.js";
 import { number } from "./fields.js";
 import { endsWithRestart, confirmRestarted, confirmStopped } from "./processes.js";
 
@@ -37,7 +37,7 @@ export const resourceFaults = [
       confirmOn: ({ last }) => confirmOutOfMemory(nodes, last),
       confirmOff: ({ last }) => confirmRestarted(nodes, last),
     })),
-    draw: ({ target }) => ({ target: target(oneNode) }),
+    draw: ({ target }) => ({ target: target(singleNodeRoles) }),
   }),
   defineKind("cpu-quota", {
     fields: { cores: number(0.01) },
@@ -53,7 +53,7 @@ export const resourceFaults = [
       confirmOn: () => confirmCpuHeld(nodes, cores),
       confirmOff: ({ last }) => confirmCpuFree(nodes, last),
     })),
-    draw: ({ target }) => ({ target: target(oneNode), cores: 0.01 }),
+    draw: ({ target }) => ({ target: target(singleNodeRoles), cores: 0.01 }),
   }),
 ] as const;
 
@@ -62,8 +62,8 @@ function confirmOutOfMemory(nodes: readonly NodeName[], before: Sample): Confirm
   const stopped = confirmStopped(nodes, before);
   return {
     probes: stopped.probes,
-    see: (sample) => {
-      const { confirmed, evidence } = stopped.see(sample);
+    evaluate: (sample) => {
+      const { confirmed, evidence } = stopped.evaluate(sample);
       const killed = nodes.filter((node) => sample.processes.get(node)?.outOfMemory === true);
       return {
         confirmed: confirmed && killed.length === nodes.length,
@@ -91,7 +91,7 @@ function readingOf(sample: Sample, node: NodeName) {
 function confirmCpu(
   nodes: readonly NodeName[],
   ready: readonly NodeName[],
-  see: (node: NodeName, was: Reading, is: Reading, sample: Sample) => ObservedNode | "anew",
+  evaluate: (node: NodeName, was: Reading, is: Reading, sample: Sample) => ObservedNode | "anew",
 ): Confirmation {
   const first = new Map<NodeName, Reading>();
   const seeNode = (node: NodeName, sample: Sample): ObservedNode => {
@@ -101,12 +101,12 @@ function confirmCpu(
       return seenAtNode(false, { state: sample.processes.get(node)?.state ?? "unseen" });
     }
     const was = first.get(node);
-    const observation = was === undefined ? "anew" : see(node, was, is, sample);
+    const observation = was === undefined ? "anew" : evaluate(node, was, is, sample);
     if (observation !== "anew") return observation;
     first.set(node, is);
     return seenAtNode(false, noted("not measured yet"));
   };
-  return confirmNodes(nodes, { processes: nodes, ready }, once(seeNode));
+  return confirmNodes(nodes, { processes: nodes, ready }, stayConfirmed(seeNode));
 }
 
 const used = (was: Reading, is: Reading): { readonly [name: string]: JsonValue } => ({

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { nodeName, nodeNames } from "../../cluster/index.js";
 import { createRandom } from "../../common/index.js";
 import type { Fault } from "./index.js";
-import { castRoles, groupOfRoles, played, roleName, roleOf, groupsDisturbed } from "./roles.js";
+import { assignRoles, groupOfRoles, withRolesResolved, roleName, roleOf, groupsDisturbed } from "./roles.js";
 
 const members = nodeNames(3);
 const layout = { group: 1, members };
@@ -27,7 +27,9 @@ test("a role's name parses, and a node's name does not", () => {
 });
 
 test("the leader gets the first role, and the seed assigns the others", () => {
-  const casts = Array.from({ length: 20 }, (_, seed) => castRoles(layout, nodeName("n2"), createRandom(seed, "roles")));
+  const casts = Array.from({ length: 20 }, (_, seed) =>
+    assignRoles(layout, nodeName("n2"), createRandom(seed, "roles")),
+  );
   for (const cast of casts) {
     expect(cast.get("role-1-of-1")).toBe("n2");
     expect([...cast.values()].toSorted()).toEqual(members);
@@ -43,14 +45,14 @@ describe("a fault", () => {
   ]);
 
   test("means the nodes that play its roles", () => {
-    expect(played(cut, cast)).toEqual({ ...cut, links: ["n2>n1", "n6>n3"] });
-    expect(played(kill, cast)).toEqual({ ...kill, target: { by: "name", nodes: ["n2", "n6"] } });
+    expect(withRolesResolved(cut, cast)).toEqual({ ...cut, links: ["n2>n1", "n6>n3"] });
+    expect(withRolesResolved(kill, cast)).toEqual({ ...kill, target: { by: "name", nodes: ["n2", "n6"] } });
   });
 
   test("without roles stays as it is, and needs no cast", () => {
     const plain: Fault = { kind: "pause", target: { by: "leader", group: 1 }, ...timed };
     expect([cut, kill, plain].map(groupOfRoles)).toEqual([1, 1, null]);
-    expect(played(plain, cast)).toEqual(plain);
+    expect(withRolesResolved(plain, cast)).toEqual(plain);
   });
 
   test("disturbs the group whose roles it names", () => {

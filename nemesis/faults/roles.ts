@@ -11,7 +11,7 @@ export interface Role {
 }
 
 /** Maps each role to its node. */
-export type Cast = ReadonlyMap<string, NodeName>;
+export type RoleAssignment = ReadonlyMap<string, NodeName>;
 
 export const roleName = ({ group, place }: Role): string => `role-${place}-of-${group}`;
 
@@ -38,7 +38,7 @@ export function namesOf(fault: Fault): readonly string[] {
 /** The group whose roles a fault names, or null where it names none. */
 export const groupOfRoles = (fault: Fault): number | null => namesOf(fault).map(roleOf).find(Boolean)?.group ?? null;
 
-export function castRoles({ group, members }: GroupLayout, leader: NodeName, random: Random): Cast {
+export function assignRoles({ group, members }: GroupLayout, leader: NodeName, random: Random): RoleAssignment {
   const others = random.shuffle(members.filter((member) => member !== leader));
   return new Map([leader, ...others].map((node, index) => [roleName({ group, place: index + 1 }), node]));
 }
@@ -55,7 +55,7 @@ export function renamed(fault: Fault, nameOf: (name: string) => string | undefin
 }
 
 /** No plan knows which nodes are jobs. Another node gets a fault that would only hit one that has finished. */
-export function withoutJobs(fault: Fault, nodes: readonly NodeName[], jobs: readonly string[]): Fault {
+export function avoidFinishedJobs(fault: Fault, nodes: readonly NodeName[], jobs: readonly string[]): Fault {
   const job = namesOf(fault).find((one) => jobs.includes(one));
   const other = nodes.find((one) => !jobs.includes(one));
   if (job === undefined) return fault;
@@ -65,7 +65,7 @@ export function withoutJobs(fault: Fault, nodes: readonly NodeName[], jobs: read
 }
 
 /** Replaces the roles in a fault with nodes. */
-export const played = (fault: Fault, cast: Cast): Fault => renamed(fault, (name) => cast.get(name) ?? name)[0] ?? fault;
+export const withRolesResolved = (fault: Fault, cast: RoleAssignment): Fault => renamed(fault, (name) => cast.get(name) ?? name)[0] ?? fault;
 
 /** The groups that a fault may disturb, before its targets are resolved. */
 export function groupsDisturbed(fault: Fault, groups: readonly GroupLayout[]): ReadonlySet<number> | "all" {

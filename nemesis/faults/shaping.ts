@@ -69,7 +69,7 @@ export class LinkReadings {
 }
 
 /** The fewest recent readings that span `windowMs`; null if there are too few. */
-export function lastOver(windowMs: number, readings: readonly LinkReading[]) {
+export function latestWindow(windowMs: number, readings: readonly LinkReading[]) {
   const last = readings.at(-1);
   const first = readings.findLast(({ endedMs }) => last !== undefined && last.startedMs - endedMs >= windowMs);
   return first === undefined || last === undefined

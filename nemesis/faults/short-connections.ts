@@ -4,7 +4,7 @@ import type { DirectedLink, LinkShape } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { linksAround, planOnLinks } from "./planning.js";
-import { confirmLinks, noted, once, seenOnLink, type Confirmation } from "./confirmation.js";
+import { confirmLinks, noted, seenOnLink, stayConfirmed, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { readLink, shaping, type LinkReading } from "./shaping.js";
@@ -89,7 +89,7 @@ export function confirmChurning(links: readonly DirectedLink[], limitBytes: numb
 /** Confirms that no connection was opened for a while, and the open ones exceeded the limit. */
 export function confirmSettled(links: readonly DirectedLink[], limitBytes: number): Confirmation {
   const first = new Map<string, LinkReading>();
-  const see = once((name: string, sample: Sample, link: DirectedLink) => {
+  const evaluate = stayConfirmed((name: string, sample: Sample, link: DirectedLink) => {
     const is = readLink(sample, link);
     if (is === null) return seenOnLink(false, noted("unseen"));
     const was = first.get(name);
@@ -106,5 +106,5 @@ export function confirmSettled(links: readonly DirectedLink[], limitBytes: numbe
     const extra = { same_connections: was.open, over_ms: Math.round(overMs) };
     return seenOnLink(confirmed, { delivered_bytes: delivered, extra }, { isTooLittle });
   });
-  return confirmLinks(links, see);
+  return confirmLinks(links, evaluate);
 }

@@ -4,7 +4,7 @@ import { linkName, type DirectedLink } from "../../cluster/index.js";
 import type { Sample } from "./observe.js";
 import { linksAround, planOnLinks } from "./planning.js";
 import { notYet, observationOfLinks, seenOnLink, type Confirmation } from "./confirmation.js";
-import { defineKind, oneNode } from "./definition.js";
+import { defineKind, singleNodeRoles } from "./definition.js";
 import { whole } from "./fields.js";
 import { shaping } from "./shaping.js";
 
@@ -29,7 +29,7 @@ export const slowClose = defineKind("slow-close", {
     confirmOff: (_, beforeHeal) => confirmEndsInTime(links, closeAfterMs, beforeHeal),
   })),
   // Longer than an election, so a dead leader looks connected until another one leads.
-  draw: ({ target, between }) => ({ target: target(oneNode), delay_ms: between(1_000, 2_000) }),
+  draw: ({ target, between }) => ({ target: target(singleNodeRoles), delay_ms: between(1_000, 2_000) }),
 });
 
 type Answer = "yes" | "no" | "wait";
@@ -57,7 +57,7 @@ function confirmEnds(
   const begin = (): void => void (before = made = null);
   return {
     probes: () => (before !== null && made === null ? { attempts: links } : { links: true }),
-    see: (sample) => {
+    evaluate: (sample) => {
       if (before === null) {
         if (sample.startedMs >= notBeforeMs) before = sample;
         return notYet({ missing: "no connection was made yet" });

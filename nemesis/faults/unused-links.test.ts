@@ -7,7 +7,7 @@ import type { Action } from "./actions.js";
 import { delaying } from "./latency.js";
 import { planFault } from "../testing/schedule-limits.js";
 import type { Sample } from "./observe.js";
-import { confirmUsed } from "./unused-links.js";
+import { confirmOnUsedLinks } from "./unused-links.js";
 import { confirmFlowing, type Observation } from "./confirmation.js";
 
 /** The counts of a link at a time since the fault began or ended. */
@@ -16,7 +16,7 @@ type Traffic = (atMs: number) => Partial<LinkObservation>;
 const links = ["n2", "n3"].map((to) => ({ from: nodeName("n1"), to: nodeName(to) }));
 const nodes = nodeNames(3);
 
-/** The action of a fault around n1. Its confirmations also judge the links towards n1, which `confirmUsed` leaves out. */
+/** The action of a fault around n1. Its confirmations also judge the links towards n1, which `confirmOnUsedLinks` leaves out. */
 function actionOf(fields: object): Action {
   const fault = { kind: "", target: { by: "name", nodes: ["n1"] }, at_ms: 0, for_ms: 1, ...fields } as const;
   const processes = new Map(nodes.map((node) => [node, "running" as const]));
@@ -48,9 +48,9 @@ function watch(action: Action, stage: "on" | "off", ...traffic: readonly Traffic
   const seen = { before: [last], last, observationMs: 150 };
   const healed = stage === "off";
   const inner = healed ? action.confirmOff(seen, last) : action.confirmOn(seen);
-  const confirmation = confirmUsed(links, inner, { unusedMs: 2_000, healed });
+  const confirmation = confirmOnUsedLinks(links, inner, { unusedMs: 2_000, healed });
   for (let atMs = 0; ; atMs += 25) {
-    const observation = confirmation.see(sampleOf(traffic, atMs));
+    const observation = confirmation.evaluate(sampleOf(traffic, atMs));
     if (observation.confirmed || atMs >= 10_000) return observation;
   }
 }
@@ -121,7 +121,10 @@ test("a connection for each request is not the work of a limit, but lost bytes a
 
 test("a heal is confirmed even if the links could not be read before it", () => {
   const confirmation = confirmFlowing(links, { ...sampleOf([], 0), links: new Map() });
-  expect([100, 200].map((atMs) => confirmation.see(sampleOf([busy, busy], atMs)).confirmed)).toEqual([false, true]);
+  expect([100, 200].map((atMs) => confirmation.evaluate(sampleOf([busy, busy], atMs)).confirmed)).toEqual([
+    false,
+    true,
+  ]);
 });
 
 test("a link that always holds bytes but is read too rarely needs another link's proof of the delay", () => {

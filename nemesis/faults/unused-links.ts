@@ -14,7 +14,7 @@ export interface UnusedOptions {
 }
 
 /** Confirms when each link is confirmed or unused. A start needs at least one confirmed link. */
-export function confirmUsed(
+export function confirmOnUsedLinks(
   links: readonly DirectedLink[],
   confirmation: Confirmation,
   { unusedMs, healed }: UnusedOptions,
@@ -39,9 +39,9 @@ export function confirmUsed(
       const probes = confirmation.probes();
       return { ...probes, links: links.length > 0, attempts: [...(probes.attempts ?? []), ...undialled] };
     },
-    see: (sample): Observation => {
+    evaluate: (sample): Observation => {
       for (const [name, attempt] of sample.attempts) if (attempt === "accepted") taking.add(name);
-      const { evidence, byLink } = confirmation.see(sample);
+      const { evidence, byLink } = confirmation.evaluate(sample);
       const unused = links.filter((link) => isUnused(link, sample, byLink?.get(linkName(link))));
       const shown = links.filter((link) => byLink?.get(linkName(link))?.confirmed);
       undialled = healed ? unused.filter((link) => !taking.has(linkName(link))) : [];

@@ -59,8 +59,8 @@ function after(first: Confirmation, probe: () => Promise<Observation>): Confirma
   let observation = notYet();
   return {
     probes: () => ({ ...first.probes(), ...(observation.confirmed ? { own: probe } : {}) }),
-    see(sample) {
-      observation = first.see(sample);
+    evaluate(sample) {
+      observation = first.evaluate(sample);
       return observation.confirmed ? (sample.own ?? notYet(observation.evidence)) : observation;
     },
   };

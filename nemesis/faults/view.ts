@@ -24,7 +24,7 @@ export interface ClusterView {
   /** Nodes that a fault adds, removes or replaces, until that is undone. */
   readonly changing?: ReadonlyMap<NodeName, Changing>;
   /** The fault is a step, so it may meet others on its links and their ends. */
-  readonly isOfStep?: boolean;
+  readonly isForStep?: boolean;
 }
 
 export interface Changing {
@@ -39,7 +39,7 @@ export const tiersOf = (layout: GroupLayout, services: System["services"]): read
   [...groupBy(layout.members, (node) => services?.[node]).values()].map((members) => ({ ...layout, members }));
 
 /** The problem of a fault that needs a group with a minority, if there is none. */
-export const unlessThreeMembers = ({ groups }: Pick<ClusterView, "groups">, why: string): readonly string[] =>
+export const problemsUnlessThreeMembers = ({ groups }: Pick<ClusterView, "groups">, why: string): readonly string[] =>
   groups.some(({ members }) => members.length >= 3) ? [] : [`${why}, so use three nodes or more`];
 
 export const uniqueLinks = (links: readonly DirectedLink[]): readonly DirectedLink[] => [

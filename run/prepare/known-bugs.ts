@@ -4,7 +4,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import * as v from "valibot";
 import { isOlder } from "../../cluster/index.js";
 import { packageInfo, parseDuration, UsageError } from "../../common/index.js";
-import { sourceOfPattern } from "../../nemesis/index.js";
+import { regexSourceOfGlob } from "../../nemesis/index.js";
 import { parseYaml, readText } from "../user-files.js";
 import type { PreparedTest } from "./test.js";
 
@@ -36,7 +36,7 @@ function bugsIn(path: string, isAccepted: boolean) {
     if (!success) throw refusal(`entry ${at + 1}: ${v.getDotPath(issues[0]) ?? "title"}: ${issues[0].message}`);
     const { system, log, assertion, classes = log === undefined ? [] : ["crash"], within } = output;
     if ((assertion ?? classes[0]) === undefined) throw refusal(`entry ${at + 1} needs log, assertion or classes`);
-    const line = log === undefined ? null : new RegExp(sourceOfPattern(log));
+    const line = log === undefined ? null : new RegExp(regexSourceOfGlob(log));
     const withinNs = parseDuration(within, `${path}: entry ${at + 1}: within`) * 1e6;
     return { ...output, names: [system, resolve(dirname(path), system)], line, classes, withinNs, isAccepted };
   });

@@ -8,7 +8,7 @@ import type { Injection } from "../fault-host.js";
 import type { Trigger } from "../../triggers.js";
 
 /** A view in which nothing stands in the way of a fault. */
-export const openView = ({ names }: World, groups: readonly GroupLayout[] = []): ClusterView => ({
+export const unobstructedView = ({ names }: World, groups: readonly GroupLayout[] = []): ClusterView => ({
   nodes: names,
   groups,
   leaders: new Map(),
@@ -18,7 +18,7 @@ export const openView = ({ names }: World, groups: readonly GroupLayout[] = []):
 
 /** Plans a built-in fault that names its targets, and so draws nothing. Null if it has none. */
 function planNamed(world: World, fault: Fault): Omit<Injection, "spec"> | null {
-  const planned = definitionOf(fault, builtInKinds).plan(fault, openView(world), createRandom(0, "unused"));
+  const planned = definitionOf(fault, builtInKinds).plan(fault, unobstructedView(world), createRandom(0, "unused"));
   return planned.type === "planned" ? planned : null;
 }
 

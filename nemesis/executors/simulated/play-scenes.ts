@@ -10,7 +10,7 @@ import {
   type HandOverStep,
   type Scene,
 } from "../../scenes.js";
-import { cutLinks, openView, injectionAt } from "./injections.js";
+import { cutLinks, unobstructedView, injectionAt } from "./injections.js";
 import type { SimulatedNode, World, WorldSettings } from "../../../cluster/simulation/index.js";
 import { builtInKinds, definitionOf } from "../../faults/index.js";
 import { linksBetween } from "../../faults/view.js";
@@ -166,7 +166,7 @@ export class ScenePlayer {
     const { group, mode } = scene;
     const times = { at_ms: Math.round(this.#nowMs), for_ms: Math.max(1, scene.for_ms), glitch: true };
     const spec = { ...times, kind: "partition", shape: scene.scene, mode, group, scope: "group" } as const;
-    const view = { ...openView(world, groups()), leaders: new Map([[group, leader]]) };
+    const view = { ...unobstructedView(world, groups()), leaders: new Map([[group, leader]]) };
     const planned = definitionOf(spec, builtInKinds).plan(spec, view, random);
     if (planned.type === "void" || !("links" in planned.action)) return;
     const { links } = planned.action;

@@ -116,7 +116,7 @@ export class WorldHost implements FaultHost {
   }
 
   /** A world carries out each call at once, so the state of the targets always confirms the fault. */
-  see({ action }: Injection): Observation {
+  observe({ action }: Injection): Observation {
     if ("links" in action) return observationOfLinks(action.links.map((link) => [linkName(link), this.#seeLink(link)]));
     return observationOfNodes(action.nodes.map((node) => [node, this.#seeNode(node)]));
   }

@@ -3,7 +3,7 @@ import type { Checker } from "../../../checker/index.js";
 import type { System } from "../../../cluster/index.js";
 import type { FaultEvent, FileDamage, HistoryEvent, NodeEvidence } from "../../../history/index.js";
 import { damageFile } from "../damage-file.js";
-import { namesFile } from "./damager.js";
+import { matchesFile } from "./damager.js";
 
 /** Whether the event is this stage of a damage to files. */
 export const isDamage = (
@@ -54,7 +54,7 @@ export function damageChecker(
   const count = (wanted: string): number => damages.filter(({ start }) => start === wanted).length;
   const nodes = [...new Set(damages.map(({ node }) => node))].toSorted().join(", ");
   const message = `Damaged files on ${nodes}: ${damages.length}; the node started on ${count("ready")} and refused ${count("refused")}.`;
-  const undamaged = dataFiles.filter((pattern) => !damages.some(({ path }) => namesFile(pattern, path)));
+  const undamaged = dataFiles.filter((pattern) => !damages.some(({ path }) => matchesFile(pattern, path)));
   const warnings = [
     damagePromise === undefined
       ? `files were damaged, and the description of ${name} does not say what it promises then (damagePromise)`

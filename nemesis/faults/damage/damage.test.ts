@@ -2,15 +2,15 @@
 import { expect, test } from "vitest";
 import { nodeName, type Disks } from "../../../cluster/index.js";
 import { createRandom } from "../../../common/index.js";
-import { damageWays, pieceWays } from "../damage-file.js";
+import { damageModes, pieceDamageModes } from "../damage-file.js";
 import type { Fault } from "../index.js";
 import { n1, n2, never, setUp, timed } from "../../testing/fake-executor.js";
 import { drawn, limitsOf, parseBuiltIn, problemsOf, systemWith } from "../../testing/schedule-limits.js";
-import { Damager, namesFile, damagePiece } from "./damager.js";
+import { Damager, matchesFile, damagePiece } from "./damager.js";
 
 const data = Buffer.from(Array.from({ length: 96 }, (_, at) => at + 1));
 
-test.each(pieceWays)("%s changes the data of a file, and not the zeros that it has reserved", (how) => {
+test.each(pieceDamageModes)("%s changes the data of a file, and not the zeros that it has reserved", (how) => {
   const file = Buffer.concat([data], 20_000);
   const random = createRandom(1, how);
   for (let times = 0; times < 30; times += 1) {
@@ -30,7 +30,7 @@ test("many bits flip in as many bytes", () => {
 
 test("the file of a crash point is a pattern", () => {
   const paths = ["wal/00a-01.wal", "wal/00a-01.wal.tmp", "wal/old/0-1.wal"];
-  expect(paths.map((path) => namesFile("wal/#-#.wal", path))).toEqual([true, false, false]);
+  expect(paths.map((path) => matchesFile("wal/#-#.wal", path))).toEqual([true, false, false]);
 });
 
 function diskWithFiles() {
@@ -63,7 +63,7 @@ test("damage that is not read back is an error", async () => {
 test("each pattern gets each way before any is repeated", async () => {
   const { damager, node } = diskWithFiles();
   const pairs = new Set<string>();
-  for (const how of [...pieceWays, ...pieceWays])
+  for (const how of [...pieceDamageModes, ...pieceDamageModes])
     pairs.add(how + (await damager.damage(node, ["*.log", "meta"], { how, bytes: 1 }, createRandom(1, ""))).pattern);
   expect(pairs.size).toBe(8);
 });
@@ -92,7 +92,7 @@ test("the preset damages the same minority of each group throughout", () => {
 
 test("the preset takes each way before it repeats one", () => {
   const first = faults.flatMap((one) => (one.kind === "damage-file" && "how" in one ? one.how : [])).slice(0, 6);
-  expect(first.toSorted()).toEqual([...damageWays, "flip"].toSorted());
+  expect(first.toSorted()).toEqual([...damageModes, "flip"].toSorted());
 });
 
 test("a system that needs survivors gets no other fault beside damage", () => {

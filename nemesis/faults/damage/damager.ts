@@ -2,8 +2,8 @@
 // The ways follow Ganesan et al., "Redundancy Does Not Imply Fault Tolerance" (FAST 2017), and Jepsen.
 import { ClusterError, partOf, type Cluster, type DamagedFile, type NodeName } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
-import type { DamageWay } from "../damage-file.js";
-import { sourceOfPattern } from "../points/coverage.js";
+import type { DamageMode } from "../damage-file.js";
+import { regexSourceOfGlob } from "../points/coverage.js";
 
 export interface Damage {
   /** The pattern that named the file. */
@@ -13,11 +13,11 @@ export interface Damage {
 }
 
 /** `*` matches any text. `#` matches a number or a random word, as in the name of a crash point. */
-export const namesFile = (pattern: string, path: string): boolean =>
-  new RegExp(`^${sourceOfPattern(pattern).replaceAll("#", String.raw`[\w#]+`)}$`).test(path);
+export const matchesFile = (pattern: string, path: string): boolean =>
+  new RegExp(`^${regexSourceOfGlob(pattern).replaceAll("#", String.raw`[\w#]+`)}$`).test(path);
 
 /** `bytes` is the most that `zero` and `swap` take at one place. `flip` changes `bits` bits, by default one. */
-type Way = Readonly<{ how: DamageWay; bytes: number; bits?: number }>;
+type Way = Readonly<{ how: DamageMode; bytes: number; bits?: number }>;
 
 export class Damager {
   readonly #tries = new Map<string, number>();
@@ -31,7 +31,7 @@ export class Damager {
    */
   async damage(node: NodeName, patterns: readonly string[], way: Way, random: Random): Promise<Damage> {
     const disks = partOf(this.cluster, "disks");
-    const read = await disks.read(node, (path) => patterns.some((pattern) => namesFile(pattern, path)));
+    const read = await disks.read(node, (path) => patterns.some((pattern) => matchesFile(pattern, path)));
     const files = random.shuffle(read.toSorted((one, other) => (one.path < other.path ? -1 : 1)));
     const triesOf = (pattern: string): number => this.#tries.get(pattern) ?? 0;
     const inWay = (pattern: string): string => `${way.how} ${way.bits}: ${pattern}`;
@@ -39,7 +39,7 @@ export class Damager {
       triesOf(inWay(one)) - triesOf(inWay(other)) || triesOf(one) - triesOf(other);
     for (const pattern of random.shuffle(patterns).toSorted(byTries))
       for (const { path, bytes: before, access } of files) {
-        const piece = namesFile(pattern, path) ? damagePiece(before, way, random) : null;
+        const piece = matchesFile(pattern, path) ? damagePiece(before, way, random) : null;
         if (piece === null) continue;
         const file = { path, before, after: piece.after, access };
         await disks.overwrite(node, file);

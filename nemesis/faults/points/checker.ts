@@ -1,6 +1,6 @@
 // Tells a verdict at which points a run has injected faults.
 import type { Checker, Result } from "../../../checker/index.js";
-import { isOfLog, type KnownPoint, type PointCoverage } from "./coverage.js";
+import { isLogPoint, type KnownPoint, type PointCoverage } from "./coverage.js";
 import type { FaultEvidence } from "../../../history/index.js";
 
 const injectionsAt = (points: readonly KnownPoint[]): number =>
@@ -22,12 +22,12 @@ export interface PointsChecker extends Checker {
 export const pointsChecker = (coverage: Pick<PointCoverage, "points" | "selections">): PointsChecker => ({
   name: "crash-points",
   untriedPoints: () =>
-    coverage.points.flatMap(({ point, injections }) => (injections === 0 && !isOfLog(point) ? point : [])),
+    coverage.points.flatMap(({ point, injections }) => (injections === 0 && !isLogPoint(point) ? point : [])),
   observedPoints: () => coverage.points.map(({ point }) => point),
   check(): Result {
     const points = coverage.points.toSorted((one, other) => other.injections - one.injections);
-    const files = points.filter(({ point }) => !isOfLog(point));
-    const lines = points.filter(({ point }) => isOfLog(point));
+    const files = points.filter(({ point }) => !isLogPoint(point));
+    const lines = points.filter(({ point }) => isLogPoint(point));
     const message = `${describePoints(files, "crash points")}${injectionsAt(lines) === 0 ? "" : `, and ${describePoints(lines, "log lines")}`}.`;
     const table = {
       title: `Crash points: ${message}`,
@@ -60,6 +60,6 @@ export const pointsChecker = (coverage: Pick<PointCoverage, "points" | "selectio
 });
 
 /** The evidence of a fault that is skipped because it would wait for a crash point in vain. */
-export const inVain: FaultEvidence = {
+export const noCrashPointEvidence: FaultEvidence = {
   no_effect: { cause: "no-crash-point", message: "its tier has no crash point on that occasion" },
 };

@@ -4,7 +4,7 @@ import { n1 } from "../../testing/fake-executor.js";
 import { PointCoverage, type Occasion } from "./coverage.js";
 import { PointMemory } from "./memory.js";
 import type { PointSpec } from "./wait-at-point.js";
-import { nameOfWay, ways } from "./ways.js";
+import { failureModeName, failureModes } from "./failure-modes.js";
 
 function coverageOf(
   seen: Partial<Record<Occasion, readonly string[]>>,
@@ -75,24 +75,24 @@ test("a node waits only at the points of its own tier, and a tier without any ge
   const untried = (tier: string) => coverage.memory.awaited({ how: "hang" }, tier).untried;
   expect([untried("filer"), untried("gateway")]).toEqual([["write names"], []]);
   const fault = { kind: "crash-point", how: "hang", at_ms: 0, for_ms: 1, droppable: true } as const;
-  const isInVain = (node: string, more = {}) =>
-    coverage.isInVain({ ...fault, target: { by: "name", nodes: [node] }, ...more });
-  expect([isInVain("n2"), isInVain("n1")]).toEqual([true, false]);
+  const hasNoCrashPoint = (node: string, more = {}) =>
+    coverage.hasNoCrashPoint({ ...fault, target: { by: "name", nodes: [node] }, ...more });
+  expect([hasNoCrashPoint("n2"), hasNoCrashPoint("n1")]).toEqual([true, false]);
   for (const more of [{ starting: true }, { power_cut: true }, { droppable: false }])
-    expect(isInVain("n2", more)).toBe(false);
+    expect(hasNoCrashPoint("n2", more)).toBe(false);
 });
 
 const serving = ["rename db", "write db", "sync db", "write wal", "write wal", "sync wal", "sync wal"];
 /** Each way with each point of a kind that it takes. */
-const pairCount = ways.reduce((sum, { point }) => sum + (point === undefined ? 5 : 2), 0);
+const pairCount = failureModes.reduce((sum, { point }) => sum + (point === undefined ? 5 : 2), 0);
 
 /** Injects so many faults of any way, and returns each way with its point. */
 function injectAny(coverage: PointCoverage, count: number, given: Omit<PointSpec, "how"> = { power_cut: true }) {
   return Array.from({ length: count }, () => {
-    const spec = coverage.chooseWay(given);
+    const spec = coverage.chooseFailureMode(given);
     const point = coverage.choose(spec);
     coverage.injected(spec, point);
-    return `${nameOfWay(spec)}: ${point}`;
+    return `${failureModeName(spec)}: ${point}`;
   });
 }
 
@@ -102,7 +102,7 @@ test("each point gets each way before any is repeated, and errors and cuts begin
   expect(new Set(pairs).size).toBe(pairCount);
   expect(pairs.slice(0, 2)).toEqual(["hold drop: sync wal", "hang zero: sync wal"]);
   expect(pairs.find((pair) => pair.startsWith("EIO 20:"))).toBe("EIO 20: write wal");
-  expect(new Set(injectAny(coverage, pairCount).map((pair) => pair.split(":")[0])).size).toBe(ways.length);
+  expect(new Set(injectAny(coverage, pairCount).map((pair) => pair.split(":")[0])).size).toBe(failureModes.length);
 });
 
 test("the runs of a hunt go on where the earlier ones have stopped", () => {

@@ -3,8 +3,8 @@ import type { Cluster, NodeName, Point, System } from "../../../cluster/index.js
 import type { Fault } from "../index.js";
 import { getOrCreate } from "../../../checker/index.js";
 import type { PointMemory } from "./memory.js";
-import { isError, occasionOf, type PointSpec } from "./wait-at-point.js";
-import { nameOfWay, ways } from "./ways.js";
+import { isCallError, occasionOf, type PointSpec } from "./wait-at-point.js";
+import { failureModeName, failureModes } from "./failure-modes.js";
 
 /** What a node did when it came to a point. A point of one occasion may never come in another. */
 export type Occasion = "serving" | "start" | `operation ${string}`;
@@ -25,17 +25,17 @@ const triesPerMiss = 3;
 /** A point that was awaited in vain so much more often than it came is no longer due for each way. */
 const maxMisses = 2;
 
-export const isOfLog = (point: Point): boolean => point.startsWith("log ");
+export const isLogPoint = (point: Point): boolean => point.startsWith("log ");
 const isDefault = ({ visits }: KnownPoint): boolean => (visits.get("serving") ?? 0) >= minVisits;
 const isOnlyOfAdminActions = ({ visits }: KnownPoint): boolean => !visits.has("serving") && !visits.has("start");
 const fileOf = (point: Point): string => point.slice(point.indexOf(" ") + 1);
 
 /** The regular expression of a pattern in which `*` matches any text. */
-export const sourceOfPattern = (pattern: string): string =>
+export const regexSourceOfGlob = (pattern: string): string =>
   pattern.replaceAll(/[\\^$.+?()[\]{}|]/g, String.raw`\$&`).replaceAll("*", ".*");
 
 export const matches = (point: Point, pattern: string | undefined): boolean =>
-  pattern === undefined ? !isOfLog(point) : new RegExp(`^${sourceOfPattern(pattern)}$`).test(point);
+  pattern === undefined ? !isLogPoint(point) : new RegExp(`^${regexSourceOfGlob(pattern)}$`).test(point);
 
 function add<Key>(counts: Map<Key, number>, key: Key): void {
   counts.set(key, (counts.get(key) ?? 0) + 1);
@@ -84,7 +84,7 @@ export class PointCoverage {
 
   /** The files of the points so far that match, as their names have them. */
   filesAt(pattern: string): readonly string[] {
-    const points = [...this.#points.keys()].filter((point) => !isOfLog(point) && matches(point, pattern));
+    const points = [...this.#points.keys()].filter((point) => !isLogPoint(point) && matches(point, pattern));
     return [...new Set(points.map(fileOf))];
   }
 
@@ -99,7 +99,7 @@ export class PointCoverage {
   }
 
   /** No node says when it has caught up, so an occasion lasts until the next fault. */
-  allServe(): void {
+  markAllServing(): void {
     this.#occasions.clear();
   }
 
@@ -114,8 +114,8 @@ export class PointCoverage {
   }
 
   /** Gives the fault a way that some point has not had yet. Among those, cuts come first if it allows them. */
-  chooseWay(given: Omit<PointSpec, "how">, tier?: string): PointSpec {
-    const offers = ways
+  chooseFailureMode(given: Omit<PointSpec, "how">, tier?: string): PointSpec {
+    const offers = failureModes
       .filter(({ power_cut: cutsPower }) => cutsPower !== true || given.power_cut === true)
       .filter(({ point }) => point === undefined || (given.point?.startsWith(point.slice(0, -1)) ?? true))
       .map((way) => {
@@ -126,10 +126,10 @@ export class PointCoverage {
         const cuts = spec.power_cut;
         const isOpen = way.point === undefined;
         const rank = [isDue && cuts, isDue, points.length > 0, isOpen && cuts, isOpen, true].indexOf(true);
-        return { spec, rank, turns: (this.#tries.get(nameOfWay(spec)) ?? 0) + this.memory.runsWith(spec) };
+        return { spec, rank, turns: (this.#tries.get(failureModeName(spec)) ?? 0) + this.memory.earlierRunsWith(spec) };
       });
     const { spec } = offers.reduce((best, one) => ((one.rank - best.rank || one.turns - best.turns) < 0 ? one : best));
-    add(this.#tries, nameOfWay(spec));
+    add(this.#tries, failureModeName(spec));
     return spec;
   }
 
@@ -142,11 +142,11 @@ export class PointCoverage {
     // A sequence with the whole group is slow and rare, so it keeps to the files that hold the data.
     const isSequence = spec.behind_ms !== undefined;
     // Errors and cuts lose data, so they begin at the busiest call. A kill begins where no fault has been.
-    const losesData = !isSequence && occasion === "serving" && (isError(spec.how) || spec.power_cut === true);
+    const losesData = !isSequence && occasion === "serving" && (isCallError(spec.how) || spec.power_cut === true);
     const prefersFresh = !isSequence && !occasion.startsWith("operation");
     const dueOf = (point: Point): number =>
       isSequence || !this.#isDue(spec, point) ? 0 : losesData ? (this.#known(point).visits.get(occasion) ?? 1) : 1;
-    const keyOf = (name: string): string => `${occasion}, ${nameOfWay(spec)}, ${isSequence}, ${name}`;
+    const keyOf = (name: string): string => `${occasion}, ${failureModeName(spec)}, ${isSequence}, ${name}`;
     const triesOf = (name: string): number => this.#tries.get(keyOf(name)) ?? 0;
     const missesOf = (point: Point): number => triesPerMiss * (this.#misses.get(`${occasion}, ${point}`) ?? 0);
     const use = new Map<string, number>();
@@ -160,9 +160,9 @@ export class PointCoverage {
         : Math.log10(10 + (use.get(fileOf(point)) ?? 0));
     const wearOf = (point: Point): number =>
       (1 + triesOf(fileOf(point)) + injectionsOf(point) + missesOf(point)) / weightOf(point);
-    const { runsAt } = this.memory;
+    const { earlierRunsAt } = this.memory;
     const [chosen] = this.#comeOn(occasion, spec.point, tier)
-      .toSorted((one, other) => triesOf(one) - triesOf(other) || runsAt(one) - runsAt(other))
+      .toSorted((one, other) => triesOf(one) - triesOf(other) || earlierRunsAt(one) - earlierRunsAt(other))
       .toSorted((one, other) => dueOf(other) - dueOf(one) || wearOf(one) - wearOf(other));
     if (chosen === undefined) return null;
     for (const name of [chosen, fileOf(chosen)]) add(this.#tries, keyOf(name));
@@ -170,7 +170,7 @@ export class PointCoverage {
   }
 
   /** Whether a droppable fault would wait at a tier that changes no file on that occasion, such as a gateway. */
-  isInVain(fault: Fault): boolean {
+  hasNoCrashPoint(fault: Fault): boolean {
     if (fault.kind !== "crash-point" || fault.droppable !== true || fault.target.by !== "name") return false;
     const tier = this.tiers[fault.target.nodes[0] ?? ""];
     if (tier === undefined || ["power_cut", "operation", "point"].some((field) => field in fault)) return false;
@@ -197,7 +197,7 @@ export class PointCoverage {
     const { how, point: pattern } = spec;
     const label = `"${how}" at ${typeof pattern === "string" ? `a point that matches "${pattern}"` : "a change of a file"}`;
     const hasHit = point !== null || this.selections.get(label)?.hasHit === true;
-    this.selections.set(label, { isAtFile: !isOfLog(pattern ?? ""), hasHit });
+    this.selections.set(label, { isAtFile: !isLogPoint(pattern ?? ""), hasHit });
     if (point === null) return;
     this.#known(point).injections += 1;
     this.memory.noteFault(spec, point);

@@ -1,8 +1,8 @@
 // Leads the faults of a run to the crash points at which neither it nor an earlier run has injected one.
 import { needsLeader, type Cluster, type Point } from "../../../cluster/index.js";
-import { isOfLog, matches, type Occasion } from "./coverage.js";
-import { isError, isNamed, occasionOf, type PointSpec } from "./wait-at-point.js";
-import { nameOfWay } from "./ways.js";
+import { isLogPoint, matches, type Occasion } from "./coverage.js";
+import { isCallError, isExactPoint, occasionOf, type PointSpec } from "./wait-at-point.js";
+import { failureModeName } from "./failure-modes.js";
 
 /** So many runs wait in vain for a point, each only once. The thresholds of one run may never lead to it. */
 const maxMisses = 10;
@@ -14,7 +14,7 @@ const chanceOf = ({ untried, extraMs }: ReturnType<PointMemory["awaited"]>) => u
 /** Whether a state of a run says that it has injected a fault at a point. */
 export const isFaultAtPoint = (state: string): boolean => state.startsWith("fault: ");
 
-const tryOf = (spec: PointSpec, point: Point): string => `${nameOfWay(spec)}, ${occasionOf(spec)}: ${point}`;
+const tryOf = (spec: PointSpec, point: Point): string => `${failureModeName(spec)}, ${occasionOf(spec)}: ${point}`;
 
 export class PointMemory {
   /** The points that this run has seen on each occasion, and those that have had its faults, with their ways. */
@@ -27,11 +27,11 @@ export class PointMemory {
 
   note(point: Point, what: Occasion | `tier ${string}`): void {
     // The kinds of log lines are read from the logs, since a run may have no interceptor.
-    if (!isOfLog(point)) this.states.add(`${what}: ${point}`);
+    if (!isLogPoint(point)) this.states.add(`${what}: ${point}`);
   }
 
   noteFault(spec: PointSpec, point: Point): void {
-    this.states.add(`fault: ${point}`).add(nameOfWay(spec)).add(tryOf(spec, point));
+    this.states.add(`fault: ${point}`).add(failureModeName(spec)).add(tryOf(spec, point));
   }
 
   /** Whether this run or an earlier one has injected a fault of this way at the point, on this occasion. */
@@ -39,17 +39,17 @@ export class PointMemory {
     this.states.has(tryOf(spec, point)) || this.earlier?.has(tryOf(spec, point)) === true;
 
   /** How many earlier runs have injected a fault of this way. */
-  readonly runsWith = (spec: PointSpec): number => this.earlier?.get(nameOfWay(spec)) ?? 0;
+  readonly earlierRunsWith = (spec: PointSpec): number => this.earlier?.get(failureModeName(spec)) ?? 0;
 
   /** How many earlier runs have injected a fault at the point. */
-  readonly runsAt = (point: Point): number => this.earlier?.get(`fault: ${point}`) ?? 0;
+  readonly earlierRunsAt = (point: Point): number => this.earlier?.get(`fault: ${point}`) ?? 0;
 
   /** The untried points that are worth a wait on the fault's occasion, their entries of a miss, and the extra time. */
   awaited(spec: PointSpec, tier?: string) {
     const { earlier } = this;
     const prefix = `${occasionOf(spec)}: `;
     // A sequence with the whole group keeps to the files that hold the data, unless it is about a catch-up.
-    const isFixed = isNamed(spec.point) || (spec.behind_ms !== undefined && spec.starting !== true);
+    const isFixed = isExactPoint(spec.point) || (spec.behind_ms !== undefined && spec.starting !== true);
     const known = new Set(earlier === undefined || isFixed ? [] : [...this.states, ...earlier.keys()]);
     const missOf = (point: Point): string => `missed ${prefix}${point}`;
     const missesOf = (point: Point): number => earlier?.get(missOf(point)) ?? 0;
@@ -74,7 +74,7 @@ export class PointMemory {
     const actions = adminActions?.offered.filter(
       ({ on, nodes }) => !needsLeader[on] && (nodes?.includes(node) ?? true),
     );
-    const isPlain = !isError(spec.how) && spec.power_cut !== true && spec.behind_ms === undefined;
+    const isPlain = !isCallError(spec.how) && spec.power_cut !== true && spec.behind_ms === undefined;
     const moves = isPlain ? [{}, { starting: true }, ...(actions ?? []).map(({ name }) => ({ operation: name }))] : [];
     const [best] = [spec, ...moves.map((move) => ({ ...spec, starting: undefined, operation: undefined, ...move }))]
       .map((moved) => ({ moved, ...this.awaited(moved, tier) }))

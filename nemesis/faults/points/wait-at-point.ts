@@ -30,15 +30,15 @@ const maxReleases = 3;
 const adminActionGapMs = 50;
 const exitPollMs = 50;
 
-export const isNamed = (point: string | undefined): point is Point => point?.includes("*") === false;
-export const isError = (how: string): how is CallError => callErrors.some((error) => error === how);
-export const isShort = (how: string): boolean => how === "short" || how === "short-ENOSPC";
+export const isExactPoint = (point: string | undefined): point is Point => point?.includes("*") === false;
+export const isCallError = (how: string): how is CallError => callErrors.some((error) => error === how);
+export const isShortWrite = (how: string): boolean => how === "short" || how === "short-ENOSPC";
 export const occasionOf = ({ starting, operation }: PointSpec): Occasion =>
   starting === true ? "start" : operation === undefined ? "serving" : `operation ${operation}`;
 
 /** Before an error, all changes of files wait, so that the interceptor knows what the call leaves out. */
 function orderOf({ how, skip = 0 }: PointSpec): Pick<InterceptorOrder, "act" | "skip"> {
-  if (isShort(how)) return { act: "hang-write", skip };
+  if (isShortWrite(how)) return { act: "hang-write", skip };
   return { act: how === "hold" || how === "release" ? "hold" : "hang", skip };
 }
 
@@ -80,7 +80,7 @@ export class PointWait {
     const occasion = occasionOf(this.spec);
     const isNew = !points.hasWatched(occasion);
     points.enter(this.node, occasion);
-    if (isNamed(pattern)) return this.#waitAt(pattern, timeoutMs.named);
+    if (isExactPoint(pattern)) return this.#waitAt(pattern, timeoutMs.named);
     if (isNew) await this.control.withTimeout(timeoutMs.named, () => this.#operate());
     const anywhere = pattern ?? "write *";
     const tier = points.tiers[this.node];
@@ -117,7 +117,7 @@ export class PointWait {
       if (this.#isStopped) {
         this.#isStopped = false;
         await cluster.processes.start(node);
-        await control.untilJoined(node, reached);
+        await control.waitUntilJoined(node, reached);
       }
       return await control.withTimeout(forMs, (done) => {
         void this.#keepOperating(done);
@@ -132,7 +132,7 @@ export class PointWait {
     const { how } = this.spec;
     const point = await this.#reach();
     if (point === null) return null;
-    if (!isError(how) || (await this.#livesThrough(how, point))) await this.control.wait(heldMs);
+    if (!isCallError(how) || (await this.#livesThrough(how, point))) await this.control.wait(heldMs);
     return point;
   }
 
@@ -148,7 +148,7 @@ export class PointWait {
       if (cutsPower) await interceptors.arm(node, { point: "sync *", skip: 0, act: "hold" });
       return true;
     }
-    if (await control.untilSeen(() => control.hasExited(node), liveMs, Math.min(liveMs, exitPollMs))) return false;
+    if (await control.pollUntil(() => control.hasExited(node), liveMs, Math.min(liveMs, exitPollMs))) return false;
     // The next snapshot would replace a broken one, and the next records would hide a lost one.
     await this.#waitAt(point, timeoutMs.chosen, [], { act: "hang", skip: 0 });
     return true;
@@ -164,7 +164,7 @@ export class PointWait {
     const queue = operation === undefined ? new Promise<never>(() => undefined) : answered();
     const hasQueued = (await control.withTimeout(heldMs, () => queue)) === null;
     await partOf(this.cluster, "interceptors").release(this.node);
-    if (!hasQueued && triesLeft > 1 && !isNamed(this.spec.point)) {
+    if (!hasQueued && triesLeft > 1 && !isExactPoint(this.spec.point)) {
       control.points.missed(point, occasionOf(this.spec));
       return this.#holdAndRelease(triesLeft - 1);
     }

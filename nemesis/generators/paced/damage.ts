@@ -3,7 +3,7 @@ import type { GroupLayout, NodeName } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import { itemAt } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
-import { damageWays } from "../../faults/damage-file.js";
+import { damageModes } from "../../faults/damage-file.js";
 import type { BuiltInFault, Fault } from "../../faults/index.js";
 import { countToOutlast, droppableAfter, requirementsBeyondPace, pacedFor } from "./common.js";
 import { majoritySize, tiersOf } from "../../faults/view.js";
@@ -13,7 +13,7 @@ import type { Nemesis } from "../nemesis.js";
 const quietMs = 1_000;
 const paced = { ...pacedFor(1), quiet_before_ms: quietMs } as const;
 /** One bit seldom hits a value that a client can see, so a node without checksums needs many. */
-const ways = [...damageWays.map((how) => ({ how })), { how: "flip", bits: 256 } as const];
+const ways = [...damageModes.map((how) => ({ how })), { how: "flip", bits: 256 } as const];
 type Way = (typeof ways)[number];
 
 export const damage = {

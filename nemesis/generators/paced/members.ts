@@ -2,7 +2,7 @@
 import { UnsupportedFault, type GroupLayout } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
-import { maxAmidMs } from "../../faults/amid.js";
+import { maxNestedFaultMs } from "../../faults/during-member-change.js";
 import type { Fault } from "../../faults/index.js";
 import { withoutLeader } from "../../faults/leaderless.js";
 import { canDo, countToOutlast, droppableAfter, requirementsBeyondPace, pacedFor } from "./common.js";
@@ -53,7 +53,7 @@ function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
 
 function drawRound(limits: ScheduleLimits, layout: GroupLayout, random: Random): readonly Fault[] {
   const { group } = layout;
-  const electedMs = Math.min(maxAmidMs, 2 * limits.electionTimeoutMs);
+  const electedMs = Math.min(maxNestedFaultMs, 2 * limits.electionTimeoutMs);
   const anyone = () => ({ by: random.pick(["leader", "follower"] as const), group });
   const kill = { amid: "kill" } as const;
   const cut = { amid: "partition", amid_ms: electedMs } as const;

@@ -5,8 +5,8 @@ import { createRandom } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import type { BuiltInFault } from "../../faults/index.js";
 import { peersOf } from "../../faults/peers.js";
-import { whyNotHarmed } from "../../faults/planning.js";
-import { namesOf, withoutJobs } from "../../faults/roles.js";
+import { whyDisksMustBeSpared } from "../../faults/planning.js";
+import { namesOf, avoidFinishedJobs } from "../../faults/roles.js";
 import { drawn, limitsOf, parseBuiltIn, problemsOf, systemWith } from "../../testing/schedule-limits.js";
 import { drawTimetable } from "../timetable/slots.js";
 import { one as template } from "../timetable/templates.js";
@@ -57,7 +57,7 @@ test("without a leader, the tiers also take turns in a timetable", () => {
 test("a finished job gets no faults, and its own go to another node", () => {
   const limits = limitsWith({ electsLeaders: false }, { timeLimitMs: 120_000 });
   const planned = draw("standard", limits).filter((one) => namesOf(one).includes("n8"));
-  const moved = planned.map((one) => withoutJobs(one, limits.nodes, ["n8"]));
+  const moved = planned.map((one) => avoidFinishedJobs(one, limits.nodes, ["n8"]));
   expect(planned.map(({ kind }) => kind)).toContain("partition");
   expect(moved.flatMap(namesOf)).not.toContain("n8");
   expect(JSON.stringify(moved)).not.toContain("n1>n1");
@@ -86,8 +86,8 @@ test("the only copy of something is never damaged, and never has to miss writes"
   const { nodes, groups } = limitsWith();
   const view = { nodes, groups, services, leaders: new Map(), processes: new Map(), busyLinks: new Set<string>() };
   expect(tiersHit(draw("damage"))).toEqual(new Set(["master", "volume"]));
-  expect(whyNotHarmed([nodeName("n7")], view)).toContain("not a minority");
-  expect(whyNotHarmed([nodeName("n1"), nodeName("n4")], view)).toBeNull();
+  expect(whyDisksMustBeSpared([nodeName("n7")], view)).toContain("not a minority");
+  expect(whyDisksMustBeSpared([nodeName("n1"), nodeName("n4")], view)).toBeNull();
   const { behind, upToDate } = peersOf([nodeName("n4")], view, createRandom(1));
   expect([...behind, ...upToDate].toSorted()).toEqual(["n5", "n6"]);
   expect(peersOf([nodeName("n7")], view, createRandom(1))).toMatchObject({ behind: [], upToDate: [] });

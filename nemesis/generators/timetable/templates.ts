@@ -4,7 +4,7 @@ import type { CapabilityName, NodeName } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import { confirmationMs } from "../../check-schedule.js";
 import { repeated } from "../../compositions.js";
-import { oneNode, type Draw, type Role } from "../../faults/definition.js";
+import { singleNodeRoles, type Draw, type Role } from "../../faults/definition.js";
 import { definitionOf, type Fault, type FaultKinds, type PartitionShape } from "../../faults/index.js";
 import { partitionShapes } from "../../faults/partition-shapes.js";
 import { cutModes } from "../../faults/partitions.js";
@@ -58,7 +58,7 @@ export interface Features {
 const spread = 0.2;
 
 function drawOf({ group, members, random, adminActions = [], clockTolerance }: Slot, features: Features): Draw {
-  const { modes = cutModes, shapes = partitionShapes, roles = oneNode, roughness } = features;
+  const { modes = cutModes, shapes = partitionShapes, roles = singleNodeRoles, roughness } = features;
   const choose = <T>(items: readonly T[]): T => (items.length === 1 ? items[0] : undefined) ?? random.pick(items);
   return {
     group,

@@ -36,7 +36,7 @@ export function drawEnabled(random: Random, able: readonly FaultDefinition[]) {
     roles: someOf(random.fork("roles"), roles),
     roughness: random.fork("roughness").unit(),
     /** Chance that a fault flaps. */
-    comesAndGoes: random.fork("comes and goes").pick([0, 0, 0.5]),
+    canFlap: random.fork("comes and goes").pick([0, 0, 0.5]),
     /** Chance that nodes are also stopped during a partition. */
     stopsWhileCut: random.fork("struck while cut").pick([0, 0.5]),
   };
@@ -56,11 +56,11 @@ function stopWhileCut({ group, random, atMs, forMs }: Slot, { kinds }: Enabled):
 
 /** One template for each enabled kind. */
 export const variedTemplates = (enabled: Enabled): readonly Template[] =>
-  enabled.kinds.map(({ kind, comesAndGoes }) => ({
+  enabled.kinds.map(({ kind, canFlap }) => ({
     kind,
     draw: (slot) => {
       const template = one(kind, enabled);
-      if (comesAndGoes === true && slot.random.chance(enabled.comesAndGoes)) return again(template).draw(slot);
+      if (canFlap === true && slot.random.chance(enabled.canFlap)) return again(template).draw(slot);
       const isStopped = kind === "partition" && slot.random.chance(enabled.stopsWhileCut);
       return [...template.draw(slot), ...(isStopped ? stopWhileCut(slot, enabled) : [])];
     },

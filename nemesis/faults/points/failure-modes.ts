@@ -8,7 +8,7 @@ const soon = { live_ms: 20 } as const;
 const late = { live_ms: 1_000 } as const;
 
 /** A slow system gets only through the first ones, so those differ most. */
-export const ways: readonly [PointSpec, ...PointSpec[]] = [
+export const failureModes: readonly [PointSpec, ...PointSpec[]] = [
   { how: "hang" },
   // Writes and reads go on while the sync waits, so a client may see what the cut then takes.
   { how: "hold", ...sync },
@@ -28,5 +28,5 @@ export const ways: readonly [PointSpec, ...PointSpec[]] = [
 ];
 
 /** The name under which a run and its memory count the tries of a way. */
-export const nameOfWay = ({ how, live_ms: liveMs, power_cut: cutsPower, unsynced = "drop" }: PointSpec): string =>
+export const failureModeName = ({ how, live_ms: liveMs, power_cut: cutsPower, unsynced = "drop" }: PointSpec): string =>
   [how, liveMs ?? [], cutsPower === true ? unsynced : []].flat().join(" ");

@@ -5,7 +5,7 @@ import { messageOf, type Random } from "../../common/index.js";
 import type { FaultAction } from "./actions.js";
 import type { NodeControl } from "./node-control.js";
 import { linksAround, planProcessFault, type PlannedFault } from "./planning.js";
-import { confirmUsed } from "./unused-links.js";
+import { confirmOnUsedLinks } from "./unused-links.js";
 import type { ClusterView } from "./view.js";
 import { mergeEvidence, notYet, type Observation } from "./confirmation.js";
 import { flag, oneOf, optional, whole } from "./fields.js";
@@ -17,7 +17,7 @@ const unusedMs = 1_000;
 /** A used link counts as cut if it delivers nothing for this long. */
 const observationMs = 150;
 /** The other fault must fit into the time limit of the change. */
-export const maxAmidMs = 12_000;
+export const maxNestedFaultMs = 12_000;
 const defaultAmidMs = 200;
 
 export const amidFields = {
@@ -25,7 +25,7 @@ export const amidFields = {
     oneOf(["kill", "partition"]),
     "A member is killed or cut off during the change: the leader, if it can be.",
   ),
-  amid_ms: optional(whole(1, maxAmidMs), `How long that lasts once confirmed. Default: ${defaultAmidMs}.`),
+  amid_ms: optional(whole(1, maxNestedFaultMs), `How long that lasts once confirmed. Default: ${defaultAmidMs}.`),
   amid_end: optional(flag, "It comes while the change is undone."),
 };
 
@@ -87,7 +87,7 @@ export async function injectNestedFault(
     await begun;
     const confirmation = action.confirmOn(seen);
     const on = await control.confirm(
-      "links" in action ? confirmUsed(action.links, confirmation, { unusedMs, healed: false }) : confirmation,
+      "links" in action ? confirmOnUsedLinks(action.links, confirmation, { unusedMs, healed: false }) : confirmation,
     );
     await control.wait(forMs);
     await action.end(cluster, control);

@@ -5,13 +5,13 @@ import type { JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import { confirmGathered } from "./confirmation.js";
 import { point } from "./crash-point.js";
-import { defineKind, oneNode } from "./definition.js";
+import { defineKind, singleNodeRoles } from "./definition.js";
 import { optional, whole } from "./fields.js";
 import { planOnNodes } from "./planning.js";
 
 const stopMs = 2_000;
 
-export const standstillFaults = [
+export const partialPauseFaults = [
   defineKind("pause-program", {
     fields: {
       program: optional(whole(0), "Which one, in the order of their names; the count wraps around. Default: 0."),
@@ -24,7 +24,7 @@ export const standstillFaults = [
     onlyByName: true,
     plan: planOnNodes((nodes, { program = 0 }) => pauseProgram(nodes, program)),
     draw: ({ target, members, random }) => ({
-      target: target(oneNode.slice(0, members.length)),
+      target: target(singleNodeRoles.slice(0, members.length)),
       program: random.integer(0, 5),
     }),
   }),
@@ -37,7 +37,7 @@ export const standstillFaults = [
     needs: ["crash-points"],
     onlyByName: true,
     plan: planOnNodes((nodes, spec) => holdCalls(nodes, spec.point ?? "sync *")),
-    draw: ({ target, members }) => ({ target: target(oneNode.slice(0, members.length)) }),
+    draw: ({ target, members }) => ({ target: target(singleNodeRoles.slice(0, members.length)) }),
   }),
 ] as const;
 
@@ -60,7 +60,7 @@ function pauseProgram(nodes: readonly NodeName[], place: number): Action {
           await programs.setPaused(node, program, isPaused);
           const isSet = async (): Promise<boolean> =>
             (await programs.observe(node)).some((one) => one.name === program && one.isPaused) === isPaused;
-          if (await control.untilSeen(isSet, stopMs)) (isPaused ? paused : resumed).set(node, { program });
+          if (await control.pollUntil(isSet, stopMs)) (isPaused ? paused : resumed).set(node, { program });
         }),
       );
   return {

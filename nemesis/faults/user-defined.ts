@@ -12,16 +12,16 @@ import { defineKind, timed, type FaultDefinition } from "./definition.js";
 import { groupTargetNames, listOf, object, oneOf, read, whole } from "./fields.js";
 
 /** Only `true` confirms. The history keeps the evidence, and the report shows it. */
-type Baseline = boolean | { readonly confirmed: boolean; readonly evidence: JsonValue };
+type Sighting = boolean | { readonly confirmed: boolean; readonly evidence: JsonValue };
 
 /** A fault that has started. Minos calls `seenOn` and `seenOff` again and again, until they confirm. */
 export interface Active {
   /** Looks at the targets: is the fault there? That a call has succeeded is no proof. */
-  seenOn(): Baseline | Promise<Baseline>;
+  seenOn(): Sighting | Promise<Sighting>;
   /** Undoes the fault. Minos calls it once, also if the fault was never seen. */
   heal(): unknown;
   /** Looks at the targets: is the fault gone? */
-  seenOff(): Baseline | Promise<Baseline>;
+  seenOff(): Sighting | Promise<Sighting>;
 }
 
 /** A range of whole numbers with both ends, or a list of strings. The seed draws one value. */
@@ -95,22 +95,22 @@ function ownAction(start: (cluster: Cluster) => Active | Promise<Active>): Actio
   async function probe(name: "seenOn" | "seenOff"): Promise<Observation> {
     if (called === null) return { ...notYet(), isFinal: true };
     const { active, control } = called;
-    const seen = control.within(name, async () => observationOf(name, await active[name]()));
+    const seen = control.callWithTimeout(name, async () => observationOf(name, await active[name]()));
     return seen.catch((error: unknown) => notYet({ missing: messageOf(error) }));
   }
   const watch = (name: Parameters<typeof probe>[0]): Confirmation => ({
     probes: () => ({ own: () => probe(name) }),
-    see: ({ own }) => own ?? notYet(),
+    evaluate: ({ own }) => own ?? notYet(),
   });
   return {
     async begin(cluster, control) {
-      const active = await control.within("start", () => (started = Promise.resolve(start(cluster))));
+      const active = await control.callWithTimeout("start", () => (started = Promise.resolve(start(cluster))));
       read(activeSchema, active, "the result of start");
       called = { active, control };
     },
     async end(_, control) {
       called = null;
-      const active = await control.within("heal", async () => {
+      const active = await control.callWithTimeout("heal", async () => {
         // A start that came too late must be healed all the same.
         const given = await started?.catch(() => undefined);
         if (typeof given?.heal !== "function") throw new Error("start gave nothing to heal");
@@ -127,7 +127,7 @@ function ownAction(start: (cluster: Cluster) => Active | Promise<Active>): Actio
   };
 }
 
-function observationOf(name: string, seen: Baseline | undefined): Observation {
+function observationOf(name: string, seen: Sighting | undefined): Observation {
   if (seen === true) return { confirmed: true, evidence: noted(`${name} gave true`) };
   if (seen === false) return notYet({ missing: `${name} gave false` });
   if (typeof seen?.confirmed !== "boolean")
