@@ -25,7 +25,9 @@ import {
 
 export interface StoredReport extends ReportInput {
   readonly plan: Plan;
-  /** The history as it was read. Its events keep the order of their fields, on which the hash in a replay file depends. */
+  /**
+   * The history as it was read. Its events keep the order of their fields, on which the hash in a replay file depends.
+   */
   readonly document: HistoryDocument;
   /** Whether the history was judged again. The verdict's summary then says why. */
   readonly judgedAgain: boolean;
@@ -64,8 +66,8 @@ export function readReport(directory: RunDirectory, maxCheckerMs = Infinity): St
 }
 
 /**
- * Judges a stored history. The result is a violation or unknown, but never valid, because the checks of availability, of
- * the replicas and of the workload need the running system. `why` says what is wrong with the stored verdict.
+ * Judges a stored history. The result is a violation or unknown, but never valid, because the checks of availability,
+ * of the replicas and of the workload need the running system. `why` says what is wrong with the stored verdict.
  */
 function judgeAgain(document: HistoryDocument, plan: Plan, why: string, maxMs: number): Verdict {
   const budget = { timeMs: Math.min(plan.checker.time_ms, maxMs), memoryMb: plan.checker.memory_mb };

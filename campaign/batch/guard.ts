@@ -1,7 +1,7 @@
 // Guards against a user's Maelstrom program that never ends. In simulation such a program runs inside a thread of
 // Minos, so an endless loop in the main thread could not be stopped. Each plan is therefore tried first in a worker
-// thread, which a watchdog can end (`watchdog.ts`). A plan gives the same run again, so one that has ended there is safe
-// in the main thread too, where a debugger can see it.
+// thread, which a watchdog can end (`watchdog.ts`). A plan gives the same run again, so one that has ended there is
+// safe in the main thread too, where a debugger can see it.
 import { SystemFailed } from "../../cluster/index.js";
 import { buildOf, isSimulated, sourceOf } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
@@ -13,7 +13,10 @@ import { isDebugged } from "./watchdog.js";
 /** Runs a plan in the guarded thread. If the watchdog ends the run, its summary has the error code `hung`. */
 export type TryRun = (plan: Plan) => Promise<RunSummary>;
 
-/** Calls `use` with a guarded thread, which starts at the first run and ends with `use`. Its summaries have `history_sha256`. */
+/**
+ * Calls `use` with a guarded thread, which starts at the first run and ends with `use`. Its summaries have
+ * `history_sha256`.
+ */
 export async function withGuard<T>(use: (tryRun: TryRun) => Promise<T>): Promise<T> {
   const threads = new Threads(new AbortController().signal, Infinity);
   try {
@@ -38,7 +41,10 @@ export function assertHasVerdict(run: RunSummary): RunSummary {
   throw code === "usage" ? new UsageError(message, hint) : new SystemFailed(message, hint);
 }
 
-/** Throws SystemFailed if the plan would hold this thread forever. A debugger's user can stop it, and gets no such check. */
+/**
+ * Throws SystemFailed if the plan would hold this thread forever. A debugger's user can stop it, and gets no such
+ * check.
+ */
 export async function assertTerminates(plan: Plan): Promise<void> {
   if (!needsGuard(plan) || isDebugged()) return;
   const run = await withGuard((tryRun) => tryRun(plan));

@@ -29,12 +29,17 @@ const stopWithinMs = 30_000;
 /** The longest delay of `setTimeout`. With a longer one, the timer fires at once. */
 export const longestTimerMs = 2 ** 31 - 1;
 
-/** A thread with more memory after a run is replaced. A program may have left it behind, and a later run must not be blamed. */
+/**
+ * A thread with more memory after a run is replaced. A program may have left it behind, and a later run must not be
+ * blamed.
+ */
 const renewAtMb = maxMemoryMb / 2;
 
 interface Thread {
   readonly worker: Worker;
-  /** Shows what the user's program in the thread is doing (see `watchdog.ts`). Null until the thread's first message. */
+  /**
+   * Shows what the user's program in the thread is doing (see `watchdog.ts`). Null until the thread's first message.
+   */
   turns: Turns | null;
 }
 

@@ -33,7 +33,10 @@ export interface Watched {
   readonly others: () => number;
 }
 
-/** Calls `onMisbehaviour` with what the program does wrong, such as "never waits: …". Returns a function that ends the watch. */
+/**
+ * Calls `onMisbehaviour` with what the program does wrong, such as "never waits: …". Returns a function that ends the
+ * watch.
+ */
 export function watchProgram(
   { turns, timeLimitMs, others }: Watched,
   onMisbehaviour: (why: string) => void,

@@ -11,7 +11,10 @@ export interface OldRun {
   readonly bytes: number;
 }
 
-/** Lists what began before the Unix time `beforeMs`. `old` is what has ended, oldest first; `unfinished` has the other paths. */
+/**
+ * Lists what began before the Unix time `beforeMs`. `old` is what has ended, oldest first; `unfinished` has the other
+ * paths.
+ */
 export function oldRuns(resultsFolder: string, beforeMs: number) {
   const old: OldRun[] = [];
   const unfinished: string[] = [];

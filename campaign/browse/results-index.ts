@@ -77,7 +77,9 @@ export class ResultsIndex {
     return (await this.#list()).campaigns.includes(id) ? this.#progress.livePage(join(this.root, id)) : null;
   }
 
-  /** The runs whose verdicts triage may use, and those that it leaves out because they are damaged or have no verdict. */
+  /**
+   * The runs whose verdicts triage may use, and those that it leaves out because they are damaged or have no verdict.
+   */
   async forTriage(): Promise<{ readonly runs: readonly TriagedRun[]; readonly leftOut: readonly ListedRun[] }> {
     const { runs, triaged } = await this.#list();
     return { runs: triaged, leftOut: runs.filter(({ valid }) => valid === null || valid === "damaged") };

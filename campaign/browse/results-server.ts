@@ -67,7 +67,9 @@ const isDisconnect = (error: unknown): boolean =>
 const html = "text/html; charset=utf-8";
 /** The content type by a file's extension. All other files are served as plain text. */
 const contentTypes: Readonly<Record<string, string>> = { ".html": html, ".json": "application/json; charset=utf-8" };
-/** Content security policies. Our own pages need styles and forms. A stored report needs scripts, but gets no network. */
+/**
+ * Content security policies. Our own pages need styles and forms. A stored report needs scripts, but gets no network.
+ */
 const policies = {
   page: "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'",
   file: "sandbox allow-scripts allow-downloads allow-popups; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data: blob:; font-src data:; base-uri 'none'",

@@ -1,8 +1,9 @@
-// Draws the plan of one run of a simulated hunt from its seed: the system's settings, the size of the cluster, the load,
-// and the faults. The seed alone decides, so the same seed gives the same plan on every machine.
+// Draws the plan of one run of a simulated hunt from its seed: the system's settings, the size of the cluster, the
+// load, and the faults. The seed alone decides, so the same seed gives the same plan on every machine.
 //
-// Most seeds get an ordinary cluster and random faults. Some get directed faults: a scripted situation that chance would
-// hardly ever produce, together with the size and the load that it needs. The nemesis `generators.hunt` draws them.
+// Most seeds get an ordinary cluster and random faults. Some get directed faults: a scripted situation that chance
+// would hardly ever produce, together with the size and the load that it needs. The nemesis `generators.hunt` draws
+// them.
 import { sparesOf, type DeterministicSystem, type System } from "../../cluster/index.js";
 import { createRandom, type Random, UsageError } from "../../common/index.js";
 import { generators, outlineOfHunt, type HuntShape } from "../../nemesis/index.js";
@@ -58,7 +59,10 @@ type Size = Pick<Plan, "nodes" | "replication">;
 /** No factor takes a run beyond this number of operations. */
 const maxOperations = 50_000;
 
-/** The multiple of the hunt's rate that a seed gets. Some bugs need a long log, but long runs are costly, so few get one. */
+/**
+ * The multiple of the hunt's rate that a seed gets. Some bugs need a long log, but long runs are costly, so few get
+ * one.
+ */
 function loadFactorOf(seed: number, { timeLimitMs, ratePerS }: HuntBase): number {
   const factor = createRandom(seed, "load").pickWeighted([
     [1, 94.5],
@@ -134,7 +138,8 @@ function workloadOf({ system, workload: name, consistency }: HuntBase): Workload
 
 /**
  * Decides the number of spare nodes, which a change of membership can add to a group. The faults want `wanted` of them.
- * The plan gets them only if the system has a setting for it, and the user has not pinned that. `pairs` are all settings.
+ * The plan gets them only if the system has a setting for it, and the user has not pinned that. `pairs` are all
+ * settings.
  */
 function withSpares(settings: Readonly<Record<string, string>>, wanted: number | null, base: HuntBase) {
   const { sparesSetting: name } = base.deterministic;

@@ -24,7 +24,9 @@ export const huntFromBase = (base: HuntBase): Hunt => ({
   planOf: (seed) => huntPlan(seed, base),
 });
 
-/** Loads the system and draws one plan, so that a wrong name or list of known bugs is reported before any thread starts. */
+/**
+ * Loads the system and draws one plan, so that a wrong name or list of known bugs is reported before any thread starts.
+ */
 export async function huntOf(work: Pick<HuntWork, "load" | "first_seed">): Promise<Hunt> {
   const { load } = work;
   const seed = work.first_seed;

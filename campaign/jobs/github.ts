@@ -1,5 +1,5 @@
-// Writes a job (see `job.ts`) as a workflow of GitHub Actions, with one entry of a matrix for each shard. Runners share no
-// disk, so each shard uploads its results folder as an artifact, and the merge downloads them all into one.
+// Writes a job (see `job.ts`) as a workflow of GitHub Actions, with one entry of a matrix for each shard. Runners share
+// no disk, so each shard uploads its results folder as an artifact, and the merge downloads them all into one.
 import { exitCodes } from "../../run/index.js";
 import { mergeMs, mergeArgs, retries, titleOf, workerArgs, type Job } from "./job.js";
 

@@ -1,5 +1,5 @@
-// A job is a campaign or a hunt that is spread over many machines. Its runs are divided into shards. The engine starts one
-// worker for each shard, and a last step, `minos merge`, joins their results into the verdict.
+// A job is a campaign or a hunt that is spread over many machines. Its runs are divided into shards. The engine starts
+// one worker for each shard, and a last step, `minos merge`, joins their results into the verdict.
 // This file has the description of a job, and the pieces of shell text that all engines share.
 import { quotedForPosix } from "../../run/index.js";
 
@@ -31,7 +31,10 @@ export interface Job {
 export const defaultImage = "minos";
 /** The id of the user that docker/minos/Dockerfile runs as. */
 export const imageUser = 65_532;
-/** How often the engine restarts a worker. A worker gives up by itself in its third attempt; the rest is for dying machines. */
+/**
+ * How often the engine restarts a worker. A worker gives up by itself in its third attempt; the rest is for dying
+ * machines.
+ */
 export const retries = 6;
 /** The time for the merge, which also repeats the runs whose machines were too busy for a verdict. */
 export const mergeMs = 1_800_000;
@@ -57,7 +60,9 @@ interface JobLocation {
   readonly resultsFolder: string;
 }
 
-/** The arguments after `minos` for a worker. `shard` is text for sh, and `path` is where the worker finds the campaign. */
+/**
+ * The arguments after `minos` for a worker. `shard` is text for sh, and `path` is where the worker finds the campaign.
+ */
 export function workerArgs(
   job: Job,
   { id, resultsFolder }: JobLocation,

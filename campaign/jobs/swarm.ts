@@ -1,7 +1,8 @@
 // Writes a job (see `job.ts`) as a shell script that runs it as a replicated job of Docker Swarm, and then merges.
 //
-// The script works around three surprises of Docker 20.10, which findings/swarm-jobs.sh shows: the first task gets the id
-// of its node in place of the slot 0, the limit of restarts is ignored, and the tasks of a dead node are not replaced.
+// The script works around three surprises of Docker 20.10, which findings/swarm-jobs.sh shows: the first task gets the
+// id of its node in place of the slot 0, the limit of restarts is ignored, and the tasks of a dead node are not
+// replaced.
 import { exitCodes } from "../../run/index.js";
 import { refusalsName } from "../record/folder.js";
 import { folderAt, imageUser, mergeArgs, mounted, shellArg, titleOf, workerArgs, type Job } from "./job.js";

@@ -99,8 +99,8 @@ export interface Campaign {
 }
 
 /**
- * Returns its argument, so that an editor can check the campaign's type. Make the result the default export of a module,
- * and run that with `minos campaign`; docs/campaigns.md describes the fields.
+ * Returns its argument, so that an editor can check the campaign's type. Make the result the default export of a
+ * module, and run that with `minos campaign`; docs/campaigns.md describes the fields.
  *
  * @example
  * ```ts

@@ -73,7 +73,10 @@ export function runNameOf(header: Header, run: number): string {
   return canary === undefined ? `run-${String(run + 1).padStart(4, "0")}` : `canary-${canary}`;
 }
 
-/** Whether a result is kept for good. A run that was interrupted, starved or broken is made again, unless it has a violation. */
+/**
+ * Whether a result is kept for good. A run that was interrupted, starved or broken is made again, unless it has a
+ * violation.
+ */
 export function isFinal(result: RunSummary, interrupted: boolean): boolean {
   if (result.exit_code === exitCodes.violation) return true;
   const hasFailed = result.exit_code >= exitCodes.usage || result.error !== undefined;
@@ -81,7 +84,9 @@ export function isFinal(result: RunSummary, interrupted: boolean): boolean {
   return !(result.unknown ?? []).some(({ code }) => code === "interrupted" || code === "infrastructure");
 }
 
-/** Moves a run of a job from its temporary results folder into the job's folder. Returns its result with the new paths. */
+/**
+ * Moves a run of a job from its temporary results folder into the job's folder. Returns its result with the new paths.
+ */
 function moveRun(resultsFolder: string, name: string, result: RunSummary, { record, note }: RunnerContext): RunSummary {
   const from = join(resultsFolder, name);
   const { directory } = record.folder;
@@ -90,7 +95,8 @@ function moveRun(resultsFolder: string, name: string, result: RunSummary, { reco
       cpSync(from, join(directory, name), { recursive: true, verbatimSymlinks: true, filter: isCopyable });
     return withPathsIn(directory, result);
   } catch (error) {
-    // Keep the result without its files. A nearly full disk may still take the record, and a violation may never show again.
+    // Keep the result without its files. A nearly full disk may still take the record, and a violation may never show
+    // again.
     const warning = `The files of ${name} could not be stored: ${messageOf(error)}`;
     note(warning);
     const { directory: _, report: __, history: ___, ...rest } = result;

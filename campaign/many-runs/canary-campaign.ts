@@ -1,5 +1,5 @@
-// Adds the runs of the canaries to a campaign. A canary is a run in which Minos falsifies some answers, to show that the
-// checkers notice (see `run/canary/`). Each canary gets one run, which copies a run of the campaign that allows it.
+// Adds the runs of the canaries to a campaign. A canary is a run in which Minos falsifies some answers, to show that
+// the checkers notice (see `run/canary/`). Each canary gets one run, which copies a run of the campaign that allows it.
 import { workloadNamed, type PreparedRun } from "../../plan/index.js";
 import { canaryNames, whyNotApplicable, type CanaryName } from "../../run/canary/index.js";
 import type { NotApplicable } from "../record/canary-summary.js";

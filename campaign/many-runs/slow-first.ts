@@ -40,7 +40,9 @@ export function slowFirst({ plans, cells, words }: CampaignRuns): readonly numbe
     .map(({ index }) => index);
 }
 
-/** The indexes of a shard's runs, in the order in which it makes them. Without a shard, all runs in their listed order. */
+/**
+ * The indexes of a shard's runs, in the order in which it makes them. Without a shard, all runs in their listed order.
+ */
 export function runsOfShard(campaign: CampaignRuns, shard: Shard | null): readonly number[] {
   if (shard === null) return [...campaign.cells.keys()];
   return slowFirst(campaign).filter((_, turn) => shardAt(turn, shard.of) === shard.index);

@@ -1,6 +1,6 @@
-// Works out what a hunt on real nodes can draw: the sizes of the cluster, the workloads, and the families of faults (such
-// as kills or partitions) that each combination supports. Every combination is prepared once here, so one that the system
-// refuses is dropped before it can cost a run. `draw.ts` then picks among them by their weights.
+// Works out what a hunt on real nodes can draw: the sizes of the cluster, the workloads, and the families of faults
+// (such as kills or partitions) that each combination supports. Every combination is prepared once here, so one that
+// the system refuses is dropped before it can cost a run. `draw.ts` then picks among them by their weights.
 import { defaultIsolation, implies, isolationLevelNamed } from "../../checker/index.js";
 import type { System } from "../../cluster/index.js";
 import { exploredFamilies, timingOf } from "../../nemesis/index.js";
@@ -10,7 +10,9 @@ import { formOf, type Workload } from "../../workloads/index.js";
 
 export type RealHunt = Awaited<ReturnType<typeof realHuntOf>>;
 
-/** A hunt draws no shorter or slower run, because that would be excused from the test-strength requirements of a preset. */
+/**
+ * A hunt draws no shorter or slower run, because that would be excused from the test-strength requirements of a preset.
+ */
 const minLoad = { timeLimitMs: 20_000, ratePerS: 100 } as const;
 const maxTimeLimitMs = 180_000;
 
@@ -65,8 +67,8 @@ function workloadsFor({ system, workload: defaultWorkload }: PreparedTest, optio
   );
   const rest = others.filter((workload) => !alike.includes(workload));
 
-  // The other workloads weigh by their pairs of functions, because each pair may reach other code. The limit for each pair
-  // keeps a lone workload, such as `bank`, from taking all of the remaining weight.
+  // The other workloads weigh by their pairs of functions, because each pair may reach other code. The limit for each
+  // pair keeps a lone workload, such as `bank`, from taking all of the remaining weight.
   const functionPairsOf = ({ functions }: Workload): number => functions.length ** 2;
   const perPair = Math.min(0.04, 0.55 / rest.reduce((sum, workload) => sum + functionPairsOf(workload), 0));
   return [

@@ -23,14 +23,19 @@ interface EarlierRun {
 }
 
 /**
- * A family whose runs hit one new crash point in this time has twice its weight. The gain is counted by time, and not by
- * run, so that a family with slow restarts is not preferred.
+ * A family whose runs hit one new crash point in this time has twice its weight. The gain is counted by time, and not
+ * by run, so that a family with slow restarts is not preferred.
  */
 const msPerNewPoint = 7_000;
 
-/** The limit of a run's blame. A higher one would also drive out the values that only happened to be drawn with a bug. */
+/**
+ * The limit of a run's blame. A higher one would also drive out the values that only happened to be drawn with a bug.
+ */
 const maxBlame = 4;
-/** How often a run with a rare state is repeated. That begins only after some runs, because at first every state is rare. */
+/**
+ * How often a run with a rare state is repeated. That begins only after some runs, because at first every state is
+ * rare.
+ */
 const repeatRule = { chance: 0.15, afterRuns: 5 } as const;
 /** How many families a run draws: one of these numbers. */
 const familyCounts = [1, 2, 2, 3];

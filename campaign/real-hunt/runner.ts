@@ -10,7 +10,10 @@ import { signatureOf } from "../repro/signature.js";
 import type { RealHunt } from "./choices.js";
 import { drawRun } from "./draw.js";
 
-/** The nodes' data can take hundreds of megabytes, so only this many runs of each failure keep it, and as many unknown ones. */
+/**
+ * The nodes' data can take hundreds of megabytes, so only this many runs of each failure keep it, and as many unknown
+ * ones.
+ */
 const maxRunsKeepingData = 2;
 /**
  * The length of the load for runs whose boot and end take `overheadMs`. The load is three times as long, so that little

@@ -37,7 +37,10 @@ export function untestedInBoth(soFar: readonly Untested[] | null, ofRun: readonl
 
 const maxPairsShown = 5;
 
-/** A terminal line for the coverage, if the runs know any, and one for the bound on the rate of violations, if none was found. */
+/**
+ * A terminal line for the coverage, if the runs know any, and one for the bound on the rate of violations, if none was
+ * found.
+ */
 export function coverageLines(coverage: CampaignCoverage, valid: number, violations: number): readonly string[] {
   const { seen, possible, never_seen: neverSeen } = coverage;
   const lines: string[] = [];

@@ -1,7 +1,7 @@
-// The folder of a campaign or a hunt, which this code calls a batch. A job is a batch whose runs are divided into shards,
-// so that workers on many machines can make them. These workers share the folder. It may be on a network, and the engine
-// that starts them, such as Kubernetes, may start one twice. So there are no locks: each session (one process that makes
-// runs) appends only to a record of its own, and readers join the records.
+// The folder of a campaign or a hunt, which this code calls a batch. A job is a batch whose runs are divided into
+// shards, so that workers on many machines can make them. These workers share the folder. It may be on a network, and
+// the engine that starts them, such as Kubernetes, may start one twice. So there are no locks: each session (one
+// process that makes runs) appends only to a record of its own, and readers join the records.
 //
 //   batch.json          which runs to make, and in how many shards
 //   records/*.ndjson    one file for each session
@@ -38,7 +38,9 @@ export const refusalsName = "refused";
 /** The error of a refused worker whose note is already written. */
 class Refusal extends UsageError {}
 
-/** Writes the note for the shard `index` (0 if that is unknown), if the folder is writable. Returns the error to throw. */
+/**
+ * Writes the note for the shard `index` (0 if that is unknown), if the folder is writable. Returns the error to throw.
+ */
 export function refuse(directory: string, index: number, { message, hint }: Pick<UsageError, "message" | "hint">) {
   try {
     makeFolder(join(directory, refusalsName));
@@ -231,7 +233,9 @@ export class BatchFolder {
   }
 }
 
-/** When a run, a campaign or a hunt began, as Unix time: by its folder's name, or by its header. Null if neither tells. */
+/**
+ * When a run, a campaign or a hunt began, as Unix time: by its folder's name, or by its header. Null if neither tells.
+ */
 export function beganMsOf(directory: string): number | null {
   const byName = timeOfStamp(basename(directory));
   if (byName !== null) return byName;

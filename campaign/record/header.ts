@@ -1,8 +1,8 @@
 // The header of a campaign or a hunt, which is stored as `batch.json`. It says which runs there are to make (the work),
 // so that any later process can resume them. Runs are numbered from 0 here; only the output counts from 1.
 //
-// A campaign lists its runs in advance, each as a cell of its matrix. A hunt has only a first seed: run `n` has the seed
-// `first_seed + n`, and draws everything else.
+// A campaign lists its runs in advance, each as a cell of its matrix. A hunt has only a first seed: run `n` has the
+// seed `first_seed + n`, and draws everything else.
 import { createHash } from "node:crypto";
 import * as v from "valibot";
 import { placeholder } from "../../history/index.js";
@@ -152,7 +152,10 @@ export const isSimulatedHunt = ({ work }: Header): boolean => work.kind === "hun
 /** Whether the run belongs to the canary. */
 export const isCanaryRun = ({ work }: Header, run: number): boolean => work.kind === "campaign" && run >= work.runs;
 
-/** The numbers of a shard's runs, or of all runs for null, in the order in which they start. For a hunt, they may be endless. */
+/**
+ * The numbers of a shard's runs, or of all runs for null, in the order in which they start. For a hunt, they may be
+ * endless.
+ */
 export function* runsOf({ work, deal }: Header, shard: Shard | null): Generator<number> {
   const { index, of } = shard ?? { index: 1, of: 1 };
   for (let turn = index - 1; turn < (work.runs ?? Infinity); turn += of) yield deal?.[turn] ?? turn;

@@ -1,9 +1,9 @@
-// Writes and reads records. A record is the append-only log of one session, that is, of one process that makes runs of a
-// campaign or a hunt. Each of its JSON lines lists the runs that have started or ended since the line before, and is
+// Writes and reads records. A record is the append-only log of one session, that is, of one process that makes runs of
+// a campaign or a hunt. Each of its JSON lines lists the runs that have started or ended since the line before, and is
 // synced at once. After any crash, a new session reads all records into a `Tally`, and makes the runs that are missing.
 //
-// A simulated hunt ends many runs in a second. So the valid runs of a hunt are stored in a short form, and are collected
-// for up to a second before their line is written.
+// A simulated hunt ends many runs in a second. So the valid runs of a hunt are stored in a short form, and are
+// collected for up to a second before their line is written.
 import { closeSync, fsyncSync, openSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -69,7 +69,10 @@ const lineSchema = v.object({
   drawn: v.optional(v.array(v.object({ run: runNumber, cell: cellSchema }))),
   /** A result that is not `final`, such as that of an interrupted run, is replaced when the run is made again. */
   ended: v.array(v.object({ run: runNumber, final: v.boolean(), result: resultSchema })),
-  /** The valid runs of a hunt in short: the run, its sizes in the order of `sizeNames`, and its states that were still rare. */
+  /**
+   * The valid runs of a hunt in short: the run, its sizes in the order of `sizeNames`, and its states that were still
+   * rare.
+   */
   valid: v.array(v.tuple([runNumber, v.pipe(v.array(number), v.length(sizeNames.length)), v.array(text)])),
   /** What no valid run so far has tested. Only a line that changes this list has it. */
   not_tested: untested,
@@ -160,7 +163,10 @@ export class BatchRecord {
   #line = emptyLine();
   #lastWrite = { atMs: performance.now(), cpu: process.cpuUsage() };
 
-  /** `shard` is the part that this session works on, or null for all runs. Reads the earlier records. Throws DamagedFile. */
+  /**
+   * `shard` is the part that this session works on, or null for all runs. Reads the earlier records. Throws
+   * DamagedFile.
+   */
   constructor(
     readonly folder: BatchFolder,
     readonly shard: Shard | null = folder.header.shard,
@@ -236,7 +242,8 @@ export class BatchRecord {
     const line = `${JSON.stringify(maskedValue({ ...this.#line, ...times }))}\n`;
     this.#line = emptyLine();
     const descriptor = this.#descriptor ?? openSync(this.folder.newRecord(this.shard), "a");
-    // A full disk can tear the line, and nothing may follow a torn line. If the write throws, the next one opens a new file.
+    // A full disk can tear the line, and nothing may follow a torn line. If the write throws, the next one opens a new
+    // file.
     this.#descriptor = null;
     writeFileSync(descriptor, line);
     fsyncSync(descriptor);

@@ -119,9 +119,9 @@ export async function performRuns(
     onEnd?.(run, result);
 
     const hasFailed = result.error !== undefined || result.exit_code >= exitCodes.usage;
-    // A campaign gives up a kind whose first run is hopeless. A simulated hunt gives up at any failure, because it would
-    // meet the same error in thousands of seeds. A hunt on real nodes never does: a node may fail to boot just once, and
-    // the next run is of another kind anyway.
+    // A campaign gives up a kind whose first run is hopeless. A simulated hunt gives up at any failure, because it
+    // would meet the same error in thousands of seeds. A hunt on real nodes never does: a node may fail to boot just
+    // once, and the next run is of another kind anyway.
     const givesUp = isHunt ? isSimulated && hasFailed : isHopeless(result) && !kindGivesVerdicts.has(kindOf(run));
     if (givesUp) kindGivesVerdicts.set(kindOf(run), false);
     else if (!hasFailed && !isHopeless(result)) kindGivesVerdicts.set(kindOf(run), true);
@@ -177,7 +177,9 @@ export async function performRuns(
   return stopped ?? (hasGivenUp ? "a run came to no verdict, and other seeds may fail for the same cause" : null);
 }
 
-/** After this many sessions, a shard whose runs keep crashing is given up, so that the last step need not wait for it. */
+/**
+ * After this many sessions, a shard whose runs keep crashing is given up, so that the last step need not wait for it.
+ */
 const maxAttemptsOfShard = 3;
 
 /** Whether this worker's shard can be closed, because another start of the worker would make no further run. */

@@ -1,5 +1,5 @@
-// The tally of a campaign or a hunt: the latest result of each run, and the sums over all of them. It is filled from the
-// records on the disk, and from the runs of the current session as they end.
+// The tally of a campaign or a hunt: the latest result of each run, and the sums over all of them. It is filled from
+// the records on the disk, and from the runs of the current session as they end.
 //
 // A hunt may have millions of runs. So it keeps only the sizes of a valid run, and the details of only some others.
 //
@@ -67,7 +67,10 @@ const validWithoutDetails = stateWithoutDetails(exitCodes.valid);
 export class Tally {
   /** The runs of the shard by their exit codes, without the canary. */
   readonly counts: Record<ExitCode, number> = { 0: 0, 1: 0, 2: 0, 254: 0, 255: 0 };
-  /** `verdict` counts the runs that ended with an error, and `substance` the valid ones that were too small to show anything. */
+  /**
+   * `verdict` counts the runs that ended with an error, and `substance` the valid ones that were too small to show
+   * anything.
+   */
   readonly runsWithout = { verdict: 0, substance: 0 };
   /** How many of the runs with a violation have only known bugs that the user has accepted. */
   accepted = 0;

@@ -1,5 +1,6 @@
 // Runs a failed plan again and again, and counts how often the same failure comes back.
-// Shrinking, bisect and regressions all use `repeat`. Each brings a `Runner`, which makes the runs on its kind of build.
+// Shrinking, bisect and regressions all use `repeat`. Each brings a `Runner`, which makes the runs on its kind of
+// build.
 import type { Validity } from "../../checker/index.js";
 import type { Plan } from "../../run/index.js";
 import type { Rate } from "./rates.js";

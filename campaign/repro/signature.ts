@@ -2,7 +2,8 @@
 //
 // A new run never repeats the operations of the recorded one, so violations cannot be compared in detail. A signature
 // describes the failure just narrowly enough that shrinking or bisecting does not wander off to another bug. Usually it
-// is a list of classes, such as "stale read". A fingerprint is narrower: it also tells, for example, which assertion failed.
+// is a list of classes, such as "stale read". A fingerprint is narrower: it also tells, for example, which assertion
+// failed.
 import { isAsBad, type Violation } from "../../checker/index.js";
 import { UsageError } from "../../common/index.js";
 

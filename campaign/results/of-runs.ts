@@ -37,7 +37,10 @@ function adviceOf(exitCode: ExitCode): string | null {
     : "nothing was shown to be wrong or right. Read the reason above, and see `docs/verdict.md#unknown`.";
 }
 
-/** The results of `minos run`. The name of the case leaves out the seed, so that tools can follow it from commit to commit. */
+/**
+ * The results of `minos run`. The name of the case leaves out the seed, so that tools can follow it from commit to
+ * commit.
+ */
 export function resultsOfRun(
   plan: Plan,
   run: EndedRun & { readonly exit_code: ExitCode },

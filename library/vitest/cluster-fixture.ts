@@ -39,8 +39,8 @@ export interface ClusterFixture {
   /** The underlying cluster, for all other faults. These are not confirmed, so the test must check their effect. */
   readonly control: Cluster;
   /**
-   * Creates a client that sends one operation at a time to this server, unless the system's clients choose their servers
-   * themselves. A test may have up to 1,000 clients.
+   * Creates a client that sends one operation at a time to this server, unless the system's clients choose their
+   * servers themselves. A test may have up to 1,000 clients.
    */
   client(server: string): TestClient;
   /** Kills a node, and resolves when its process is seen to be gone. */

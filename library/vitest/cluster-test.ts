@@ -12,7 +12,9 @@ export interface ClusterTestOptions {
   readonly results?: string;
 }
 
-/** The environment variable that sets the seed, so that `cluster.random` draws the same as in a test that has failed. */
+/**
+ * The environment variable that sets the seed, so that `cluster.random` draws the same as in a test that has failed.
+ */
 const seedVariable = "MINOS_SEED";
 
 /**

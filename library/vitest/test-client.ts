@@ -1,5 +1,5 @@
-// The client that `cluster.client(node)` gives to a test. It wraps the system's own client, sends one operation at a time,
-// and records each call and return in the history, by the same rules as the clients of a run.
+// The client that `cluster.client(node)` gives to a test. It wraps the system's own client, sends one operation at a
+// time, and records each call and return in the history, by the same rules as the clients of a run.
 import { invokeClient, neverCalled, type Client, type ClientReply } from "../../cluster/index.js";
 import type { JsonValue, Recorder, ReceiveTime } from "../../history/index.js";
 

@@ -13,7 +13,8 @@ const checkerName = "canary";
 
 /**
  * The same system with clients that falsify answers. It gets an extra checker, which finds nothing and only writes the
- * falsified answers into the verdict. The returned system keeps the state of its latest run, so use it for one at a time.
+ * falsified answers into the verdict. The returned system keeps the state of its latest run, so use it for one at a
+ * time.
  */
 export function withCanary(system: System, canary: CanaryName): System {
   let wrapped: Pick<CanaryDriver, "falsified" | "opportunities"> = { falsified: [], opportunities: 0 };

@@ -1,7 +1,8 @@
 // The seven canaries. Each imitates one sort of bug by falsifying some answers of a correct system (see `canary.ts`).
 //
-// A canary sees every call of a run. An opportunity is a call whose answer it could falsify, such as a read of a key that
-// has an earlier value. The seed picks about one in `oneIn` opportunities, so most answers stay true, as with a real bug.
+// A canary sees every call of a run. An opportunity is a call whose answer it could falsify, such as a read of a key
+// that has an earlier value. The seed picks about one in `oneIn` opportunities, so most answers stay true, as with a
+// real bug.
 // A canary has no clock or socket of its own, and so works in real and in simulated runs.
 import { allowsStaleReads, getOrCreate, arrayOrEmpty } from "../../checker/index.js";
 import type { ClientReply, ClientRequest, Invocation } from "../../cluster/index.js";

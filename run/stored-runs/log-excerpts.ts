@@ -28,7 +28,9 @@ export interface ExcerptInput {
   /** The node's folder, `nodes/<n>` in the run's folder. */
   readonly folder: string;
   readonly node: string;
-  /** The Unix time in milliseconds at which the run's clock was 0. Null if the logs and the run have no common clock. */
+  /**
+   * The Unix time in milliseconds at which the run's clock was 0. Null if the logs and the run have no common clock.
+   */
   readonly zeroMs: number | null;
   /** The time of the violation on the run's clock, or null to take the end of the log. */
   readonly causeNs: number | null;

@@ -1,9 +1,9 @@
 // Merges the nodes' logs and the events of the history into one sequence by time, for `minos logs`. All files are
 // streamed, so only the requested window of time is ever in memory.
 //
-// A log line gets its time from a mark (`LogMark`). While a node runs, the runner polls its log, and stores for each new
-// piece the byte at which it ends, the time of the previous poll, and the time of this one. A line was written between
-// those two times. If it has a timestamp of its own that lies between them, that more exact time is used.
+// A log line gets its time from a mark (`LogMark`). While a node runs, the runner polls its log, and stores for each
+// new piece the byte at which it ends, the time of the previous poll, and the time of this one. A line was written
+// between those two times. If it has a timestamp of its own that lies between them, that more exact time is used.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";

@@ -62,7 +62,9 @@ export function runWithHistoryAt(path: string): RunDirectory {
   throw new UsageError(`${path} is not a run: it has no history.jsonl`, "give a folder below store/");
 }
 
-/** A folder's name for a time, such as `20261122T194530.123Z`. Such names sort by time, and are valid on every system. */
+/**
+ * A folder's name for a time, such as `20261122T194530.123Z`. Such names sort by time, and are valid on every system.
+ */
 export const timestampName = (date: Date): string => date.toISOString().replaceAll(/[-:]/g, "");
 
 /** Matches `20261122T194530.123Z`, and `…Z-2` for a second run of the same millisecond. */

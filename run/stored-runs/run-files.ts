@@ -141,7 +141,9 @@ export function readRunFiles(directory: RunDirectory): RunFiles {
 /** A file's hash in hexadecimal. */
 export const sha256Of = (path: string): string => hashOf(path).digest("hex");
 
-/** Feeds a file into a SHA-256 hash, which is not yet digested. Reads in pieces, because a history can have gigabytes. */
+/**
+ * Feeds a file into a SHA-256 hash, which is not yet digested. Reads in pieces, because a history can have gigabytes.
+ */
 export function hashOf(path: string): Hash {
   const hash = createHash("sha256");
   const piece = Buffer.allocUnsafe(2 ** 18);

@@ -43,7 +43,9 @@ const isFile = (path: string): boolean => existsSync(path) && statSync(path).isF
 export const isConfiguration = (path: string): boolean =>
   !isCode(path) && ![...manifests, ".dockerignore"].includes(basename(path));
 
-/** The files that a program, a shell script or a YAML file names, and the modules and folders that a program imports. */
+/**
+ * The files that a program, a shell script or a YAML file names, and the modules and folders that a program imports.
+ */
 function pathsNamedIn(path: string, text: string): readonly string[] {
   if (!isCode(path) && !isYamlOrShell(path)) return [];
   const folder = dirname(path);

@@ -1,5 +1,6 @@
 // Gives a bisection its runners: for each commit, a function that runs the failed plan with many seeds on the system
-// as it was at that commit. The store and modules run in threads; a compose file or a client's command runs in a process.
+// as it was at that commit. The store and modules run in threads; a compose file or a client's command runs in a
+// process.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -23,7 +24,9 @@ import { withSystemAt, type Checkout, type SystemAtCommitInput } from "./system-
 
 /** A simulated run takes hundredths of a second; one that takes this long hangs. */
 const simulatedLimitMs = 180_000;
-/** A real run counts as hung if it exceeds its time limit by this much, which leaves time for boot, recovery and check. */
+/**
+ * A real run counts as hung if it exceeds its time limit by this much, which leaves time for boot, recovery and check.
+ */
 const realGraceMs = 300_000;
 
 interface RunnersInput extends Omit<SystemAtCommitInput, "commit"> {
@@ -96,7 +99,8 @@ const checkoutRunner = ({ cwd, paths }: Checkout, { executable, signal }: Runner
 const lenientRequirements: Plan["requirements"] = { ...noRequirements, max_runner_lag_ms: 600_000 };
 
 /**
- * Returns a function that gives the plan for a seed on this system, or the recorded plan for `null`. No plan has a mutant.
+ * Returns a function that gives the plan for a seed on this system, or the recorded plan for `null`. No plan has a
+ * mutant.
  * Whatever the recorded seed had decided is drawn anew, and whatever the user had specified is kept.
  * Rejects if the system cannot run the plan.
  */

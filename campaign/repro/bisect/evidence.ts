@@ -11,7 +11,9 @@ export interface SeedResult extends Result {
 export const tallyOf = (results: readonly SeedResult[], signature: Signature): Tally =>
   results.reduce((tally, result) => withRun(tally, result.seed, result, signature), noRuns);
 
-/** Whether more runs would not help: at least `minInconclusive` were inconclusive, and over ten for each conclusive one. */
+/**
+ * Whether more runs would not help: at least `minInconclusive` were inconclusive, and over ten for each conclusive one.
+ */
 export function isHopeless(tally: Tally, minInconclusive: number): boolean {
   const inconclusive = inconclusiveRuns(tally);
   return inconclusive >= minInconclusive && rateOf(tally).runs * 10 < inconclusive;

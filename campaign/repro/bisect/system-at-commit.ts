@@ -20,7 +20,9 @@ export interface Checkout {
   readonly paths: SystemSource["paths"];
 }
 
-/** A build that a thread can load, a checkout in which a process must run, or the reason why the commit does not build. */
+/**
+ * A build that a thread can load, a checkout in which a process must run, or the reason why the commit does not build.
+ */
 export type SystemAtCommit = Build | Checkout | { readonly reason: string };
 
 export interface SystemAtCommitInput {

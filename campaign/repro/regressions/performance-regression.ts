@@ -136,12 +136,16 @@ const formatFigure = (figure: number, plan: Plan, measure: MeasureName): string 
     ? `${figure.toFixed(2)} ${measures[measure].unit}`
     : `${figure.toFixed(2)} times what the slow build takes`;
 
-/** The relative increase that counts as noise. Even a simulation has some, because a change of code shifts elections. */
+/**
+ * The relative increase that counts as noise. Even a simulation has some, because a change of code shifts elections.
+ */
 const bands = { simulated: 0.05, real: 0.25 } as const;
 /** A figure is the mean over this many seeds, which evens out some of the noise. */
 const seedCount = 5;
 
-/** Creates a performance regression from the run at the path `from`. Throws UsageError if it would not detect its bug. */
+/**
+ * Creates a performance regression from the run at the path `from`. Throws UsageError if it would not detect its bug.
+ */
 export async function createPerformanceRegression(
   from: string,
   comparison: Omit<Comparison, "seeds">,

@@ -51,7 +51,9 @@ export function performRegression(regression: Regression, context: CiContext): P
 export interface CheckChoice {
   readonly regressions: readonly Regression[];
   readonly parts: readonly Part[];
-  /** The hash from which the seeds of this commit are derived. If it is null, the hash of the system's build is used. */
+  /**
+   * The hash from which the seeds of this commit are derived. If it is null, the hash of the system's build is used.
+   */
   readonly commit: string | null;
 }
 

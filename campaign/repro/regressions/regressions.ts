@@ -48,7 +48,9 @@ const schedule = v.object({
    * without final reads. Then the known-bad build and the events show that it can detect the bug.
    */
   expect: v.picklist(["valid", "no violation"]),
-  /** How often each trace event, such as `receive Prepare`, must occur in both builds. A run that does nothing fails. */
+  /**
+   * How often each trace event, such as `receive Prepare`, must occur in both builds. A run that does nothing fails.
+   */
   events: v.pipe(v.record(v.string(), integerFrom(1)), v.minEntries(1)),
 });
 

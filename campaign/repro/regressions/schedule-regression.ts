@@ -1,5 +1,5 @@
-// The regression of the kind `schedule`: a simulated run, which the current build must pass and the known-bad build must
-// fail.
+// The regression of the kind `schedule`: a simulated run, which the current build must pass and the known-bad build
+// must fail.
 //
 // A change of the system shifts the timing of a simulation, so the same faults may one day miss the code that had the
 // bug. To notice that, the regression also stores some trace events that its faults cause, such as a node receiving

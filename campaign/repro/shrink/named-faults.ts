@@ -19,7 +19,8 @@ export function withNamedFaults(plan: Plan, events: readonly HistoryEvent[], nod
     const { series: _series, ...spec } = fault;
     if ("shape" in spec) return { kind: spec.kind, ...times, shape: "custom", mode: spec.mode, links: targets };
     if ("links" in spec) return { ...spec, ...times, links: targets };
-    // A fault that targets a node's links is recorded as those links. It has hit the node whose outgoing links it all has.
+    // A fault that targets a node's links is recorded as those links. It has hit the node whose outgoing links it all
+    // has.
     const isHit = (node: NodeName): boolean =>
       targets.includes(node) ||
       targets.filter((link) => link.startsWith(`${node}>`)).length === Math.max(1, nodes.length - 1);
@@ -55,7 +56,9 @@ export function withOnlyNodes(plan: Plan, allNodes: readonly NodeName[], keptNod
   return operationsIn.put(faultsIn.put(resized, faults), operations);
 }
 
-/** Simpler faults that may have the same effect: one node fewer, or a cut that drops messages instead of holding them. */
+/**
+ * Simpler faults that may have the same effect: one node fewer, or a cut that drops messages instead of holding them.
+ */
 export function simplerFaultsFor(fault: Fault, nodes: readonly NodeName[]): readonly Fault[] {
   if ("target" in fault && fault.target.by === "name" && fault.target.nodes.length > 1)
     return fault.target.nodes.flatMap((dropped) =>

@@ -2,7 +2,8 @@
 // keeps each that still fails (`shrink.ts`). Here the effort of a pass is the number of seeds that a candidate gets.
 //
 // A plan normally draws its operations and the settings of the simulated world (its network, disks and clocks) from the
-// seed, so removing one thing would change all others. The first pass therefore pins them: it writes them into the plan.
+// seed, so removing one thing would change all others. The first pass therefore pins them: it writes them into the
+// plan.
 // The other passes then remove scenes (scripted sequences of faults), triggers (faults that fire on a message), timed
 // faults, noise (small random faults of the world) and operations.
 //
@@ -127,7 +128,10 @@ function shrinkList<T>({ of, put }: ListIn<T>): SimulatedPass {
   };
 }
 
-/** Writes the operations and the world's settings into the plan. Leaves out the final reads if the run fails without them. */
+/**
+ * Writes the operations and the world's settings into the plan. Leaves out the final reads if the run fails without
+ * them.
+ */
 function pinLoad(system: SystemWithParts): SimulatedPass {
   return async (search, seeds) => {
     if (seeds === firstEffort) await cutAfterViolation(search);

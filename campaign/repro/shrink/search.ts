@@ -64,7 +64,9 @@ export interface EndedRun {
 export interface Need extends InjectedFault {
   /** Fresh runs of the result without this fault. */
   readonly without: Tally;
-  /** False if the failure came without this fault, and true if so many runs were clean that chance cannot explain it. */
+  /**
+   * False if the failure came without this fault, and true if so many runs were clean that chance cannot explain it.
+   */
   readonly needed: boolean | "unknown";
 }
 

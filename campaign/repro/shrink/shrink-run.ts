@@ -34,7 +34,9 @@ export interface ShrinkRequest {
 export type PreparedShrink = Awaited<ReturnType<typeof prepareShrink>>;
 export type ShrunkRun = Awaited<ReturnType<typeof shrinkRun>>;
 
-/** Loads the system of a run, and lists its faults. Throws UsageError, or ClusterError if this machine cannot repeat it. */
+/**
+ * Loads the system of a run, and lists its faults. Throws UsageError, or ClusterError if this machine cannot repeat it.
+ */
 export async function prepareShrink(repro: StoredRepro, { allowCode, classes, cluster }: ShrinkRequest) {
   const { path, plan, summary, violations = [] } = repro;
   // Resolve links first: the path may be `store/latest`, which moves with every new run.
@@ -63,7 +65,9 @@ export async function prepareShrink(repro: StoredRepro, { allowCode, classes, cl
 
 const faultEvent = v.looseObject({ type: v.literal("fault"), fault: v.number(), time: v.number(), stage: v.string() });
 
-/** Reads the faults from `faults.jsonl`, which repeats the history's fault events. The history may be too long to read. */
+/**
+ * Reads the faults from `faults.jsonl`, which repeats the history's fault events. The history may be too long to read.
+ */
 function faultsOfRun({ faultsFile }: RunDirectory, kinds: FaultKinds): readonly InjectedFault[] {
   // A violation may end a run before its first paced fault.
   if (statSync(faultsFile, { throwIfNoEntry: false })?.size === 0) return [];
@@ -83,7 +87,9 @@ export interface ShrinkRunOptions extends SearchLimits, Pick<SearchOptions, "onR
   readonly onStart: (candidate: Candidate) => void;
 }
 
-/** Shrinks in a new folder `shrink-N` inside the run's folder. At any time, `planFile` there has the best plan so far. */
+/**
+ * Shrinks in a new folder `shrink-N` inside the run's folder. At any time, `planFile` there has the best plan so far.
+ */
 export async function shrinkRun(prepared: PreparedShrink, options: ShrinkRunOptions) {
   const { plan, cluster } = prepared;
   const { executable, signal, onStart } = options;

@@ -119,7 +119,10 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
   return { judged, tried, unjudged, isOutOfTime: tried < maxTries && !hasTime(), elapsedMs: nowMs() - beganMs };
 }
 
-/** A round that made the plan smaller is followed by another. Otherwise the rounds end at 8 seeds, or at 64 for a large run. */
+/**
+ * A round that made the plan smaller is followed by another. Otherwise the rounds end at 8 seeds, or at 64 for a large
+ * run.
+ */
 function deservesAnotherRound(seeds: number, before: SimulatedRepro, { plan, run, verdict }: SimulatedRepro): boolean {
   const isSmall = verdict.counts.operations <= smallOperations && run.faults <= smallFaults;
   return JSON.stringify(before.plan) !== JSON.stringify(plan) || seeds < (isSmall ? 8 : 64);

@@ -54,7 +54,8 @@ export async function shrink<R extends Repro<unknown>>(
 
 /**
  * Delta debugging (Zeller and Hildebrandt, 2002). Removes ever smaller pieces of a list, until no single item can go
- * or the time is over. `accepts` says whether the remaining items still fail, after a piece of `size` items was removed.
+ * or the time is over. `accepts` says whether the remaining items still fail, after a piece of `size` items was
+ * removed.
  */
 export async function ddmin<T>(
   all: readonly T[],
