@@ -1,4 +1,6 @@
-// Admin actions: what an administrator asks of a running system, such as a compaction. Minos uses these as faults.
+// Admin actions are what an administrator asks of a running system, such as a compaction, a snapshot or a transfer of
+// leadership. They run code that a short test would otherwise never reach, so Minos schedules them like faults.
+// A system lists its actions in `System.adminActions`. An action counts only if it returns evidence that it was done.
 import { setTimeout as elapse } from "node:timers/promises";
 import type { JsonValue } from "../history/index.js";
 import type { Cluster, ClusterOptions } from "./cluster.js";
@@ -8,18 +10,22 @@ import type { System } from "./system.js";
 
 /** The part of a cluster that carries out the admin actions of its system. */
 export interface AdminActions {
+  /** The actions that can be performed in this cluster. */
   readonly offered: readonly ({ readonly name: string } & Pick<AdminAction, "on" | "nodes">)[];
-  /** Asks the node at once, and resolves with the evidence that it was done. Rejects otherwise, and when `signal` aborts. */
+  /**
+   * Asks the node at once, and resolves with the evidence that it was done. Rejects otherwise, and when `signal`
+   * aborts.
+   */
   perform(name: string, node: NodeName, signal: AbortSignal): Promise<JsonValue>;
 }
 
-/** One entry of `System.adminActions`. The system must keep its promises during it, and after a crash in it. */
+/** One entry of `System.adminActions`. The system must keep its promises during the action, even if a node crashes. */
 export interface AdminAction {
-  /** Whether only the leader takes it. */
+  /** Whether only the leader can perform the action, or any node. */
   readonly on: "leader" | "any";
-  /** The nodes that take it, if only some tiers do. List all nodes of each. */
+  /** The nodes that can perform the action, if only some services can. List all nodes of each such service. */
   readonly nodes?: readonly string[] | undefined;
-  /** A group of one node is not offered it. */
+  /** The action makes no sense in a group of one node, as with a transfer of leadership. */
   readonly needsPeers?: true;
   /**
    * Sends the request at once, and resolves with the evidence that the system did it. Rejects otherwise.
@@ -28,44 +34,46 @@ export interface AdminAction {
   perform(site: AdminActionSite): Promise<JsonValue>;
 }
 
-/** The node that gets an admin action, and its surroundings. */
+/** What `AdminAction.perform` gets: the node that is asked, and the means to reach it and the other nodes. */
 export interface AdminActionSite {
   readonly node: NodeName;
   readonly client: Address;
   readonly admin: Address;
-  /** All other nodes. The list begins behind `node`, so its first one differs for each node. */
+  /** All other nodes. The list begins after `node` and wraps around, so its first entry differs for each node. */
   readonly others: readonly NodeName[];
   readonly adminOf: (node: NodeName) => Address;
-  /** The cluster's own clients, if it has such. */
+  /** The clients that `System.clientsAt` has created, if the system has that method. */
   readonly clients?: Cluster["clients"];
   /** Aborts when Minos stops waiting. */
   readonly signal: AbortSignal;
   /**
-   * Waits until one of these nodes names itself as the leader of `node`. It confirms a transfer,
-   * because an old leader may report success as soon as it is deposed.
+   * Waits until one of the candidates names itself as the leader of the group of `node`. Use this to confirm a
+   * transfer of leadership, because the old leader may report success as soon as it is deposed.
    */
   readonly untilLeads: (candidates: readonly NodeName[]) => Promise<{ readonly leader: NodeName }>;
 }
 
-/** By the `on` of an admin action. */
+/** Whether an admin action needs a leader, by the value of its `on`. */
 export const needsLeader = { leader: true, any: false } as const;
 
-type Nodes = Pick<Cluster, "nodes" | "clientAddress" | "adminAddress" | "status" | "clients">;
+type ReachableCluster = Pick<Cluster, "nodes" | "clientAddress" | "adminAddress" | "status" | "clients">;
 
 const pollMs = 50;
 const statusLimitMs = 1_000;
 
-const offeredBy = ({ adminActions = {}, electsLeaders }: System, replication: number, all: readonly string[]) =>
+/** The system's admin actions, by name, without those that no node of this cluster could perform. */
+const offeredBy = ({ adminActions = {}, electsLeaders }: System, replication: number, allNodes: readonly string[]) =>
   Object.entries(adminActions)
     .filter(([, { needsPeers }]) => needsPeers !== true || replication > 1)
     .filter(([, { on }]) => !needsLeader[on] || electsLeaders !== false)
-    .filter(([, { nodes }]) => nodes?.some((node) => all.includes(node)) ?? true);
+    .filter(([, { nodes }]) => nodes?.some((node) => allNodes.includes(node)) ?? true);
 
+/** How long Minos waits for one admin action. A transfer of leadership may need several elections. */
 export const adminActionLimitMs = ({ timing }: System): number => 10_000 + 4 * timing.electionTimeoutMs;
 
-/** The admin actions of a cluster with real addresses. */
+/** Creates the part `adminActions` for a cluster whose nodes have real addresses. */
 export function adminActionsOf(
-  cluster: Nodes,
+  cluster: ReachableCluster,
   { system, replication }: Pick<ClusterOptions, "system" | "replication">,
 ): AdminActions {
   const offered = new Map(offeredBy(system, replication, cluster.nodes));
@@ -76,9 +84,11 @@ export function adminActionsOf(
         const action = offered.get(name);
         if (action === undefined) throw new Error(`${system.name} has no admin action "${name}"`);
         limited.throwIfAborted();
-        // Otherwise the true leader would confirm a transfer that never was.
-        if (action.needsPeers === true && needsLeader[action.on] && !(await leads(cluster, node, node, limited)))
-          throw new Error(`${node} does not lead`);
+
+        // If the node no longer leads, the true leader would confirm a transfer that never happened.
+        const isTransfer = action.needsPeers === true && needsLeader[action.on];
+        if (isTransfer && !(await leadsGroupOf(cluster, node, node, limited))) throw new Error(`${node} does not lead`);
+
         const evidence = await unlessAborted(limited, action.perform(siteOf(cluster, node, limited)));
         // A description in JavaScript may have forgotten its confirmation.
         if (evidence == null || evidence === false) throw new Error(`the admin action "${name}" returned no evidence`);
@@ -87,20 +97,20 @@ export function adminActionsOf(
   };
 }
 
-function siteOf(cluster: Nodes, node: NodeName, signal: AbortSignal): AdminActionSite {
-  const at = cluster.nodes.indexOf(node);
+function siteOf(cluster: ReachableCluster, node: NodeName, signal: AbortSignal): AdminActionSite {
+  const index = cluster.nodes.indexOf(node);
   return {
     node,
     client: cluster.clientAddress(node),
     admin: cluster.adminAddress(node),
-    others: [...cluster.nodes.slice(at + 1), ...cluster.nodes.slice(0, at)],
-    adminOf: (one) => cluster.adminAddress(one),
+    others: [...cluster.nodes.slice(index + 1), ...cluster.nodes.slice(0, index)],
+    adminOf: (peer) => cluster.adminAddress(peer),
     clients: cluster.clients,
     signal,
     async untilLeads(candidates) {
       for (;;) {
-        const leader =
-          candidates[(await Promise.all(candidates.map((one) => leads(cluster, one, node, signal)))).indexOf(true)];
+        const leads = await Promise.all(candidates.map((candidate) => leadsGroupOf(cluster, candidate, node, signal)));
+        const leader = candidates[leads.indexOf(true)];
         if (leader !== undefined) return { leader };
         await elapse(pollMs, undefined, { signal });
       }
@@ -108,9 +118,14 @@ function siteOf(cluster: Nodes, node: NodeName, signal: AbortSignal): AdminActio
   };
 }
 
-/** Whether `one` names itself as the leader of the group of `node`. */
-const leads = (cluster: Nodes, one: NodeName, node: NodeName, signal: AbortSignal): Promise<boolean> =>
-  withLimit(signal, statusLimitMs, (limited) => cluster.status(one, limited)).then(
-    ({ groups }) => groups.some(({ leader, members }) => leader === one && members.includes(node)),
+/** Whether `candidate` names itself as the leader of the group of `member`. False if it does not answer. */
+const leadsGroupOf = (
+  cluster: ReachableCluster,
+  candidate: NodeName,
+  member: NodeName,
+  signal: AbortSignal,
+): Promise<boolean> =>
+  withLimit(signal, statusLimitMs, (limited) => cluster.status(candidate, limited)).then(
+    ({ groups }) => groups.some(({ leader, members }) => leader === candidate && members.includes(member)),
     () => false,
   );

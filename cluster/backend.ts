@@ -1,17 +1,18 @@
-// A backend: where a test runs. It makes clusters, and says what a run must know before it has one.
+// A backend is where the nodes of a test run: local processes, Docker containers, or the simulation. It is the `on` of
+// a test. A backend creates a `Cluster` for each run, and answers the questions that come up before there is one.
 import { ClusterError, type Cluster, type ClusterOptions } from "./cluster.js";
 import { nodeNames, type NodeName } from "./names.js";
 
 export interface Backend {
   /** A label for plans and reports. */
   readonly name: string;
-  /** Its clusters have a virtual clock. A seed then decides the whole history. Default: false. */
+  /** The backend's clusters run in virtual time, so a seed decides the whole history. Default: false. */
   readonly isVirtual?: boolean;
-  /** What a run says before all else, such as the roles of a compose file's services. One line each. */
+  /** Lines that a run prints when it begins, such as the roles of a compose file's services. */
   readonly notes?: readonly string[];
   /** The names of this many nodes. Default: `n1`, `n2`, … */
   nodeNames?(count: number): readonly NodeName[];
-  /** Makes a cluster and starts nothing, so a caller may only ask it what it can do. */
+  /** Creates a cluster without starting anything, so a caller may create one just to ask what faults it supports. */
   create(options: ClusterOptions): Promise<Cluster>;
   /** Throws ClusterError if this machine cannot carry a run of this size. */
   assertMachineSuffices?(size: { readonly nodes: number; readonly concurrency: number }): void;

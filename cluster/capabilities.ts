@@ -1,11 +1,14 @@
-// What faults can do to a system on a cluster. It follows from the cluster's parts and the system's
-// description.
+// A capability is one thing that a fault needs to do, such as `kill` or `cut-drop`. Each kind of fault lists the
+// capabilities that it needs, and Minos checks them before a run starts.
+//
+// A capability is supported if the cluster has the part that provides it (cluster/parts.ts), and neither the cluster
+// nor the system's description gives a reason against it. The reason ends up in the message that refuses a plan.
 import { ClusterError, type Cluster } from "./cluster.js";
 import { sparesOf } from "./membership.js";
 import type { LinkShape } from "./parts.js";
 import type { System } from "./system.js";
 
-/** The abilities that faults need, each with the part of a cluster that gives it. */
+/** Each capability, with the part of a cluster that provides it. Null means that it needs no part. */
 const partFor = {
   kill: "processes",
   terminate: "processes",
@@ -60,51 +63,56 @@ export const capabilityNames = Object.keys(partFor) as readonly CapabilityName[]
 export type Capability = { readonly able: true } | { readonly able: false; readonly reason: string };
 export type Capabilities = Readonly<Record<CapabilityName, Capability>>;
 
-/** Reasons by ability. An ability without one is supported. */
+/** Why a capability is unsupported, by its name. A capability that is absent or null is supported. */
 export type UnsupportedReasons = Readonly<Partial<Record<CapabilityName, string | null>>>;
 
-/** Whether this names a part of a cluster that faults target. */
+/** Whether `key` is the name of a part of a cluster on which faults act, such as `links`. */
 export const isFaultTarget = (key: unknown): boolean => Object.values(partFor).some((part) => part === key);
 
 export const needsLinks = (name: CapabilityName): boolean => partFor[name] === "links";
 
-/** What no cluster may do to the system. */
+/** The capabilities that the system's description rules out, on any cluster. */
 export function unsupportedBySystem(system: System): UnsupportedReasons {
   const { name, repeatsRequests, membership } = system;
-  const unless = (isSaid: boolean | undefined, what: string) =>
-    isSaid === true ? null : `${name} does not say that ${what}`;
-  const fixed = unless(membership !== undefined, "it can change its members (membership)");
-  const noneOutside =
+  const unlessDeclared = (isDeclared: boolean | undefined, claim: string) =>
+    isDeclared === true ? null : `${name} does not say that ${claim}`;
+  const whyMembersAreFixed = unlessDeclared(membership !== undefined, "it can change its members (membership)");
+  const whyNoNodeOutside =
     membership?.removedNode === "serves"
       ? null
       : `a node of ${name} does not serve outside of its group; the other changes of members add their targets again`;
   const noSpare = `${name} has no spare node: give it one more node, and a setting such as --set spares=1`;
+
   return {
     "replace-leader": system.electsLeaders === false ? `${name} has no leader` : null,
     "break-connections":
       system.clientsAt !== undefined && system.clientCommand === undefined
         ? `${name} makes its clients by itself, so no relay can stand in front of them`
         : null,
-    "repeat-requests": unless(repeatsRequests, "its clients can send a request again, byte for byte"),
+    "repeat-requests": unlessDeclared(repeatsRequests, "its clients can send a request again, byte for byte"),
     "lose-majority":
       system.needsSurvivor === true ? `${name} may need an operator once a majority was down (needsSurvivor)` : null,
-    "change-members": fixed,
-    "spare-nodes": fixed ?? noneOutside ?? (sparesOf(system) === 0 ? noSpare : null),
-    "lone-member": fixed,
+    "change-members": whyMembersAreFixed,
+    "spare-nodes": whyMembersAreFixed ?? whyNoNodeOutside ?? (sparesOf(system) === 0 ? noSpare : null),
+    "lone-member": whyMembersAreFixed,
   };
 }
 
 function whyNot(cluster: Cluster, system: System, name: CapabilityName): string | null {
   const part = partFor[name];
-  const missing = part !== null && cluster[part] === undefined ? `it has no part "${part}"` : null;
-  const isAlone = (part === "links" || part === "packets") && cluster.nodes.length === 1;
-  if (isAlone) return "a single node has no links; they need two nodes or more";
-  if (part === "adminActions" && cluster.adminActions?.offered.length === 0)
-    return `${system.name} lists no admin actions${system.adminActions === undefined ? "" : " for a group of this size"}`;
-  return cluster.whyUnsupported?.(name) ?? missing ?? unsupportedBySystem(system)[name] ?? null;
+  const needsPeers = part === "links" || part === "packets";
+  if (needsPeers && cluster.nodes.length === 1) return "a single node has no links; they need two nodes or more";
+
+  if (part === "adminActions" && cluster.adminActions?.offered.length === 0) {
+    const qualifier = system.adminActions === undefined ? "" : " for a group of this size";
+    return `${system.name} lists no admin actions${qualifier}`;
+  }
+
+  const missingPart = part !== null && cluster[part] === undefined ? `it has no part "${part}"` : null;
+  return cluster.whyUnsupported?.(name) ?? missingPart ?? unsupportedBySystem(system)[name] ?? null;
 }
 
-/** Each ability, or why faults do not have it. The cluster need not be booted. */
+/** Says for each capability whether it is supported, and if not, why. The cluster need not be booted. */
 export function capabilitiesOf(cluster: Cluster, system: System): Capabilities {
   const entries = capabilityNames.map((name) => {
     const reason = whyNot(cluster, system, name);
@@ -113,7 +121,7 @@ export function capabilitiesOf(cluster: Cluster, system: System): Capabilities {
   return Object.fromEntries(entries) as Capabilities;
 }
 
-/** Throws a ClusterError unless faults have all these abilities. */
+/** Throws a ClusterError unless all the named capabilities are supported. */
 export function assertCapable(cluster: Cluster, system: System, ...names: readonly CapabilityName[]): void {
   for (const name of names) {
     const reason = whyNot(cluster, system, name);
@@ -131,8 +139,8 @@ const shapeCapabilities: Readonly<Record<keyof LinkShape, CapabilityName>> = {
   closeAfterMs: "shape-slow-close",
 };
 
-/** The capabilities that a shape needs. */
+/** The capabilities that are needed to give a link this shape: its latency, bandwidth and so on. */
 export const neededForShape = (shape: LinkShape): readonly CapabilityName[] =>
-  Object.entries(shapeCapabilities).flatMap(([part, name]) =>
-    shape[part as keyof LinkShape] === undefined ? [] : name,
-  );
+  Object.entries(shapeCapabilities)
+    .filter(([field]) => shape[field as keyof LinkShape] !== undefined)
+    .map(([, capability]) => capability);

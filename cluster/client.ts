@@ -1,8 +1,14 @@
-// The contract of a client: one process, one node, one connection at most, one operation at a time.
+// The contract of a client. As in Jepsen, a client belongs to one process of the history. It talks to one node, over
+// at most one connection, and runs one operation at a time.
+//
+// Unlike in Jepsen, the client itself tells Minos when the request leaves and when the answer arrives (`ClientHooks`).
+// That keeps the time for connecting and parsing out of the operation, so the checker can reject more histories.
 import type { JsonValue, Outcome } from "../history/index.js";
 import type { RelayedOperation } from "./relay/operation.js";
 
+/** What an operation asks of the system, such as `{ function: "put", key: "k1", input: 7 }`. */
 export interface ClientRequest {
+  /** Jepsen's `:f`. docs/workloads.md lists the functions with their inputs and outputs. */
   readonly function: string;
   readonly key: JsonValue;
   readonly input: JsonValue;
@@ -35,7 +41,7 @@ export interface ClientHooks {
   /** Call this in the data handler of the final reply, before parsing it, at most once. */
   returned(): void;
   /** Reports a sent copy of a request or an extra answer, even after the invocation has ended. */
-  repeated?(what: "sent" | "answered"): void;
+  repeated?(event: "sent" | "answered"): void;
 }
 
 /**
@@ -53,10 +59,11 @@ export interface RequestRepeat {
 }
 
 export interface ClientInvocation extends ClientRequest {
+  /** The operation must end within this time, if necessary with the outcome `info`. */
   readonly timeoutMs: number;
   /** Set by a fault, and only if the system declares `repeatsRequests`. */
   readonly repeat?: RequestRepeat | null;
-  /** Set by a fault of connections, for the relay in front of the client. A client itself ignores it. */
+  /** Instructions for the TCP relay that breaks this client's connections (cluster/relay/). The client ignores them. */
   readonly relayed?: RelayedOperation | undefined;
 }
 

@@ -1,4 +1,6 @@
-// Clients that belong to one cluster and end with it, such as the processes of a client command.
+// The contract for a set of clients that share state and end with their cluster. Most systems do not need it, because
+// `System.connect` creates each client by itself. Client commands (cluster/clients/command/) do: their clients share a
+// pool of processes. Such a system has `clientsAt`, which gets a `ClientSite` and returns `Clients`.
 import type { Readable, Writable } from "node:stream";
 import type { JsonValue } from "../history/index.js";
 import type { CapabilityName } from "./capabilities.js";
@@ -16,9 +18,9 @@ export interface ClientProcess {
   readonly input: Writable;
   readonly output: Readable;
   readonly errors: Readable;
-  /** Its exit code, or else how it ended, such as `SIGKILL`. Never rejects. */
+  /** Resolves with the exit code, or else with how the process ended, such as `SIGKILL`. Never rejects. */
   readonly ended: Promise<number | string>;
-  /** Ends it with all its children. Safe to call twice. */
+  /** Kills the process and all its children. Safe to call twice. */
   kill(): void;
 }
 
@@ -28,21 +30,23 @@ export type StartClient = (command: string, environment: Readonly<Record<string,
 /** Lets the relay forward to a node, and returns the address that a client must dial in place of `target`. */
 export type RelayTo = (relay: Relay, node: NodeName, target: Address) => Promise<Address>;
 
-/** What the clients of one cluster know of it. */
+/** What `System.clientsAt` learns about the cluster and the run. */
 export interface ClientSite {
   readonly system: System;
-  /** Absent if the cluster serves no run. */
+  /** Absent if the cluster was created outside of a run, as in a test's fixture. */
   readonly plan?: Plan | undefined;
   /** A function without a signature may change anything, and may answer anything. */
   readonly signatures?: Signatures | undefined;
   readonly runId: string;
   /** The run's directory, for the clients' logs. */
   readonly directory: string;
-  /** The abilities that the run's faults will need. */
+  /** The capabilities that the run's faults will need. */
   readonly prepare?: readonly CapabilityName[] | undefined;
   /** The nodes that faults target. */
   readonly nodes: readonly NodeName[];
-  /** Where clients reach each node and each server. Port 0 is not known. Ask only after the nodes have started. */
+  /**
+   * Where clients reach each node and each server. Port 0 means unknown. Call this only after the nodes have started.
+   */
   readonly addresses: () => ReadonlyMap<NodeName, Address>;
   /** The path of the log of a node or a server. Default: there are no logs. */
   readonly logOf?: (node: NodeName) => string;
@@ -50,21 +54,22 @@ export interface ClientSite {
   readonly start?: StartClient | undefined;
   /** Default: a free port on loopback, which suits a client that dials the port that it is told. */
   readonly relayTo?: RelayTo;
-  /** Goes before each key. Default: nothing. */
+  /** The clients put this text before each key. Default: none. */
   readonly prefix?: string;
+  /** Reports an event to the run, as the cluster does with its own. */
   readonly emit: (event: ClusterEvent) => void;
 }
 
 export interface Clients {
-  /** Called when the boot begins. The nodes do not run yet, but programs may start meanwhile. */
+  /** Called when the boot begins, with the number of client threads. Client programs may start while the nodes do. */
   warmUp(threads: number): void;
   /** Runs once when all nodes are ready, and resolves when the system serves. */
   setUp(signal: AbortSignal): Promise<void>;
-  /** Those of these nodes that serve a read now. */
+  /** Tries a read at each of the nodes, and returns the nodes that have served it. */
   serving?(nodes: readonly NodeName[]): Promise<readonly NodeName[]>;
-  /** As `System.connect`. */
+  /** Creates a client for one node, as `System.connect` does. */
   connect(node: NodeName): Promise<Client>;
-  /** The same behind a relay of its own, which carries the `relayed` of each invocation. */
+  /** Creates a client behind a TCP relay of its own, which follows the `relayed` instructions of each invocation. */
   connectRelayed?(node: NodeName): Promise<Client>;
   /** Replaces `System.status`, if the system has no status but that of its clients. */
   readonly status?: ((node: NodeName, signal: AbortSignal) => Promise<NodeStatus>) | undefined;
@@ -76,7 +81,7 @@ export interface Clients {
   close(): Promise<void>;
 }
 
-/** A new client of a node: one of the cluster's own if it has such, else the system's. */
+/** Creates a client for a node: through the cluster's `Clients` if it has them, and otherwise through the system. */
 export function connectTo(
   cluster: Pick<Cluster, "clients" | "clientAddress">,
   system: Pick<System, "connect">,

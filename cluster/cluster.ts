@@ -1,4 +1,5 @@
-// The contract of a cluster: where a system runs and what can be done to it there.
+// The contract of a cluster: the running nodes of one run, and what can be done to them. It takes the place of Jepsen's
+// control connection, `Net` and `OS`. Local processes, containers and the simulation each implement it.
 import type { Checker } from "../checker/index.js";
 import type { FaultHost, ExecutorRun } from "../nemesis/index.js";
 import type { CapabilityName } from "./capabilities.js";
@@ -25,18 +26,24 @@ export interface Cluster extends Partial<Parts> {
   readonly processes: parts.Processes;
   /** Judges what only this cluster can see, such as the messages between nodes. */
   readonly checker?: Checker | undefined;
-  /** What `System.clientsAt` gave. The cluster sets them up and closes them. */
+  /**
+   * The result of `System.clientsAt`, if the system has that method. The cluster sets the clients up and closes them.
+   */
   readonly clients?: Clients | undefined;
-  /** The register through which it passes its events. Default: the run has one for it. */
+  /**
+   * Decides which ends of nodes are crashes. Present if the cluster applies it to its events; otherwise the run does.
+   */
   readonly exits?: ExpectedExits | undefined;
-  /** A clock of its own, with its clients. Default: the real clock, and the addresses below. */
+  /**
+   * The cluster's own clock and clients, as in a simulation. Default: the real clock, and clients at `clientAddress`.
+   */
   readonly runtime?: Runtime;
   /**
    * Why the cluster cannot do something, or null. It limits a part that cannot do everything, or
    * explains a missing one.
    */
   whyUnsupported?(name: CapabilityName): string | null;
-  /** Lets a cluster other than the simulation take overlapping faults and triggers. */
+  /** Lets a cluster other than the simulation run faults that overlap, or that begin at an event instead of a time. */
   faultHost?(run: ExecutorRun): FaultHost;
 
   /**
@@ -47,9 +54,9 @@ export interface Cluster extends Partial<Parts> {
   onEvent(listener: (event: ClusterEvent) => void): void;
   /** Where clients reach the node. It stays the same across restarts. */
   clientAddress(node: NodeName): Address;
-  /** The address of the node's admin port. Faults do not affect it. */
+  /** Where Minos asks for the node's status. Faults of links do not affect this address. */
   adminAddress(node: NodeName): Address;
-  /** Honours `signal`, and waits at most ten seconds. */
+  /** Asks the node for its status. Rejects when `signal` aborts, and after ten seconds at most. */
   status(node: NodeName, signal: AbortSignal): Promise<NodeStatus>;
   /** Ends the faults of all parts, and resumes or starts all nodes. */
   healEverything(): Promise<void>;
@@ -83,14 +90,19 @@ export function partOf<Name extends keyof Parts>(cluster: Partial<Parts>, name: 
   return part;
 }
 
-/** A panic that a default pattern has found in a log. */
+/** A panic in a node's log, which Minos has recognised by the patterns of common runtimes. */
 export interface Panic {
   readonly line: string;
-  /** Only a dying process prints it. */
+  /** Only a dying process prints such a line. */
   readonly isCertain: boolean;
+  /** The line shows an uncaught exception, which in some languages is the normal way to give up. */
   readonly isException: boolean;
 }
 
+/**
+ * The state of an assertion in a node's code (cluster/real/assertion-file.ts). `unmet` is one that should hold at some
+ * time and has not yet. `excused` is a failure at a moment when a panic would not count as a crash either.
+ */
 type AssertionState = "declared" | "unmet" | "reached" | "failed" | "excused";
 
 /** Things that a cluster reports while it runs. */
@@ -103,11 +115,12 @@ export type ClusterEvent =
       readonly signal: string | null;
       /** True if Minos asked for it, or if a rule in `ExpectedExits` allows it. */
       readonly expected: boolean;
-      /** The last lines of the life that has ended. */
+      /** The last lines that the node has logged since its latest start. */
       readonly logTail: readonly string[];
       readonly panic?: Panic | undefined;
-      /** What the engine knows about a cause outside of Minos and the node. */
+      /** A cause outside of Minos and the node, if the container engine has reported one. */
       readonly outside?: "out-of-memory" | "signal" | undefined;
+      /** Present if the exit says nothing about the system, so that it makes the run unknown instead of invalid. */
       readonly unknown?: UnknownEnd;
       /** The node counts on a supervisor, so the cluster starts it again. */
       readonly restarts?: true;
@@ -126,6 +139,7 @@ export type ClusterEvent =
     }
   /** A line that the user asked to see at once. It is not recorded. */
   | { readonly type: "output"; readonly line: string }
+  /** A line in the node's log means a crash, although the process may live on. */
   | {
       readonly type: "panic";
       readonly node: NodeName;
@@ -133,19 +147,24 @@ export type ClusterEvent =
       readonly isException?: true;
       readonly unknown?: UnknownEnd;
     }
-  /** `unmet`: it should hold at some time. A failure has a `line`, and is `excused` where a panic would be no crash. */
+  /** An assertion in the node's code has changed its state. Only a failure has a `line`. */
   | Readonly<{ type: "assertion"; node: NodeName; id: string; state: AssertionState; line?: string }>
   /** A supervisor in the node has replaced a server that ended by itself. Only the supervisor knows the exit code. */
   | { readonly type: "server-replaced"; readonly node: NodeName; readonly server: string }
   | { readonly type: "proxy-died"; readonly detail: string }
-  /** `endsRun`: the machine has failed, or a client if `cause` says so. Later events say nothing about the system. */
+  /**
+   * With `endsRun`, the machine has failed, or a client if `cause` says so. Later events say nothing about the system.
+   */
   | { readonly type: "error"; readonly detail: string; readonly endsRun?: true; readonly cause?: "client" }
-  /** A harmless event for the run's record, such as a recreated proxy. After one with a `cause`, no node is blamed for a delay. */
+  /**
+   * A harmless event for the run's record, such as a recreated proxy. After one with a `cause`, no node is blamed for a
+   * delay.
+   */
   | { readonly type: "notice"; readonly detail: string; readonly cause?: UnknownEnd["cause"] };
 
 export interface BootReport {
   readonly bootMs: number;
-  /** Which proxy, image, engine, … for environment.json and the first lines of a run. */
+  /** Facts such as the proxy, the image and the engine, for environment.json and the first lines of a run. */
   readonly details: Readonly<Record<string, string>>;
 }
 
@@ -168,10 +187,11 @@ export class ClusterError extends Error {
   }
 }
 
-/** Returns something that the boot makes. Throws a ClusterError that names it if it is missing. */
-export function made<T>(thing: T | null | undefined, what: string): T {
-  if (thing === null || thing === undefined) throw new ClusterError(`the cluster has not been booted with ${what}`);
-  return thing;
+/** Returns a resource that exists only after the boot. Throws a ClusterError with its name if it is missing. */
+export function made<T>(resource: T | null | undefined, name: string): T {
+  if (resource === null || resource === undefined)
+    throw new ClusterError(`the cluster has not been booted with ${name}`);
+  return resource;
 }
 
 /** The system under test cannot be tested: a node did not boot, or a client broke its contract. */
@@ -192,9 +212,9 @@ export interface ClusterOptions {
   readonly runId: string;
   /** Where data directories and node logs go: `<directory>/nodes/<n>/{data,log.txt}`. */
   readonly directory: string;
-  /** What the run's faults need. A cluster sets up libraries, disks and sidecars only for these. */
+  /** The capabilities that the run's faults need. A cluster sets up libraries, disks and sidecars only for these. */
   readonly prepare?: readonly CapabilityName[];
-  /** The run's plan, from which a simulation draws its world. */
+  /** The run's plan. A simulation draws its latencies and other conditions from the plan's seed. */
   readonly plan?: Plan;
   /** The functions that the workload calls, for the system's `setUp`. */
   readonly functions?: readonly string[];

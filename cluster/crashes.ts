@@ -1,4 +1,13 @@
-// Decides what a crash is, for every backend. `ExpectedExits` gathers the evidence.
+// Decides, for every backend, what it means when a node ends without Minos having asked for it.
+//
+// Such an end is a crash, and so a violation, only if nothing else explains it. `judgeEnd` tries these in turn:
+// 1. Minos gave the node a reason, such as an injected disk error. The end is expected.
+// 2. The machine caused it, for example by a full disk or an OOM kill. The run is unknown.
+// 3. The node ends by design, or is a job that has finished. The end is expected, or unknown if that is only a guess.
+// 4. The interceptor, which holds system calls at crash points (cluster/real/interceptor/), caused it. The run is
+//    unknown.
+//
+// `ExpectedExits` (expected-exits.ts) gathers the evidence.
 import { constants } from "node:os";
 import type { Cause } from "../checker/index.js";
 import type { ClusterEvent } from "./cluster.js";
@@ -9,13 +18,13 @@ export type NodeEnd = Extract<ClusterEvent, { readonly type: "exited" | "panic" 
 /** Why an end says nothing about the system. */
 export type UnknownEnd = {
   readonly cause: Cause;
-  /** Follows "because". */
+  /** A clause that completes "… because". */
   readonly why: string;
 };
 
 /** What is known beside the end itself. */
 export interface Evidence {
-  /** Minos gave this life of the node a reason to end, such as an injected error. */
+  /** Since the node's last start, Minos has given it a reason to end, such as an injected error. */
   readonly hasReason?: boolean;
   /** Minos has injected errors into disks earlier in the run, which a log may quote at any time. */
   readonly wereErrorsInjected?: boolean;
@@ -26,28 +35,29 @@ export interface Evidence {
   /** A disk of the node that has lacked space or inodes. */
   readonly fullDisk?: string | undefined;
   /**
-   * When the interceptor saw that a signal interrupted a call; absent if no such call can fail. At its exit, that was
-   * the node's last call, or one of another thread that the exit has ended.
+   * Whether the interceptor saw a signal interrupt a system call that it held. Absent if no such call can fail.
+   * `at-exit` means the node's last call, or a call of another thread that the exit has ended.
    */
   readonly interruptedCall?: "recently" | "at-exit" | "not-seen" | undefined;
   /** The user has declared that the node ends by design. */
   readonly mayExit?: boolean;
+  /** The `restart` of the node's service in a compose file. */
   readonly restartPolicy?: "always" | "on-failure" | undefined;
   /** A fault is active, or has just ended. */
   readonly isDuringFault?: boolean;
-  /** It gets clients, or declares a port or a health check. Default: true. */
+  /** The node gets clients, or declares a port or a health check. Default: true. */
   readonly isDeclaredServer?: boolean;
-  /** Whether it has ever listened on a TCP port. Absent if Minos cannot see its processes. */
+  /** Whether the node has ever listened on a TCP port. Absent if Minos cannot see its processes. */
   readonly hasListened?: boolean | undefined;
 }
 
-/** `restarts`: the node counts on a supervisor, so Minos starts it again. */
+/** The meaning of an end. With `restarts`, the node counts on a supervisor, so Minos starts it again. */
 export type Judgement =
   | { readonly is: "expected"; readonly as: "reason" | "design" | "job"; readonly restarts?: true }
   | { readonly is: "unknown"; readonly unknown: UnknownEnd; readonly restarts?: true }
   | { readonly is: "violation" };
 
-/** No mistake in a program raises these. The last two enforce limits of the machine. */
+/** No mistake in a program raises these signals. The last two enforce limits of the machine. */
 const outsideSignals = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT", "SIGXCPU", "SIGXFSZ"] as const;
 const fatalSignals = ["SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE", "SIGABRT", "SIGTRAP", "SIGSYS"] as const;
 
@@ -58,6 +68,7 @@ const handledSignal =
   /\b(?:received|caught|got)\b.{0,30}(?:\bSIG(?:TERM|INT)\b|signal\W+(?:terminated|interrupt|15)\b)/i;
 /** Some kernels leave no trace of a call that is interrupted just as the interceptor answers it. */
 const interrupted = /\bEINTR\b|interrupted system call/i;
+/** The line that the start script logs when a further program of the node (`Launch.companions`) has ended. */
 const companionEnd = /^minos: companion \d+ ended with code (\d+)$/;
 
 /** The codes with which runtimes end after an uncaught exception. After another code, it was only logged. */
@@ -66,19 +77,22 @@ const codesOfPanics: ReadonlySet<number | null> = new Set([1, 2, 101]);
 const violation = { is: "violation" } as const;
 const unknown = (cause: Cause, why: string) => ({ is: "unknown", unknown: { cause, why } }) as const;
 
-/** Judges an end that Minos did not ask for. It is a violation only if Minos, the machine and the design are ruled out. */
+/** Judges an end that Minos did not ask for. */
 export function judgeEnd(end: NodeEnd, evidence: Evidence): Judgement {
   if (evidence.hasReason === true) return { is: "expected", as: "reason" };
   return byMachine(end, evidence) ?? byDesign(end, evidence) ?? byInterceptor(end, evidence) ?? violation;
 }
 
-/** An error that the node has outlived, such as a warning at its start, says nothing about its end. */
+/**
+ * Only the last output counts. An error that the node has outlived, such as a warning at its start, explains nothing.
+ */
 const lastOutputOf = (end: NodeEnd, { recentLog }: Evidence): string =>
   (end.type === "panic" ? [end.line, recentLog] : [end.panic?.line, recentLog ?? end.logTail.at(-1)]).join("\n");
 
 function byMachine(end: NodeEnd, evidence: Evidence): Judgement | null {
   const { failure, fullDisk, wereErrorsInjected = false } = evidence;
   const output = lastOutputOf(end, evidence);
+
   if (fullDisk !== undefined) return unknown("disk-full", fullDisk);
   if (!wereErrorsInjected && noSpace.test(output)) return unknown("disk-full", "its disk had no room, as its log says");
   if (end.type === "exited" && end.outside === "out-of-memory")
@@ -86,8 +100,9 @@ function byMachine(end: NodeEnd, evidence: Evidence): Judgement | null {
   if (noMemory.test(output)) return unknown("out-of-memory", "the machine gave it no more memory, as its log says");
   if (failure !== undefined) return { is: "unknown", unknown: failure };
   if (end.type === "panic") return null;
+
   const { code, signal } = statusOf(end);
-  if (outsideSignals.some((one) => one === signal))
+  if (outsideSignals.some((outsideSignal) => outsideSignal === signal))
     return unknown("killed-from-outside", `it got ${signal}, which Minos did not send`);
   const isStopped = end.outside === "signal" || (code === 0 && handledSignal.test(end.logTail.join("\n")));
   return isStopped ? unknown("killed-from-outside", "it got a stop signal that Minos did not send") : null;
@@ -96,15 +111,19 @@ function byMachine(end: NodeEnd, evidence: Evidence): Judgement | null {
 function byDesign(end: NodeEnd, evidence: Evidence): Judgement | null {
   if (end.type === "panic")
     return evidence.mayExit === true && end.isException === true ? { is: "expected", as: "design" } : null;
+
   const { mayExit, restartPolicy, isDuringFault, isDeclaredServer = true, hasListened } = evidence;
   const { code, signal } = statusOf(end);
   const panic = codesOfPanics.has(code) || end.panic?.isCertain === true ? end.panic : undefined;
   if (signal !== null) return null;
+
   // In Python, Java or Node.js, an uncaught exception is the normal way to give up.
   if (mayExit === true && (panic?.isException ?? true)) return { is: "expected", as: "design", restarts: true };
   if (panic !== undefined) return null;
+
   if (code === 0 && hasListened === false && !isDeclaredServer)
     return { is: "expected", as: "job", ...(restartPolicy === "always" && { restarts: true }) };
+
   if (isDuringFault === true && (restartPolicy === "always" || (restartPolicy === "on-failure" && code !== 0)))
     return { ...unknown("may-exit-by-design", "it has a restart policy, and ended during a fault"), restarts: true };
   if (code !== 0 || (hasListened ?? isDeclaredServer)) return null;
@@ -121,11 +140,15 @@ function byInterceptor(end: NodeEnd, evidence: Evidence): Judgement | null {
     : null;
 }
 
-/** How the program itself ended. A shell or an init reports signal n as code 128 + n, and a companion kills its node. */
+/**
+ * How the program itself ended. A shell or an init reports signal n as code 128 + n, and a companion kills its node.
+ */
 function statusOf(end: Extract<NodeEnd, { type: "exited" }>): Pick<typeof end, "code" | "signal"> {
-  const companion = end.logTail.flatMap((line) => companionEnd.exec(line)?.[1] ?? [])[0];
-  const isByCompanion = companion !== undefined && (end.signal === "SIGKILL" || end.code === 137);
+  const companion = end.logTail.map((line) => companionEnd.exec(line)?.[1]).find((code) => code !== undefined);
+  const wasKilled = end.signal === "SIGKILL" || end.code === 128 + constants.signals.SIGKILL;
+  const isByCompanion = companion !== undefined && wasKilled;
   const code = isByCompanion ? Number(companion) : end.code;
+
   const signal = [...outsideSignals, ...fatalSignals].find((name) => code === 128 + constants.signals[name]);
   if (signal !== undefined) return { code: null, signal };
   return { code, signal: isByCompanion ? null : end.signal };

@@ -1,4 +1,5 @@
-// What Minos no longer requires of a node with a damaged disk.
+// What Minos no longer requires of a node once a fault has damaged its disk. The node may refuse to run, and its log
+// may be wrong. The system as a whole must still give correct answers.
 import { normalize } from "node:path";
 import { panicAsNotice, type ExitRule } from "./expected-exits.js";
 import type { Launch } from "./launch.js";
@@ -11,7 +12,7 @@ export interface DamagedFile extends Omit<DiskFile, "bytes"> {
   readonly after: Buffer | null;
 }
 
-/** Whether Minos writes the file before each start. The node would never see damage to it. */
+/** Whether Minos writes the file before each start, in which case the node would never see damage to it. */
 export const isRewritten = (path: string, files: Launch["files"]): boolean =>
   files.some((file) => file.once !== true && normalize(file.path) === path);
 
@@ -27,7 +28,7 @@ export const exitOnDamage = (state: DiskState): ExitRule => ({
   report: panicAsNotice("on its damaged disk"),
 });
 
-/** A node may hold corrupt data as long as it serves none. So no checker gets what it says of its log. */
+/** Removes the ballot and the log from a status. A node may hold corrupt data as long as it serves none of it. */
 export const withoutLog = (status: NodeStatus): NodeStatus => ({
   ...status,
   groups: status.groups.map(({ ballot: _ballot, decidedIndex: _index, logHash: _hash, ...group }) => group),

@@ -1,8 +1,11 @@
-// The contract of a system that can be simulated: nodes and clients without I/O. The simulation
-// decides what arrives when, what the disk keeps and how time passes.
+// The contract of a system that can be simulated: nodes and clients that are state machines without I/O, in the style
+// of etcd's raft library. The simulation decides what arrives when, what the disk keeps, and how time passes.
 //
-// Values of type `unknown` (messages, requests, batches, disks) belong to the system; the
-// simulation only carries them. Neither side changes a value after handing it over.
+// A node works in turns. In each turn it gets a list of inputs (messages, requests, ticks, completed writes), and
+// returns the messages, the answers and the write that they cause. Start with `DeterministicSystem`, at the end.
+//
+// Values of type `unknown` (messages, requests, batches, disks) belong to the system; the simulation only carries them.
+// A batch is the content of one atomic write. Neither side changes a value after handing it over.
 import type { ClientReply, ClientRequest } from "./client.js";
 import type { NodeName } from "./names.js";
 import type { Decision, NodeStatus } from "./status.js";
@@ -18,13 +21,14 @@ export interface SlowCall {
 export interface Files {
   list(): readonly string[];
   read(name: string): Buffer;
-  /** Creates the file if needed. Returns how many bytes it took, which may be fewer than all. */
+  /** Creates the file if needed. Returns how many bytes were written, which may be fewer than all. */
   write(name: string, bytes: Uint8Array, position: number): number;
   /** Writes a few bytes at the start of a file that is never synced. A simulated power cut always loses them. */
   writeHint(name: string, bytes: Uint8Array): void;
   rename(from: string, to: string): void;
-  /** Blocks the process. */
+  /** Makes the call, and blocks the process until it is done. */
   now(call: SlowCall): void;
+  /** Makes the call in the background, and then calls `done`. */
   later(call: SlowCall, done: (error: Error | null) => void): void;
   close(): void;
 }
@@ -32,51 +36,60 @@ export interface Files {
 export interface StorageListener {
   /** Every write up to and including this number is durable. */
   durable(write: number): void;
-  /** The disk failed; it takes nothing more. */
+  /** The disk has failed, and accepts no further write. */
   failed(error: Error): void;
 }
 
-/** A system's real code for its files. Some seeds run it instead of `recoverTorn`. Damage to files needs it. */
+/**
+ * The system's real storage code, on simulated files. Some seeds run it instead of `recoverTorn`, and damage to files
+ * needs it.
+ */
 export interface DeterministicStorage {
-  /** Recovers at a start. `disk` is what it found, as `applyBatch` takes it. Throws if it refuses. */
+  /**
+   * Recovers from the files at a start. `disk` is the result, in the form that `applyBatch` takes. Throws if the node
+   * refuses to start.
+   */
   open(
     files: Files,
     listener: StorageListener,
   ): { readonly disk: unknown; commit(write: number, batch: unknown): void };
 }
 
-/** What a connection's first frame says about its place among all that its sender has opened. */
+/** The first frame of a connection. It lets the receiver tell which of a peer's connections is the newest. */
 export interface ConnectionRank {
+  /** Identifies the sender's data directory. */
   readonly identity: string;
+  /** Grows at each start of the sender. */
   readonly incarnation: number;
+  /** The number that `DeterministicLinks.numbering` gave to this connection. */
   readonly connection: number;
 }
 
-/** Decides which of one peer's connections counts. */
+/** Decides which of one peer's connections is the current one, so that data of an old connection is not delivered. */
 export interface ConnectionGate<Connection> {
   readonly current: Connection | null;
-  /** Whether this connection counts from now on, instead of the current one. */
+  /** Returns whether this connection replaces the current one. */
   admit(connection: Connection, rank: ConnectionRank): boolean;
-  /** Whether its data may be delivered. */
+  /** Whether data of this connection may be delivered. */
   counts(connection: Connection): boolean;
-  /** It has ended. Returns whether the link is down because of that. */
+  /** Records that the connection has ended. Returns whether the link is down because of that. */
   close(connection: Connection): boolean;
 }
 
-/** A system's real code for its connections. Each start makes one of each for each peer. */
+/** The system's real code for its connections. At each start, a node gets one numbering and one gate for each peer. */
 export interface DeterministicLinks {
-  /** The function gives the number for each new connection to the peer. */
+  /** Returns a function that gives the number of each new connection to the peer. */
   numbering(): () => number;
   gate<Connection>(): ConnectionGate<Connection>;
 }
 
 export interface DeterministicNodeOptions {
-  /** 1 … n: the node's place in `nodes` + 1. */
+  /** The node's number: its index in `nodes` + 1. Messages and links name nodes by these numbers. */
   readonly node: number;
   readonly nodes: readonly NodeName[];
   readonly replication: number;
   readonly clusterId: string;
-  /** Identifies the data directory. It is drawn at the first start. */
+  /** Identifies the data directory. The simulation draws it at the first start. */
   readonly identity: string;
   /** Grows at each start. */
   readonly incarnation: number;
@@ -91,7 +104,9 @@ export type NodeInput =
   | { readonly type: "tick" }
   /** The write with this number, and every one before it, is durable. */
   | { readonly type: "persisted"; readonly write: number }
-  /** `out`: this node's connection to the peer; `in`: the peer's to this node, whose Hello names its `identity`. */
+  /**
+   * A connection went up or down. `out` is this node's to the peer, and `in` is the peer's, which names its `identity`.
+   */
   | {
       readonly type: "link";
       readonly peer: number;
@@ -115,12 +130,13 @@ export interface NodeInspection {
   readonly epoch?: number;
   /** The members in that epoch, by their numbers. */
   readonly members?: readonly number[];
-  /** The greatest ballot that it has promised, compared number by number from the left. */
+  /** The greatest ballot that the node has promised. Ballots are compared number by number from the left. */
   readonly ballot: readonly number[];
-  /** Whether it proposes under that ballot. */
+  /** Whether the node proposes under that ballot. */
   readonly leads: boolean;
+  /** The number of decided entries in its log. */
   readonly decided: number;
-  /** Where its last snapshot ends. Minos reads `decisions` when this changes, before they are trimmed. */
+  /** Where the node's last snapshot ends. Minos reads `decisions` when this changes, before they are trimmed. */
   readonly snapshotIndex?: number;
   /** Hashes of the decided log and of the resulting state. */
   readonly logHash: string;
@@ -129,12 +145,15 @@ export interface NodeInspection {
 
 /** The protocol state on a disk. */
 export interface DiskInspection {
+  /** The greatest ballot that the node has promised. */
   readonly promised: readonly number[];
+  /** The ballot under which it has accepted its log. */
   readonly accepted: readonly number[];
+  /** The number of entries in the log. */
   readonly length: number;
 }
 
-/** What a message claims of its sender's durable state. */
+/** What a message claims about its sender's durable state. The simulation compares that with the sender's disk. */
 export interface MessageClaim {
   readonly type: "promised" | "accepted";
   /** The epoch of the ballot, if members can change. */
@@ -154,9 +173,9 @@ export interface DeterministicNode {
   decisions(from: number): readonly Decision[];
   /** Null before the node belongs to a group. */
   inspect(): NodeInspection | null;
-  /** For a trace. */
+  /** The state that a trace shows for this node. */
   traceState?(): TracedState | null;
-  /** The identity that it presents to its peers. Default: the disk's identity. */
+  /** The identity that the node presents to its peers. Default: the disk's identity. */
   readonly identity?: string;
 }
 
@@ -171,9 +190,9 @@ export type DeterministicClientEvent =
 export type DeterministicClientEffect =
   | { readonly type: "connect" }
   | { readonly type: "disconnect" }
-  /** `call`: the first bytes of the open operation. */
+  /** `call` is true for the first request of an operation, whose time the history records as the call. */
   | { readonly type: "send"; readonly request: unknown; readonly call: boolean }
-  /** Replaces any earlier wake. */
+  /** Asks for a `timer` event at this time, in place of any that was asked for earlier. */
   | { readonly type: "wake"; readonly atMs: number }
   | { readonly type: "complete"; readonly reply: ClientReply };
 
@@ -190,7 +209,7 @@ export interface SettingsDraw {
   readonly loadFactor: number;
 }
 
-/** What a system that trusts clocks asks for. */
+/** The assumptions of a system whose leaders hold leases, and which therefore trusts clocks. */
 export interface LeaseTerms {
   /** How far each node's time of day may be wrong. A hunt stays within that. */
   readonly clockBoundMs: number;
@@ -202,6 +221,7 @@ export interface DeterministicSystem {
   /** Period of a node's ticks. */
   readonly tickMs: number;
   readonly electionTimeoutMs: number;
+  /** The disk of a node that has never run. */
   emptyDisk(): unknown;
   /** Makes a batch durable: changes `disk`. */
   applyBatch(disk: unknown, batch: unknown): void;
@@ -218,17 +238,18 @@ export interface DeterministicSystem {
   readonly storage?: DeterministicStorage;
   /** Default: the newest connection counts. */
   readonly links?: DeterministicLinks;
-  /** Starts a node on what `disk` holds, which it copies. */
+  /** Starts a node from the content of `disk`. The node must copy what it keeps. */
   createNode(options: DeterministicNodeOptions, disk: unknown): DeterministicNode;
   createClient(): DeterministicClient;
   /** Draws settings by name. The plan stores them, and each node gets them as `options.settings`. */
   drawSettings?(draw: SettingsDraw): Readonly<Record<string, string | number>>;
-  /** Null or absent: with these settings it trusts no clock, and a hunt moves clocks by any amount. */
+  /** Returns null if the system trusts no clock with these settings. A hunt then moves clocks by any amount. */
   leaseOf?(settings: string): LeaseTerms | null;
   /** An id, unique per client, for a request that a fault may repeat; null for other requests. */
   repeatableRequest?(request: unknown): string | null;
   /** The id of the repeatable request that a response answers. */
   repeatedAnswer?(response: unknown): string | null;
+  /** With `claimOf`, lets the simulation check that no node promises or accepts before that is durable. */
   inspectDisk?(disk: unknown): DiskInspection;
   claimOf?(message: unknown): MessageClaim | null;
   /** The name of a message's kind, for faults that wait for one. */

@@ -1,4 +1,5 @@
-// A driver gives the run loop time and clients, either real or simulated.
+// A driver is all that the load of a run uses of the outside world: a clock, timers, and a client for each thread.
+// The same loop therefore runs on real nodes and in a simulation; only the driver differs.
 import type { Phase, TimeNs } from "../history/index.js";
 import type { ClientReply, ClientHooks, ClientInvocation } from "./client.js";
 import type { NodeName } from "./names.js";
@@ -9,7 +10,7 @@ export interface InvocationEvents extends ClientHooks {
 
 export interface Invocation extends ClientInvocation {
   readonly thread: number;
-  /** The node to ask. Roaming clients call `retire` before they change it. */
+  /** The node to ask. Before a thread moves to another node, `retire` must be called for it. */
   readonly node: NodeName;
   /** Default: `load`. */
   readonly phase?: Phase;
@@ -20,7 +21,7 @@ export interface Driver {
   now(): TimeNs;
   /** Calls back once, not before `time`. The returned function cancels the call. */
   at(time: TimeNs, callback: () => void): () => void;
-  /** Calls back after the current task, before any network event. Callers fall back to `at`. */
+  /** Calls back after the current task, before any network event. If a driver lacks this, callers use `at`. */
   soon?(callback: () => void): void;
   /** Starts an operation with the thread's client; `done` is always called, exactly once. */
   invoke(invocation: Invocation, events: InvocationEvents): void;

@@ -4,7 +4,7 @@
 // cluster/simulation/, cluster/local/ and docker/ implement `Cluster` and pass the suites in `cluster/testing`.
 // This folder also holds the helpers that they share.
 export * from "./clients/ask-status.js";
-export * from "./clients/asking/asker.js";
+export * from "./clients/asking/pooled-requester.js";
 export * from "./clients/asking/get-json.js";
 export * from "./clients/asking/open-socket.js";
 export * from "./real/assertion-file.js";

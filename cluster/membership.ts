@@ -1,4 +1,5 @@
-// The contract for membership changes. A system says how to make one change, and Minos does the rest.
+// The contract for adding and removing members of a group. A system says how to make one change. Minos chooses the
+// changes, repeats each until it is confirmed, and stops, wipes and starts the nodes concerned.
 import type { ClientRequest } from "./client.js";
 import type { Address, NodeName } from "./names.js";
 import type { NodeContext } from "./launch.js";
@@ -11,8 +12,8 @@ export interface MemberChange {
 
 /**
  * What becomes of a removed node.
- * - `serves`: it stays ready, reports its group, and passes its clients' requests on. Changes may overlap.
- * - `stops`: it may exit, and need not answer. Minos stops it, and makes one change at a time.
+ * - `serves`: the node stays ready, reports its group, and passes its clients' requests on. Changes may overlap.
+ * - `stops`: the node may exit, and need not answer. Minos stops it, and makes one change at a time.
  * - `loses-disk`: as `stops`, and it always returns with an empty disk.
  */
 export type RemovedNode = "serves" | "stops" | "loses-disk";
@@ -21,14 +22,15 @@ export type RemovedNode = "serves" | "stops" | "loses-disk";
 export interface Membership {
   readonly removedNode: RemovedNode;
   /**
-   * Makes the change through `site.node`, or finds it made. Rejects otherwise. Minos repeats it through
-   * one node after the other, until it resolves and a majority of the new members list the change.
+   * Asks `site.node` to make the change. Resolves if the change is made, also if that was so before, and rejects
+   * otherwise. Minos tries one node after the other, until this resolves and a majority of the new members list the
+   * change.
    * From then on, the group must not need a removed node's disk, and must be able to rely on an added node.
    */
   change(change: MemberChange, site: ChangeSite): Promise<void>;
-  /** The voting members as `site.node` knows them. It may reject. Default: `members` in the node's status. */
+  /** Returns the voting members as `site.node` knows them, or rejects. Default: `members` in the node's status. */
   list?(site: MemberSite): Promise<readonly NodeName[]>;
-  /** So many of the last nodes begin outside of the groups, and join them in turn. Only with `serves`. Default: 0. */
+  /** This many of the last nodes begin outside of any group, and may join one later. Only with `serves`. Default: 0. */
   readonly spares?: number;
   /** The functions that `change` invokes. A client command must have them. */
   readonly functions?: readonly string[];
@@ -36,7 +38,7 @@ export interface Membership {
   readonly mayEndWith?: RegExp;
 }
 
-/** The node that is asked, and its surroundings. A simulation has no addresses and no contexts. */
+/** The node that is asked, and the means to reach all nodes. A simulation has no addresses and no contexts. */
 export interface MemberSite {
   readonly node: NodeName;
   readonly nodes: readonly NodeName[];
@@ -49,7 +51,7 @@ export interface MemberSite {
 }
 
 export interface ChangeSite extends MemberSite {
-  /** Sends a request to `node` with a new client of the system. Rejects unless it is `ok`. */
+  /** Sends a request to `node` with a new client of the system. Rejects unless the outcome is `ok`. */
   readonly invoke: (request: ClientRequest) => Promise<void>;
   /** Starts the node that is added, unless it runs. Without this call, it starts when `change` has resolved. */
   readonly start: () => Promise<void>;
@@ -57,11 +59,11 @@ export interface ChangeSite extends MemberSite {
   readonly stop: () => Promise<void>;
 }
 
-/** How a node came into its group. It stays the same until the node is added again. */
+/** How a node came into its group. `launch` gets the same value at each start, until the node is added again. */
 export interface Joined {
-  /** How often it has returned after it was removed and stopped. With 0 it founds the group. */
+  /** How often the node has been added again after it was removed and stopped. With 0, it is a founding member. */
   readonly times: number;
-  /** The nodes that were not removed at that time, and itself. */
+  /** The members of the group when the node joined, including the node itself. */
   readonly members: readonly NodeName[];
 }
 

@@ -1,22 +1,26 @@
-// A folder in memory with a page cache. Only what a sync has covered is sure to survive a power cut.
+// The file system of a simulated node: one folder in memory, with a page cache.
+//
+// Each file exists twice: in the cache, which reads see, and on the disk, which a power cut leaves. A sync copies the
+// changed ranges from the cache to the disk. Names work alike: a new, renamed or removed name is durable only after a
+// sync of the folder. At a power cut, each unsynced sector and name may or may not survive.
 import type { Files, SlowCall } from "./deterministic.js";
 
-/** Far below a real sector, so that short batches tear too. */
+/** The unit in which a power cut keeps or loses data. It is far below a real sector, so that short writes tear too. */
 const sectorBytes = 64;
 
 /** Bytes that grow like a file. */
 class Content {
-  #room = Buffer.alloc(0);
+  #buffer = Buffer.alloc(0);
   size = 0;
 
   slice(from = 0, to = this.size): Buffer {
-    return this.#room.subarray(from, to);
+    return this.#buffer.subarray(from, to);
   }
 
   put(bytes: Uint8Array, position: number): void {
     const end = position + bytes.length;
-    if (end > this.#room.length) this.#room = Buffer.concat([this.slice()], Math.max(end, 2 * this.size));
-    this.#room.set(bytes, position);
+    if (end > this.#buffer.length) this.#buffer = Buffer.concat([this.slice()], Math.max(end, 2 * this.size));
+    this.#buffer.set(bytes, position);
     this.size = Math.max(this.size, end);
   }
 }
@@ -24,15 +28,16 @@ class Content {
 interface File {
   cache: Content;
   disk: Content;
+  /** The ranges of bytes that were written since their last sync. */
   dirty: (readonly [from: number, to: number])[];
 }
 
-/** It has no time. Its owner adds `later`, and so decides when and how a slow call ends. */
+/** Has no clock, and so no `later`. The simulation builds that on `begin`, and decides when and how each call ends. */
 export class MemoryFiles implements Omit<Files, "later"> {
   #names = new Map<string, File>();
   #durableNames = new Map<string, File>();
   #folderSyncsBegun = 0;
-  #lastFolderSync = 0;
+  #newestCompletedFolderSync = 0;
 
   list(): readonly string[] {
     return [...this.#names.keys()].sort();
@@ -43,22 +48,28 @@ export class MemoryFiles implements Omit<Files, "later"> {
   }
 
   write(name: string, bytes: Uint8Array, position: number): number {
-    const file = this.#opened(name);
+    const file = this.#openOrCreate(name);
     file.cache.put(bytes, position);
     file.dirty.push([position, position + bytes.length]);
     return bytes.length;
   }
 
   writeHint(name: string, bytes: Uint8Array): void {
-    this.#opened(name).cache.put(bytes, 0);
+    this.#openOrCreate(name).cache.put(bytes, 0);
   }
 
-  /** Replaces the whole file behind the back of its owner, in the cache and on the disk. Null removes it. */
+  /** Replaces a whole file without the node's knowledge, in the cache and on the disk. Null removes the file. */
   overwrite(name: string, bytes: Uint8Array | null): void {
-    if (bytes === null) return [this.#names, this.#durableNames].forEach((names) => names.delete(name));
-    if (!this.#names.has(name)) this.#durableNames.set(name, this.#opened(name));
+    if (bytes === null) {
+      this.#names.delete(name);
+      this.#durableNames.delete(name);
+      return;
+    }
+
+    if (!this.#names.has(name)) this.#durableNames.set(name, this.#openOrCreate(name));
     const file = Object.assign(this.#file(name), { cache: new Content(), disk: new Content(), dirty: [] });
-    for (const content of [file.cache, file.disk]) content.put(bytes, 0);
+    file.cache.put(bytes, 0);
+    file.disk.put(bytes, 0);
   }
 
   rename(from: string, to: string): void {
@@ -67,34 +78,41 @@ export class MemoryFiles implements Omit<Files, "later"> {
   }
 
   now(call: SlowCall): void {
-    this.begin(call)(true);
+    const finish = this.begin(call);
+    finish(true);
   }
 
   close(): void {}
 
-  /** Its next sync must also store a new size. */
+  /** Whether the file is longer in the cache than on the disk, so that its next sync must also store a new size. */
   hasGrown(name: string): boolean {
     const { cache, disk } = this.#file(name);
     return cache.size > disk.size;
   }
 
   /**
-   * Returns the function that ends the call. A sync covers only what came before it began.
-   * If it fails, the cache takes those bytes for written, as Linux does. No later sync stores them.
+   * Begins a slow call, and returns the function that ends it. A sync covers only what was written before it began.
+   * If a sync fails, its bytes no longer count as dirty, as on Linux, so no later sync stores them.
    */
   begin({ call, name }: SlowCall): (succeeds: boolean) => void {
     if (name === ".") {
       const names = new Map(this.#names);
       const number = ++this.#folderSyncsBegun;
       return (succeeds) => {
-        if (succeeds && number > this.#lastFolderSync) {
+        if (succeeds && number > this.#newestCompletedFolderSync) {
           this.#durableNames = names;
-          this.#lastFolderSync = number;
+          this.#newestCompletedFolderSync = number;
         }
       };
     }
+
     const file = this.#file(name);
-    if (call === "unlink") return (succeeds) => void (succeeds && this.#names.delete(name));
+    if (call === "unlink") {
+      return (succeeds) => {
+        if (succeeds) this.#names.delete(name);
+      };
+    }
+
     const covered = [...file.dirty];
     return (succeeds) => {
       file.dirty = file.dirty.filter((range) => !covered.includes(range));
@@ -102,7 +120,7 @@ export class MemoryFiles implements Omit<Files, "later"> {
     };
   }
 
-  /** `survives` decides for each changed name and each sector that is not synced. */
+  /** Cuts the power. `survives` is asked once for each unsynced name, and then once for each unsynced sector. */
   cutPower(survives: () => boolean): void {
     for (const name of new Set([...this.#names.keys(), ...this.#durableNames.keys()])) {
       const file = this.#names.get(name);
@@ -111,19 +129,23 @@ export class MemoryFiles implements Omit<Files, "later"> {
       else this.#durableNames.set(name, file);
     }
     this.#names = new Map(this.#durableNames);
+
     for (const file of this.#names.values()) {
-      for (const [from, to] of file.dirty)
-        for (let at = from, end = from; at < to; at = end) {
-          end = Math.min(to, at - (at % sectorBytes) + sectorBytes);
-          if (survives()) file.disk.put(file.cache.slice(at, end), at);
+      for (const [from, to] of file.dirty) {
+        let start = from;
+        while (start < to) {
+          const end = Math.min(to, start - (start % sectorBytes) + sectorBytes);
+          if (survives()) file.disk.put(file.cache.slice(start, end), start);
+          start = end;
         }
+      }
       file.dirty = [];
       file.cache = new Content();
       file.cache.put(file.disk.slice(), 0);
     }
   }
 
-  #opened(name: string): File {
+  #openOrCreate(name: string): File {
     const file = this.#names.get(name) ?? { cache: new Content(), disk: new Content(), dirty: [] };
     this.#names.set(name, file);
     return file;

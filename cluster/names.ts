@@ -1,15 +1,16 @@
-// Branded names, so that the compiler rejects other strings as node names.
+// The names of nodes, addresses and links. `NodeName` is a branded type, so the compiler rejects an unchecked string.
 declare const nodeBrand: unique symbol;
 
 /** A node's name as plan, history and report write it: `n1`, `n2`, …, or that of a compose service. */
 export type NodeName = string & { readonly [nodeBrand]: true };
 
-/** The source of a pattern for names. Each is safe as a folder's name, and has no `>` or `,`. */
+/** The source of a regular expression for node names. Such a name is safe as a folder's name, and has no `>` or `,`. */
 export const nodeNamePattern = "[A-Za-z0-9][A-Za-z0-9_.-]{0,62}";
 const wholeName = new RegExp(`^${nodeNamePattern}$`);
 
 export const isNodeName = (name: string): name is NodeName => wholeName.test(name);
 
+/** Returns the text as a `NodeName`. Throws if it is no valid name. */
 export function nodeName(name: string): NodeName {
   if (!isNodeName(name))
     throw new Error(

@@ -1,4 +1,5 @@
-// The parts of a cluster: what faults can do to it, and how they see the effect.
+// The parts of a cluster. Each is a small interface for one thing on which faults act, such as processes, links or
+// disks, and has methods that change it and methods that observe it. A cluster has only the parts that it can provide.
 //
 // A method that changes something resolves when the underlying API reports success. Only an
 // observation confirms the effect. Every method waits at most ten seconds.
@@ -11,9 +12,9 @@ import type { PowerCutRecord } from "../history/index.js";
 
 export interface Processes {
   start(node: NodeName): Promise<void>;
-  /** SIGKILL. */
+  /** Sends SIGKILL. */
   kill(node: NodeName): Promise<void>;
-  /** The system's stop signal. */
+  /** Sends the system's stop signal. */
   terminate(node: NodeName): Promise<void>;
   pause(node: NodeName): Promise<void>;
   /**
@@ -24,17 +25,17 @@ export interface Processes {
   resume(node: NodeName): Promise<void>;
   observe(node: NodeName): Promise<ProcessObservation>;
   /**
-   * The node's processes on this machine. It is asked every second, to see whether they starve.
-   * `search` also finds the newest ones, and costs more.
+   * The ids of the node's processes on this machine. The run asks every second, to see whether they get too little
+   * processor time. `known` returns those found earlier. `search` also finds new ones, and costs more.
    */
-  readonly pids?: (node: NodeName, how?: "known" | "search") => Promise<readonly number[]>;
-  /** `observe` is cheap enough to go with every status request. */
+  readonly pids?: (node: NodeName, mode?: "known" | "search") => Promise<readonly number[]>;
+  /** `observe` is cheap enough to be called with every request for a status. */
   readonly isCheapToObserve?: boolean;
 }
 
 /** The programs of which a node consists, such as a database and its agent. */
 export interface Programs {
-  /** Without shells and other wrappers. A program is paused if one of its processes is. */
+  /** Lists the node's programs, without shells and other wrappers. A program is paused if one of its processes is. */
   observe(node: NodeName): Promise<readonly { readonly name: string; readonly isPaused: boolean }[]>;
   /** Stops or resumes all processes of the program. Whatever else has stopped in the node resumes with it. */
   setPaused(node: NodeName, name: string, isPaused: boolean): Promise<void>;
@@ -47,10 +48,11 @@ export interface Links {
    * The cut n1>n2 stops all bytes from n1 to n2, also on connections that n2 opened.
    */
   cut(links: readonly DirectedLink[], mode: CutMode): Promise<void>;
+  /** Degrades the links without cutting them, for example by latency. */
   shape(links: readonly DirectedLink[], shape: LinkShape): Promise<void>;
   /** Undoes `cut` and `shape` on these links. */
   heal(links: readonly DirectedLink[]): Promise<void>;
-  /** All n(n-1) links. */
+  /** Reads the counters of all n(n-1) links. */
   observe(): Promise<readonly LinkObservation[]>;
   /** Tries a new connection on the path from `link.from` to `link.to`. Rejects if nothing answers. */
   attempt(link: DirectedLink): Promise<"accepted" | "refused">;
@@ -68,7 +70,9 @@ export interface Clocks {
   readonly tolerance?: ClockTolerance | undefined;
   /** Changes the node's clock, never the machine's. Null restores it. */
   set(node: NodeName, trouble: ClockTrouble | null): Promise<void>;
-  /** The node's first reading since the last call. Rejects unless the node runs. */
+  /**
+   * Returns the first reading of its clocks that the node has made since the last call. Rejects unless the node runs.
+   */
   observe(node: NodeName): Promise<ClockReading>;
 }
 
@@ -77,11 +81,11 @@ export interface ClockReading {
   readonly machineMs: number;
   readonly wallAheadMs: number;
   readonly monotonicAheadMs: number;
-  /** False: the node has read no clock, and this is what it would have got. */
+  /** False if the node has read no clock meanwhile, so that the values are what it would have got. */
   readonly isOwn: boolean;
 }
 
-/** How wrong the clocks of its nodes may be while a system keeps its promises. */
+/** How wrong the clocks of nodes may be while the system still keeps its promises. */
 export interface ClockTolerance {
   /** How far a node's time of day may be wrong. Infinity: it does not depend on the time of day. */
   readonly offsetMs?: number | undefined;
@@ -95,15 +99,18 @@ export type DiskFault = (typeof diskFaults)[number];
 
 /** The disks of stopped nodes, and in the simulation also of running ones. */
 export interface Disks {
-  /** Makes the next start begin on an empty disk. A replaced node must serve again. */
+  /**
+   * Makes the next start begin on an empty disk. With `isReplaced`, the node joins as a new member and must serve
+   * again.
+   */
   wipe(node: NodeName, isReplaced?: boolean): Promise<void>;
   /** The system's `dataFiles`. */
   dataFiles(): readonly string[] | undefined;
   /** Reads the wanted files of the data directory, except those that Minos writes before each start. */
   read(node: NodeName, isWanted: (path: string) => boolean): Promise<readonly DiskFile[]>;
-  /** Read the file afterwards to confirm the change. From now on, the node may end by itself. */
+  /** Changes a file, after which the node may end by itself. Read the file afterwards to confirm the change. */
   overwrite(node: NodeName, file: DamagedFile): Promise<void>;
-  /** Makes the next stop of this node keep its unsynced writes. Only a cluster whose stops may lose them has it. */
+  /** Makes the next stop of this node keep its unsynced writes. Absent in a cluster whose stops never lose them. */
   keepCache?(node: NodeName): void;
   /** Makes a sector unreadable. */
   breakSector(node: NodeName): Promise<void>;
@@ -114,7 +121,7 @@ export interface Disks {
 
 export interface Power {
   /** Kills the node and drops what it has not synced to its disk. */
-  cut(node: NodeName, how: PowerCut): Promise<CutResult>;
+  cut(node: NodeName, options: PowerCut): Promise<CutResult>;
   /** What the node did with its files around each cut so far. A node has one record for each of its file systems. */
   cuts?(node: NodeName): Promise<readonly PowerCutRecord[]>;
 }
@@ -124,7 +131,7 @@ export interface Resources {
   /** Limits the node to this many cores, which may be a fraction. Null restores the limit. */
   limitCpu(node: NodeName, cores: number | null): Promise<void>;
   /** Lowers the memory limit until an expected OOM kill. Null restores it. */
-  limitMemory(node: NodeName, how: "until-killed" | null): Promise<void>;
+  limitMemory(node: NodeName, limit: "until-killed" | null): Promise<void>;
   /** Limits the rate of the node's disk writes. Null removes the limit. */
   slowDisk(node: NodeName, bytesPerS: number | null): Promise<void>;
   /** Measures a disk write under the same limits as the node's processes. */
@@ -140,27 +147,30 @@ export interface Members {
   readonly removedNode: RemovedNode;
   /** Asks the node `through` once for a change. Rejects unless it is acknowledged. */
   change(change: MemberChange, through: NodeName, timeoutMs: number): Promise<void>;
-  /** The members as the node knows them. Undefined if its status tells them. */
+  /** The members as the node knows them. Undefined if the system lists them only in its status. */
   list(node: NodeName): Promise<readonly NodeName[] | undefined>;
-  /** Records the standing of a node, if removed nodes stop. It decides how the node starts, and whether it may exit. */
+  /**
+   * Records the standing of a node, which decides how it starts and whether it may exit. Used if removed nodes stop.
+   */
   mark(node: NodeName, standing: Standing): void;
 }
 
+/** Where a node stands in a change of members. It goes through these in order, and then is a member again. */
 export type Standing = "member" | "leaving" | "removed" | "joining";
 
-/** For a cluster that carries all messages itself. */
+/** The part of a cluster that carries all messages itself, as Maelstrom does, instead of giving its nodes a network. */
 export interface Messages {
   /** A client of a node, in place of the system's. */
   clientOf(node: NodeName, thread: number): Client;
-  /** Takes the run's clock. */
+  /** Called when the load begins, with the clock of the history. */
   loadBegins(nowNs: () => number): void;
-  /** The messages between the nodes. */
+  /** Counts the messages between the nodes so far. */
   counts(): { readonly sent: number; readonly dropped: number };
 }
 
 /** Lets a user examine a paused node and its files. */
 export interface Inspection {
-  /** A command, or where to look, on one line. */
+  /** One line for the user: the command that attaches to the node, or where to find its files. */
   attachLine(node: NodeName): Promise<string>;
   /** Copies the data of a running or paused node to a local directory, which need not exist. */
   copyData(node: NodeName, directory: string): Promise<void>;
@@ -205,14 +215,14 @@ export interface LinkObservation {
   readonly lostBytes?: number;
   /** In place of `lostBytes`: offered bytes that open connections have not delivered yet. */
   readonly waitingBytes?: number;
-  /** Whether each byte is known to belong to this link. Default: `exact`. */
+  /** `exact`, the default, if each byte is known to belong to this link. Otherwise the counts are only bounds. */
   readonly certainty?: "exact" | "conservation-bound";
   /** Connections from `link.from` to `link.to` open now, and accepted since boot. */
   readonly openConnections: number;
   readonly acceptedConnections: number;
   /** Connections that are open, or closed on one side only. Absent if that cannot happen. */
   readonly heldConnections?: number;
-  /** Refused attempts by `link.from` since boot. If this is null, use `attempt`. */
+  /** Refused attempts by `link.from` since boot. Null if the proxy cannot count them; `Links.attempt` then tells. */
   readonly refusedConnections: number | null;
   /**
    * When the counts were read, by the reader's clock. Only differences are meaningful.
@@ -242,21 +252,25 @@ export interface DiskSpace {
 export interface PowerCut {
   /** The disk takes no write for this long before the cut. */
   readonly hangMs: number;
-  /** A control: the disk does not hang and is flushed first, so that it loses nothing. */
+  /** Makes the cut a control experiment: the disk does not hang and is flushed first, so that it loses nothing. */
   readonly flush: boolean;
   /** What becomes of data that is not synced. Default: `drop`. */
   readonly unsynced?: (typeof unsyncedFates)[number];
   /** Chooses where files are torn. */
   readonly seed?: number;
-  /** The cut waits for this long, and then also undoes the names of that time whose folders were not synced. */
+  /**
+   * The cut first waits this long. It then also undoes the files created or renamed meanwhile, unless their folder was
+   * synced.
+   */
   readonly watchNamesMs?: number;
 }
 
+/** Unsynced data is lost completely (`drop`), kept in part (`tear`), or replaced by zeros (`zero`). */
 export const unsyncedFates = ["drop", "tear", "zero"] as const;
 
 /** A file that a power cut has changed. The `bytes` from `offset` on span all that differs from what the node wrote. */
 export type CutFile = {
-  /** Its path below the node's data directory or volume. */
+  /** The file's path below the node's data directory or volume. */
   readonly file: string;
   readonly what: "dropped" | "torn" | "zeroed" | "name-lost" | "name-undone";
   readonly offset: number;
@@ -265,13 +279,14 @@ export type CutFile = {
 
 export interface CutResult {
   readonly marker: Marker;
-  /** At most 20 for each file system, the last changed first. */
+  /** The files that the cut has changed: at most 20 for each file system, the most recently written first. */
   readonly files: readonly CutFile[];
 }
 
-/** What became of a file that was written just before a power cut, and not synced. */
+/** Minos writes a marker file just before a power cut, and does not sync it. `lost` proves that the cut has worked. */
 export type Marker = "lost" | "kept";
 
+/** How a link is degraded. The fields correspond to Toxiproxy's toxics. */
 export interface LinkShape {
   readonly latencyMs?: number;
   readonly jitterMs?: number;
@@ -286,7 +301,9 @@ export interface LinkShape {
   readonly closeAfterMs?: number;
 }
 
-/** How a node's clock is wrong: its time of day by a fixed, a growing or an alternating offset, or its monotonic rate. */
+/**
+ * How a node's clock is wrong: its time of day by a fixed, a growing or an alternating offset, or its monotonic rate.
+ */
 export type ClockTrouble =
   | { readonly how: "rate"; readonly rate: number }
   | { readonly how: "jump"; readonly offsetMs: number }

@@ -1,6 +1,6 @@
-// The plan: everything that decides a run, fully resolved and serialisable. Names carry the units.
-// Its type is this low because simulations, executors and reports read it.
-// Most of its fields are rows of run/prepare/options/table.ts.
+// A plan is everything that decides a run, with all defaults filled in and all faults drawn. It is stored as JSON.
+// The type is declared here, below run/, because simulations, executors of faults and reports read it too.
+// Most of its fields come from the table of options in run/prepare/options/table.ts.
 import type { Requirements } from "../checker/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { Fault } from "../nemesis/index.js";
@@ -18,11 +18,13 @@ export interface Plan extends PlanOptions {
     readonly faults: readonly Fault[];
   };
   readonly requirements: Requirements;
-  /** Test-strength requirements of the preset that do not apply, each with the reason for the verdict. */
+  /**
+   * The default test-strength requirements that do not apply to this run, each with the reason that the verdict gives.
+   */
   readonly requirements_not_asked?: { readonly [requirement: string]: string };
   readonly checker: { readonly time_ms: number; readonly memory_mb: number };
 }
 
-/** The `settings` of a plan for these names and values; undefined if there are none. */
+/** Formats settings as `NAME=VALUE,…`, as a plan keeps them. Undefined if there are none. */
 export const settingsText = (pairs: readonly (readonly [string, string])[]): string | undefined =>
   pairs.length === 0 ? undefined : pairs.map((pair) => pair.join("=")).join(",");

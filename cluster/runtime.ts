@@ -1,5 +1,6 @@
-// What a run needs of a cluster while time passes: a clock, clients, statuses and decided logs.
-// `run/execute/real/runtime.ts` gives this to every cluster on the real clock. The simulation brings its own.
+// A runtime is what a run needs while time passes: a clock, clients, statuses and decided logs. It hides whether time
+// is real or virtual. The simulation has its own runtime, and all other clusters get that of
+// run/execute/real/runtime.ts.
 import type { Driver } from "./driver.js";
 import type { NodeName } from "./names.js";
 import type { StatusSample } from "./real/status-sampler.js";
@@ -10,27 +11,29 @@ export interface Runtime {
   readonly nowMs: () => number;
   /** Resolves after `ms`, or when `signal` aborts. */
   readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
-  /** Asks every node for its status, again and again from now on. It may ask more often while `isUrgent`. */
-  sample(take: (samples: readonly StatusSample[]) => void, isUrgent?: () => boolean): void;
+  /** From now on, keeps asking every node for its status. May ask more often while `isUrgent` returns true. */
+  sample(onSamples: (samples: readonly StatusSample[]) => void, isUrgent?: () => boolean): void;
   /** Lets a little time pass before the load. */
   idle(): Promise<void>;
-  /** Starts the history's clock, and returns it with the clients. */
+  /** Starts the history's clock, and returns the driver for the load. */
   begin(): Driver;
-  /** Lets time pass until the phases of the run have ended. */
+  /** Runs `phases` (the load, the healing and the final reads), and lets time pass until they have ended. */
   drive(phases: () => Promise<void>): Promise<void>;
-  /** The load is over, and only the final reads follow. */
+  /** Called when the load is over, and only the final reads follow. */
   loadOver?(): void;
   /** A page of a node's decided log, as in `System.decisions`. Fails if the node does not answer. */
   decisions(node: NodeName, group: number, from: number): readonly Decision[] | Promise<readonly Decision[]>;
   /** Ends the sampling. */
   end?(): Promise<void>;
+  /** Present only in virtual time. */
   readonly inside?: Inside;
 }
 
-/** What a run learns at once if the nodes live in its own process, in virtual time. */
+/** A direct view into simulated nodes. They live in the run's own process, so each call answers at once. */
 export interface Inside {
-  /** Null: the node does not answer. */
+  /** Returns null if the node would not answer. */
   statusOf(node: NodeName): NodeStatus | null;
+  /** A number that grows with each start of the node. */
   incarnationOf(node: NodeName): number;
   /** The nodes that refuse to serve after damage to their disks, as they must. */
   refused(): readonly { readonly node: NodeName; readonly reason: string }[];
@@ -39,8 +42,10 @@ export interface Inside {
   logOf(node: NodeName): readonly string[];
   /** The content of `trace.jsonl`. */
   trace(): string;
-  counts(): Readonly<Record<"events" | "messages" | "writes", number>>;
+  /** How many events the simulation has processed, and how many messages and disk writes the nodes have made. */
+  counts(): { readonly events: number; readonly messages: number; readonly writes: number };
   /** The listener is called as soon as a node takes a snapshot. A crash may then trim its log. */
   onSnapshot?(listener: (node: NodeName, group: number) => void): void;
+  /** The listener is called when the simulation finds one of the protocol's invariants broken. */
   onViolation?(listener: (violation: { readonly invariant: string; readonly message: string }) => void): void;
 }

@@ -13,7 +13,10 @@ import { runDirectoryAt } from "../run/stored-runs/results-folder.js";
 import { hideCommand, hideSetting, keepSecretsOf, unmasked } from "./secret-options.js";
 
 let cache = "";
-beforeEach(() => void vi.stubEnv("XDG_CACHE_HOME", (cache = mkdtempSync(join(tmpdir(), "minos-secrets-")))));
+beforeEach(() => {
+  cache = mkdtempSync(join(tmpdir(), "minos-secrets-"));
+  vi.stubEnv("XDG_CACHE_HOME", cache);
+});
 afterEach(() => {
   vi.unstubAllEnvs();
   rmSync(cache, { recursive: true });

@@ -1,14 +1,18 @@
-// Who gets the clients' operations, and whom a run may hold to account for the answers.
+// Works out who gets the operations of clients. Usually each thread is bound to one node, and each node must answer.
+// A system may instead name other servers, have clients that route (choose a node by themselves), or serve only at
+// its leader. Each of these limits what a run can require of a single node.
 import type { NodeName } from "./names.js";
 import type { System } from "./system.js";
 
 export interface Serving {
-  /** Thread t connects to server t mod n. For a client that routes, that is only where it begins. */
+  /** Of n servers, thread t connects to server t mod n. A client that routes only begins there. */
   readonly servers: readonly NodeName[];
   /** The servers that the history names, and that must each answer. None if the clients route. */
   readonly answering: readonly NodeName[];
   readonly clientsRoute: boolean;
-  /** Followers refuse their clients. A client that routes, or a proxy, finds the leader instead. */
+  /**
+   * Followers refuse their clients. False if a routing client or a proxy is in between, because that finds the leader.
+   */
   readonly onlyLeaderServes: boolean;
 }
 

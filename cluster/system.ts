@@ -149,7 +149,9 @@ export interface Lifecycle {
   readonly ports?: Ports;
   /** Default: `shared`, which works for every system. */
   readonly peerAddressing?: PeerAddressing;
-  /** The signal that stops a node gracefully. A node that does not end in time leaves the run unknown. Default: SIGTERM. */
+  /**
+   * The signal that stops a node gracefully. A node that does not end in time leaves the run unknown. Default: SIGTERM.
+   */
   readonly stopSignal?: "SIGTERM" | "SIGINT";
   /** Paths below the data directory that are kept with the results, even of a valid run. Default: none. */
   readonly filesToCollect?: readonly string[];
@@ -253,7 +255,10 @@ export interface CrashDetection {
 
 /** Enables faults of disks (docs/durability.md). */
 export interface Durability {
-  /** With its settings, the system promises that a power cut loses no acknowledged write. Only then does `deep` cut power. */
+  /**
+   * With its settings, the system promises that a power cut loses no acknowledged write. Only then does `deep` cut
+   * power.
+   */
   readonly claimsDurability?: boolean;
   /** A node may return with an empty disk, and then catches up with its group. Default: false. */
   readonly wipedNodeMayRejoin?: boolean;
@@ -272,12 +277,14 @@ export interface Durability {
 }
 
 /** Enables further faults, and rules out those that the system cannot take. */
-export interface FaultSupport {
+export interface FurtherFaults {
   /** Kinds of faults from `defineFault`. `--nemesis` and plan files can name them. */
   readonly faults?: readonly FaultDefinition[];
   /** Adds and removes members while the group serves. Without this, such faults are refused. */
   readonly membership?: Membership;
-  /** Presets and hunts make clocks wrong by at most this much. Default: only a plan that names a clock fault has one. */
+  /**
+   * Presets and hunts make clocks wrong by at most this much. Default: only a plan that names a clock fault has one.
+   */
   readonly clockTolerance?: ClockTolerance | undefined;
   /**
    * Once all members of a group were down, the group needs an operator or loses its data by design. The preset `deep`
@@ -337,7 +344,7 @@ export interface SystemDescription
     ClientReplacement,
     CrashDetection,
     Durability,
-    FaultSupport,
+    FurtherFaults,
     RareCode,
     Guarantees,
     Upgradable,

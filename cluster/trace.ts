@@ -1,5 +1,6 @@
-// A trace lists the events of a simulated run or of programs, one JSON object per line in `trace.jsonl`. Times are
-// virtual nanoseconds since the run began, and negative before that.
+// A trace lists what has happened inside a cluster whose messages Minos carries: a simulation, or Maelstrom programs.
+// It shows each message, write and change of state, as one JSON object per line in `trace.jsonl`. Times are
+// nanoseconds since the load began, and negative before that.
 //
 // A ballot is written as `3.n2` (number, node), `3.1.n2` (with a priority) or `none`.
 import type { JsonValue } from "../history/index.js";
@@ -13,10 +14,10 @@ export interface TracedCommand {
   readonly key: JsonValue;
   /** The keys of a transaction, whose `key` is null. */
   readonly keys?: readonly JsonValue[];
-  /** `put k1 = 7`. */
+  /** The command for people to read, such as `put k1 = 7`. */
   readonly text: string;
   /**
-   * `read`: it changes nothing. `refusal`: an answer that nothing was done. Absent for all else.
+   * `read` is a command that changes nothing, and `refusal` an answer that nothing was done. Absent for all others.
    */
   readonly kind?: "read" | "refusal";
 }
@@ -24,18 +25,19 @@ export interface TracedCommand {
 export interface TracedMessage {
   /** The system's name for the kind of message. */
   readonly kind: string;
-  /** What it serves: `agreement`, `election`, `liveness`, `requests`, `boot`. */
+  /** The purpose of the message: `agreement`, `election`, `liveness`, `requests` or `boot`. */
   readonly topic: string;
   readonly text: string;
   /** The sender's current ballot, if the message carries one. */
   readonly ballot?: string;
-  /** Log index (from 0) of the first of its commands, where it says so. */
+  /** The log index (from 0) of the first command, if the message carries it. */
   readonly base?: number;
   /** The number of commands. `commands` may hold only the last ones. */
   readonly count?: number;
   readonly commands?: readonly TracedCommand[];
   /** The length of the sender's log that is accepted under `ballot`. */
   readonly accepted?: number;
+  /** The length of the sender's log that is decided. */
   readonly decided?: number;
 }
 
@@ -59,9 +61,11 @@ export interface TracedState {
   readonly epoch?: number;
   readonly role: string;
   readonly phase: string;
-  /** The greatest ballot that it promised. */
+  /** The greatest ballot that the node has promised. */
   readonly promised: string;
+  /** The number of entries in the log. */
   readonly length: number;
+  /** How many of them are decided. */
   readonly decided: number;
   readonly leader: string | null;
 }
@@ -78,21 +82,21 @@ export interface TraceDescriber {
   message(message: unknown): TracedMessage;
   changes(batch: unknown): readonly TracedChange[];
   /** Null leaves the request out of the trace. */
-  request(request: unknown, at: TracedConnection): TracedCommand | null;
-  answer(response: unknown, at: TracedConnection): TracedCommand | null;
+  request(request: unknown, connection: TracedConnection): TracedCommand | null;
+  answer(response: unknown, connection: TracedConnection): TracedCommand | null;
 }
 
 /** What becomes of a message as it is sent; whether it arrives is another event. */
 export type SendFate = "sent" | "no connection" | "discarded by a cut" | "held by a cut" | "lost";
 
-interface At {
+interface TimeAndNode {
   readonly time_ns: number;
-  /** Where it happened; null if it concerns the whole cluster. */
+  /** Where the event happened; null if it concerns the whole cluster. */
   readonly node: string | null;
 }
 
 export type TraceEvent =
-  | (At & {
+  | (TimeAndNode & {
       readonly what: "send";
       readonly id: number;
       readonly to: string;
@@ -100,20 +104,25 @@ export type TraceEvent =
       readonly message: TracedMessage;
     })
   /** `node` received message `id`. The `send` event has the details. */
-  | (At & { readonly what: "receive"; readonly id: number; readonly from: string; readonly message: TracedMessage })
+  | (TimeAndNode & {
+      readonly what: "receive";
+      readonly id: number;
+      readonly from: string;
+      readonly message: TracedMessage;
+    })
   /** In this order: a request leaves the client and arrives; the answer leaves and arrives. */
-  | (At & {
+  | (TimeAndNode & {
       readonly what: "ask" | "asked" | "answer" | "answered";
       /** The client's thread. */
       readonly thread: number;
       readonly command: TracedCommand;
     })
-  /** A batch is written; `durable`: its fsync returned. */
-  | (At & { readonly what: "write"; readonly write: number; readonly changes: readonly TracedChange[] })
-  | (At & { readonly what: "durable"; readonly write: number })
-  | (At & { readonly what: "state"; readonly state: TracedState })
+  /** `write`: the node has written a batch. `durable`: the fsync of that write has returned. */
+  | (TimeAndNode & { readonly what: "write"; readonly write: number; readonly changes: readonly TracedChange[] })
+  | (TimeAndNode & { readonly what: "durable"; readonly write: number })
+  | (TimeAndNode & { readonly what: "state"; readonly state: TracedState })
   /** Something was done to a node or a link. */
-  | (At & {
+  | (TimeAndNode & {
       readonly what: "start" | "crash" | "pause" | "resume" | "cut" | "heal" | "shape" | "disk";
       readonly text: string;
       /** For a link: its receiver. */
@@ -123,8 +132,8 @@ export type TraceEvent =
       readonly batch?: "kept" | "torn" | "lost";
     })
   /** A program wrote this line to its standard error. */
-  | (At & { readonly what: "log"; readonly text: string })
-  | (At & { readonly what: "violation"; readonly invariant: string; readonly text: string });
+  | (TimeAndNode & { readonly what: "log"; readonly text: string })
+  | (TimeAndNode & { readonly what: "violation"; readonly invariant: string; readonly text: string });
 
 /** The first line of a `trace.jsonl`. */
 export interface TraceHeader {
@@ -132,7 +141,7 @@ export interface TraceHeader {
   readonly version: 1;
   /** The number of events that were dropped to save space: early ones, or late ones if `opaque`. */
   readonly dropped: number;
-  /** It shows real programs: their messages in real time, but neither states nor writes. */
+  /** The trace is of real programs, so it has their messages in real time, but neither states nor writes. */
   readonly opaque?: true;
 }
 

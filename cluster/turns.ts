@@ -1,11 +1,14 @@
-// A user's program in virtual time runs on the simulator's thread, so only another thread can stop it.
-// These figures tell that thread whether the program still waits now and then, and what memory it takes.
+// In virtual time, a user's program runs on the simulator's own thread. If it loops for ever or fills the memory, only
+// another thread can stop it. The simulator therefore publishes its progress in shared memory, where a watchdog thread
+// can see whether one turn never ends, and how much memory is in use.
 import { getHeapStatistics } from "node:v8";
 
-const begun = 0;
-const isOpen = 1;
-const memoryMb = 2;
-/** Measuring the heap costs more than a short turn. */
+// The indexes of the cells in the shared memory.
+const turnCountCell = 0;
+const isRunningCell = 1;
+const memoryMbCell = 2;
+
+/** Memory is measured only once in this many turns, because that costs more than a short turn. */
 const turnsPerPoll = 32;
 
 /** A turn is all that a program does for one timer or one input, with the promises that follow. */
@@ -17,28 +20,30 @@ export class Turns {
     this.#cells = new Int32Array(buffer);
   }
 
-  /** Only one thread writes, and the reader may be a little late. So a turn avoids the cost of atomic stores. */
+  /**
+   * Marks the start of a turn. Plain stores suffice, because only one thread writes and the reader may lag a little.
+   */
   begin(): void {
-    const before = this.#cells[begun] ?? 0;
-    this.#cells[begun] = before + 1;
-    this.#cells[isOpen] = 1;
-    if (before % turnsPerPoll !== 0) return;
+    const earlierTurns = this.#cells[turnCountCell] ?? 0;
+    this.#cells[turnCountCell] = earlierTurns + 1;
+    this.#cells[isRunningCell] = 1;
+    if (earlierTurns % turnsPerPoll !== 0) return;
     const { used_heap_size: heap, external_memory: buffers } = getHeapStatistics();
-    Atomics.store(this.#cells, memoryMb, (heap + buffers) / 2 ** 20);
+    Atomics.store(this.#cells, memoryMbCell, (heap + buffers) / 2 ** 20);
   }
 
   end(): void {
-    this.#cells[isOpen] = 0;
+    this.#cells[isRunningCell] = 0;
   }
 
   /** The number of the turn under way; null between two turns. */
   get current(): number | null {
-    return Atomics.load(this.#cells, isOpen) === 1 ? Atomics.load(this.#cells, begun) : null;
+    return Atomics.load(this.#cells, isRunningCell) === 1 ? Atomics.load(this.#cells, turnCountCell) : null;
   }
 
-  /** The heap and the buffers of the program's thread, a few turns ago. */
+  /** The size of the heap and the buffers of the program's thread, as measured a few turns ago. */
   get memoryMb(): number {
-    return Atomics.load(this.#cells, memoryMb);
+    return Atomics.load(this.#cells, memoryMbCell);
   }
 }
 

@@ -1,4 +1,5 @@
-// The real systems that `--system NAME` knows. To add one, write its folder and add its line.
+// The catalogue lists the real systems that `--system NAME` knows. Each has a folder whose index.ts exports a
+// `CatalogueEntry` (common/entry.ts). To add a system, write its folder and add its line here.
 import type { CatalogueEntry } from "./common/entry.js";
 
 const folders: readonly (() => Promise<{ readonly entry: CatalogueEntry }>)[] = [
@@ -14,7 +15,7 @@ const folders: readonly (() => Promise<{ readonly entry: CatalogueEntry }>)[] = 
   () => import("./zookeeper/index.js"),
 ];
 
-/** Loads all entries. That loads none of their client libraries. */
+/** Loads all entries, but none of their client libraries, which need not be installed. */
 export function catalogue(): Promise<readonly CatalogueEntry[]> {
   return Promise.all(folders.map(async (load) => (await load()).entry));
 }

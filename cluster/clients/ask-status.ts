@@ -39,14 +39,15 @@ export async function askStatus({ system, node, nodes, admin, signal }: StatusQu
     if (signal.aborted) throw new StatusError(`status() gave no answer: ${errorText(signal.reason)}`, false);
     throw new StatusError(`status() threw \`${errorText(error)}\``, !isNetworkError(error), { cause: error });
   }
+
   const problem = problemOf(answer, node, nodes);
   if (problem !== null) throw new StatusError(`status() returned ${problem}`, true);
   return answer;
 }
 
 /** Returns why a node is not ready, or null if it is. */
-export function whyNotReady(asked: Promise<NodeStatus>): Promise<string | null> {
-  return asked.then(({ ready }) => (ready ? null : "status() returned `ready: false`"), errorText);
+export function whyNotReady(status: Promise<NodeStatus>): Promise<string | null> {
+  return status.then(({ ready }) => (ready ? null : "status() returned `ready: false`"), errorText);
 }
 
 /** Collects the reasons why a node was not ready while Minos waited for it. */
@@ -54,66 +55,77 @@ export class Readiness {
   readonly #reasons = new ReasonTally();
   #blamesDescription = false;
 
-  /** Records why the node is not ready. An abort by `until` counts only as the first reason. */
-  async isReady(asked: Promise<NodeStatus>, until?: AbortSignal): Promise<boolean> {
-    const why = await whyNotReady(asked);
-    if (why !== null && (until?.aborted !== true || this.#reasons.rows.length === 0)) {
-      this.#reasons.add(why);
-      this.#blamesDescription = await asked.then(
+  /**
+   * Returns whether the status says that the node is ready, and records the reason if not. Once `until` has aborted, a
+   * failure is probably only that abort, so it is recorded only if there is no other reason.
+   */
+  async isReady(status: Promise<NodeStatus>, until?: AbortSignal): Promise<boolean> {
+    const reason = await whyNotReady(status);
+    if (reason !== null && (until?.aborted !== true || this.#reasons.rows.length === 0)) {
+      this.#reasons.add(reason);
+      this.#blamesDescription = await status.then(
         () => false,
         (error: unknown) => error instanceof StatusError && error.blamesDescription,
       );
     }
-    return why === null;
+    return reason === null;
   }
 
-  /** The error for a boot that timed out. */
+  /** Creates the error for a boot that has timed out. The last reason decides whether it blames the description. */
   error(node: NodeName, withinMs: number, hint: string, logTail: readonly string[]): SystemFailed {
-    const Kind = this.#blamesDescription ? DescriptionError : SystemFailed;
-    return new Kind(this.message(node, withinMs), hint, logTail);
+    const ErrorClass = this.#blamesDescription ? DescriptionError : SystemFailed;
+    return new ErrorClass(this.message(node, withinMs), hint, logTail);
   }
 
-  /** `n2 was not ready within 20 s: status() threw \`field start is missing\` (212 times)`. */
+  /** For example: "n2 was not ready within 20 s: status() threw `field start is missing` (212 times)". */
   message(node: NodeName, withinMs: number): string {
     return `${node} was not ready within ${withinMs / 1000} s: ${this.#reasons.text()}`;
   }
 }
 
+/** Codes of the operating system, such as ECONNREFUSED, and of `fetch` (UND_ERR_…), but not Node.js' own ERR_…. */
+const networkErrorCode = /^(?:E(?!RR_)[A-Z]+|UND_ERR)/;
+
 /** Whether the error or its cause comes from a socket, `fetch` or a time-out. */
 function isNetworkError(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   const code = "code" in error ? String(error.code) : "";
-  if (/^(?:E(?!RR_)[A-Z]+|UND_ERR)/.test(code) || /^(?:AbortError|TimeoutError)$/.test(error.name)) return true;
+  if (networkErrorCode.test(code) || error.name === "AbortError" || error.name === "TimeoutError") return true;
   return isNetworkError(error instanceof AggregateError ? error.errors[0] : error.cause);
 }
 
 /** An error's message together with its cause. `fetch` alone only says "fetch failed". */
 export function errorText(error: unknown): string {
-  if (!(error instanceof Error)) return typeof error === "string" ? error : (JSON.stringify(error) ?? String(error));
-  const [inner] = error instanceof AggregateError ? (error.errors as readonly unknown[]) : [error.cause];
-  const own = error.message === "" ? error.name : error.message;
-  if (!(inner instanceof Error)) return own;
-  const why = errorText(inner);
-  return own.includes(why) ? own : error instanceof AggregateError ? why : `${own}: ${why}`;
+  if (typeof error === "string") return error;
+  if (!(error instanceof Error)) return JSON.stringify(error) ?? String(error);
+
+  const cause: unknown = error instanceof AggregateError ? error.errors[0] : error.cause;
+  const message = error.message === "" ? error.name : error.message;
+  if (!(cause instanceof Error)) return message;
+
+  const causeText = errorText(cause);
+  if (message.includes(causeText)) return message;
+  return error instanceof AggregateError ? causeText : `${message}: ${causeText}`;
 }
 
 /** Describes what is wrong with a status; null if it is valid. */
 function problemOf(answer: unknown, node: NodeName, nodes: readonly NodeName[]): string | null {
-  if (typeof answer !== "object" || answer === null) return `${shown(answer)} in place of a status`;
+  if (typeof answer !== "object" || answer === null) return `${abbreviated(answer)} in place of a status`;
   const { node: reported, ready, groups } = answer as Readonly<Record<string, unknown>>;
-  if (reported !== node) return `\`node: ${shown(reported)}\` when ${node} was asked`;
-  if (typeof ready !== "boolean") return `\`ready: ${shown(ready)}\`, which is neither true nor false`;
-  if (!Array.isArray(groups)) return `\`groups: ${shown(groups)}\`, which is not a list`;
-  const isNode = (name: unknown): boolean => nodes.some((one) => one === name);
+  if (reported !== node) return `\`node: ${abbreviated(reported)}\` when ${node} was asked`;
+  if (typeof ready !== "boolean") return `\`ready: ${abbreviated(ready)}\`, which is neither true nor false`;
+  if (!Array.isArray(groups)) return `\`groups: ${abbreviated(groups)}\`, which is not a list`;
+
+  const isNode = (name: unknown): boolean => nodes.some((knownNode) => knownNode === name);
   for (const entry of groups as readonly unknown[]) {
     const { group, members, leader = null } = (entry ?? {}) as Readonly<Record<string, unknown>>;
-    if (typeof group !== "number") return `a group with \`group: ${shown(group)}\`, which is not a number`;
+    if (typeof group !== "number") return `a group with \`group: ${abbreviated(group)}\`, which is not a number`;
     if (!Array.isArray(members) || !members.every(isNode))
-      return `\`members: ${shown(members)}\`, which are not all nodes of this cluster (${nodes.join(", ")})`;
+      return `\`members: ${abbreviated(members)}\`, which are not all nodes of this cluster (${nodes.join(", ")})`;
     if (leader !== null && !isNode(leader))
-      return `\`leader: ${shown(leader)}\`, which is not a node of this cluster (${nodes.join(", ")})`;
+      return `\`leader: ${abbreviated(leader)}\`, which is not a node of this cluster (${nodes.join(", ")})`;
   }
   return null;
 }
 
-const shown = (value: unknown): string => (JSON.stringify(value) ?? String(value)).slice(0, 80);
+const abbreviated = (value: unknown): string => (JSON.stringify(value) ?? String(value)).slice(0, 80);

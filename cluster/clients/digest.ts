@@ -1,4 +1,5 @@
-// What a node tells of its own data, so that a run can compare the replicas at its end.
+// A replica can hold wrong data that no client happens to read. So at the end of a run, Minos asks each node for a
+// digest of its own copy, and compares the replicas of each group.
 import * as v from "valibot";
 import type { JsonValue } from "../../history/index.js";
 import type { AdminActionSite } from "../admin-actions.js";
@@ -6,7 +7,7 @@ import type { Cluster } from "../cluster.js";
 import { unlessAborted } from "../../common/index.js";
 import type { System } from "../system.js";
 
-/** The data of one replica. It must come from the node's own copy, and never from its leader. */
+/** The data of one replica. The data must come from the node's own copy, and never from its leader. */
 export interface Digest {
   /** Each key with its value, or hashes or counts under any names. Leave out what expires. */
   readonly data: Readonly<Record<string, JsonValue>>;
@@ -19,9 +20,9 @@ export interface Digest {
 /** The replica that `System.digest` reads, and its node's ports. */
 export type DigestSite = Pick<AdminActionSite, "node" | "client" | "admin" | "signal"> & { readonly group: number };
 
-const name = v.nullish(v.union([v.number(), v.string()]));
-// It is strict, because a replica that lags would be accused if its position were misspelt.
-const schema = v.nullable(v.strictObject({ data: v.record(v.string(), v.unknown()), position: name, shard: name }));
+const label = v.nullish(v.union([v.number(), v.string()]));
+// Unknown fields are refused, because a replica that lags would be accused if its `position` were misspelt.
+const schema = v.nullable(v.strictObject({ data: v.record(v.string(), v.unknown()), position: label, shard: label }));
 
 /** Asks the cluster's clients, or else the system. Null if neither has digests, or if the node holds no replica. */
 export async function askDigest(
@@ -29,10 +30,16 @@ export async function askDigest(
   system: Pick<System, "digest">,
   { node, group, signal }: Omit<DigestSite, "client" | "admin">,
 ): Promise<Digest | null> {
-  const own = () =>
+  const askSystem = () =>
     system.digest?.({ node, group, signal, client: cluster.clientAddress(node), admin: cluster.adminAddress(node) });
-  const asked = Promise.resolve(cluster.clients?.digest?.(node)).then((told) => (told === undefined ? own() : told));
-  const answer: unknown = JSON.parse(JSON.stringify((await unlessAborted(signal, asked)) ?? null));
+  const fromClients = Promise.resolve(cluster.clients?.digest?.(node));
+  const digest = await unlessAborted(
+    signal,
+    fromClients.then((answer) => (answer === undefined ? askSystem() : answer)),
+  );
+
+  // The round trip leaves only JSON values, whatever the user's code has returned.
+  const answer: unknown = JSON.parse(JSON.stringify(digest ?? null));
   if (v.is(schema, answer)) return answer as Digest | null;
   throw new Error("a digest is null, or has the object `data` and optionally `position` and `shard`");
 }

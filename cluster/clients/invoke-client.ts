@@ -20,12 +20,13 @@ export function invokeClient(
   return new Promise((resolve) => void new OpenInvocation(hooks, resolve).start(connect, invocation));
 }
 
-/** One operation under way. It calls `done` exactly once, and never before `start` has returned. */
+/** One operation under way. `done` is called exactly once, and never before `start` has returned. */
 export class OpenInvocation {
   #isCalled = false;
   #isOver = false;
   #timer: NodeJS.Timeout | undefined;
-  readonly #guarded: ClientHooks = {
+  /** The hooks that the client gets. They keep a late client from recording times for an operation that is over. */
+  readonly #guardedHooks: ClientHooks = {
     called: () => {
       // A request sent now would belong to no operation.
       if (this.#isOver) throw new Error("this operation is over: nothing may be sent for it any more");
@@ -35,8 +36,8 @@ export class OpenInvocation {
     returned: () => {
       if (!this.#isOver) this.hooks.returned();
     },
-    // Answers to copies may come at any time.
-    repeated: (what) => this.hooks.repeated?.(what),
+    // An answer to a repeated request may arrive after the operation has ended.
+    repeated: (event) => this.hooks.repeated?.(event),
   };
 
   constructor(
@@ -44,15 +45,17 @@ export class OpenInvocation {
     private readonly done: (reply: ClientReply) => void,
   ) {}
 
-  /** Never rejects. */
+  /** Connects and invokes the client. Never rejects, because every failure becomes a reply. */
   async start(connect: () => Promise<Client>, invocation: ClientInvocation): Promise<void> {
     const { timeoutMs } = invocation;
-    const late = (): void => this.#end(reply("info", `${brokenContract.late} within its time-out of ${timeoutMs} ms`));
-    this.#timer = setTimeout(late, timeoutMs + graceMs);
+    const endAsLate = (): void =>
+      this.#end(reply("info", `${brokenContract.late} within its time-out of ${timeoutMs} ms`));
+    this.#timer = setTimeout(endAsLate, timeoutMs + graceMs);
+
     let answer: ClientReply;
     try {
-      const client = await attempt(connect);
-      answer = replyOf(await client.invoke(invocation, this.#guarded));
+      const client = await connectOrReject(connect);
+      answer = replyOf(await client.invoke(invocation, this.#guardedHooks));
     } catch (error) {
       // If the request was sent, the operation is indeterminate.
       answer = reply(this.#isCalled ? "info" : "fail", `${brokenContract.threw} \`${errorText(error)}\``);
@@ -60,7 +63,7 @@ export class OpenInvocation {
     this.#end(answer);
   }
 
-  /** Its client was closed early, and gets only a moment to answer. */
+  /** Call this when the client is closed during the operation. It then gets only `graceMs` to answer. */
   clientClosed(): void {
     if (this.#isOver) return;
     clearTimeout(this.#timer);
@@ -75,7 +78,8 @@ export class OpenInvocation {
   }
 }
 
-function attempt(connect: () => Promise<Client>): Promise<Client> {
+/** Turns a synchronous throw into a rejection, so that `start` never calls `done` before it has returned. */
+function connectOrReject(connect: () => Promise<Client>): Promise<Client> {
   try {
     return connect();
   } catch (error) {
@@ -91,16 +95,18 @@ const reply = (outcome: ClientReply["outcome"], error: string | null): ClientRep
   systemIndex: null,
 });
 
-const malformed = (what: string): ClientReply => reply("info", `${brokenContract.answered} ${what}`);
+const malformed = (problem: string): ClientReply => reply("info", `${brokenContract.answered} ${problem}`);
 
 /** Validates an answer, which may come from plain JavaScript. An invalid one becomes `info`. */
 export function replyOf(answer: Partial<ClientAnswer> | undefined): ClientReply {
   const { outcome, output = null, error = null, attempts = 1, systemIndex = null } = answer ?? {};
   if (outcome === undefined || !outcomes.includes(outcome))
     return malformed(`\`outcome: ${JSON.stringify(outcome)}\`, which is not ok, fail or info`);
-  const found = notJsonIn(output);
-  if (found !== null) return malformed(`with ${found} in its output, which must hold only JSON values`);
+
+  const nonJson = notJsonIn(output);
+  if (nonJson !== null) return malformed(`with ${nonJson} in its output, which must hold only JSON values`);
   if (!Number.isSafeInteger(attempts) || attempts < 0 || (systemIndex !== null && !Number.isSafeInteger(systemIndex)))
     return malformed("with `attempts` or a `systemIndex` that is not a whole number");
+
   return { outcome, output, error: error === null ? null : errorText(error), attempts, systemIndex };
 }

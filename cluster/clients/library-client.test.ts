@@ -53,7 +53,12 @@ test("a write without an answer is unknown, and its connection is closed", async
 
 test("a connection that opens too late sends nothing for the failed write, but serves the next", async () => {
   let connect = (): void => undefined;
-  const { invoke, connection, open } = clientThat(async () => null, new Promise((resolve) => (connect = resolve)));
+  const { invoke, connection, open } = clientThat(
+    async () => null,
+    new Promise((resolve) => {
+      connect = resolve;
+    }),
+  );
   expect(await inVirtualTime(invoke("put", 1))).toMatchObject({ outcome: "fail" });
   connect();
   await eventually(() => open.mock.settledResults[0]?.type === "fulfilled");

@@ -1,5 +1,8 @@
-// Makes an honest `Client` of a client library. It connects, keeps the time limit, calls the hooks
-// and turns errors into outcomes, so that a description only has to send requests.
+// Builds a `Client` around a system's own client library, so that a description only has to open a connection and send
+// requests. The wrapper connects when needed, keeps the time limit, calls the hooks, and turns errors into outcomes.
+//
+// The outcome errs on the safe side. An operation is `fail` only if it was never sent, if it is a read, or if its error
+// is listed as a definite refusal. Any other error of a write is `info`.
 import { getEventListeners } from "node:events";
 import { notSent, type JsonValue, type Outcome } from "../../history/index.js";
 import { errorText } from "./ask-status.js";
@@ -24,13 +27,13 @@ export interface KnownError {
 export interface Connection {
   /**
    * Sends one operation and resolves with its output (docs/workloads.md).
-   * `signal` aborts at the time limit. Check it between the requests of one operation. It says
-   * nothing once the operation has succeeded, because the next one may get the same signal.
+   * `signal` aborts at the time limit. Check it between the requests of one operation. Do not use it after the
+   * operation has succeeded, because the next operation may get the same signal.
    */
   perform(invocation: ClientInvocation, signal: AbortSignal): Promise<JsonValue>;
   /** False if the connection is known to be broken. The client then opens a new one first. */
   isOpen?(): boolean;
-  /** Ends the connection at once. It must not throw. */
+  /** Ends the connection at once. Must not throw. */
   close(): void;
 }
 
@@ -53,7 +56,7 @@ export class NotSent extends Error {
 /** The error of an operation that reached its time limit. */
 export const timedOut = "timeout";
 
-/** The row for `timedOut` in a table of errors. */
+/** The entry for a time-out in a system's list of known errors. */
 export function knownTimeOut(evidence: string): KnownError {
   return { name: timedOut, pattern: /^timeout$/, outcome: "info", evidence };
 }
@@ -61,20 +64,38 @@ export function knownTimeOut(evidence: string): KnownError {
 /**
  * Makes a client from a system's own library. It keeps the time limit, records the times, and connects when it
  * needs to (docs/system-module.md#3-write-the-client).
+ *
+ * @example
+ * ```ts
+ * import { libraryClient, type Address, type JsonValue } from "minos-suite";
+ *
+ * const connect = async ({ host, port }: Address) =>
+ *   libraryClient({
+ *     errors: [{ name: "no leader", pattern: /^503/, outcome: "fail", evidence: "The node refuses before it writes." }],
+ *     open: async () => ({
+ *       async perform(request, signal) {
+ *         const response = await fetch(`http://${host}:${port}/`, { method: "POST", body: JSON.stringify(request), signal });
+ *         if (!response.ok) throw new Error(`${response.status}`);
+ *         return (await response.json()) as JsonValue;
+ *       },
+ *       close() {},
+ *     }),
+ *   });
+ * ```
  */
 export function libraryClient(options: LibraryClientOptions): Client {
   return new LibraryClient(options);
 }
 
 const closed = "the client was closed";
-/** A signal remembers all that `AbortSignal.any` has made of it, and no listener shows that. */
+/** A signal keeps every signal that `AbortSignal.any` has derived from it, without a listener. So reuse is limited. */
 const maxUsesOfSignal = 1_000;
 
 class LibraryClient implements Client {
   #isClosed = false;
   #connection: Connection | null = null;
-  /** Making a signal costs more than a whole operation. So one serves until it aborts or gets a listener. */
-  #limit: AbortController | null = null;
+  /** To create a signal costs more than a whole operation. So one is reused until it aborts or gets a listener. */
+  #reusableController: AbortController | null = null;
   #operations = 0;
   /** Ends the open operation. */
   #abort: ((reason: Error) => void) | null = null;
@@ -82,38 +103,42 @@ class LibraryClient implements Client {
   constructor(private readonly options: LibraryClientOptions) {}
 
   async invoke(invocation: ClientInvocation, hooks: ClientHooks): Promise<ClientAnswer> {
-    const limit = this.#takeLimit();
-    const { signal } = limit;
+    const controller = this.#takeController();
+    const { signal } = controller;
     let rejectWait: (reason: Error) => void = () => undefined;
-    const inTime = <T>(promise: Promise<T>): Promise<T> =>
+    const untilAborted = <T>(promise: Promise<T>): Promise<T> =>
       new Promise((resolve, reject) => {
         rejectWait = reject;
         promise.then(resolve, reject);
         if (signal.aborted) reject(signal.reason as Error);
       });
-    const abort = (this.#abort = (reason) => {
+    const abort = (reason: Error): void => {
       rejectWait(reason);
-      limit.abort(reason);
-    });
+      controller.abort(reason);
+    };
+    this.#abort = abort;
+
     const { timeoutMs } = invocation;
     const timer = setTimeout(() => abort(new DOMException(`not within ${timeoutMs} ms`, "TimeoutError")), timeoutMs);
     if (this.#isClosed) abort(new Error(closed));
+
     try {
       if (this.#connection?.isOpen?.() === false) this.#disconnect();
       let connection = this.#connection;
       // A library may keep the signal of `open`, to end its connection with it.
-      const isShared = connection === null;
+      const mayLibraryKeepSignal = connection === null;
       try {
-        connection ??= await inTime(this.#open(signal));
+        connection ??= await untilAborted(this.#open(signal));
       } catch (error) {
         const text = errorText(error);
-        return { outcome: "fail", error: `not connected: ${this.#known(text)?.name ?? text}`, attempts: 0 };
+        return { outcome: "fail", error: `not connected: ${this.#findKnownError(text)?.name ?? text}`, attempts: 0 };
       }
+
       hooks.called();
       try {
-        const output = await inTime(connection.perform(invocation, signal));
+        const output = await untilAborted(connection.perform(invocation, signal));
         hooks.returned();
-        if (!isShared && !signal.aborted) this.#limit = limit;
+        if (!mayLibraryKeepSignal && !signal.aborted) this.#reusableController = controller;
         return { outcome: "ok", output };
       } catch (error) {
         return this.#answerTo(invocation, error, signal.aborted);
@@ -130,16 +155,20 @@ class LibraryClient implements Client {
     this.#disconnect();
   }
 
-  #takeLimit(): AbortController {
-    const kept = ++this.#operations % maxUsesOfSignal === 0 ? null : this.#limit;
-    this.#limit = null;
-    return kept !== null && getEventListeners(kept.signal, "abort").length === 0 ? kept : new AbortController();
+  #takeController(): AbortController {
+    this.#operations += 1;
+    const reusable = this.#operations % maxUsesOfSignal === 0 ? null : this.#reusableController;
+    this.#reusableController = null;
+    return reusable !== null && getEventListeners(reusable.signal, "abort").length === 0
+      ? reusable
+      : new AbortController();
   }
 
   async #open(signal: AbortSignal): Promise<Connection> {
     signal.throwIfAborted();
     const connection = await this.options.open(signal);
-    // The next operation gets a late connection. Otherwise a busy machine would only ever connect.
+    // A connection that opens too late is kept for the next operation. Otherwise a busy machine would only ever
+    // connect.
     if (this.#isClosed || this.#connection !== null) connection.close();
     else this.#connection = connection;
     return this.#connection ?? connection;
@@ -149,15 +178,16 @@ class LibraryClient implements Client {
     const { reads = ["get"] } = this.options;
     const text = isLate && !this.#isClosed ? timedOut : errorText(thrown);
     // An error after the time limit says nothing about the request.
-    const known = isLate ? undefined : this.#known(text);
+    const known = isLate ? undefined : this.#findKnownError(text);
     const isRefused = known?.outcome === "fail";
+
     // A late answer on this connection could pass for the answer to the next operation.
     if (!isRefused) this.#disconnect();
     const hasNoEffect = isRefused || thrown instanceof NotSent || reads.includes(invocation.function);
     return { outcome: hasNoEffect ? "fail" : "info", error: known?.name ?? text };
   }
 
-  #known(text: string): KnownError | undefined {
+  #findKnownError(text: string): KnownError | undefined {
     return this.options.errors?.find(({ pattern }) => pattern.test(text));
   }
 

@@ -1,4 +1,6 @@
-// The part `members` of every cluster: it calls the system's `membership`, and knows who is outside of a group.
+// The part `members` of every cluster. It adds and removes nodes through the system's `membership`
+// (cluster/membership.ts), and tracks the standing of each node: member, leaving, removed or joining. The standing
+// decides how a node is launched, and whether its exit is a crash.
 import type { ClientInvocation, ClientReply } from "../client.js";
 import { connectTo } from "../clients.js";
 import { made, type Cluster } from "../cluster.js";
@@ -12,11 +14,13 @@ import type { Members, Standing } from "../parts.js";
 import type { NodeContext } from "../launch.js";
 import type { System } from "../system.js";
 
-type Nodes = Pick<Cluster, "nodes" | "clients" | "clientAddress" | "adminAddress" | "processes" | "exits">;
+type ControlledCluster = Pick<Cluster, "nodes" | "clients" | "clientAddress" | "adminAddress" | "processes" | "exits">;
 
-/** What differs between the real clock and a virtual one. */
+/** The calls that differ between real nodes and a simulation. */
 export interface MemberCalls {
+  /** Runs one operation at a node, with a new client. */
   readonly invoke: (node: NodeName, invocation: ClientInvocation) => Promise<ClientReply>;
+  /** Runs `work` with a time limit, by the cluster's clock. */
   readonly limited: <T>(limitMs: number, work: (signal: AbortSignal) => Promise<T>) => Promise<T>;
   /** Absent in a simulation, where a node that ends has always thrown an error. */
   readonly exits?: ExpectedExits | undefined;
@@ -25,12 +29,12 @@ export interface MemberCalls {
 const listLimitMs = 1_000;
 const crashSignals = new Set<string | null>(["SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE"]);
 
-const realCalls = (system: System, cluster: Nodes): MemberCalls => ({
+const realCalls = (system: System, cluster: ControlledCluster): MemberCalls => ({
   exits: cluster.exits,
   async invoke(node, invocation) {
     const connecting = connectTo(cluster, system, node);
     const reply = await invokeClient(() => connecting, invocation, { called() {}, returned() {} });
-    // The reply already tells of a client that could not connect.
+    // If the client could not connect, the reply already says so.
     connecting.then((client) => client.close()).catch(() => undefined);
     return reply;
   },
@@ -41,12 +45,14 @@ const realCalls = (system: System, cluster: Nodes): MemberCalls => ({
 export class SystemMembers implements Members {
   readonly #standings = new Map<NodeName, Standing>();
   readonly #joined = new Map<NodeName, Joined>();
-  /** The start of a container may outlast its attempt, and the next one must wait for it. */
+  /**
+   * The last start of a joining node. A container may start more slowly than a change may take, and a retry must wait.
+   */
   #starts = Promise.resolve();
 
   constructor(
     private readonly system: System,
-    private readonly cluster: Nodes,
+    private readonly cluster: ControlledCluster,
     private readonly contexts: ReadonlyMap<NodeName, NodeContext>,
     private readonly calls = realCalls(system, cluster),
   ) {}
@@ -65,6 +71,7 @@ export class SystemMembers implements Members {
       const { outcome, error } = await this.calls.invoke(through, { ...request, timeoutMs });
       if (outcome !== "ok") throw new Error(`${outcome}: ${error ?? "no reason given"}`);
     };
+
     return this.calls.limited(timeoutMs, async (signal) => {
       const isUp = async (): Promise<boolean> => {
         const { state } = await processes.observe(change.node);
@@ -74,10 +81,14 @@ export class SystemMembers implements Members {
       const startIfDown = async (): Promise<void> => {
         if (this.#standingOf(change.node) === "joining" && !(await isUp())) await processes.start(change.node);
       };
-      const start = (): Promise<void> => (this.#starts = this.#starts.then(startIfDown, startIfDown));
+      const start = (): Promise<void> => {
+        this.#starts = this.#starts.then(startIfDown, startIfDown);
+        return this.#starts;
+      };
       const stop = async (): Promise<void> => {
         if (this.#standingOf(change.node) === "leaving" && (await isUp())) await processes.kill(change.node);
       };
+
       await this.#membership.change(change, { ...this.#siteOf(through, signal), invoke, start, stop });
       await start();
     });
@@ -95,8 +106,9 @@ export class SystemMembers implements Members {
       allows: (end) => standing === "removed" || this.#isOrderly(end),
       report: panicAsNotice("outside of its group"),
     });
+
     if (standing !== "joining") return;
-    const members = this.cluster.nodes.filter((one) => this.#standingOf(one) !== "removed");
+    const members = this.cluster.nodes.filter((candidate) => this.#standingOf(candidate) !== "removed");
     this.#joined.set(node, { times: this.joinedOf(node).times + 1, members });
   }
 
@@ -104,7 +116,7 @@ export class SystemMembers implements Members {
     return this.#joined.get(node) ?? { times: 0, members: this.cluster.nodes };
   }
 
-  /** A removed node may end in any way. One that leaves or joins may exit, but it must not crash. */
+  /** Whether an end is allowed for a node that leaves or joins. Such a node may exit, but it must not crash. */
   #isOrderly(end: NodeEnd): boolean {
     const { mayEndWith } = this.#membership;
     if (end.type === "panic") return mayEndWith?.test(end.line) === true;
@@ -121,9 +133,9 @@ export class SystemMembers implements Members {
     return {
       node,
       nodes: cluster.nodes,
-      clientOf: (one) => cluster.clientAddress(one),
-      adminOf: (one) => cluster.adminAddress(one),
-      contextOf: (one) => made(contexts.get(one), "ports"),
+      clientOf: (member) => cluster.clientAddress(member),
+      adminOf: (member) => cluster.adminAddress(member),
+      contextOf: (member) => made(contexts.get(member), "ports"),
       signal,
     };
   }

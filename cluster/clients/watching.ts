@@ -1,4 +1,8 @@
-// The client's side of the workload `watch`: turns a stream of events into requests and answers (docs/models.md).
+// The client's side of the workload `watch` (docs/models.md). A system pushes events to a watcher as a stream, but a
+// history has only requests and answers. So the operation `watch` opens the stream, the client collects what arrives,
+// and each operation `events` fetches what has been collected since the last one.
+//
+// The workload's keys are directories. Each holds named entries, and each change of an entry has a revision number.
 import type { JsonValue } from "../../history/index.js";
 import type { Connection } from "./library-client.js";
 import { storedValue } from "./stored-value.js";
@@ -6,17 +10,20 @@ import { storedValue } from "./stored-value.js";
 export const watchReads = ["watch", "events"];
 export const watchFunctions = ["put-entry", "delete-entry", ...watchReads];
 
-/** What an event may say about its entry before the change. Null or absent: it does not say. */
+/** What an event may say about its entry before the change. A field is null or absent if the event does not say. */
 export type EntryBefore = {
   readonly previous?: readonly [revision: number, value: JsonValue] | null;
+  /** The entry did not exist before. */
   readonly created?: boolean | null;
 };
-/** The value of a delete is null. */
+/** One change of an entry. The value is null if the entry was deleted. */
 export type WatchEvent =
   | readonly [revision: number, name: string, value: JsonValue]
   | readonly [revision: number, name: string, value: JsonValue, before: EntryBefore];
 export type EntryInput = { readonly name: string; readonly value?: JsonValue };
+/** `watcher` is the watcher's id, and `from` the revision at which it begins. */
 export type WatchInput = { readonly watcher: number; readonly from: number };
+/** The output of the operation `events`. */
 export type Events = {
   readonly events: readonly WatchEvent[];
   /** After these events, the node said that it has sent all events up to this revision. */
@@ -25,17 +32,18 @@ export type Events = {
   readonly oldest?: number | null;
 };
 
-/** Gets what a stream delivers. It ignores all that follows the first end. */
+/** Receives what a stream delivers. Everything after the first call of `end` is ignored. */
 export interface EventSink {
   event(event: WatchEvent): void;
   /** The node has sent all events up to this revision. */
   progress(revision: number): void;
-  end(why: Error | { readonly oldest: number }): void;
+  /** The stream has failed, or a compaction has removed the revisions before `oldest`. */
+  end(reason: Error | { readonly oldest: number }): void;
   /** Aborts when the stream is to be closed. */
   readonly closed: AbortSignal;
 }
 
-/** The directories of a system, through one node. */
+/** What a system implements for this workload, on a connection to one node. */
 export interface Directories {
   /** Puts an entry, or deletes it if `value` is absent. Resolves with the revision, or null if nothing has changed. */
   change(key: JsonValue, entry: EntryInput, timeoutMs: number): Promise<number | null>;
@@ -43,13 +51,14 @@ export interface Directories {
   watch(key: JsonValue, from: number, sink: EventSink): Promise<void>;
 }
 
-const maxInAnswer = 1_000;
+const maxEventsPerAnswer = 1_000;
 const maxUnfetched = 200_000;
 
+/** Collects the events of one watcher until they are fetched. */
 class Inbox implements EventSink {
   readonly #closing = new AbortController();
   readonly closed = this.#closing.signal;
-  /** A number is a progress notification. */
+  /** The events in order. An element that is a number is a progress notification with that revision. */
   readonly #events: (WatchEvent | number)[] = [];
   #end: Error | { readonly oldest: number } | null = null;
 
@@ -64,39 +73,49 @@ class Inbox implements EventSink {
   }
 
   event(event: WatchEvent | number): void {
-    if (this.#end === null && this.#events.push(event) >= maxUnfetched)
-      this.end(new Error("too many unfetched events"));
+    if (this.#end !== null) return;
+    this.#events.push(event);
+    if (this.#events.length >= maxUnfetched) this.end(new Error("too many unfetched events"));
   }
 
-  end(why: Error | { readonly oldest: number } = new Error("the watcher was closed")): void {
-    this.#end ??= why;
+  end(reason: Error | { readonly oldest: number } = new Error("the watcher was closed")): void {
+    this.#end ??= reason;
     this.#closing.abort();
   }
 
-  /** The events come before the end, because the last ones before a crash matter most. */
+  /**
+   * Removes and returns the events up to the next progress notification. The end of the stream is reported only after
+   * all events, because the last ones before a crash matter most.
+   */
   fetch(): Events {
-    const notice = this.#events.slice(0, maxInAnswer).findIndex((one) => typeof one === "number");
-    const events = this.#events.splice(0, notice < 0 ? maxInAnswer : notice) as WatchEvent[];
-    if (notice >= 0) return { events, progress: this.#events.shift() as number };
+    const progressIndex = this.#events.slice(0, maxEventsPerAnswer).findIndex((event) => typeof event === "number");
+    const events = this.#events.splice(0, progressIndex < 0 ? maxEventsPerAnswer : progressIndex) as WatchEvent[];
+    if (progressIndex >= 0) return { events, progress: this.#events.shift() as number };
+
     if (events.length > 0 || this.#end === null) return { events };
     if (this.#end instanceof Error) throw this.#end;
     return { events, ...this.#end };
   }
 }
 
-/** Adds the functions of `watch` to a connection. It has one watcher at most, which ends with it. */
+/**
+ * Adds the functions of the workload `watch` to a connection. A connection has at most one watcher, which ends with it.
+ */
 export function withWatches(connection: Connection, directories: Directories): Connection {
   let inbox: Inbox | null = null;
+
   async function watch(key: JsonValue, { watcher, from }: WatchInput): Promise<null> {
     inbox?.end();
     inbox = new Inbox(watcher);
     await directories.watch(key, from, inbox);
     return null;
   }
+
   async function events({ watcher }: WatchInput): Promise<Events> {
     if (inbox?.watcher !== watcher) throw new Error("the watcher has ended with its connection");
     return inbox.fetch();
   }
+
   return {
     perform(invocation, signal) {
       const { function: name, key, input, timeoutMs } = invocation;
@@ -106,7 +125,7 @@ export function withWatches(connection: Connection, directories: Directories): C
         return directories.change(key, input as EntryInput, timeoutMs);
       return connection.perform(invocation, signal);
     },
-    // A new connection would lose these events.
+    // A broken connection counts as open until its events are fetched, because a new connection would lose them.
     isOpen: () => inbox?.hasEvents === true || (connection.isOpen?.() ?? true),
     close() {
       inbox?.end();
@@ -115,7 +134,9 @@ export function withWatches(connection: Connection, directories: Directories): C
   };
 }
 
-/** Decodes an event; `json` is null for a delete. A foreign path stays as it is, so that the checker sees it. */
+/**
+ * Decodes an event; `json` is null for a delete. A path outside of `prefix` stays whole, so that the checker sees it.
+ */
 export function eventOf(
   revision: number,
   path: string,

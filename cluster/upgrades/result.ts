@@ -5,49 +5,57 @@ import type { UpgradeStep } from "./contract.js";
 
 interface Progress {
   readonly steps: readonly UpgradeStep[];
+  /** How many steps the system has completed. */
   readonly completed: number;
   /** The last step in which each node was started. */
   readonly given: ReadonlyMap<NodeName, UpgradeStep>;
-  /** The versions that each node has named, in order. */
+  /** The versions that each node has reported, in order. */
   readonly seen: ReadonlyMap<NodeName, readonly string[]>;
 }
 
 export function resultOfUpgrade(progress: Progress): Result {
   const { steps, seen } = progress;
   const rows = [...seen].map(([node, versions]) => [node, versions.join(" → ")] as const);
-  const detail = [...new Set(rows.map(([, path]) => path))]
-    .map((path) => `${rows.flatMap(([node, own]) => (own === path ? node : [])).join(", ")}: ${path}`)
-    .join("; ");
-  const upgraded = [...seen.values()].filter((all) => all.length > 1 && all.at(-1) === steps.at(-1)?.version);
-  const shown = {
+
+  // Nodes that went through the same versions are named together, as in "n1, n2: 3.5 → 3.6; n3: 3.5".
+  const nodesWith = (path: string) => rows.filter(([, nodePath]) => nodePath === path).map(([node]) => node);
+  const paths = [...new Set(rows.map(([, path]) => path))];
+  const detail = paths.map((path) => `${nodesWith(path).join(", ")}: ${path}`).join("; ");
+
+  const finalVersion = steps.at(-1)?.version;
+  const upgraded = [...seen.values()].filter((versions) => versions.length > 1 && versions.at(-1) === finalVersion);
+  const report = {
     warnings: [...new Set(steps.flatMap(({ warning }) => warning ?? []))],
     figures: [{ name: "upgraded nodes", value: upgraded.length, detail }],
     table: { title: "Versions that the nodes ran", columns: ["node", "versions"], rows },
   };
+
   const reason = whyUnknown(progress);
-  if (reason !== null) return { ...shown, valid: "unknown", unknown: [{ code: "vacuous", ...reason }] };
-  return { ...shown, valid: true, message: `Each node took each step of the upgrade (${detail}).` };
+  if (reason !== null) return { ...report, valid: "unknown", unknown: [{ code: "vacuous", ...reason }] };
+  return { ...report, valid: true, message: `Each node took each step of the upgrade (${detail}).` };
 }
 
 function whyUnknown({ steps, completed, given, seen }: Progress) {
-  const lastOf = (node: NodeName) => seen.get(node)?.at(-1);
+  const lastVersionOf = (node: NodeName) => seen.get(node)?.at(-1);
   for (const [node, { version }] of given)
-    if (lastOf(node) !== version)
+    if (lastVersionOf(node) !== version)
       return {
         cause: "old-version",
-        message: `${node} was started in ${version}, but its last known version is ${lastOf(node)}`,
+        message: `${node} was started in ${version}, but its last known version is ${lastVersionOf(node)}`,
       } as const;
-  const due = steps[completed]?.version;
-  if (due === undefined) return null;
-  const behind = [...seen.keys()].filter((node) => lastOf(node) !== due);
+
+  const dueVersion = steps[completed]?.version;
+  if (dueVersion === undefined) return null;
+
+  const behind = [...seen.keys()].filter((node) => lastVersionOf(node) !== dueVersion);
   if (behind.length === 0)
     return {
       cause: "fault-not-ended",
-      message: `all nodes run ${due}, but the system did not complete that step`,
+      message: `all nodes run ${dueVersion}, but the system did not complete that step`,
     } as const;
   return {
     cause: "fault-not-begun",
-    message: `${behind.join(", ")} never ran ${due}`,
+    message: `${behind.join(", ")} never ran ${dueVersion}`,
     advice: "give each node a fault upgrade-node for each step, or use --nemesis upgrade",
   } as const;
 }

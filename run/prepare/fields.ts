@@ -1,7 +1,8 @@
 // Checks the fields of a system and of a workload, for users who write JavaScript and so have no compiler to do it.
 //
-// `assertFields` finds fields that are missing or have the wrong type. `assertSpelling` finds unknown fields whose names
-// are close to known ones: a run would silently ignore a `cheker`, and would take the default for an `initalValue`.
+// `assertFields` finds fields that are missing or have the wrong type. `assertSpelling` finds unknown fields whose
+// names are close to known ones: a run would silently ignore a `cheker`, and would take the default for an
+// `initalValue`.
 // Other unknown fields are allowed, because a system or a workload may keep its own state in them.
 import * as v from "valibot";
 import { plainCopyOf, type SystemDescription, type TimingDescription } from "../../cluster/index.js";

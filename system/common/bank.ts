@@ -3,27 +3,42 @@ import type { ClientRequest, JsonValue, MicroOperation } from "../../cluster/ind
 
 export const bankFunctions = ["transfer", "balances"];
 
-type Input = Readonly<Record<"from" | "to" | "amount" | "accounts" | "opening", number>>;
+type Input = {
+  /** For `transfer`: the numbers of the two accounts, and the amount to move. */
+  readonly from: number;
+  readonly to: number;
+  readonly amount: number;
+  /** For `balances`: how many accounts there are. */
+  readonly accounts: number;
+  /** The balance of an account that has no row yet. */
+  readonly opening: number;
+};
 
-/** `perform` takes a step in an open transaction. Each account has a row and a statement of its own, so only isolation keeps the total. */
+/**
+ * Performs `transfer` or `balances` in an open transaction, whose single steps `perform` runs. Each account is read and
+ * written by a statement of its own, so only the database's isolation keeps the total constant.
+ * A transfer returns false if the source account lacks the amount.
+ */
 export async function performBank(
   { function: name, key, input }: ClientRequest,
   perform: (step: MicroOperation) => Promise<MicroOperation>,
 ): Promise<JsonValue> {
   const { from, to, amount, accounts, opening } = input as Input;
   const balanceOf = async (account: number) => (await perform(["r", [key, account], null]))[2] ?? opening;
+
   if (name === "balances") {
     const balances: JsonValue[] = [];
     for (let account = 0; account < accounts; account++) balances.push(await balanceOf(account));
     return balances;
   }
-  const left = Number(await balanceOf(from)) - amount;
-  if (left < 0) return false;
+
+  const remaining = Number(await balanceOf(from)) - amount;
+  if (remaining < 0) return false;
   const writes: MicroOperation[] = [
-    ["w", [key, from], left],
+    ["w", [key, from], remaining],
     ["w", [key, to], Number(await balanceOf(to)) + amount],
   ];
-  // One order of the rows avoids deadlocks.
+  // All transfers write the rows in the same order, which avoids deadlocks.
   for (const write of from < to ? writes : writes.toReversed()) await perform(write);
   return true;
 }

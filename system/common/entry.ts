@@ -1,4 +1,6 @@
-// What each real system of the catalogue provides.
+// What each real system of the catalogue provides: how to find or install its server, which settings it has, and how
+// to describe one version of it. An entry must be cheap to load, because `minos systems` loads them all. The
+// description, which needs the client library, is loaded only by `describe`.
 import { type KnownError, type SystemDescription } from "../../cluster/index.js";
 import type { UpgradePath } from "./upgrade-path.js";
 
@@ -17,31 +19,33 @@ export type Chosen<S extends Settings> = { readonly [Name in keyof S]: S[Name]["
 /** One version of a system. */
 export interface Release {
   readonly version: string;
-  /** The server's main file on this machine. Null: only the official image can run it. */
+  /** The path of the server's main file on this machine. Null if it is not installed, and only its image can run it. */
   readonly path: string | null;
 }
 
 export interface CatalogueEntry<S extends Settings = Settings> {
-  /** For `--system`, and the name of its folder. */
+  /** The value for `--system`, and the name of the system's folder. */
   readonly name: string;
+  /** The name for people, such as "Apache Kafka". */
   readonly title: string;
-  /** What its documentation promises, in one sentence, and the address of that page. */
+  /** What the system's documentation promises, in one sentence, and the address of that page. */
   readonly claim: { readonly message: string; readonly source: string };
   readonly settings: S;
-  /** The npm packages of its client. They are optional peers, so only `describe` may load them. */
+  /** The npm packages of the client. They are optional peer dependencies, so only `describe` may load them. */
   readonly packages: readonly string[];
   /** Further packages that some settings need. */
   packagesFor?(settings: Chosen<S>): readonly string[];
+  /** The errors that writes can get, each with its outcome and the evidence for that. */
   readonly errors: readonly KnownError[];
   readonly server: {
     /** The name of the main file. Minos looks for it on PATH and in the folder of each version. */
     readonly file: string;
     /** Further folders in which packages put that file. */
     readonly folders?: readonly string[];
-    /** Reads the version of a found file. Null if it is not this system's. */
+    /** Reads the version of a file that was found. Returns null if the file does not belong to this system. */
     versionOf(path: string): Promise<string | null>;
     readonly debianPackages: readonly string[];
-    /** Debian lacks the server, so `debianPackages` are only what it and `install` need. */
+    /** Debian has no package of the server, so `debianPackages` lists only what the server and `install` depend on. */
     readonly isOutsideDebian?: true;
     /** A shell command that puts this version's main file into `folder`. */
     install?(version: string, folder: string): string;
@@ -54,8 +58,8 @@ export interface CatalogueEntry<S extends Settings = Settings> {
   describe(release: Release, settings: Chosen<S>): Promise<SystemDescription>;
 }
 
-/** A reason for `unsupportedFaults`. */
-export const logOfEtcd = "etcd reserves 64 MB for its log, and such a disk has 32 MB";
+/** Why a system that contains etcd cannot take the fault `disk-full`, whose disks are small. */
+export const etcdLogTooLarge = "etcd reserves 64 MB for its log, and such a disk has 32 MB";
 
 /** The fields that all descriptions of the catalogue begin with. */
 export const defaultFields = ({ name }: Pick<CatalogueEntry, "name">, { version }: Release) =>
@@ -66,7 +70,9 @@ export const defaultFields = ({ name }: Pick<CatalogueEntry, "name">, { version 
     confined: "if-possible",
   }) satisfies Partial<SystemDescription>;
 
-/** The kinds of faults after which a failover explains a loss. */
+/**
+ * The kinds of faults that can cause a failover. A documented weakness of failovers explains a loss only after these.
+ */
 export const failoverFaults: readonly string[] = [
   "partition",
   "link-latency",
@@ -78,7 +84,7 @@ export const failoverFaults: readonly string[] = [
   "power-cut",
 ];
 
-/** The classes as which a lost write can show, depending on what clients do next. */
+/** The classes of violations as which a lost write can appear, depending on what clients do next. */
 export const lossClasses: readonly string[] = [
   "lost write",
   "stale read",
@@ -93,10 +99,10 @@ export const lossClasses: readonly string[] = [
   "revision falls",
 ];
 
-/** The same for a lost message of a log, whose offset is then given out again. */
+/** The classes as which a lost message of a log can appear. Its offset is then given to another message. */
 export const lostMessageClasses: readonly string[] = ["lost write", "duplicate offset", "reordered send"];
 
-/** The same for a lost transaction. */
+/** The classes as which a lost transaction can appear. The cycles have the names that Adya and Elle use. */
 export const lostTransactionClasses: readonly string[] = [
   "lost write",
   "incompatible orders",

@@ -1,4 +1,5 @@
-// Finds the versions of a system on this machine.
+// Finds the versions of a system on this machine. The machine's own version is on PATH or in a package's folder.
+// Further versions are installed in Minos' cache, in `systems/<name>/<version>/`.
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -14,26 +15,32 @@ import {
 } from "../../cluster/index.js";
 import type { CatalogueEntry, Release } from "./entry.js";
 
-/** Holds one folder for each version that was installed beside the machine's own. */
+/** The folder that has a subfolder for each further version of the system. */
 export function versionsFolder({ name }: CatalogueEntry): string {
   return join(process.env["MINOS_SYSTEMS"] || join(cacheFolder(), "systems"), name);
 }
 
-/** The machine's own release first, then the others from the newest down. */
+/** Lists each installed version once: the machine's own first, and then the others from the newest down. */
 export async function installedReleases(entry: CatalogueEntry): Promise<readonly Release[]> {
   const { file, folders = [] } = entry.server;
   const root = versionsFolder(entry);
-  const versions = namesIn(root).toSorted((one, other) => other.localeCompare(one, "en", { numeric: true }));
-  const inFolders = [...folders, ...versions.map((version) => join(root, version))].map((one) => join(one, file));
-  const paths = [findProgram(file) ?? [], inFolders.filter((path) => existsSync(path))].flat();
-  // The file says which version it is, because the name of its folder may be wrong.
+  const newestFirst = namesIn(root).toSorted((one, other) => other.localeCompare(one, "en", { numeric: true }));
+  const allFolders = [...folders, ...newestFirst.map((version) => join(root, version))];
+  const inFolders = allFolders.map((folder) => join(folder, file)).filter((path) => existsSync(path));
+  const onPath = findProgram(file);
+  const paths = onPath === null ? inFolders : [onPath, ...inFolders];
+
+  // The file itself is asked for its version, because the name of its folder may be wrong.
   const found = await Promise.all(paths.map(async (path) => ({ path, version: await entry.server.versionOf(path) })));
-  return found.flatMap(({ path, version }, index) =>
-    version === null || found.findIndex((one) => one.version === version) < index ? [] : { path, version },
-  );
+  const releases = new Map<string, Release>();
+  for (const { path, version } of found)
+    if (version !== null && !releases.has(version)) releases.set(version, { path, version });
+  return [...releases.values()];
 }
 
-/** For a server that Debian lacks. Its folder has an `install.sh`, which docker/prepare.sh runs too. */
+/**
+ * The fields for a server that Debian lacks. The system's folder has an `install.sh`, which docker/prepare.sh runs too.
+ */
 export const installedByScript = (name: string): Pick<CatalogueEntry["server"], "isOutsideDebian" | "install"> => ({
   isOutsideDebian: true,
   install: (version, folder) =>
@@ -47,8 +54,8 @@ export async function printedVersion(program: string, args: readonly string[] = 
 }
 
 /**
- * The program of a release: `command` in its official image, or else this machine's files.
- * `path` is what runs on this machine. Default: the main file of the release.
+ * Returns the program of a release: `command` in its official image, with this machine's files as the fallback.
+ * `path` is the program that runs on this machine. Default: the main file of the release.
  */
 export function programOf(
   entry: Pick<CatalogueEntry, "server">,

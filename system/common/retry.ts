@@ -4,8 +4,8 @@ import { errorText } from "../../cluster/index.js";
 const retryEveryMs = 150;
 
 /**
- * Repeats a step of a system's setup until it succeeds. New servers refuse requests for a while.
- * Once the signal has aborted, it rejects with `failure` and the last error.
+ * Repeats a step until it succeeds, because new servers refuse requests for a while.
+ * If the step fails after the signal has aborted, rejects with the text `failure`, followed by the step's error.
  */
 export async function retry<T>(failure: string, signal: AbortSignal, step: () => Promise<T>): Promise<T> {
   for (;;) {

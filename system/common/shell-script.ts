@@ -1,7 +1,10 @@
-// Starts servers that need some steps before they run.
+// Starts a server through a shell script, for servers that need some preparation before they run.
 import type { Launch } from "../../cluster/index.js";
 
-/** Runs a shell script with arguments. `needs`: as in `Executable`. */
+/**
+ * Runs the text of a script with arguments. `needs` lists the files and programs that a container image must have for
+ * it.
+ */
 export function shellScript(
   script: string,
   args: readonly string[],

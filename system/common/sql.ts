@@ -1,4 +1,6 @@
-// Transactions in SQL, for every database of the catalogue.
+// The client for every SQL database of the catalogue. All keys are rows of one table, `items`. A transaction of a
+// workload is a list of steps (read, write or append), and each step is one statement. What differs between databases
+// is in a `Dialect`.
 import { Socket } from "node:net";
 import { unlessAborted } from "../../common/index.js";
 import {
@@ -26,8 +28,9 @@ export type Driver = (socket: Socket, address: Address) => Promise<Query>;
 export interface Dialect {
   readonly driver: Driver;
   readonly errors: readonly KnownError[];
+  /** The statement that begins a transaction. */
   readonly begin: string;
-  /** The statement of each step. Its parameters are the key and, for a write, the text to store. */
+  /** The statement for each kind of step. Its parameters are the key and, for a write, the text to store. */
   readonly steps: Readonly<Record<MicroOperation[0], string>>;
 }
 
@@ -36,7 +39,7 @@ export const createTable = "CREATE TABLE IF NOT EXISTS items (k VARCHAR(100) PRI
 
 export const sqlFunctions = [transactionFunction, ...bankFunctions];
 
-/** Minos owns the socket, because the libraries wait for the server when they close. */
+/** A connection that is logged in. Minos owns the socket, because a library's own `close` waits for the server. */
 export interface Session {
   readonly socket: Socket;
   readonly query: Query;
@@ -66,20 +69,22 @@ export function sqlClient(dialect: Dialect, address: Address): Client {
   });
 }
 
+/** Runs the request as one transaction. Only an error of a COMMIT that follows a write leaves the outcome open. */
 async function transact(dialect: Dialect, { socket, query }: Session, request: ClientRequest) {
-  const done: MicroOperation[] = [];
+  const completedSteps: MicroOperation[] = [];
   const perform = async (step: MicroOperation): Promise<MicroOperation> => {
     const answer = await performStep(dialect, query, step);
-    done.push(answer);
+    completedSteps.push(answer);
     return answer;
   };
+
   let mayHaveWritten = false;
   try {
     await query(dialect.begin);
-    let output: JsonValue = done;
+    let output: JsonValue = completedSteps;
     if (bankFunctions.includes(request.function)) output = await performBank(request, perform);
     else for (const step of request.input as readonly MicroOperation[]) await perform(step);
-    mayHaveWritten = done.some(([action]) => action !== "r");
+    mayHaveWritten = completedSteps.some(([action]) => action !== "r");
     await query("COMMIT");
     return output;
   } catch (error) {
@@ -92,11 +97,13 @@ async function transact(dialect: Dialect, { socket, query }: Session, request: C
 async function performStep({ steps }: Dialect, query: Query, step: MicroOperation): Promise<MicroOperation> {
   const [action, key, value] = step;
   if (action === "r") return [action, key, valueOf(await query(steps.r, [JSON.stringify(key)]))];
-  await query(steps[action], [JSON.stringify(key), `${action === "append" ? "," : ""}${JSON.stringify(value)}`]);
+
+  const separator = action === "append" ? "," : "";
+  await query(steps[action], [JSON.stringify(key), separator + JSON.stringify(value)]);
   return step;
 }
 
-/** Damaged text is returned as it is. An error would hide it from the checker. */
+/** Decodes the row of a key. Damaged text and duplicate rows are returned as text, because an error would hide them. */
 function valueOf(rows: Rows): JsonValue {
   if (rows.length === 0) return null;
   const text = rows.map(([column]) => String(column)).join(" and ");
@@ -107,13 +114,16 @@ function valueOf(rows: Rows): JsonValue {
   }
 }
 
-/** Sends one statement outside of the history. */
+/** Sends one statement that is not part of the history, such as one for a node's status. */
 export type Ask = (address: Address, statement: string, signal: AbortSignal) => Promise<Rows>;
 
-export const asker = (driver: Driver): Ask =>
+export const sqlRequester = (driver: Driver): Ask =>
   pooledRequester((address, signal) => openSession(driver, address, signal));
 
-/** A node's own rows. `position` is a statement whose answer ends with how far the node has come. */
+/**
+ * Builds a system's `digest` from a node's own rows. The last column of the answer to `position` says how far the node
+ * is.
+ */
 export const sqlDigest =
   (ask: Ask, position: string) =>
   async ({ admin, signal }: DigestSite) => ({

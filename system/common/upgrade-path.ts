@@ -1,17 +1,18 @@
-// The steps in which a project supports a rolling upgrade.
+// Says between which versions a system's makers support a rolling upgrade. A violation in an upgrade that they rule out
+// would be no bug, so Minos refuses such a step, and warns of one that it is unsure about.
 import { UsageError } from "../../common/index.js";
 import { isOlder } from "../../cluster/index.js";
 
 export interface UpgradePath {
-  /** The lines of releases in their order, such as `3.5`. A step may not skip one. */
+  /** The release lines (major.minor, such as `3.5`) in order. A step may not skip one. */
   readonly lines: readonly string[];
-  /** By line: the oldest release from which the project advises a step to it. */
+  /** For a release line, the oldest version from which the makers advise an upgrade to it. */
   readonly minVersionBefore?: Readonly<Record<string, string>>;
   /** The address of the page that says so. */
   readonly source: string;
 }
 
-/** `3.5` for `3.5.9`. */
+/** The release line of a version: `3.5` for `3.5.9`. */
 export const lineOf = (version: string): string => version.split(".").slice(0, 2).join(".");
 
 /** Throws UsageError for a step that the project excludes. Returns a warning for one that it may not support. */
@@ -26,19 +27,22 @@ export function warningOfStep(
       `${name} ${to} is older than ${from}, and Minos makes no downgrade of it`,
       "choose the first version with --system-version",
     );
-  const left = lineOf(from);
-  const reached = lineOf(to);
-  if (left === reached) return undefined;
+
+  const fromLine = lineOf(from);
+  const toLine = lineOf(to);
+  if (fromLine === toLine) return undefined;
+
   const { lines = [], minVersionBefore = {}, source } = path ?? {};
-  const skipped = lines.filter((line) => isOlder(left, line) && isOlder(line, reached));
+  const skipped = lines.filter((line) => isOlder(fromLine, line) && isOlder(line, toLine));
   if (skipped.length > 0)
     throw new UsageError(
-      `${name} documents no upgrade from ${left} straight to ${reached} (${source})`,
+      `${name} documents no upgrade from ${fromLine} straight to ${toLine} (${source})`,
       `take each step: ${[...skipped, to].join(",")}`,
     );
-  if (!lines.includes(left) || !lines.includes(reached))
+
+  if (!lines.includes(fromLine) || !lines.includes(toLine))
     return `Minos does not know whether ${name} supports an upgrade from ${from} to ${to}.`;
-  const min = minVersionBefore[reached] ?? from;
-  if (!isOlder(from, min)) return undefined;
-  return `${name} advises ${min} or later before an upgrade to ${reached}, and this run comes from ${from} (${source}).`;
+  const minVersion = minVersionBefore[toLine] ?? from;
+  if (!isOlder(from, minVersion)) return undefined;
+  return `${name} advises ${minVersion} or later before an upgrade to ${toLine}, and this run comes from ${from} (${source}).`;
 }

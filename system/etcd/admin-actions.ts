@@ -1,8 +1,10 @@
-// What `etcdctl` lets an operator do. Source of the field numbers: etcd's api/etcdserverpb/rpc.proto.
+// The admin actions of etcd: what `etcdctl` lets an operator do. The numbers of the fields come from etcd's
+// api/etcdserverpb/rpc.proto.
 import { pooledRequester, type JsonValue, type AdminActionSite, type System } from "../../cluster/index.js";
 import { Channel } from "./grpc/channel.js";
 import { header, headerOf } from "./grpc/fields.js";
 
+/** Some calls to one member, which return the evidence that the action was done. */
 type Work = (channel: Channel) => Promise<JsonValue>;
 
 const maintenance = "/etcdserverpb.Maintenance";
@@ -17,20 +19,22 @@ const ask = pooledRequester(async (address, signal) => {
 const onAnyMember = (work: Work) =>
   ({ on: "any", perform: ({ admin, signal }: AdminActionSite) => ask(admin, work, signal) }) as const;
 
-const headerAt = async (channel: Channel) => headerOf(await channel.call(`${maintenance}/Status`, []));
+const statusHeaderOf = async (channel: Channel) => headerOf(await channel.call(`${maintenance}/Status`, []));
 
-/** The mildest come first, because `deep` brings them in one after the other. */
+/** The mildest actions come first, because the preset `deep` introduces them in this order. */
 export const adminActions = {
-  // It commits the database first.
+  // To compute the hash, the member first commits its database.
   hash: onAnyMember(async (channel) => ({ hash: (await channel.call(`${maintenance}/Hash`, [])).integer(field.hash) })),
   snapshot: onAnyMember(async (channel) => {
     let bytes = 0;
-    await channel.call(`${maintenance}/Snapshot`, [], (piece) => (bytes += piece.length));
+    await channel.call(`${maintenance}/Snapshot`, [], (piece) => {
+      bytes += piece.length;
+    });
     return { received_bytes: bytes };
   }),
   // With `physical`, the member answers only when the old revisions have left its database.
   compact: onAnyMember(async (channel) => {
-    const revision = (await headerAt(channel)).integer(header.revision);
+    const revision = (await statusHeaderOf(channel)).integer(header.revision);
     await channel.call("/etcdserverpb.KV/Compact", [
       [compaction.revision, revision],
       [compaction.physical, 1],
@@ -45,12 +49,13 @@ export const adminActions = {
     on: "leader",
     needsPeers: true,
     async perform({ node, admin, others: [target = node], adminOf, signal, untilLeads }) {
-      const moveTo =
+      const moveLeaderTo =
         (id: string): Work =>
         (leader) =>
           leader.call(`${maintenance}/MoveLeader`, [[field.target, { id }]]).then(() => null);
+      // Only the target knows its id, so it is asked first. The request itself goes to the leader.
       const takeOver: Work = async (channel) =>
-        ask(admin, moveTo((await headerAt(channel)).id(header.memberId)), signal);
+        ask(admin, moveLeaderTo((await statusHeaderOf(channel)).id(header.memberId)), signal);
       await ask(adminOf(target), takeOver, signal);
       return untilLeads([target]);
     },

@@ -1,4 +1,5 @@
-// A client of one member. It speaks gRPC itself, so that etcd is the limit of a run and not its client.
+// The default client of etcd, called "lean". It speaks gRPC itself (grpc/), because the npm package etcd3 takes so much
+// processor time that the client, and not etcd, would limit the rate of a run. Keys and values are stored as JSON.
 import {
   libraryClient,
   storedValue,
@@ -32,7 +33,7 @@ export function leanClient(address: Address, { reads }: EtcdSettings): Client {
   });
 }
 
-/** A comparison's result is "equal" if it names none. */
+/** The value of `Compare.target` for comparing values. The comparison is for equality unless it says otherwise. */
 const targetIsValue = 3;
 
 async function perform(channel: Channel, invocation: ClientInvocation, serializable: boolean): Promise<JsonValue> {
@@ -41,6 +42,7 @@ async function perform(channel: Channel, invocation: ClientInvocation, serializa
     [put.key, key],
     [put.value, JSON.stringify(value)],
   ];
+
   switch (invocation.function) {
     case "get": {
       const request: Fields = [
@@ -54,6 +56,7 @@ async function perform(channel: Channel, invocation: ClientInvocation, serializa
       return null;
     case "cas": {
       const { expected, new: wanted } = invocation.input as { readonly expected: JsonValue; readonly new: JsonValue };
+      // If the comparison fails, the same transaction reads the value, so a mismatch says what it has observed.
       const isExpected: Fields = [
         [compare.target, targetIsValue],
         [compare.key, key],
@@ -64,6 +67,7 @@ async function perform(channel: Channel, invocation: ClientInvocation, serializa
         [transaction.success, [[step.put, putOf(wanted)]]],
         [transaction.failure, [[step.range, [[range.key, key]]]]],
       ]);
+
       if (answer.integer(transaction.succeeded) === 1) return { status: "ok", observed: expected };
       const read = answer.message(transaction.responses)?.message(step.range) ?? null;
       if (read === null) throw new Error("etcd's answer to a failed comparison lacks its read");
@@ -76,7 +80,7 @@ async function perform(channel: Channel, invocation: ClientInvocation, serializa
   }
 }
 
-/** Undefined if the key is absent. */
+/** The value in the response to a Range. Undefined if the key is absent. */
 function valueIn(response: Message): JsonValue | undefined {
   const found = response.message(range.pairs);
   return found === null ? undefined : storedValue(found.text(pair.value));

@@ -6,7 +6,7 @@ import {
   type NodeContext,
   type SystemDescription,
 } from "../../cluster/index.js";
-import { logOfEtcd, lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { etcdLogTooLarge, lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { programOf } from "../common/releases.js";
 import { leanClient } from "./client.js";
 import type { EtcdSettings } from "./index.js";
@@ -27,13 +27,13 @@ export async function describeEtcd(
   const program = programOf(entry, release, { command: ["/usr/local/bin/etcd"] });
   return {
     ...defaultFields(entry, release),
-    unsupportedFaults: { "disk-full": logOfEtcd },
+    unsupportedFaults: { "disk-full": etcdLogTooLarge },
     functions: ["get", "put", "cas", ...watchFunctions, ...(settings.client === "lean" ? nativeFunctions : [])],
     ports: { client: 2379, peer: 2380, admin: 2381 },
-    // A leader that is told to stop tries for up to 7 s to hand over, and as long to end requests.
     timing: {
       electionTimeoutMs: 1_000,
       bootTimeoutMs: 30_000,
+      // A leader that is told to stop tries for up to 7 s to hand over, and as long again to end open requests.
       stopTimeoutMs: 30_000,
       loadAfterReturnMs: 3_000,
       statusEveryMs: 300,
@@ -41,7 +41,7 @@ export async function describeEtcd(
     defaults: {
       rate_per_s: 500,
       concurrency: 24,
-      // A read that overlaps many writes can hardly be stale.
+      // Many keys, because a read that overlaps many writes of its key can hardly be shown to be stale.
       keys: 32,
       time_limit_ms: 55_000,
       operation_timeout_ms: 1_000,
@@ -59,7 +59,7 @@ export async function describeEtcd(
     },
     crashPatterns: [/^(?:panic|fatal error):/, /"level":"(?:panic|fatal)"/],
     electsLeaders: true,
-    // Raft and its reads trust no clock. A lease has no margin for drift, so none is stated.
+    // Raft and its reads do not depend on the time of day. etcd's leases have no margin for drift, so none is allowed.
     clockTolerance: { offsetMs: Infinity },
     claimsDurability: settings.fsync === "on",
     adminActions,

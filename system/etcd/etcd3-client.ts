@@ -1,4 +1,4 @@
-// A client of one member, with the npm package etcd3.
+// The client for `--set client=etcd3`. It uses the npm package etcd3, so a run tests that library together with etcd.
 import { setTimeout as elapse } from "node:timers/promises";
 import { Etcd3, type IOptions } from "etcd3";
 import {
@@ -23,10 +23,10 @@ export function etcd3Client(address: Address, { reads }: EtcdSettings): Client {
 
 type Policy = NonNullable<NonNullable<IOptions["faultHandling"]>["global"]>;
 
-/** By default, etcd3 repeats a write that is indeterminate. It calls only `execute`, which must not throw. */
+/** A policy without retries. By default, etcd3 repeats a write whose outcome is unknown. It calls only `execute`. */
 const tryOnce = { execute: async (send: () => unknown) => send() } as Policy;
 
-/** Ends the first request of an abandoned connection. */
+/** The deadline of the first request, which ends it even if Minos has already given up on the connection. */
 const connectTimeoutMs = 10_000;
 /** A new gRPC channel is expensive, so the client of a dead member waits before it fails. */
 const backOffMs = 200;

@@ -1,9 +1,10 @@
-// Watches with the npm package etcd3. Its own watcher resumes after a broken connection, as in an application.
+// The workload `watch` with the npm package etcd3. Unlike the lean client, this library resumes a watcher by itself
+// after a broken connection, so the run also tests whether it then skips or repeats events.
 import { Etcd3, type IOptions, type IWatchResponse } from "etcd3";
 import { eventOf, type Directories, type EventSink } from "../../cluster/index.js";
 import { prefixOf } from "./watch.js";
 
-/** The default waits for up to 30 s. */
+/** The library reconnects a watcher after this constant time in ms. By default it would wait for up to 30 s. */
 const backOff = { duration: 200, next: () => backOff };
 
 export const etcd3Directories = ({ kv }: Etcd3, options: IOptions): Directories => ({
@@ -12,20 +13,23 @@ export const etcd3Directories = ({ kv }: Etcd3, options: IOptions): Directories 
     const limit = { deadline: Date.now() + timeoutMs + 100 };
     if (value !== undefined)
       return Number((await kv.put({ key, value: Buffer.from(JSON.stringify(value)) }, limit)).header.revision);
+
     const { deleted, header } = await kv.deleteRange({ key }, limit);
     return Number(deleted) === 0 ? null : Number(header.revision);
   },
   watch(key, from, sink) {
     const etcd = new Etcd3({ ...options, faultHandling: { ...options.faultHandling, watchBackoff: backOff } });
     superviseStreams(etcd, sink);
+
     const prefix = prefixOf(key);
     const watcher = etcd.watch().prefix(prefix).startRevision(String(from)).watcher();
     watcher.on("data", ({ events }) => {
-      for (const { type, kv: pair } of events)
-        sink.event(
-          eventOf(Number(pair.mod_revision), String(pair.key), prefix, type === "Delete" ? null : String(pair.value)),
-        );
+      for (const { type, kv: pair } of events) {
+        const json = type === "Delete" ? null : String(pair.value);
+        sink.event(eventOf(Number(pair.mod_revision), String(pair.key), prefix, json));
+      }
     });
+
     return new Promise((resolve, reject) => {
       watcher.on("connected", () => resolve()).on("disconnected", reject);
       watcher.on("error", (error) => {
@@ -36,15 +40,20 @@ export const etcd3Directories = ({ kv }: Etcd3, options: IOptions): Directories 
   },
 });
 
-/** The library's `cancel` waits for the member, and its error of a compaction lacks the revision. Its streams offer both. */
+/**
+ * Intercepts the gRPC streams that the library opens for watchers, for two things that its API lacks: to cancel a
+ * watcher without waiting for the member, and to learn the oldest revision after a compaction.
+ */
 function superviseStreams(etcd: Etcd3, sink: EventSink): void {
   const open = etcd.watchClient.watch.bind(etcd.watchClient);
   const never = new Promise<never>(() => undefined);
   let cancel = (): void => undefined;
+
   sink.closed.addEventListener("abort", () => {
     cancel();
     etcd.close();
   });
+
   etcd.watchClient.watch = async () => {
     const stream = await (sink.closed.aborted ? never : open());
     cancel = () => stream.cancel();

@@ -1,9 +1,9 @@
-// The flags of a member of etcd, alone or as the companion of another system.
+// The command line of a member of etcd. Patroni's nodes use it too, because each of them runs such a member.
 import type { Address, NodeContext } from "../../cluster/index.js";
 
 export const urlOf = ({ host, port }: Address): string => `http://${host}:${port}`;
 
-/** Names of a node's ports. The member advertises the first of `clients`. */
+/** Which of the node's `ports` the member uses, by name. It listens on all of `clients`, and advertises the first. */
 interface MemberPorts {
   readonly peer: string;
   readonly clients: readonly [string, ...string[]];
@@ -11,6 +11,8 @@ interface MemberPorts {
 
 export function memberArgs(context: NodeContext, { peer, clients }: MemberPorts): readonly string[] {
   const { node, nodes, listenOn, addressOf, dataDirectory, clusterId, joined } = context;
+  const members = (joined?.members ?? nodes).map((member) => `${member}=${urlOf(addressOf(member, peer))}`);
+  const joinsExistingCluster = (joined?.times ?? 0) > 0;
   return [
     `--name=${node}`,
     `--data-dir=${dataDirectory}/etcd`,
@@ -18,8 +20,8 @@ export function memberArgs(context: NodeContext, { peer, clients }: MemberPorts)
     `--advertise-client-urls=${urlOf(listenOn(clients[0]))}`,
     `--listen-peer-urls=${urlOf(listenOn(peer))}`,
     `--initial-advertise-peer-urls=${urlOf(addressOf(node, peer))}`,
-    `--initial-cluster=${(joined?.members ?? nodes).map((one) => `${one}=${urlOf(addressOf(one, peer))}`).join(",")}`,
-    ...((joined?.times ?? 0) > 0 ? ["--initial-cluster-state=existing"] : []),
+    `--initial-cluster=${members.join(",")}`,
+    ...(joinsExistingCluster ? ["--initial-cluster-state=existing"] : []),
     `--initial-cluster-token=${clusterId}`,
     // Without this, 3.4 logs in a format that `crashPatterns` does not know.
     "--logger=zap",

@@ -11,43 +11,50 @@ const service = "/etcdserverpb.Cluster";
 const field = { members: 2, id: 1, peerUrl: 3, isLearner: 5 } as const;
 const addition = { peerUrl: 1, isLearner: 2 } as const;
 
-async function connected<T>({ node, adminOf, signal }: MemberSite, work: (channel: Channel) => Promise<T>): Promise<T> {
+async function withChannel<T>(
+  { node, adminOf, signal }: MemberSite,
+  work: (channel: Channel) => Promise<T>,
+): Promise<T> {
   const channel = await Channel.open(adminOf(node), signal);
   return unlessAborted(signal, work(channel)).finally(() => channel.socket.destroy());
 }
 
 const peerUrlOf = (node: NodeName, { contextOf }: MemberSite): string => urlOf(contextOf(node).addressOf(node));
 
-/** A member has no name until it has started, so its address tells who it is. */
+/**
+ * The members that the asked node lists. A member has no name until it has started, so it is recognised by its address.
+ */
 async function membersAt(channel: Channel, site: MemberSite) {
-  const listed = (await channel.call(`${service}/MemberList`, []))
-    .all(field.members)
-    .map((bytes) => new Message(bytes));
+  const answer = await channel.call(`${service}/MemberList`, []);
+  const listed = answer.all(field.members).map((bytes) => new Message(bytes));
   return site.nodes.flatMap((node) =>
     listed
-      .filter((one) => one.text(field.peerUrl) === peerUrlOf(node, site))
-      .map((one) => ({ node, id: one.id(field.id), votes: one.integer(field.isLearner) === 0 })),
+      .filter((member) => member.text(field.peerUrl) === peerUrlOf(node, site))
+      .map((member) => ({ node, id: member.id(field.id), votes: member.integer(field.isLearner) === 0 })),
   );
 }
 
 export const membership: Membership = {
   removedNode: "loses-disk",
-  // A new member gives up if it reaches no peer, or one that does not know of it yet.
+  // A new member exits with one of these lines if it reaches no peer, or a peer that does not know of it yet.
   mayEndWith:
     /failed to find local ID|cannot fetch cluster info|error validating peerURLs|incompatible with current running cluster/,
   list: (site) =>
-    connected(site, async (channel) =>
-      (await membersAt(channel, site)).flatMap(({ node, votes }) => (votes ? node : [])),
-    ),
+    withChannel(site, async (channel) => {
+      const members = await membersAt(channel, site);
+      return members.filter(({ votes }) => votes).map(({ node }) => node);
+    }),
   change: ({ how, node }, site) =>
-    connected(site, async (channel) => {
-      // The list is the member's own. After a linearizable read it has all earlier changes.
+    withChannel(site, async (channel) => {
+      // A member answers MemberList from its own copy. After a linearizable read, that copy has all earlier changes.
       await channel.call("/etcdserverpb.KV/Range", [[range.key, "members"]]);
-      const member = (await membersAt(channel, site)).find((one) => one.node === node);
+      const member = (await membersAt(channel, site)).find((candidate) => candidate.node === node);
       if (how === "remove") {
         if (member !== undefined) await channel.call(`${service}/MemberRemove`, [[field.id, member]]);
         return;
       }
+
+      // An addition takes several attempts: the first adds a learner, and a later one starts and promotes it.
       if (member === undefined) {
         await channel.call(`${service}/MemberAdd`, [
           [addition.peerUrl, peerUrlOf(node, site)],

@@ -1,5 +1,6 @@
-// etcd's own ids and locks. An id is the revision of a put. A lock is a key on a lease, and its
-// fencing token is the revision that created the key, as in etcd's package clientv3/concurrency.
+// The workloads for ids and locks, built as an application builds them on etcd. An id is the revision of a put.
+// A lock is a key that is attached to a lease. Its fencing token is the revision that created the key, as in etcd's
+// package clientv3/concurrency.
 import { NotSent, type ClientRequest, type JsonValue } from "../../cluster/index.js";
 import type { Channel } from "./grpc/channel.js";
 import { compare, grant, header, keepAlive, pair, put, range, revoke, step, transaction } from "./grpc/fields.js";
@@ -7,6 +8,7 @@ import type { Fields, Message } from "./grpc/protobuf.js";
 
 export const nativeFunctions = ["generate", "lease-acquire", "fenced-write", "lease-release", "lease-renew"];
 
+/** The value of `Compare.target` for comparing the revision that created a key. */
 const targetIsCreation = 1;
 
 export async function performNative(channel: Channel, request: ClientRequest): Promise<JsonValue> {
@@ -16,9 +18,13 @@ export async function performNative(channel: Channel, request: ClientRequest): P
   if (name === "lease-acquire") return acquire(channel, key, (input as { readonly ttl_ms: number }).ttl_ms);
   if (name === "lease-release") return release(channel, key, Number(input));
   if (name === "lease-renew") return renew(channel, key, (input as { readonly token: number }).token);
-  return (await ifCreatedAt(channel, key, Number(input), [[step.put, [[put.key, `${key}/guarded`]]]])) !== null;
+
+  // What remains is `fenced-write`, which succeeds only while its token holds the lock.
+  const guardedPut: Fields = [[step.put, [[put.key, `${key}/guarded`]]]];
+  return (await ifCreatedAt(channel, key, Number(input), guardedPut)) !== null;
 }
 
+/** Returns the fencing token, or null if another client holds the lock. */
 async function acquire(channel: Channel, key: string, ttlMs: number): Promise<number | null> {
   const lease = await channel
     .call("/etcdserverpb.Lease/LeaseGrant", [[grant.ttlS, Math.ceil(ttlMs / 1000)]])
@@ -29,7 +35,9 @@ async function acquire(channel: Channel, key: string, ttlMs: number): Promise<nu
   ];
   const answer = await ifCreatedAt(channel, key, 0, [[step.put, onLease]]);
   if (answer !== null) return revisionOf(answer);
-  // Each election renews all leases, so unused ones would pile up under faults. The refusal is certain anyway.
+
+  // Each election renews all leases, so unused ones would pile up under faults. Whether or not the revocation
+  // succeeds, the lock was certainly not acquired.
   await revokeLease(channel, lease.id(grant.id)).catch(() => undefined);
   return null;
 }
@@ -41,8 +49,9 @@ async function release(channel: Channel, key: string, token: number): Promise<nu
 }
 
 /**
- * A keep-alive asks no majority, so a replaced leader may answer it, and its successor never learns of it. It counts only
- * if linearizable reads before and after it show one term. Each later leader then begins the lease anew.
+ * Renews the lease of a lock. A keep-alive asks no majority, so a deposed leader may answer it, and the new leader
+ * never learns of it. It therefore counts only if linearizable reads before and after it show the same term. Any leader
+ * that is elected later restarts the lease's time anyway.
  */
 async function renew(channel: Channel, key: string, token: number): Promise<boolean> {
   const before = await leaseOf(channel, key, token);
@@ -54,17 +63,20 @@ async function renew(channel: Channel, key: string, token: number): Promise<bool
   return after !== null;
 }
 
-/** The lease of a lock if this token holds it, and the term of the member that has read it. */
+/** The id of the lock's lease and the Raft term at the time of the read. Null unless this token holds the lock. */
 async function leaseOf(channel: Channel, key: string, token: number) {
   const answer = await ifCreatedAt(channel, key, token, [[step.range, [[range.key, key]]]]);
   const id = answer?.message(transaction.responses)?.message(step.range)?.message(range.pairs)?.id(pair.lease);
   return id === undefined ? null : { id, term: answer?.message(header.field)?.integer(header.term) };
 }
 
-const revokeLease = (channel: Channel, id: ReturnType<Message["id"]>): Promise<Message> =>
+const revokeLease = (channel: Channel, id: string): Promise<Message> =>
   channel.call("/etcdserverpb.Lease/LeaseRevoke", [[revoke.id, { id }]]);
 
-/** Takes one step if this revision created the key, and else gives null. An absent key has the revision 0. */
+/**
+ * Runs the steps `then` atomically if this revision created the key, and otherwise returns null. An absent key has the
+ * revision 0.
+ */
 async function ifCreatedAt(channel: Channel, key: string, revision: number, then: Fields): Promise<Message | null> {
   const condition: Fields = [
     [compare.target, targetIsCreation],

@@ -1,4 +1,5 @@
-// Reads a member's status. No request here needs a majority.
+// Reads the status of a member: its leader, its revision, and a hash of some of its data. No request here needs a
+// majority. Minos reports a divergence if two members give different hashes for the same revision.
 import { createHash } from "node:crypto";
 import { pooledRequester, type NodeName, type System } from "../../cluster/index.js";
 import { range, header, headerOf } from "./grpc/fields.js";
@@ -6,8 +7,8 @@ import { Channel } from "./grpc/channel.js";
 import type { Fields } from "./grpc/protobuf.js";
 
 /**
- * The member's own copy of the first keys, with their versions and revisions. A skipped write moves
- * all later revisions, so a few keys show it. etcd's `HashKV` would read all revisions each time.
+ * A request for the member's own copy of the first keys, with their revisions. A write that a member has skipped shifts
+ * all later revisions, so a few keys are enough to show it. etcd's own `HashKV` would read all revisions each time.
  */
 const firstKeys: Fields = [
   [range.key, "\0"],
@@ -16,26 +17,30 @@ const firstKeys: Fields = [
   [range.serializable, 1],
 ];
 
-/** In the answer of `Status`. */
+/** The number of the field `leader` in StatusResponse. */
 const leaderField = 4;
 
-/** Members that have diverged are hardly ever seen at one revision. So each reports these when it has passed them. */
+/**
+ * Under load, two members are hardly ever asked at the same revision, so their hashes could not be compared. Each
+ * multiple of this number is therefore a milestone: a member that has passed one reports its data as of that revision.
+ */
 const milestoneEvery = 128;
 
-/** The member's state now, or at a milestone that it has passed since the revision `reported`. */
+/** The member's state at the latest milestone after the revision that it last `reported`, or else its present state. */
 export async function stateOf(channel: Pick<Channel, "call">, reported: number) {
-  const read = (...more: Fields) => channel.call("/etcdserverpb.KV/Range", [...firstKeys, ...more]);
+  const read = (...furtherFields: Fields) => channel.call("/etcdserverpb.KV/Range", [...firstKeys, ...furtherFields]);
   const [keys, status] = await Promise.all([read(), channel.call("/etcdserverpb.Maintenance/Status", [])]);
-  const head = headerOf(keys);
-  const revision = head.integer(header.revision);
+  const responseHeader = headerOf(keys);
+  const revision = responseHeader.integer(header.revision);
   const milestone = revision - (revision % milestoneEvery);
-  // A compaction may have removed it.
-  const earlier = milestone > reported ? await read([range.revision, milestone]).catch(() => null) : null;
+
+  // The read fails if a compaction has removed that revision.
+  const atMilestone = milestone > reported ? await read([range.revision, milestone]).catch(() => null) : null;
   return {
-    id: head.id(header.memberId),
+    id: responseHeader.id(header.memberId),
     leaderId: status.id(leaderField),
-    revision: earlier === null ? revision : milestone,
-    pairs: (earlier ?? keys).all(range.pairs),
+    revision: atMilestone === null ? revision : milestone,
+    pairs: (atMilestone ?? keys).all(range.pairs),
   };
 }
 
@@ -44,7 +49,7 @@ const ask = pooledRequester(async (address, signal) => {
   return {
     socket: channel.socket,
     query(reported: number) {
-      // Corked, the first two requests leave in one write.
+      // While the socket is corked, the first two requests are buffered, so that they leave in one write.
       channel.socket.cork();
       const state = stateOf(channel, reported);
       channel.socket.uncork();
@@ -53,7 +58,10 @@ const ask = pooledRequester(async (address, signal) => {
   };
 });
 
-/** It reports no ballot, because etcd does not read its term and its leader together. */
+/**
+ * Creates the `status` of a system. It reports no ballot, because etcd does not read its term and its leader
+ * atomically.
+ */
 export function statusReader(): System["status"] {
   // etcd names its leader by id, and each member tells its own id.
   const names = new Map<string, NodeName>();

@@ -1,11 +1,12 @@
-// The version of a member, and that of its cluster.
+// What a rolling upgrade needs of etcd. The page /version gives the version of a member, and that of the cluster, which
+// is the version of the protocol that all members speak.
 import { getJson, type Address, type Upgradable } from "../../cluster/index.js";
 import { lineOf } from "../common/upgrade-path.js";
 
 interface VersionPage {
   readonly etcdserver: string;
   readonly etcdcluster: string;
-  /** Since 3.6. */
+  /** The version of the member's files. Reported since 3.6. */
   readonly storage?: string;
 }
 

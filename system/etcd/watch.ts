@@ -1,4 +1,5 @@
-// The lean client's watches. A directory is a prefix of keys.
+// The workload `watch` with the lean client (cluster/clients/watching.ts). A directory of that workload is a prefix of
+// etcd's keys, and an entry is one key below it.
 import {
   eventOf,
   storedValue,
@@ -33,7 +34,7 @@ async function watch(address: Address, prefix: string, from: number, sink: Event
   const close = (): void => void channel.socket.destroy();
   sink.closed.addEventListener("abort", close);
   if (sink.closed.aborted) close();
-  // "0" follows "/".
+  // The range ends before the prefix with "0" in place of its final "/", because "0" is the next character.
   const range: Fields = [
     [watchRequest.key, prefix],
     [watchRequest.end, `${prefix.slice(0, -1)}0`],
@@ -41,6 +42,7 @@ async function watch(address: Address, prefix: string, from: number, sink: Event
     [watchRequest.progress, 1],
     [watchRequest.previous, 1],
   ];
+
   await new Promise<void>((resolve, reject) => {
     const fail = (error: Error): void => {
       reject(error);
@@ -50,6 +52,8 @@ async function watch(address: Address, prefix: string, from: number, sink: Event
       resolve();
       const events = message.all(watchResponse.events);
       for (const bytes of events) sink.event(eventIn(new Message(bytes), prefix));
+
+      // A response without events is a progress notification, unless it confirms or ends the watch.
       const oldest = message.integer(watchResponse.oldest);
       if (oldest > 0) sink.end({ oldest });
       else if (message.integer(watchResponse.canceled) === 1)
@@ -57,6 +61,7 @@ async function watch(address: Address, prefix: string, from: number, sink: Event
       else if (events.length === 0 && message.integer(watchResponse.created) === 0)
         sink.progress(message.message(header.field)?.integer(header.revision) ?? 0);
     });
+
     channel
       .call("/etcdserverpb.Watch/Watch", [[watchRequest.create, range]], receive)
       .then(() => fail(new Error("etcd has ended the watch")), fail);
@@ -68,11 +73,13 @@ function eventIn(message: Message, prefix: string): WatchEvent {
   if (entry === null) throw new Error("etcd's event has no key");
   const text = message.integer(event.isDelete) === 1 ? null : entry.text(pair.value);
   const revision = entry.integer(pair.revision);
-  const old = message.message(event.previous);
+  const previous = message.message(event.previous);
   // After a compaction, the previous value may be gone.
   const before = {
     created: entry.integer(pair.creation) === revision,
-    ...(old === null ? {} : { previous: [old.integer(pair.revision), storedValue(old.text(pair.value))] as const }),
+    ...(previous === null
+      ? {}
+      : { previous: [previous.integer(pair.revision), storedValue(previous.text(pair.value))] as const }),
   };
   return eventOf(revision, entry.text(pair.key), prefix, text, before);
 }

@@ -1,4 +1,5 @@
-// MariaDB's connector on one node. The server's configuration sets the isolation level.
+// The SQL dialect of Galera (system/common/sql.ts), with MariaDB's connector. The server's configuration sets the
+// isolation level.
 import { createConnection } from "mariadb";
 import { password } from "../common/password.js";
 import type { Dialect, Rows } from "../common/sql.js";
@@ -19,7 +20,7 @@ export const dialect: Dialect = {
       connectTimeout: 0,
       stream: (use) => use(undefined, socket.connect(address)),
     });
-    // The pending query gets the same error.
+    // The event can be ignored, because the pending query gets the same error.
     connection.on("error", () => undefined);
     return doubtingConflicts(async (statement, values) => {
       const result = await connection.query<unknown>(statement, values);

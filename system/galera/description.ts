@@ -3,7 +3,7 @@ import { withLimit } from "../../common/index.js";
 import { type Address, type DocumentedWeakness, type SystemDescription } from "../../cluster/index.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { retry } from "../common/retry.js";
-import { asker, sqlClient, sqlDigest, sqlFunctions } from "../common/sql.js";
+import { sqlRequester, sqlClient, sqlDigest, sqlFunctions } from "../common/sql.js";
 import { dialect } from "./client.js";
 import type { GaleraSettings } from "./index.js";
 import { launch } from "./launch.js";
@@ -12,17 +12,21 @@ const bootTimeoutMs = 180_000;
 
 export function describeGalera(entry: CatalogueEntry, release: Release, settings: GaleraSettings): SystemDescription {
   const { isolation } = settings;
-  const ask = asker(dialect.driver);
-  const phaseAt = async (address: Address, signal: AbortSignal): Promise<string> =>
-    String((await ask(address, "SHOW STATUS LIKE 'wsrep_local_state_comment'", signal))[0]?.[1]);
+  const ask = sqlRequester(dialect.driver);
+  /** The node's state in Galera, such as "Joining", "Donor/Desynced" or "Synced". */
+  const localStateAt = async (address: Address, signal: AbortSignal): Promise<string> => {
+    const [row] = await ask(address, "SHOW STATUS LIKE 'wsrep_local_state_comment'", signal);
+    return String(row?.[1]);
+  };
+
   return {
     ...defaultFields(entry, release),
     confined: "never-root",
     functions: sqlFunctions,
-    // A node that returns gets the missing transactions (IST), or a snapshot of all data (SST).
+    // A node that returns gets the missing transactions (IST) at the port `increment`, or all data (SST) at `snapshot`.
     ports: { client: 3306, admin: 3306, peer: 4567, increment: 4568, snapshot: 4444 },
-    // The others go on without a silent node after 5 s.
     timing: {
+      // Galera has no leader. This is the time until the other nodes go on without a silent one, which takes 5 s.
       electionTimeoutMs: 6_000,
       bootTimeoutMs,
       stopTimeoutMs: 60_000,
@@ -34,7 +38,7 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
       consistency: isolation === "repeatable-read" ? "snapshot-isolation" : isolation,
       nemesis: "none",
       keys: 4,
-      // The claim is about transactions on different nodes, so each node gets one client.
+      // Galera's claim is about transactions on different nodes, so each node gets one client.
       concurrency: 3,
       rate_per_s: 150,
       time_limit_ms: 10_000,
@@ -49,7 +53,7 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
     needsSurvivor: true,
     electsLeaders: false,
     adminActions: {
-      // All nodes rebuild the table at the same place in the order of transactions.
+      // All nodes rebuild the table, at the same point in the order of transactions.
       optimize: {
         on: "any",
         async perform({ admin, signal }) {
@@ -59,21 +63,19 @@ export function describeGalera(entry: CatalogueEntry, release: Release, settings
         },
       },
     },
-    refuses: (nodes, replication) => {
-      if (process.platform !== "linux") return "Galera listens on 127.0.0.2, which only Linux has by default";
-      return nodes === replication ? null : "all nodes of Galera form one group";
-    },
+    refuses: () =>
+      process.platform === "linux" ? null : "Galera listens on 127.0.0.2, which only Linux has by default",
     launch: (context) => launch(release.path ?? entry.server.file, settings, context),
     setUp: (clients, signal) =>
       withLimit(signal, bootTimeoutMs, (limited) =>
         retry("Galera did not get ready", limited, async () => {
           for (const [node, address] of clients)
-            if ((await phaseAt(address, limited)) !== "Synced") throw new Error(`${node} is not synced`);
+            if ((await localStateAt(address, limited)) !== "Synced") throw new Error(`${node} is not synced`);
         }),
       ),
-    async status(admin, signal, { node, nodes }) {
-      const phase = await phaseAt(admin, signal);
-      return { node, ready: !phase.startsWith("Join"), groups: [{ group: 0, members: nodes, phase }] };
+    async status(admin, signal) {
+      const phase = await localStateAt(admin, signal);
+      return { ready: !phase.startsWith("Join"), phase };
     },
     digest: sqlDigest(ask, "SHOW STATUS LIKE 'wsrep_last_committed'"),
     connect: async (address) => sqlClient(dialect, address),

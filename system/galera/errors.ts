@@ -1,11 +1,13 @@
 // The errors of transactions in Galera. errors.systems.nightly.test.ts provokes each of them.
 import { knownTimeOut, type KnownError } from "../../cluster/index.js";
 
+/** MariaDB's error 1213, as its connector prints it. */
 export const deadlock = /\bno: 1213,/;
+/** A deadlock that may stand for a lost connection (doubted-conflicts.ts). */
 export const doubtedConflict = "doubted conflict";
 
 export const errors: readonly KnownError[] = [
-  // This comes first, because its cause is a deadlock.
+  // This entry must come first, because the cause of such an error is a deadlock, which the next entry would match.
   {
     name: doubtedConflict,
     pattern: new RegExp(doubtedConflict),

@@ -1,4 +1,10 @@
-// Starts a node of Galera so that all its traffic passes the proxies. README.md gives the reasons.
+// Starts a node of Galera so that all its traffic passes Minos' proxies. That takes some effort, because Galera tells
+// its peers the port on which it listens, and they would dial that port directly. README.md gives the details.
+//
+// So Galera listens on the same port number as its proxy, but at 127.0.0.2, where no peer dials. A relay (socat) joins
+// the two:
+//
+//   peer -> proxy at 127.0.0.1:P -> relay at the node's own port -> Galera at 127.0.0.2:P
 import { existsSync, realpathSync } from "node:fs";
 import { dirname } from "node:path";
 import { scriptText } from "../../common/index.js";
@@ -8,7 +14,7 @@ import { createTable } from "../common/sql.js";
 import { shellScript } from "../common/shell-script.js";
 import type { GaleraSettings } from "./index.js";
 
-/** The user gets no rights outside of its database. All other users log in only through the socket. */
+/** The user `minos` gets no rights outside of its database. All other users can log in only through the Unix socket. */
 const setup = `FLUSH PRIVILEGES;
 CREATE DATABASE minos;
 CREATE USER minos IDENTIFIED BY '${password}';
@@ -17,18 +23,16 @@ USE minos;
 ${createTable};
 `;
 
-/**
- * Galera always tells its peers the port on which it listens. So it listens on the port number of
- * its shared address, at another loopback address, and a relay leads there.
- */
+/** Where Galera really listens for one of the node's ports. */
 const hiddenAddress = ({ node, addressOf }: NodeContext, portName: string): string =>
   `127.0.0.2:${addressOf(node, portName).port}`;
 
 const loopback = "127.0.0.1";
 
 /**
- * Nodes pass on the IP address at which they see a peer, so it must mean that peer to all of them.
- * A host name may lead to another proxy in each node, but a relay can give it the same loopback address.
+ * The address by which Galera knows a node. Nodes pass on the IP address at which they see a peer, so it must mean the
+ * same peer to all of them. In containers, a host name leads to another proxy in each node, so a further relay on
+ * loopback stands in for it.
  */
 const knownAddress = ({ addressOf }: NodeContext, node: NodeName): Address => ({ ...addressOf(node), host: loopback });
 
@@ -39,26 +43,30 @@ const relay = ({ host, port }: Address, target: string): Pick<Launch, "program" 
 
 function relays(context: NodeContext): NonNullable<Launch["companions"]> {
   const { node, nodes, listenOn, addressOf } = context;
-  // A wildcard would also take the hidden address. Galera takes a caller's source for its known address.
+  // A relay must not listen on the wildcard, which includes the hidden address. It dials from 127.0.0.1, because Galera
+  // takes the source of a connection for the caller's address.
   const inward = ["peer", "increment"].map((name) =>
     relay({ ...listenOn(name), host: addressOf(node).host }, `${hiddenAddress(context, name)},bind=${loopback}`),
   );
   const outward = nodes
-    .filter((one) => addressOf(one).host !== loopback)
-    .map((one) => relay(knownAddress(context, one), textOf(addressOf(one))));
+    .filter((member) => addressOf(member).host !== loopback)
+    .map((member) => relay(knownAddress(context, member), textOf(addressOf(member))));
   return [...inward, ...outward];
 }
 
 const provider = "/usr/lib/galera/libgalera_smm.so";
 
-/** For an image: the parts of MariaDB, wherever its package has them, and the commands that the scripts call. */
-function needsOf(base: string): readonly string[] {
+/**
+ * What a container image needs: the parts of MariaDB, wherever its package has them, and the commands that the scripts
+ * call.
+ */
+function needsOf(installFolder: string): readonly string[] {
   const programs = ["mariadb-install-db", "my_print_defaults", "resolveip", "wsrep_sst_common", "wsrep_sst_rsync"];
   const parts = ["share/mysql", "share/mariadb", ...programs.map((name) => `bin/${name}`)];
   const commands =
     "awk basename cat chmod cut date dirname find grep head install mkdir ps rm rsync sed sleep touch tr uname xargs";
   return [
-    ...parts.map((part) => `${base}/${part}`).filter((path) => existsSync(path)),
+    ...parts.map((part) => `${installFolder}/${part}`).filter((path) => existsSync(path)),
     provider,
     "/bin/bash",
     ...commands.split(" "),
@@ -67,14 +75,14 @@ function needsOf(base: string): readonly string[] {
 
 export function launch(server: string, settings: GaleraSettings, context: NodeContext): Launch {
   const { node, nodes, dataDirectory } = context;
-  const base = dirname(dirname(realpathSync(server)));
+  const installFolder = dirname(dirname(realpathSync(server)));
   const script = scriptText("system/galera/scripts/start.sh");
   return {
-    ...shellScript(script, [server, `--defaults-file=${dataDirectory}/my.cnf`], [server, ...needsOf(base)]),
+    ...shellScript(script, [server, `--defaults-file=${dataDirectory}/my.cnf`], [server, ...needsOf(installFolder)]),
     companions: relays(context),
     environment: {
       DATA: dataDirectory,
-      BASE: base,
+      BASE: installFolder,
       FOUNDS: String(node === nodes[0]),
       TRANSFER_PROXY: textOf(context.addressOf(node, "snapshot")),
       LANG: "C",

@@ -1,4 +1,4 @@
-// A client of one broker.
+// A client of one broker, for the workload `log`: `send` appends a record, and `poll` reads records from an offset on.
 import { libraryClient, NotSent, type Address, type Client, type Connection } from "../../cluster/index.js";
 import { errors } from "./errors.js";
 import type { KafkaSettings } from "./index.js";
@@ -12,23 +12,27 @@ export const kafkaClient = (address: Address, settings: KafkaSettings): Client =
 async function open(address: Address, { acks, producer }: KafkaSettings, opening: AbortSignal): Promise<Connection> {
   const { socket, query } = await openBroker(address, opening);
   let lease: ProducerLease | null = null;
-  let leads = false;
+  let isKnownLeader = false;
 
-  async function askForEnd(): Promise<number> {
-    leads = false;
+  /** Only the leader answers this request, so it also shows whether this broker leads. */
+  async function askForEndOffset(): Promise<number> {
+    isKnownLeader = false;
     const end = await endOffset(query).catch((error: unknown) => Promise.reject(new NotSent(error)));
-    leads = true;
+    isKnownLeader = true;
     return end;
   }
 
   return {
     async perform({ function: name, key, input, timeoutMs }, signal) {
-      if (name === "poll") return recordsOf(query, JSON.stringify(key), input as number, await askForEnd());
+      if (name === "poll") return recordsOf(query, JSON.stringify(key), input as number, await askForEndOffset());
       if (name !== "send") throw new Error(`Kafka's client has no function ${name}`);
-      // A follower refuses a send with the same error as a leader that has appended it. So we ask first.
-      if (!leads) await askForEnd();
+
+      // A follower refuses a send with the same error as a deposed leader that has already appended it. That error is
+      // therefore `info`. To ask first turns the many refusals of followers into `fail`.
+      if (!isKnownLeader) await askForEndOffset();
       signal.throwIfAborted();
       const send: Send = {
+        // Kafka's protocol writes "all" as -1.
         acks: acks === "all" ? -1 : 1,
         timeout: Math.ceil(timeoutMs / 2),
         messages: [{ key: JSON.stringify(key), value: JSON.stringify(input) }],

@@ -31,7 +31,7 @@ export function describeKafka(entry: CatalogueEntry, release: Release, settings:
     functions: ["send", "poll"],
     ports: { client: 9092, admin: 9092, controller: 9093, peer: 9094 },
     timing: {
-      // If the leader was also the active controller, its session begins anew after that election.
+      // If the leader was also the active controller, its session times out only after a new controller is elected.
       electionTimeoutMs: 3_500,
       bootTimeoutMs,
       stopTimeoutMs: 30_000,
@@ -40,7 +40,8 @@ export function describeKafka(entry: CatalogueEntry, release: Release, settings:
     },
     defaults: {
       workload: "log",
-      // A killed leader has passed on nearly all its records. One that is cut off goes on alone.
+      // Partitions show the loss best: a killed leader has passed on nearly all its records, but one that is cut off
+      // keeps acknowledging new ones.
       ...(settings.acks === "1" ? { nemesis: "partitions" } : {}),
       rate_per_s: 150,
       concurrency: 18,
@@ -66,16 +67,13 @@ export function describeKafka(entry: CatalogueEntry, release: Release, settings:
       "metadata.log.max.record.bytes.between.snapshots": [1_024, 4_096],
     },
     snapshotLines: { taken: /Successfully wrote snapshot/ },
-    refuses(nodes, replication) {
-      if (isIdempotent && settings.acks !== "all") return "an idempotent producer needs acks=all";
-      return nodes === replication ? null : "all brokers hold the one partition";
-    },
+    refuses: () => (isIdempotent && settings.acks !== "all" ? "an idempotent producer needs acks=all" : null),
     launch: (context) => launch(release, settings, context),
     setUp: (clients, signal) => withLimit(signal, bootTimeoutMs, (limited) => setUp([...clients.values()], limited)),
-    async status(admin, signal, { node, nodes }) {
+    async status(admin, signal, { nodes }) {
+      // A broker's id is its node's index + 1. `isr` lists the ids of the in-sync replicas.
       const { leader = -1, isr = [] } = (await metadataOf(adminAt(admin, signal))) ?? {};
-      const groups = [{ group: 0, members: nodes, leader: nodes[leader - 1] ?? null }];
-      return { node, ready: true, groups, extra: { isr } };
+      return { leader: nodes[leader - 1] ?? null, extra: { isr } };
     },
     digest: ({ admin, signal }) => digestOf(adminAt(admin, signal)),
     connect: async (address) => kafkaClient(address, settings),

@@ -1,5 +1,6 @@
 // The errors that a send to Kafka can get. errors.systems.nightly.test.ts provokes each.
-// The patterns have the names of kafkajs. Their anchors keep out the errors of a producer that retries.
+// The patterns use the names that kafkajs gives to error codes. They are anchored, so that they do not match the longer
+// errors of a producer that retries, whose earlier attempts may have taken effect.
 import type { KnownError } from "../../cluster/index.js";
 
 export const errors: readonly KnownError[] = [

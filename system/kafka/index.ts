@@ -26,7 +26,7 @@ export const entry: CatalogueEntry<typeof settings> = {
   packages: ["kafkajs"],
   errors,
   server: {
-    // A link to the server's jar, whose folder holds all the others.
+    // install.sh makes this link to the server's jar, whose name has the version and whose folder has all other jars.
     file: "kafka.jar",
     versionOf: async (link) => /kafka_[\d.]+-([\d.]+)\.jar$/.exec(await realpath(link))?.[1] ?? null,
     debianPackages: ["default-jre-headless", "maven"],

@@ -1,4 +1,5 @@
-// The producer of kafkajs. The clients of a broker share one, as the requests of an application do.
+// The producer of the npm package kafkajs, for `--set producer=kafkajs`. All clients of a broker share one producer, as
+// the requests of an application do. Each holds a lease on it.
 import { connect, type Socket } from "node:net";
 import kafkajs from "kafkajs";
 import { NotSent, textOf, type Address } from "../../cluster/index.js";
@@ -7,11 +8,17 @@ import { topic, type Send } from "./partition.js";
 export interface ProducerLease {
   /** Resolves with the record's offset. */
   send(send: Send): Promise<number>;
-  /** Call it once. The producer ends with its last lease. */
+  /** Call this once. The producer is closed with its last lease. */
   release(): void;
 }
 
-const producers = new Map<string, ReturnType<typeof openProducer>>();
+interface SharedProducer extends Pick<ProducerLease, "send"> {
+  /** How many clients hold a lease. */
+  leases: number;
+  close(): void;
+}
+
+const producers = new Map<string, SharedProducer>();
 
 export function leaseProducer(address: Address, idempotent: boolean): ProducerLease {
   const name = `${textOf(address)} ${idempotent}`;
@@ -21,14 +28,15 @@ export function leaseProducer(address: Address, idempotent: boolean): ProducerLe
   return {
     send: shared.send,
     release() {
-      // A lease mostly ends by an error, after which the producer may be stuck. So new clients get another.
+      // A lease mostly ends because of an error, after which the producer may be stuck. So new clients get a new one.
       if (producers.get(name) === shared) producers.delete(name);
-      if (--shared.leases === 0) shared.close();
+      shared.leases -= 1;
+      if (shared.leases === 0) shared.close();
     },
   };
 }
 
-function openProducer(address: Address, idempotent: boolean) {
+function openProducer(address: Address, idempotent: boolean): SharedProducer {
   const sockets = new Set<Socket>();
   let closed: Error | null = null;
   const kafka = new kafkajs.Kafka({
@@ -48,13 +56,15 @@ function openProducer(address: Address, idempotent: boolean) {
   let connected: Promise<void> | null = null;
 
   async function send(record: Send): Promise<number> {
-    await (connected ??= producer.connect()).catch((error: unknown) => Promise.reject(new NotSent(error)));
+    connected ??= producer.connect();
+    await connected.catch((error: unknown) => Promise.reject(new NotSent(error)));
+
     const [answer] = await producer.send({ topic, ...record });
     if (answer?.baseOffset === undefined) throw new Error("kafkajs named no offset");
     return Number(answer.baseOffset);
   }
 
-  // `disconnect` would wait for the open requests. An error ends them, and the timers of their connection.
+  // The library's `disconnect` would wait for open requests. An error on the sockets ends those, and their timers.
   function close(): void {
     closed = new Error("the producer was closed");
     for (const socket of sockets) socket.destroy(closed);

@@ -11,10 +11,13 @@ import type { KafkaSettings } from "./index.js";
 
 export const configurationFile = "server.properties";
 
-/** This class logs hundreds of lines of settings, several times at each start. */
-const quiet = "-Dorg.slf4j.simpleLogger.log.org.apache.kafka.common.config.AbstractConfig=warn";
+/** Kafka's AbstractConfig would log hundreds of lines of settings, several times at each start. */
+const silenceSettingsLog = "-Dorg.slf4j.simpleLogger.log.org.apache.kafka.common.config.AbstractConfig=warn";
 
-/** With Kafka's defaults, a broker is replaced after 9 s, and a silent connection after 30 s. */
+/**
+ * Shorter time-outs. With Kafka's defaults, a dead broker is replaced only after 9 s, and a silent connection after 30
+ * s.
+ */
 const shortTimes = {
   "broker.heartbeat.interval.ms": 400,
   "broker.session.timeout.ms": 2_000,
@@ -35,7 +38,7 @@ export function launch(release: Release, settings: KafkaSettings, context: NodeC
   const { path, runtime } = findJava();
   const jars = release.path === null ? "libs" : dirname(realpathSync(release.path));
   const clusterId = createHash("sha256").update(context.clusterId).digest().toString("base64url", 0, 16);
-  const java = [path, ...leanJavaOptions, quiet, "-cp", `${jars}/*`];
+  const java = [path, ...leanJavaOptions, silenceSettingsLog, "-cp", `${jars}/*`];
   const lines = Object.entries(configurationOf(context, settings)).map(([name, value]) => `${name}=${value}\n`);
   const script = scriptText("system/kafka/scripts/start.sh");
   return {
@@ -46,28 +49,30 @@ export function launch(release: Release, settings: KafkaSettings, context: NodeC
 
 function configurationOf(context: NodeContext, { flush }: KafkaSettings): Record<string, string | number | boolean> {
   const { node, nodes, listenOn, addressOf } = context;
-  const names = ["client", "peer", "controller"];
+  const listenerNames = ["client", "peer", "controller"];
   // Minos' clients never dial an advertised address, but Kafka refuses a wildcard there.
   const client = { host: "127.0.0.1", port: context.listen.client.port };
   const advertised = (name: string) => (name === "client" ? client : addressOf(node, name));
+  const voters = nodes.map((voter, index) => `${index + 1}@${textOf(addressOf(voter, "controller"))}`);
+
   return {
     "process.roles": "broker,controller",
     "node.id": nodes.indexOf(node) + 1,
-    listeners: names.map((name) => `${name.toUpperCase()}://${textOf(listenOn(name))}`).join(),
-    "advertised.listeners": names.map((name) => `${name.toUpperCase()}://${textOf(advertised(name))}`).join(),
-    "listener.security.protocol.map": names.map((name) => `${name.toUpperCase()}:PLAINTEXT`).join(),
+    listeners: listenerNames.map((name) => `${name.toUpperCase()}://${textOf(listenOn(name))}`).join(),
+    "advertised.listeners": listenerNames.map((name) => `${name.toUpperCase()}://${textOf(advertised(name))}`).join(),
+    "listener.security.protocol.map": listenerNames.map((name) => `${name.toUpperCase()}:PLAINTEXT`).join(),
     "inter.broker.listener.name": "PEER",
     "controller.listener.names": "CONTROLLER",
-    "controller.quorum.voters": nodes.map((one, at) => `${at + 1}@${textOf(addressOf(one, "controller"))}`).join(),
+    "controller.quorum.voters": voters.join(),
     "log.dirs": "log",
     "min.insync.replicas": Math.floor(nodes.length / 2) + 1,
     ...(flush === "always" ? { "log.flush.interval.messages": 1 } : {}),
     "log.retention.ms": -1,
     "auto.create.topics.enable": false,
     "auto.leader.rebalance.enable": false,
-    // By default, a broker ends if it starts in a partition that lasts a minute.
+    // By default, a broker exits if it starts during a network partition that lasts a minute.
     "initial.broker.registration.timeout.ms": 3_600_000,
-    // These save memory and processor time.
+    // The next five settings save memory and processor time.
     "log.cleaner.dedupe.buffer.size": 2 ** 21,
     "log.index.size.max.bytes": 2 ** 18,
     "metric.reporters": "",

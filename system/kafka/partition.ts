@@ -1,4 +1,5 @@
-// The one partition that holds all logs. The key of a record names its log.
+// The requests that Minos sends to Kafka. A run has one topic with one partition, so that the cluster has one leader.
+// All logs of the workload share that partition, and the key of a record says to which log it belongs.
 import type { BrokerMetadata, PartitionMetadata } from "kafkajs";
 import { storedValue, type Digest, type JsonValue } from "../../cluster/index.js";
 import { Encoder, exchangeOf, withChecksums, type Query } from "./wire.js";
@@ -18,55 +19,61 @@ interface Fetched {
   readonly value: Buffer;
 }
 
-/** Requests and answers list topics, and the partitions of each. */
+/** Requests and answers have a list of topics, each with a list of partitions. Here both lists have one element. */
 type Listed<Fields> = readonly [{ readonly partitions: readonly [Fields] }];
-const listed = (fields: object) => [{ topic, partitions: [{ partition: 0, ...fields }] }];
+const forThePartition = (fields: object) => [{ topic, partitions: [{ partition: 0, ...fields }] }];
 
-/** About 200 records. */
+/** The limit of one fetch, which is about 200 records. */
 const fetchBytes = 16_384;
 
 /** Resolves with the record's offset. */
 export async function produce(query: Query, { messages, ...rest }: Send): Promise<number> {
-  const request = exchangeOf("Produce", { ...rest, topicData: listed({ messages }) });
+  const request = exchangeOf("Produce", { ...rest, topicData: forThePartition({ messages }) });
   const { topics } = (await query(request)) as { topics: Listed<{ baseOffset: string }> };
   return Number(topics[0].partitions[0].baseOffset);
 }
 
 /**
- * The offset behind the last committed record. A follower refuses this. So does a new leader, until
- * it knows what its predecessor has committed (KIP-207).
+ * The offset after the last committed record. A follower refuses this request. So does a new leader, until it knows
+ * what its predecessor has committed (KIP-207).
  */
 export async function endOffset(query: Query): Promise<number> {
-  const request = exchangeOf("ListOffsets", { topics: listed({ timestamp: -1 }) });
+  const latest = -1;
+  const request = exchangeOf("ListOffsets", { topics: forThePartition({ timestamp: latest }) });
   const { responses } = (await query(request)) as { responses: Listed<{ offset: string }> };
   return Number(responses[0].partitions[0].offset);
 }
 
-/** The first records of one log from an offset on. It is empty only if the log has none below `end`. */
+/** The next records of one log, as pairs of offset and value. Empty only if the log has none from `from` to `end`. */
 export async function recordsOf(query: Query, key: string, from: number, end: number): Promise<JsonValue> {
-  for (let next = from; next < end;) {
-    const topics = listed({ fetchOffset: String(next), maxBytes: fetchBytes });
+  for (let offset = from; offset < end;) {
+    const topics = forThePartition({ fetchOffset: String(offset), maxBytes: fetchBytes });
     const request = withChecksums(exchangeOf("Fetch", { topics, maxWaitTime: 0, minBytes: 0, maxBytes: fetchBytes }));
     const { responses } = (await query(request)) as { responses: Listed<{ messages: readonly Fetched[] }> };
     const [{ messages }] = responses[0].partitions;
-    const own = messages.filter((one) => String(one.key) === key);
-    if (own.length > 0) return own.map(({ offset, value }) => [Number(offset), storedValue(String(value))]);
+
+    const ofThisLog = messages.filter((record) => String(record.key) === key);
+    if (ofThisLog.length > 0) return ofThisLog.map(({ offset, value }) => [Number(offset), storedValue(String(value))]);
+
     const last = Number(messages.at(-1)?.offset ?? -1);
-    if (last < next) throw new Error("a fetch below the end of the log brought no record");
-    next = last + 1;
+    if (last < offset) throw new Error("a fetch below the end of the log brought no record");
+    offset = last + 1;
   }
   return [];
 }
 
-/** The records that this broker knows to be committed. A follower serves them from version 11 of the fetch on. */
+/**
+ * Reads all records that this broker knows to be committed. Version 11 of Fetch is the first that a follower serves.
+ */
 export async function digestOf(query: Query): Promise<Digest> {
   const data: Record<string, string> = {};
   const maxBytes: number = 64 * fetchBytes;
   for (let position = 0; ;) {
-    const topics = listed({ fetchOffset: String(position), maxBytes });
+    const topics = forThePartition({ fetchOffset: String(position), maxBytes });
     const request = exchangeOf("Fetch", { topics, maxWaitTime: 0, minBytes: 0, maxBytes }, 11);
     const { responses } = (await query(request)) as { responses: Listed<{ messages: readonly Fetched[] }> };
     const [{ messages }] = responses[0].partitions;
+
     for (const { offset, key, value } of messages) data[`offset ${offset}`] = `${String(key)} ${String(value)}`;
     const next = Number(messages.at(-1)?.offset ?? -1) + 1;
     if (next <= position) return { position, data };
@@ -77,7 +84,7 @@ export async function digestOf(query: Query): Promise<Digest> {
 /** The leader and the replicas, as this broker knows them. Null before the topic exists. */
 export async function metadataOf(query: Query): Promise<PartitionMetadata | null> {
   const { request, response } = exchangeOf("Metadata", { topics: [topic], allowAutoTopicCreation: false });
-  // `parse` would throw while there is no leader.
+  // The response's `parse` is left out, because it would throw while there is no leader.
   const answer = (await query({ request, response: { decode: (body) => response.decode(body) } })) as BrokerMetadata;
   return answer.topicMetadata[0]?.partitionMetadata[0] ?? null;
 }
@@ -89,9 +96,14 @@ export const createTopic = (query: Query, replicationFactor: number): Promise<un
 export async function electFirst(query: Query, replicas: readonly number[]): Promise<void> {
   const topics = [{ topic, partitionAssignment: [{ partition: 0, replicas }] }];
   await query(exchangeOf("AlterPartitionReassignments", { topics }));
-  // kafkajs has no codec for ElectLeaders.
+
+  // kafkajs has no codec for the request ElectLeaders, so it is encoded here.
+  const electLeadersApiKey = 43;
   const allTopics = -1;
   const timeoutMs = 5_000;
   const encode = async () => new Encoder().writeInt32(allTopics).writeInt32(timeoutMs);
-  await query({ request: { apiKey: 43, apiVersion: 0, encode }, response: { decode: async () => null } });
+  await query({
+    request: { apiKey: electLeadersApiKey, apiVersion: 0, encode },
+    response: { decode: async () => null },
+  });
 }

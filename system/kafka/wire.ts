@@ -1,14 +1,15 @@
-// Single requests to one broker. The public parts of kafkajs choose their broker by themselves, so this
-// uses only its inner codecs. That is why its version is exact.
+// Sends single requests to one chosen broker. The public API of kafkajs chooses brokers by itself, so this file uses
+// only the library's internal codecs. That is why package.json pins its exact version.
 import { createRequire } from "node:module";
-import { pooledRequester, type Address, type Line } from "../../cluster/index.js";
-import { framedLine } from "../common/framed-line.js";
+import { pooledRequester, type Address, type PooledConnection } from "../../cluster/index.js";
+import { openFramedConnection } from "../common/framed-connection.js";
 
 interface Encoder {
   readonly buffer: Buffer;
   writeInt32(value: number): Encoder;
 }
 
+/** A request, together with the decoder for its response. */
 export interface Exchange {
   readonly request: { readonly apiKey: number; readonly apiVersion: number; encode(): Promise<Encoder> };
   /** `parse` throws if the decoded answer has an error code. */
@@ -18,32 +19,48 @@ export interface Exchange {
 /** Rejects with the name of an error code as the message, or with the error of the connection. */
 export type Query = (exchange: Exchange) => Promise<unknown>;
 
-const codec = (name: string): unknown => createRequire(import.meta.url)(`kafkajs/src/protocol/${name}`);
+const loadCodec = (name: string): unknown => createRequire(import.meta.url)(`kafkajs/src/protocol/${name}`);
 
-/** A follower serves a fetch from version 11 on. Kafka 4 takes none below 4. */
+/** The version of each request. Kafka 4 accepts no Fetch below 4, and a follower serves one only from 11 on. */
 const versions = { Produce: 7, Fetch: 4, ListOffsets: 2, Metadata: 6, CreateTopics: 3, AlterPartitionReassignments: 0 };
 type Api = keyof typeof versions;
 
-const { requests } = codec("requests") as {
+const { requests } = loadCodec("requests") as {
   readonly requests: Record<Api, { protocol(chosen: { version: number }): (fields: object) => Exchange }>;
 };
-const frameOf = codec("request") as (parts: object) => Promise<Encoder>;
-export const Encoder = codec("encoder") as new () => Encoder;
+const frameOf = loadCodec("request") as (parts: object) => Promise<Encoder>;
+export const Encoder = loadCodec("encoder") as new () => Encoder;
 
 export const exchangeOf = (api: Api, fields: object, version = versions[api]): Exchange =>
   requests[api].protocol({ version })(fields);
 
-const crc32C = codec("recordBatch/crc32C") as (bytes: Buffer) => number;
+const crc32C = loadCodec("recordBatch/crc32C") as (bytes: Buffer) => number;
 
-/** Where fields begin in a batch of records. Source: https://kafka.apache.org/43/implementation/message-format/ */
+/**
+ * Offsets in a batch of records: of its length field, of the bytes that this length counts, of its checksum, and of the
+ * bytes that the checksum covers. Source: https://kafka.apache.org/43/implementation/message-format/
+ */
 const inBatch = { length: 8, counted: 12, checksum: 17, checked: 21 } as const;
 
-/** Makes a fetch of one partition reject a damaged batch. A broker leaves that check to its consumers, and kafkajs omits it. */
+/** The batches in the body of a response to Fetch (version 4) for one partition. */
+function batchesIn(body: Buffer): Buffer {
+  // Before the batches, only the topic's name and the list of aborted transactions vary in length.
+  const fixedBytesBeforeAborted = 36;
+  const bytesPerAborted = 16;
+  const topicNameBytes = body.readInt16BE(8);
+  const abortedOffset = fixedBytesBeforeAborted + topicNameBytes;
+  const abortedCount = Math.max(0, body.readInt32BE(abortedOffset));
+  // The list begins with its count, and is followed by the length of the batches. Each takes four bytes.
+  return body.subarray(abortedOffset + 4 + bytesPerAborted * abortedCount + 4);
+}
+
+/**
+ * Makes a fetch of one partition reject a damaged batch. A broker leaves that check to its consumers, and kafkajs omits
+ * it.
+ */
 export function withChecksums({ request, response }: Exchange): Exchange {
   async function decode(body: Buffer): Promise<unknown> {
-    // Only the topic's name and the list of aborted transactions vary in length.
-    const abortedAt = 36 + body.readInt16BE(8);
-    let rest = body.subarray(abortedAt + 8 + 16 * Math.max(0, body.readInt32BE(abortedAt)));
+    let rest = batchesIn(body);
     while (rest.length >= inBatch.checked) {
       const end = inBatch.counted + rest.readUInt32BE(inBatch.length);
       // The limit of a fetch may cut its last batch, which kafkajs then drops.
@@ -57,26 +74,28 @@ export function withChecksums({ request, response }: Exchange): Exchange {
   return { request, response: { ...response, decode } };
 }
 
-/** The length and the correlation id. */
+/** A response begins with its length and its correlation id. */
 const headerBytes = 8;
 
-export async function openBroker(address: Address, signal: AbortSignal): Promise<Line<Exchange, unknown>> {
-  const line = await framedLine(address, signal, (head) => 4 + head.readInt32BE());
+export async function openBroker(address: Address, signal: AbortSignal): Promise<PooledConnection<Exchange, unknown>> {
+  const connection = await openFramedConnection(address, signal, (head) => 4 + head.readInt32BE());
   const query: Query = async ({ request, response }) => {
     const { buffer } = await frameOf({ correlationId: 0, clientId: "minos", request });
-    const answer = await response.decode((await line.query(buffer)).subarray(headerBytes));
+    const answer = await response.decode((await connection.query(buffer)).subarray(headerBytes));
     await response.parse?.(answer).catch((error: unknown) => {
       const { type } = error as { readonly type?: string };
       throw type === undefined ? error : new Error(type);
     });
     return answer;
   };
-  return { socket: line.socket, query };
+  return { socket: connection.socket, query };
 }
 
 const ask = pooledRequester(openBroker);
 
-/** For requests outside of the history, which may be sent twice. */
+/**
+ * Returns a `Query` for requests that are not part of the history. They use pooled connections, and may be sent twice.
+ */
 export const adminAt =
   (address: Address, signal: AbortSignal): Query =>
   (exchange) =>

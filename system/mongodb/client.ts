@@ -15,7 +15,7 @@ export function mongoDbClient(address: Address, { w, reads }: MongoDbSettings): 
       const documents = driver.db(database).collection<Stored>(collection, { writeConcern });
       return {
         perform: (invocation) =>
-          perform(documents, invocation, reads).catch((error: unknown) => Promise.reject(named(error))),
+          perform(documents, invocation, reads).catch((error: unknown) => Promise.reject(withCodeName(error))),
         close: () => void driver.close().catch(() => undefined),
       };
     },
@@ -28,15 +28,16 @@ const connectDriver = (address: Address): Promise<MongoClient> =>
     // After a retry, even "not primary" may stand for a write that took effect.
     retryWrites: false,
     retryReads: false,
-    // This saves a connection.
+    // Polling needs one connection less than streaming does.
     serverMonitoringMode: "poll",
     // After "not primary", the driver sends nothing until its next heartbeat.
     minHeartbeatFrequencyMS: 10,
     serverSelectionTimeoutMS: 1_000,
   });
 
-/** Each operation is one command, so nothing was sent if the driver found no server. */
-function named(cause: unknown): unknown {
+/** Puts the name of the server's error code before the message, for errors.ts to match. */
+function withCodeName(cause: unknown): unknown {
+  // Each operation is one command, so nothing was sent if the driver found no server.
   if (cause instanceof MongoServerSelectionError) return new NotSent(cause);
   if (!(cause instanceof MongoServerError)) return cause;
   const name = cause instanceof MongoWriteConcernError ? "WriteConcernError" : (cause.codeName ?? cause.code);

@@ -38,7 +38,7 @@ const adminActions = {
     on: "leader",
     needsPeers: true,
     async perform({ admin, others, signal, untilLeads }) {
-      // For so many seconds, the old primary does not stand for election.
+      // For three seconds, the old primary does not stand for election.
       await runCommand(admin, { replSetStepDown: 3, secondaryCatchUpPeriodSecs: 2 }, signal);
       return untilLeads(others);
     },
@@ -47,7 +47,7 @@ const adminActions = {
 
 const bootTimeoutMs = 120_000;
 const replicaSet = "minos";
-/** By default, an election begins after 10 s, and its winner may wait for the old primary without a limit. */
+/** Shorter time-outs. By default, an election begins after 10 s, and its winner may try to catch up without a limit. */
 const shortTimes = {
   electionTimeoutMillis: 2_000,
   heartbeatIntervalMillis: 500,
@@ -56,7 +56,7 @@ const shortTimes = {
 };
 
 export function describeMongoDb(entry: CatalogueEntry, release: Release, settings: MongoDbSettings): SystemDescription {
-  // The build of conda-forge finds its libraries from its real place.
+  // The build of conda-forge finds its libraries relative to its real path, so a link must be resolved.
   const path = release.path === null ? null : realpathSync(release.path);
   const program = programOf(entry, { ...release, path }, { command: ["mongod"] });
   return {
@@ -74,7 +74,7 @@ export function describeMongoDb(entry: CatalogueEntry, release: Release, setting
       statusEveryMs: 300,
     },
     defaults: {
-      // A primary that is cut off goes on alone. In a set, no later write hides what it then loses.
+      // A primary that is cut off keeps acknowledging writes. In a set, no later write hides those that it then loses.
       ...(settings.w === "1" ? { nemesis: "partitions", workload: "set" } : {}),
       rate_per_s: 150,
       concurrency: 18,
@@ -84,7 +84,7 @@ export function describeMongoDb(entry: CatalogueEntry, release: Release, setting
       recovery_bound_ms: 60_000,
     },
     documentedWeaknesses: weaknessesOf(settings),
-    // The severity "fatal".
+    // The log is JSON, and "F" is the severity "fatal".
     crashPatterns: [/"s":"F"/],
     damagePromise: {
       message:
@@ -103,10 +103,9 @@ export function describeMongoDb(entry: CatalogueEntry, release: Release, setting
     launch: (context) => ({ program, args: argsOf(context) }),
     setUp: (clients, signal, first) =>
       withLimit(signal, bootTimeoutMs, (limited) => setUp([...clients.values()], first, limited)),
-    async status(admin, signal, { node, nodes }) {
+    async status(admin, signal, { nodes }) {
       const { hosts = [], primary = "" } = await hello(admin, signal);
-      const leader = nodes[hosts.indexOf(primary)] ?? null;
-      return { node, ready: true, groups: [{ group: 0, members: nodes, leader }] };
+      return { leader: nodes[hosts.indexOf(primary)] ?? null };
     },
     digest,
     connect: async (address) => mongoDbClient(address, settings),
@@ -143,12 +142,14 @@ async function setUp(addresses: readonly Address[], first: NodeContext, signal: 
   const members = first.nodes.map((node, _id) => ({ _id, host: textOf(first.addressOf(node)) }));
   const [initiator] = addresses as readonly [Address];
   await retry("MongoDB formed no replica set", signal, async () => {
-    const all = await Promise.all(addresses.map((address) => hello(address, signal)));
-    if (all.every(({ hosts }) => hosts === undefined))
+    const hellos = await Promise.all(addresses.map((address) => hello(address, signal)));
+    if (hellos.every(({ hosts }) => hosts === undefined))
       await runCommand(initiator, { replSetInitiate: { _id: replicaSet, members, settings: shortTimes } }, signal);
-    const primary = addresses[all.findIndex((one) => one.isWritablePrimary)];
+
+    const primary = addresses[hellos.findIndex((member) => member.isWritablePrimary)];
     if (primary === undefined) throw new Error("it has no primary");
-    if (!all.every((one) => one.isWritablePrimary || one.secondary)) throw new Error("a member is not in sync");
+    if (!hellos.every((member) => member.isWritablePrimary || member.secondary))
+      throw new Error("a member is not in sync");
     await runCommand(primary, { create: collection, writeConcern: { w: members.length }, $db: database }, signal);
   });
 }
@@ -171,6 +172,6 @@ function weaknessesOf({ w, reads }: MongoDbSettings): readonly DocumentedWeaknes
     message: "A local read may return old data, or data that is rolled back later.",
     source,
   };
-  const ofReads = { linearizable: [], majority: [stale], local: [dirty] };
-  return [...ofReads[reads], ...(w === "1" ? [rollback] : [])];
+  const byReadConcern = { linearizable: [], majority: [stale], local: [dirty] };
+  return [...byReadConcern[reads], ...(w === "1" ? [rollback] : [])];
 }

@@ -14,42 +14,44 @@ export interface Stored {
   readonly elements?: string[];
   readonly count?: number;
   /**
-   * Each write changes it. MongoDB skips an update that changes nothing, so a deposed primary could
-   * answer one from old data, without asking a majority.
+   * A new value in each write. MongoDB skips an update that changes nothing, so without the stamp a deposed primary
+   * could answer such an update from old data, without asking a majority.
    */
   readonly stamp: ObjectId;
 }
 
-const parsed = (text = "null") => storedValue(text);
+const decode = (text = "null") => storedValue(text);
 
 export async function perform(
   documents: Collection<Stored>,
   { function: name, key, input, timeoutMs }: ClientInvocation,
   readConcern: MongoDbSettings["reads"],
 ): Promise<JsonValue> {
-  const own = { _id: JSON.stringify(key) };
+  const byKey = { _id: JSON.stringify(key) };
   const stamp = new ObjectId();
-  const read = () => documents.findOne(own, { readConcern, maxTimeMS: Math.ceil(timeoutMs) });
+  const read = () => documents.findOne(byKey, { readConcern, maxTimeMS: Math.ceil(timeoutMs) });
+
   switch (name) {
     case "get":
-      return parsed((await read())?.value);
+      return decode((await read())?.value);
     case "put":
-      await documents.updateOne(own, { $set: { stamp, value: JSON.stringify(input) } }, { upsert: true });
+      await documents.updateOne(byKey, { $set: { stamp, value: JSON.stringify(input) } }, { upsert: true });
       return null;
     case "cas": {
       const swap = input as { readonly expected: JsonValue; readonly new: JsonValue };
       const expected = JSON.stringify(swap.expected);
       const wanted = JSON.stringify(swap.new);
-      // The update compares, and not its filter. So a mismatch is a write too.
+      // The comparison is in the update, not in its filter. So a mismatch also writes the stamp, and needs a majority.
       const value = { $cond: [{ $eq: ["$value", expected] }, wanted, "$value"] };
-      const old = (await documents.findOneAndUpdate(own, [{ $set: { stamp, value } }], { upsert: true }))?.value;
-      return { status: old === undefined ? "not-found" : old === expected ? "ok" : "mismatch", observed: parsed(old) };
+      const old = (await documents.findOneAndUpdate(byKey, [{ $set: { stamp, value } }], { upsert: true }))?.value;
+      if (old === undefined) return { status: "not-found", observed: null };
+      return { status: old === expected ? "ok" : "mismatch", observed: decode(old) };
     }
     case "set-get":
       return (await read())?.elements?.map(storedValue) ?? [];
     case "set-add":
       await documents.updateOne(
-        own,
+        byKey,
         { $set: { stamp }, $addToSet: { elements: JSON.stringify(input) } },
         { upsert: true },
       );
@@ -59,7 +61,9 @@ export async function perform(
     case "counter-add":
     case "generate": {
       const update = { $set: { stamp }, $inc: { count: name === "generate" ? 1 : Number(input) } };
-      return (await documents.findOneAndUpdate(own, update, { upsert: true, returnDocument: "after" }))?.count ?? null;
+      return (
+        (await documents.findOneAndUpdate(byKey, update, { upsert: true, returnDocument: "after" }))?.count ?? null
+      );
     }
     default:
       throw new Error(`MongoDB's client has no function ${name}`);

@@ -1,4 +1,6 @@
-// Requests of JetStream's API. Source: https://docs.nats.io/reference/reference-protocols/nats_api_reference
+// The admin actions of NATS, as requests to JetStream's API. JetStream has two kinds of leaders: each stream has one,
+// and the meta leader decides which servers hold which streams.
+// Source: https://docs.nats.io/reference/reference-protocols/nats_api_reference
 import { createInbox, type NatsConnection } from "@nats-io/transport-node";
 import { unlessAborted } from "../../common/index.js";
 import { type NodeName, type AdminActionSite, type System } from "../../cluster/index.js";
@@ -8,12 +10,13 @@ import { jetStreamAt, nodeOfServer } from "./monitoring.js";
 
 const answerWithinMs = 5_000;
 
-export async function connected<T>(
+/** Connects to the node as this user, runs `work`, and closes the connection. */
+export async function withConnection<T>(
   { client, signal }: Pick<AdminActionSite, "client" | "signal">,
-  as: string,
+  userName: string,
   work: (connection: NatsConnection) => Promise<T>,
 ): Promise<T> {
-  const connection = await dial(client, as);
+  const connection = await dial(client, userName);
   try {
     signal.throwIfAborted();
     return await unlessAborted(signal, work(connection));
@@ -22,6 +25,7 @@ export async function connected<T>(
   }
 }
 
+/** Sends a request to JetStream's API. Rejects if its answer has an error. */
 export async function request(connection: NatsConnection, subject: string, body = ""): Promise<void> {
   const answer = await connection.request(`$JS.API.${subject}`, body, { timeout: answerWithinMs });
   const { error } = answer.json<{ readonly error?: { readonly description: string } }>();
@@ -35,11 +39,14 @@ async function metaLeaderAt(node: NodeName, site: AdminActionSite): Promise<Node
   return leader;
 }
 
-/** Waits for a meta leader other than `old` that names itself. A server may still name one that has restarted. */
-const untilMetaLeader = (site: AdminActionSite, old: NodeName | null): Promise<NodeName> =>
-  retry(`no ${old === null ? "" : "other "}server became the meta leader`, site.signal, async () => {
+/**
+ * Waits for a meta leader other than `oldLeader`. It must name itself too, because a server may name one that has since
+ * restarted.
+ */
+const untilMetaLeader = (site: AdminActionSite, oldLeader: NodeName | null): Promise<NodeName> =>
+  retry(`no ${oldLeader === null ? "" : "other "}server became the meta leader`, site.signal, async () => {
     const leader = await metaLeaderAt(site.node, site);
-    if (leader === old || (await metaLeaderAt(leader, site)) !== leader)
+    if (leader === oldLeader || (await metaLeaderAt(leader, site)) !== leader)
       throw new Error(`${site.node} names ${leader}`);
     return leader;
   });
@@ -49,7 +56,7 @@ export const adminActions = {
     on: "leader",
     needsPeers: true,
     async perform(site) {
-      await connected(site, user, (connection) => request(connection, `STREAM.LEADER.STEPDOWN.${streamName}`));
+      await withConnection(site, user, (connection) => request(connection, `STREAM.LEADER.STEPDOWN.${streamName}`));
       return site.untilLeads(site.others);
     },
   },
@@ -57,26 +64,29 @@ export const adminActions = {
     on: "any",
     needsPeers: true,
     async perform(site) {
-      const old = await untilMetaLeader(site, null);
-      await connected(site, operator, (connection) => request(connection, "META.LEADER.STEPDOWN"));
-      return { meta_leader: await untilMetaLeader(site, old) };
+      const oldLeader = await untilMetaLeader(site, null);
+      await withConnection(site, operator, (connection) => request(connection, "META.LEADER.STEPDOWN"));
+      return { meta_leader: await untilMetaLeader(site, oldLeader) };
     },
   },
   snapshot: {
     on: "leader",
     perform: (site) =>
-      connected(site, user, async (connection) => {
+      withConnection(site, user, async (connection) => {
         const inbox = createInbox();
         const pieces = connection.subscribe(inbox);
         // Watchers come and go, and a backup fails if one of its consumers does not answer.
         const body = JSON.stringify({ deliver_subject: inbox, no_consumers: true });
         await request(connection, `STREAM.SNAPSHOT.${streamName}`, body);
+
         let bytes = 0;
         for await (const piece of pieces) {
-          // An empty piece ends the backup. Newer servers give it a status.
-          if (piece.data.length === 0 && bytes > 0 && (piece.headers?.code ?? 0) < 300)
-            return { received_bytes: bytes };
-          if (piece.data.length === 0) break;
+          // An empty piece ends the backup. Newer servers give it a status, like that of HTTP.
+          if (piece.data.length === 0) {
+            const hasSucceeded = bytes > 0 && (piece.headers?.code ?? 0) < 300;
+            if (hasSucceeded) return { received_bytes: bytes };
+            break;
+          }
           bytes += piece.data.length;
           piece.respond();
         }

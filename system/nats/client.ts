@@ -1,4 +1,5 @@
-// The official client, pinned to one server.
+// A client of one server, with the official library. Registers (register.ts) and watches (watch.ts) use a bucket of
+// the key-value store. Logs (stream.ts) use a plain stream.
 import { jetstream, JetStreamApiCodes, JetStreamApiError, type StreamAPI } from "@nats-io/jetstream";
 import { Kvm, type KV } from "@nats-io/kv";
 import { connect, type NatsConnection } from "@nats-io/transport-node";
@@ -24,16 +25,16 @@ export const user = "minos";
 /** The user of the system account. */
 export const operator = "operator";
 const bucketName = "minos";
-/** A run has one stream: that of the bucket, or one for logs with the same name. */
+/** A run has one stream. It is the bucket's own, or a stream for logs that is given the same name. */
 export const streamName = `KV_${bucketName}`;
-/** Above the longest time limit of an operation, so that only Minos ends a wait. */
+/** Longer than any time limit of an operation, so that Minos ends a wait before the library does. */
 const libraryTimeoutMs = 120_000;
 const connectTimeoutMs = 5_000;
 
-export const dial = ({ host, port }: Address, as = user): Promise<NatsConnection> =>
+export const dial = ({ host, port }: Address, userName = user): Promise<NatsConnection> =>
   connect({
     servers: `${host}:${port}`,
-    user: as,
+    user: userName,
     pass: password,
     reconnect: false,
     ignoreClusterUpdates: true,
@@ -52,8 +53,9 @@ export function natsClient(address: Address, reads: Reads, paddedBytes: number):
       const client = jetstream(connection, { timeout: libraryTimeoutMs });
       const { streams } = await client.jetstreamManager(false);
       const bucket = await new Kvm(client).open(bucketName, { allow_direct: reads === "replica" });
+
       const stream = { name: streamName, connection, client, timeoutMs: libraryTimeoutMs, paddedBytes };
-      const plain: Connection = {
+      const withoutWatches: Connection = {
         perform: (request, signal) =>
           logFunctions.includes(request.function)
             ? performOnLog(stream, request)
@@ -61,12 +63,12 @@ export function natsClient(address: Address, reads: Reads, paddedBytes: number):
         isOpen: () => !connection.isClosed(),
         close: () => hangUp(connection),
       };
-      return withWatches(plain, bucketDirectories(connection, client, bucketName));
+      return withWatches(withoutWatches, bucketDirectories(connection, client, bucketName));
     },
   });
 }
 
-const refusals: readonly number[] = [
+const wrongRevisionCodes: readonly number[] = [
   JetStreamApiCodes.StreamWrongLastSequence,
   JetStreamApiCodes.StreamWrongLastSequenceUnknown,
 ];
@@ -81,25 +83,26 @@ function keyOf(bucket: KV, streams: StreamAPI, key: JsonValue): Key {
     put: (value) => bucket.put(name, JSON.stringify(value)),
     async update(value, revision) {
       try {
-        // This is the library's `update`, which would refuse the revision 0.
+        // This does what the library's `update` does, but that would refuse the revision 0.
         await bucket.put(name, JSON.stringify(value), { previousSeq: revision });
         return true;
       } catch (error) {
-        if (error instanceof JetStreamApiError && refusals.includes(error.code)) return false;
+        if (error instanceof JetStreamApiError && wrongRevisionCodes.includes(error.code)) return false;
         throw error;
       }
     },
     async successorOf(revision) {
       const query = { seq: revision + 1, next_by_subj: `$KV.${bucketName}.${name}` };
       const message = await streams.getMessage(streamName, query);
-      // NATS drops the oldest revisions. While it has this one, it also has the true successor.
+      // NATS drops the oldest revisions of a key. Only while it still has `revision` is the next message its true
+      // successor.
       if (message === null || (await streams.getMessage(streamName, { seq: revision })) === null) return null;
       return { value: storedValue(message.string()), revision: message.seq };
     },
   };
 }
 
-/** Creates the stream for these functions on all servers, and waits until each of them passes a write on. */
+/** Creates the stream that these functions need, and waits until a write through each server succeeds. */
 export async function setUp(
   servers: readonly Address[],
   signal: AbortSignal,
@@ -108,6 +111,7 @@ export async function setUp(
   const hasLogs = functions.some((name) => logFunctions.includes(name));
   if (hasLogs && !functions.every((name) => logFunctions.includes(name)))
     throw new Error("a run of NATS has either logs or a bucket; use send and poll in a workload of their own");
+
   // `successorOf` needs old revisions, and NATS keeps at most this many of a key.
   const options = { replicas: servers.length, history: 64 };
   for (const server of servers) {

@@ -18,16 +18,16 @@ import { adminActions } from "./admin-actions.js";
 import { weaknessesOf, type NatsSettings } from "./settings.js";
 
 const bootTimeoutMs = 45_000;
-const needsTwo = "before 2.15, a stream that is left with one server may stay without a quorum";
+const whyNoLoneMember = "before 2.15, a stream that is left with one server may stay without a quorum";
 const configurationFile = "server.conf";
 
 export function describeNats(entry: CatalogueEntry, release: Release, settings: NatsSettings): SystemDescription {
   const { version } = release;
-  const isBefore = (other: string): boolean => isOlder(version, other);
+  const isBefore = (laterVersion: string): boolean => isOlder(version, laterVersion);
   return {
     ...defaultFields(entry, release),
     functions: ["get", "put", "cas", "generate", "send", "poll", ...watchFunctions],
-    unsupportedFaults: { "lone-member": isBefore("2.15") ? needsTwo : null },
+    unsupportedFaults: { "lone-member": isBefore("2.15") ? whyNoLoneMember : null },
     peerAddressing: "per-observer",
     ports: { client: 4222, peer: 6222, admin: 8222 },
     // Each follower waits 4 to 9 s for its leader, and no option changes that.
@@ -35,9 +35,9 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     defaults: {
       time_limit_ms: 50_000,
       rate_per_s: 300,
-      // Confirmed reads of one key compete with each other.
+      // Many keys, because a confirmed read is a write (register.ts), so reads of one key compete with each other.
       keys: 16,
-      // A replaced leader must get requests even while its clients wait for their time limit.
+      // Many clients, so that a deposed leader still gets requests while other clients wait for their time limit.
       concurrency: 18,
       operation_timeout_ms: 1_000,
       // A replaced leader needs up to 4 s for each write that it could not commit (README.md).
@@ -88,7 +88,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
 
 function configuration(context: NodeContext, { sync_interval }: NatsSettings): string {
   const { listen, peers, dataDirectory, clusterId } = context;
-  // In seconds. The default of 2 would close connections that a fault only delays.
+  // The time-out is in seconds. The default of 2 would close connections that a fault only delays.
   const authorization = { user, password, timeout: 600 };
   const options = {
     server_name: serverNameOf(context),
@@ -109,7 +109,7 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
             listen: textOf(listen.peer),
             authorization,
             routes: [...peers.values()].map((peer) => `nats-route://${user}:${password}@${textOf(peer)}`),
-            // Servers pass this address on and dial it. The real one would lead around the proxies.
+            // A dead address, because servers pass this one on and dial it. The real one would lead around the proxies.
             advertise: "127.0.0.1:1",
           },
   };
@@ -122,12 +122,12 @@ const statusWith =
     const { meta, streams } = await jetStreamAt(admin, signal);
     const [stream] = streams;
     // A restarted server names itself as leader until it has joined the stream's group.
-    const named = stream?.cluster?.replicas === undefined ? undefined : stream.cluster.leader;
+    const namedLeader = stream?.cluster?.replicas === undefined ? undefined : stream.cluster.leader;
     const isAlone = nodes.length === 1;
-    const leader = isAlone ? node : nodeOfServer(named, nodes);
+    const leader = isAlone ? node : nodeOfServer(namedLeader, nodes);
     const decidedIndex = catch_up === "checked" ? (stream?.state.last_seq ?? 0) : undefined;
     const group = { group: 0, members: nodes, leader, decidedIndex };
-    // A single server has no meta group. It is healthy once it takes clients.
+    // The meta group is JetStream's Raft group of all servers. A single server has none, so its health check decides.
     const ready = isAlone ? await isHealthy(admin, signal) : meta !== undefined;
     return { node, ready, groups: [group] };
   };

@@ -1,7 +1,10 @@
-// What a server's monitoring port tells, and the names that it uses.
+// Reads the pages of a server's monitoring port, and translates between the names of servers and of nodes.
 import { textOf, type Address, type NodeContext, type NodeName } from "../../cluster/index.js";
 
-/** A removed server must not return under its old name. */
+/**
+ * The server's name, such as `n2`, or `n2_1` after it has rejoined once. A removed server must not return under its old
+ * name.
+ */
 export const serverNameOf = ({ node, joined }: NodeContext): string =>
   joined === undefined || joined.times === 0 ? node : `${node}_${joined.times}`;
 
@@ -17,10 +20,17 @@ interface JetStreamPage {
       readonly cluster?: {
         readonly leader?: string;
         readonly replicas?: readonly { readonly peer: string }[];
-        /** Newer servers have it while the replicas change. */
+        /** Newer servers report this while the set of replicas changes. */
         readonly desired?: object;
       };
-      readonly state: Readonly<Record<"last_seq" | "first_seq" | "messages" | "bytes" | "num_subjects", number>>;
+      readonly state: {
+        /** The sequence numbers of the oldest and the newest message. */
+        readonly first_seq: number;
+        readonly last_seq: number;
+        readonly messages: number;
+        readonly bytes: number;
+        readonly num_subjects: number;
+      };
     }[];
   }[];
 }
@@ -28,7 +38,10 @@ interface JetStreamPage {
 /** The meta group and the streams, as one server sees them. */
 export async function jetStreamAt(admin: Address, signal: AbortSignal) {
   const page = (await (await fetch(`http://${textOf(admin)}/jsz?streams=true`, { signal })).json()) as JetStreamPage;
-  return { meta: page.meta_cluster, streams: page.account_details?.flatMap((one) => one.stream_detail ?? []) ?? [] };
+  return {
+    meta: page.meta_cluster,
+    streams: page.account_details?.flatMap((account) => account.stream_detail ?? []) ?? [],
+  };
 }
 
 export const isHealthy = async (admin: Address, signal: AbortSignal): Promise<boolean> =>

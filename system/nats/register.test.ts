@@ -9,7 +9,10 @@ function keyWith(values: JsonValue[], staleGets = 0): Key {
   const entryAt = (revision: number) => ({ value: values[revision - 1] ?? null, revision });
   let gets = 0;
   return {
-    get: () => Promise.resolve(entryAt(values.length - ((gets += 1) <= staleGets ? 1 : 0))),
+    get: () => {
+      gets += 1;
+      return Promise.resolve(entryAt(values.length - (gets <= staleGets ? 1 : 0)));
+    },
     put: (value) => Promise.resolve(values.push(value)),
     update: (value, revision) => Promise.resolve(revision === values.length && values.push(value) > 0),
     successorOf: (revision) => Promise.resolve(revision < values.length ? entryAt(revision + 1) : null),

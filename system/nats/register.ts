@@ -1,4 +1,7 @@
-// Builds get, put and cas from a bucket, which compares revisions and not values.
+// Builds get, put and cas on a key of a bucket. NATS has no linearizable read, and its conditional update compares
+// revisions instead of values. So a cas reads the key, and then updates it on condition that the revision is unchanged.
+// A "confirmed" get does the same and writes the value back, because only an accepted update proves that the read was
+// not stale.
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { NotSent, type ClientRequest, type JsonValue } from "../../cluster/index.js";
@@ -15,9 +18,12 @@ export interface Entry {
 export interface Key {
   /** The answer may be stale. */
   get(): Promise<Entry>;
-  /** Resolves with the new revision, which `generate` gives as an id. */
+  /** Resolves with the new revision. The function `generate` uses that as a unique id. */
   put(value: JsonValue): Promise<unknown>;
-  /** Writes if the key still has this revision. False: some server refused it. */
+  /**
+   * Writes if the key still has this revision. False if a server has refused, which does not prove that the write is
+   * lost.
+   */
   update(value: JsonValue, revision: number): Promise<boolean>;
   /** The entry that replaced this revision. Null if the server knows none yet. */
   successorOf(revision: number): Promise<Entry | null>;
@@ -28,6 +34,7 @@ export async function perform(key: Key, request: ClientRequest, reads: Reads, si
   if (request.function === "generate") return key.put(null).then(Number);
   if (request.function === "get")
     return reads === "confirmed" ? exchange(key, (value) => value, signal) : (await key.get()).value;
+
   const { expected, new: next } = request.input as { readonly expected: JsonValue; readonly new: JsonValue };
   const matches = (value: JsonValue): boolean => value !== null && isDeepStrictEqual(value, expected);
   const observed = await exchange(key, (value) => (matches(value) ? next : value), signal);
@@ -35,38 +42,41 @@ export async function perform(key: Key, request: ClientRequest, reads: Reads, si
   return matches(observed) ? { status: "ok" } : { status: "mismatch", observed };
 }
 
-/** A stale server can refuse at once and for ever, which must not become a busy loop. */
+/** A stale server can refuse every update at once, which must not become an endless loop. */
 const maxRounds = 8;
 
 /**
- * Replaces the value atomically and returns the old one. It also writes an unchanged value, because
- * only an accepted write proves that the get was not stale. A refusal says nothing about the value,
- * so the next round reads again.
+ * Replaces the value atomically, and returns the old one. Even an unchanged value is written, to confirm the read.
+ * A refusal says nothing about the value, so the next round reads again.
  */
 async function exchange(key: Key, change: (value: JsonValue) => JsonValue, signal: AbortSignal): Promise<JsonValue> {
   for (let round = 0; round < maxRounds; round += 1) {
-    const { value, revision } = await key.get().catch(unchanged);
+    const { value, revision } = await key.get().catch(throwNotSent);
     signal.throwIfAborted();
     const next = change(value);
     if (await key.update(next, revision)) return value;
-    if (next !== value) await proveLost(key, { value: next, revision }, signal);
+    if (next !== value) await proveUpdateLost(key, { value: next, revision }, signal);
   }
-  return unchanged(new Error(`the revision changed ${maxRounds} times`));
+  return throwNotSent(new Error(`the revision changed ${maxRounds} times`));
 }
 
 const askEveryMs = 10;
 
 /**
- * A replaced leader can refuse an update that the new leader carries out. So a refused update has
- * certainly lost only when another value has replaced its revision. Rejects if that stays unknown.
+ * A deposed leader can refuse an update that the new leader still carries out. So a refused update is certainly lost
+ * only once another value has replaced the revision that it expected. Rejects if that cannot be shown.
  */
-async function proveLost(key: Key, refused: Entry, signal: AbortSignal): Promise<void> {
-  let winner: Entry | null;
-  while ((winner = await key.successorOf(refused.revision).catch(() => null)) === null)
+async function proveUpdateLost(key: Key, refused: Entry, signal: AbortSignal): Promise<void> {
+  const findSuccessor = () => key.successorOf(refused.revision).catch(() => null);
+  let winner = await findSuccessor();
+  while (winner === null) {
     await sleep(askEveryMs, null, { signal });
+    winner = await findSuccessor();
+  }
   if (isDeepStrictEqual(winner.value, refused.value)) throw new Error(wrongRevision);
 }
 
-function unchanged(cause: unknown): never {
+/** Ends an operation that has certainly changed nothing. */
+function throwNotSent(cause: unknown): never {
   throw new NotSent(cause);
 }

@@ -1,4 +1,5 @@
-// Logs in a stream. Each log is a subject, and an offset is a sequence number of the stream.
+// The workload `log` on a stream. Each log is a subject, and an offset is a sequence number of the stream. A poll uses
+// direct gets, which read messages by sequence number without a consumer.
 // Source of the direct gets: https://github.com/nats-io/nats-architecture-and-design/blob/main/adr/ADR-31.md
 import type { JetStreamClient } from "@nats-io/jetstream";
 import type { Msg, NatsConnection } from "@nats-io/transport-node";
@@ -6,11 +7,13 @@ import { isOlder, storedValue, type ClientRequest, type JsonValue } from "../../
 
 export const logFunctions: readonly string[] = ["send", "poll"];
 
-/** A poll returns at most so many messages. */
+/** One direct get returns at most this many messages. */
 const batch = 64;
-/** Minos supports batches from this release on. It polls an older server message by message. */
+/** Minos uses batches from this release on. It polls an older server message by message. */
 const batchesSince = "2.15";
+/** One poll sends at most this many direct gets. */
 const maxRequests = 16;
+// The status codes that end the answer to a direct get.
 const notFound = 404;
 const endOfBatch = 204;
 
@@ -25,7 +28,7 @@ export interface Stream {
 
 type Pair = readonly [sequence: number, value: JsonValue];
 
-/** NATS allows only some characters in a subject, a key or a header. */
+/** Encodes a value as base64url, because NATS allows only some characters in a subject, a key or a header. */
 export const tokenOf = (value: JsonValue): string => Buffer.from(JSON.stringify(value)).toString("base64url");
 
 /** Creates the stream unless it exists, and writes to it. */
@@ -38,7 +41,8 @@ export async function createStream(client: JetStreamClient, name: string, replic
 export async function performOnLog(stream: Stream, { function: name, key, input }: ClientRequest): Promise<JsonValue> {
   const subject = `log.${tokenOf(key)}`;
   if (name === "poll") return poll(stream, subject, Number(input));
-  // Each server that claims to lead gets a copy. Only with an id does NATS promise to store it once.
+
+  // Each server that claims to lead gets a copy of the message. NATS promises to store it only once if it has an id.
   const { seq, duplicate } = await stream.client.publish(subject, JSON.stringify(input).padEnd(stream.paddedBytes), {
     msgID: tokenOf([key, input]),
   });
@@ -47,32 +51,37 @@ export async function performOnLog(stream: Stream, { function: name, key, input 
 }
 
 async function poll({ name, connection, timeoutMs }: Stream, subject: string, from: number): Promise<readonly Pair[]> {
-  const isOld = isOlder(connection.info?.version ?? "", batchesSince);
-  const all: Pair[] = [];
+  const lacksBatches = isOlder(connection.info?.version ?? "", batchesSince);
+  const messages: Pair[] = [];
   for (let requests = 0; requests < maxRequests; requests++) {
-    const last = all.at(-1)?.[0];
+    const last = messages.at(-1)?.[0];
     const query = {
       seq: last === undefined ? Math.max(from, 1) : last + 1,
       next_by_subj: subject,
-      ...(!isOld && { batch }),
+      ...(!lacksBatches && { batch }),
     };
     const options = { strategy: "timer", maxWait: timeoutMs } as const;
     const { pairs, mayGoOn } = await pairsIn(
       await connection.requestMany(`$JS.API.DIRECT.GET.${name}`, JSON.stringify(query), options),
     );
-    all.push(...pairs);
+    messages.push(...pairs);
     if (!mayGoOn) break;
   }
-  return all;
+  return messages;
 }
 
-/** Reads the answer to one direct get. Rejects if a part of it is missing, because routes may drop messages. */
+/**
+ * Reads the answer to one direct get. `mayGoOn` says that a further get may find more messages.
+ * Rejects if a message of the batch is missing, which can happen on the way between servers.
+ */
 export async function pairsIn(answer: AsyncIterable<Pick<Msg, "headers" | "string">>) {
   const pairs: Pair[] = [];
   for await (const message of answer) {
     const { headers } = message;
     if (headers?.code === notFound || headers?.code === endOfBatch) return { pairs, mayGoOn: false };
     if (headers?.has("Nats-Sequence") !== true) throw new Error(`a direct get failed: ${headers?.status}`);
+
+    // Each message of a batch names the sequence number of the one before it.
     const isBatch = headers.has("Nats-Num-Pending");
     if (isBatch && Number(headers.get("Nats-Last-Sequence")) !== (pairs.at(-1)?.[0] ?? 0)) break;
     pairs.push([Number(headers.get("Nats-Sequence")), storedValue(message.string())]);

@@ -1,24 +1,27 @@
-// Watches of the bucket. A directory is a prefix of subjects, and a revision is a sequence number of the stream.
-// Each watcher is a consumer like that of the library's `watch`. It never resumes, so a gap is the server's.
+// The workload `watch` on the bucket (cluster/clients/watching.ts). A directory is a prefix of subjects, and a revision
+// is a sequence number of the stream. Each watcher is a JetStream consumer, like that of the library's `watch`. But it
+// never resumes after a break, so any gap in its events is the server's doing.
 import { AckPolicy, DeliverPolicy, type JetStreamClient } from "@nats-io/jetstream";
 import { createInbox, headers, nanos, type Msg, type NatsConnection } from "@nats-io/transport-node";
 import { eventOf, type Directories, type EventSink, type JsonValue } from "../../cluster/index.js";
 import { tokenOf } from "./stream.js";
 
 const heartbeatMs = 1_000;
-/** A consumer lives on one server, and NATS does not report its end. */
+/**
+ * A watcher ends after this much silence. Its consumer lives on one server, and NATS does not report when that is lost.
+ */
 const silenceMs = 3 * heartbeatMs;
 const operationHeader = "KV-Operation";
 
 export function bucketDirectories(connection: NatsConnection, client: JetStreamClient, bucket: string): Directories {
   const prefixOf = (key: JsonValue): string => `$KV.${bucket}.${tokenOf(key)}.`;
   return {
-    // The library's `delete` sends the same message, but drops its revision.
+    // The library's `delete` sends the same message, but does not return the revision.
     async change(key, { name, value }) {
-      const marks = headers();
-      if (value === undefined) marks.set(operationHeader, "DEL");
+      const messageHeaders = headers();
+      if (value === undefined) messageHeaders.set(operationHeader, "DEL");
       const body = value === undefined ? "" : JSON.stringify(value);
-      return (await client.publish(prefixOf(key) + name, body, { headers: marks })).seq;
+      return (await client.publish(prefixOf(key) + name, body, { headers: messageHeaders })).seq;
     },
     async watch(key, from, sink) {
       const prefix = prefixOf(key);
@@ -36,6 +39,7 @@ export function bucketDirectories(connection: NatsConnection, client: JetStreamC
         clearTimeout(silence);
         subscription.unsubscribe();
       });
+
       const { consumers } = await client.jetstreamManager(false);
       await consumers.add(`KV_${bucket}`, {
         deliver_subject: inbox,
@@ -52,19 +56,29 @@ export function bucketDirectories(connection: NatsConnection, client: JetStreamC
   };
 }
 
-/** NATS may lose a message on its way, and promises only that the consumer's own numbers show this. */
+/**
+ * Returns the function that turns a consumer's messages into events. NATS may lose a message on its way, and promises
+ * only that the consumer's own numbering shows the gap. The watcher then ends, so that the gap is no violation.
+ */
 export function receiver(prefix: string, from: number, sink: Pick<EventSink, "event" | "end">) {
   let received = 0;
   let hasBegun = false;
   return (message: Pick<Msg, "headers" | "reply" | "subject" | "string">): void => {
-    const lose = (): void => sink.end(new Error("a message of the consumer was lost or repeated"));
-    if ((message.headers?.code ?? 0) !== 0)
-      return message.headers?.get("Nats-Last-Consumer") === String(received) ? undefined : lose();
-    // $JS.ACK.[domain.account.]stream.consumer.deliveries.revision.number.time.pending
+    const endWithLoss = (): void => sink.end(new Error("a message of the consumer was lost or repeated"));
+    // A message with a status code is a heartbeat. It carries the number of the last message that was sent.
+    if ((message.headers?.code ?? 0) !== 0) {
+      if (message.headers?.get("Nats-Last-Consumer") !== String(received)) endWithLoss();
+      return;
+    }
+
+    // The reply subject is $JS.ACK.[domain.account.]stream.consumer.deliveries.revision.number.time.pending
     const tokens = (message.reply ?? "").split(".");
-    const [revision = NaN, number] = tokens.slice(tokens.length === 9 ? 5 : 7).map(Number);
-    if (number !== (received += 1)) return lose();
-    // By design, older servers move a future start back to the end of their replica.
+    const hasDomain = tokens.length !== 9;
+    const [revision = NaN, number] = tokens.slice(hasDomain ? 7 : 5).map(Number);
+    received += 1;
+    if (number !== received) return endWithLoss();
+
+    // By design, older servers begin at the end of their replica if `from` lies beyond it. Such events are skipped.
     hasBegun ||= revision >= from;
     const isDelete = message.headers?.get(operationHeader) === "DEL";
     if (hasBegun) sink.event(eventOf(revision, message.subject, prefix, isDelete ? null : message.string()));

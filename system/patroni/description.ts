@@ -10,7 +10,7 @@ import {
 } from "../../cluster/index.js";
 import {
   failoverFaults,
-  logOfEtcd,
+  etcdLogTooLarge,
   lostTransactionClasses,
   defaultFields,
   type CatalogueEntry,
@@ -18,7 +18,7 @@ import {
 } from "../common/entry.js";
 import { installedReleases } from "../common/releases.js";
 import { retry } from "../common/retry.js";
-import { asker, createTable, sqlClient, sqlDigest, sqlFunctions, type Ask } from "../common/sql.js";
+import { sqlRequester, createTable, sqlClient, sqlDigest, sqlFunctions, type Ask } from "../common/sql.js";
 import { entry as etcd } from "../etcd/index.js";
 import { dialectOf, driver } from "../postgresql/client.js";
 import { entry as postgresql } from "../postgresql/index.js";
@@ -31,7 +31,10 @@ import { switchover } from "./switchover.js";
 
 const bootTimeoutMs = 120_000;
 
-/** Patroni also calls a standby healthy that cannot follow. So this asks from where it streams. */
+/**
+ * Whether a server is a standby, and from where it streams. Patroni's own API calls a standby healthy even if it cannot
+ * follow.
+ */
 const roleAndSource = `SELECT pg_is_in_recovery(),
   (SELECT sender_host || ':' || sender_port FROM pg_stat_wal_receiver WHERE status = 'streaming')`;
 const walPosition = "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END";
@@ -44,14 +47,15 @@ export async function describePatroni(
   const { isolation, standby } = settings;
   const programs = {
     patroni: release.path ?? entry.server.file,
-    postgres: await pathOf(postgresql),
-    etcd: await pathOf(etcd),
+    postgres: await installedPathOf(postgresql),
+    etcd: await installedPathOf(etcd),
   };
-  const ask = asker(driver);
-  const nodeAt = new Map<unknown, NodeName>();
+  const ask = sqlRequester(driver);
+  const nodesByAddress = new Map<unknown, NodeName>();
+
   return {
     ...defaultFields(entry, release),
-    unsupportedFaults: { "disk-full": logOfEtcd },
+    unsupportedFaults: { "disk-full": etcdLogTooLarge },
     confined: "never-root",
     functions: sqlFunctions,
     ports: { client: 5432, peer: 5432, admin: 5432, api: 8008, etcdPeer: 2380, etcdClient: 2379 },
@@ -86,7 +90,7 @@ export async function describePatroni(
     refuses: (nodes, replication) =>
       nodes >= 3 && nodes === replication ? null : "Patroni's etcd needs one group of at least three nodes",
     launch(context) {
-      nodeAt.set(textOf(context.addressOf(context.node)), context.node);
+      nodesByAddress.set(textOf(context.addressOf(context.node)), context.node);
       return launch(programs, settings, context);
     },
     setUp: (clients, signal) =>
@@ -95,24 +99,26 @@ export async function describePatroni(
           createAtPrimary(ask, [...clients.values()], settings, limited),
         ),
       ),
-    async status(admin, signal, { node, nodes }) {
+    async status(admin, signal, { node }) {
       const [[isStandby, source] = []] = await ask(admin, roleAndSource, signal);
-      const leader = isStandby === false ? node : (nodeAt.get(source) ?? null);
-      return { node, ready: true, groups: [{ group: 0, members: nodes, leader }] };
+      return { leader: isStandby === false ? node : (nodesByAddress.get(source) ?? null) };
     },
     digest: sqlDigest(ask, walPosition),
     connect: async (address) => sqlClient(dialectOf(isolation, [...entry.errors, ...postgresql.errors]), address),
   };
 }
 
-async function pathOf(part: CatalogueEntry): Promise<string> {
-  const path = (await installedReleases(part))[0]?.path ?? null;
+async function installedPathOf(dependency: CatalogueEntry): Promise<string> {
+  const path = (await installedReleases(dependency))[0]?.path ?? null;
   if (path === null)
-    throw new ClusterError(`Patroni needs ${part.name}`, `minos systems ${part.name} says how to install it`);
+    throw new ClusterError(
+      `Patroni needs ${dependency.name}`,
+      `minos systems ${dependency.name} says how to install it`,
+    );
   return path;
 }
 
-/** Rejects until one primary feeds all other nodes, and all have the table. */
+/** Creates the table once the primary streams to all other nodes. Rejects until every node has it. */
 async function createAtPrimary(
   ask: Ask,
   addresses: readonly Address[],
@@ -122,8 +128,8 @@ async function createAtPrimary(
   for (const address of addresses) {
     const standbys = await ask(address, "SELECT sync_state FROM pg_stat_replication WHERE state = 'streaming'", signal);
     // Until Patroni has named its first synchronous standby, a commit waits for none.
-    const keepsClaim = standby === "asynchronous" || standbys.some(([state]) => state === "sync");
-    if (keepsClaim && standbys.length === addresses.length - 1) await ask(address, createTable, signal);
+    const isSafeToWrite = standby === "asynchronous" || standbys.some(([state]) => state === "sync");
+    if (isSafeToWrite && standbys.length === addresses.length - 1) await ask(address, createTable, signal);
   }
   for (const address of addresses) await ask(address, "SELECT 1 FROM items", signal);
 }

@@ -30,13 +30,14 @@ export const entry: CatalogueEntry<typeof settings> = {
   },
   settings,
   packages: ["pg"],
-  // The client also knows the errors of a single server.
+  // The client also recognises the errors of the entry `postgresql`.
   errors: [notPrimary],
   server: {
     file: "patroni",
     versionOf: printedVersion,
     debianPackages: ["patroni", "python3-etcd", "postgresql", "etcd-server", "curl"],
-    // A confined node cannot reach a Python in a home folder. Old versions of Patroni predate urllib3 2.
+    // The system's Python is used, because a confined node cannot reach one in a home folder. Old versions of Patroni
+    // do not work with urllib3 2.
     install: (version, folder) =>
       `/usr/bin/python3 -m venv "${folder}/venv" && ` +
       `"${folder}/venv/bin/pip" install "patroni[etcd3]==${version}" psycopg2-binary "urllib3<2" && ` +

@@ -1,4 +1,5 @@
-// Each node runs Patroni, which starts PostgreSQL, and a member of etcd as its companion.
+// Starts a node. It runs Patroni, which starts PostgreSQL, and beside them a member of etcd, in which Patroni elects
+// the primary.
 import { existsSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { scriptText } from "../../common/index.js";
@@ -12,19 +13,23 @@ import { initdbOptions, installationOf, parameters } from "../postgresql/server.
 import type { PatroniSettings } from "./index.js";
 
 /** The paths of a node's programs. */
-export type Programs = Readonly<Record<"patroni" | "postgres" | "etcd", string>>;
+export interface Programs {
+  readonly patroni: string;
+  readonly postgres: string;
+  readonly etcd: string;
+}
 
-/** How long the primary's key in etcd lasts. Patroni's default is 30 s. */
+/** The primary's lease in seconds: the time to live of its key in etcd. Patroni's default is 30. */
 export const leaseS = 6;
 
-/** For an image: Debian's Python, and the modules of OpenSSL that its packages load. */
+/** The folders that a container image needs: Debian's Python, and the modules of OpenSSL that its packages load. */
 const pythonFolders = (): readonly string[] =>
   namesIn("/usr/lib")
     .map((name) => (name.startsWith("python3") ? `/usr/lib/${name}` : `/usr/lib/${name}/ossl-modules`))
     .filter((path) => existsSync(path));
 
-/** The virtual environment of a version from PyPI. */
-function environmentOf(patroni: string): readonly string[] {
+/** The folder of Python's virtual environment if this Patroni was installed from PyPI, and otherwise none. */
+function virtualEnvironmentOf(patroni: string): readonly string[] {
   const folder = existsSync(patroni) ? join(realpathSync(patroni), "../..") : null;
   return folder !== null && existsSync(join(folder, "pyvenv.cfg")) ? [folder] : [];
 }
@@ -37,7 +42,7 @@ export function launch(programs: Programs, settings: PatroniSettings, context: N
     ...shellScript(
       scriptText("system/patroni/scripts/start.sh"),
       [programs.patroni, `${context.dataDirectory}/${path}`],
-      [...needs, ...pythonFolders(), ...environmentOf(programs.patroni), programs.patroni, "curl", "sleep"],
+      [...needs, ...pythonFolders(), ...virtualEnvironmentOf(programs.patroni), programs.patroni, "curl", "sleep"],
     ),
     companions: [{ program: { kind: "executable", path: programs.etcd }, args: etcdArgs(context) }],
     environment: {
@@ -72,7 +77,7 @@ function configuration(bin: string, { standby }: PatroniSettings, context: NodeC
     scope: "minos",
     name: node,
     restapi: addresses("api"),
-    // Without `use_proxies`, Patroni finds the other members and dials them around the links.
+    // Without `use_proxies`, Patroni would discover the other members of etcd, and dial them past Minos' proxies.
     etcd3: { hosts: [textOf(listenOn("etcdClient"))], use_proxies: true, username: "root", password },
     // A watchdog would restart the whole machine.
     watchdog: { mode: "off" },

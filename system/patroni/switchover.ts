@@ -4,14 +4,15 @@ import type { AdminAction } from "../../cluster/index.js";
 import type { Ask } from "../common/sql.js";
 
 /**
- * In containers, only nodes reach Patroni's API, so the server calls it. The call stays in the
- * background, because the switchover ends the session. The password appears in no command line.
+ * The shell command that asks Patroni. In containers, only nodes can reach Patroni's API, so PostgreSQL runs this
+ * command through `COPY … TO PROGRAM`. It runs in the background, because the switchover ends the SQL session. The
+ * password goes through a pipe, so that it appears in no command line.
  */
-const call = String.raw`echo "user = $API_LOGIN" | curl --config - --silent --noproxy '*' --max-time 2 --data "{\"leader\":\"$NODE\"}" "$API/switchover" >/dev/null &`;
+const curlCommand = String.raw`echo "user = $API_LOGIN" | curl --config - --silent --noproxy '*' --max-time 2 --data "{\"leader\":\"$NODE\"}" "$API/switchover" >/dev/null &`;
 
 /**
- * Patroni 3.0.2 refuses for two seconds after it has chosen a synchronous standby. Minos does not get
- * that answer, so it asks again. A request names the primary, so Patroni refuses one that comes too late.
+ * Patroni 3.0.2 refuses a switchover for two seconds after it has chosen a synchronous standby. Minos does not see that
+ * answer, so it asks again after this time. That is safe: a request names the primary, so a late one is refused.
  */
 const askAgainMs = 3_000;
 
@@ -19,13 +20,14 @@ export const switchover = (ask: Ask): AdminAction => ({
   on: "leader",
   needsPeers: true,
   async perform({ node, admin, others, signal, untilLeads }) {
-    const request = () => ask(admin, `COPY (SELECT WHERE false) TO PROGRAM $call$NODE=${node}; ${call}$call$`, signal);
+    const request = () =>
+      ask(admin, `COPY (SELECT WHERE false) TO PROGRAM $call$NODE=${node}; ${curlCommand}$call$`, signal);
     await request();
     const replaced = untilLeads(others);
     for (;;) {
       const evidence = await Promise.race([replaced, elapse(askAgainMs, null, { signal, ref: false })]);
       if (evidence !== null) return evidence;
-      // A primary that steps down takes no session.
+      // The request may fail, because a primary that is stepping down accepts no session.
       await Promise.race([replaced, request().catch(() => undefined)]);
     }
   },

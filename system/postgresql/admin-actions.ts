@@ -1,10 +1,11 @@
-// The maintenance of a server, alone and under Patroni.
+// The admin actions and thresholds of a PostgreSQL server, alone or under Patroni.
 import type { NodeContext, System, AdminAction } from "../../cluster/index.js";
 import type { Ask } from "../common/sql.js";
 
-/** `on`: who takes them. A standby refuses to vacuum, and may skip a checkpoint. */
+/** `on` says which nodes get the actions. A standby refuses to vacuum, and may skip a checkpoint. */
 export function maintenance(ask: Ask, on: AdminAction["on"]): NonNullable<System["adminActions"]> {
-  const changing = (statement: string, query: string): AdminAction => ({
+  /** An action that runs `statement`. The evidence is that `query` gives another answer afterwards. */
+  const confirmedBy = (statement: string, query: string): AdminAction => ({
     on,
     async perform({ admin, signal }) {
       const read = async () => String((await ask(admin, query, signal))[0]?.[0]);
@@ -16,14 +17,18 @@ export function maintenance(ask: Ask, on: AdminAction["on"]): NonNullable<System
     },
   });
   return {
-    checkpoint: changing("CHECKPOINT", "SELECT checkpoint_lsn FROM pg_control_checkpoint()"),
-    vacuum: changing("VACUUM FULL items", "SELECT pg_relation_filenode('items')"),
+    checkpoint: confirmedBy("CHECKPOINT", "SELECT checkpoint_lsn FROM pg_control_checkpoint()"),
+    vacuum: confirmedBy("VACUUM FULL items", "SELECT pg_relation_filenode('items')"),
   };
 }
 
-/** In MB and in pages of 8 kB. A small log forces checkpoints, and small buffers force early writes. */
+/**
+ * `max_wal_size` is in MB, and `wal_buffers` in pages of 8 kB. A small log forces checkpoints, and small buffers force
+ * early writes.
+ */
 export const thresholds = { max_wal_size: [2, 4], wal_buffers: [4, 16] } as const;
 
+/** The drawn thresholds as parameters of the server. A small `max_wal_size` needs a small `min_wal_size` too. */
 export const thresholdParameters = ({ thresholds: drawn }: NodeContext): object =>
   "max_wal_size" in drawn ? { ...drawn, min_wal_size: 2 } : drawn;
 

@@ -1,4 +1,4 @@
-// node-postgres on one node.
+// The SQL dialect of PostgreSQL (system/common/sql.ts), with the npm package pg.
 import { Client } from "pg";
 import type { KnownError } from "../../cluster/index.js";
 import { password } from "../common/password.js";
@@ -12,14 +12,16 @@ export const driver: Driver = async (socket, address) => {
   const user = superuser.username;
   const client = new Client({ ...address, user, password, database: "postgres", ssl: false, stream: () => socket });
   const warnings: string[] = [];
-  // The pending query gets the same error.
+  // The event can be ignored, because the pending query gets the same error.
   client.on("error", () => undefined);
   client.on("notice", ({ severity, message = "" }) => severity === "WARNING" && warnings.push(message));
   await client.connect();
+
   return async (text, values = []) => {
     warnings.length = 0;
     const { rows } = await client.query<unknown[]>({ text, values: [...values], rowMode: "array" });
-    // A commit that no standby has confirmed still succeeds. Only a warning says so.
+    // If its wait for a standby is cancelled, a COMMIT still succeeds, with only a warning. Its outcome is then
+    // unknown.
     if (text === "COMMIT" && warnings.length > 0) throw new Error(warnings.join("; "));
     return rows;
   };

@@ -7,7 +7,7 @@ import {
   type SystemDescription,
 } from "../../cluster/index.js";
 import { lostTransactionClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
-import { asker, createTable, sqlClient, sqlFunctions } from "../common/sql.js";
+import { sqlRequester, createTable, sqlClient, sqlFunctions } from "../common/sql.js";
 import { shellScript } from "../common/shell-script.js";
 import { dialectOf, driver, superuser } from "./client.js";
 import type { PostgresqlSettings } from "./index.js";
@@ -23,15 +23,15 @@ export function describePostgresql(
   settings: PostgresqlSettings,
 ): SystemDescription {
   const { isolation, synchronous_commit } = settings;
-  const ask = asker(driver);
+  const ask = sqlRequester(driver);
   return {
     ...defaultFields(entry, release),
     confined: "never-root",
     functions: sqlFunctions,
     peerAddressing: "per-observer",
-    // Nothing listens for peers.
+    // A single server has no peers, so nothing listens on that port.
     ports: { client: 5432, admin: 5432, peer: 5433 },
-    // After SIGTERM, the server waits until all clients have left.
+    // After SIGTERM, the server would wait until all clients have left.
     stopSignal: "SIGINT",
     timing: { electionTimeoutMs: 1_000, bootTimeoutMs, loadAfterReturnMs: 2_000, statusEveryMs: 400 },
     defaults: {
@@ -60,9 +60,9 @@ export function describePostgresql(
       for (const address of clients.values())
         await withLimit(signal, bootTimeoutMs, (limited) => ask(address, createTable, limited));
     },
-    async status(admin, signal, { node, nodes }) {
+    async status(admin, signal) {
       await ask(admin, "SELECT 1", signal);
-      return { node, ready: true, groups: [{ group: 0, members: nodes }] };
+      return { ready: true };
     },
     connect: async (address) => sqlClient(dialectOf(isolation, entry.errors), address),
   };

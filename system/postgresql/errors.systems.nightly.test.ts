@@ -1,11 +1,11 @@
 import { until } from "../../cluster/testing/until.js";
-import { asker } from "../common/sql.js";
+import { sqlRequester } from "../common/sql.js";
 import { describeErrors, type ErrorScene } from "../testing/errors.js";
 import { contendedWrites, contendUntil } from "../testing/sql-errors.js";
 import { driver } from "./client.js";
 import { entry } from "./index.js";
 
-const ask = asker(driver);
+const ask = sqlRequester(driver);
 const sql = ({ cluster, leader }: ErrorScene, statement: string) =>
   ask(cluster.adminAddress(leader), statement, AbortSignal.timeout(30_000));
 const waiting = "FROM pg_stat_activity WHERE wait_event = 'SyncRep'";

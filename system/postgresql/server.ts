@@ -1,12 +1,12 @@
-// What a server needs, alone and under Patroni.
+// The settings and files of a PostgreSQL server, alone or under Patroni.
 import { realpathSync } from "node:fs";
 import { basename, dirname } from "node:path";
 
-/** Small files keep the folder of a failed run small. MD5 makes a login cheap. */
+/** Log segments of 1 MB keep the folder of a failed run small. MD5 makes a login cheaper than SCRAM does. */
 export const initdbOptions = { auth: "md5", locale: "C", encoding: "UTF8", "wal-segsize": "1" };
 
 export const parameters = {
-  // The path of a run's folder is too long for a socket.
+  // No Unix socket, because the path of a run's folder is too long for one.
   unix_socket_directories: "",
   // A killed server would leave files in /dev/shm.
   dynamic_shared_memory_type: "mmap",
@@ -20,6 +20,7 @@ export const parameters = {
   jit: "off",
 };
 
+/** A PANIC, or a server process that died of SIGABRT (6) or SIGSEGV (11). */
 export const crashPatterns = [/ PANIC: /, /was terminated by signal (?:6|11)\b/];
 
 /** The folder with the programs of a server, and all that an image needs of Debian's package. */

@@ -1,4 +1,5 @@
-// A client of one node, with publisher confirms and manual acknowledgements.
+// A client of one node, for the workload `queue`. An enqueue is `ok` once the node has confirmed the message (a
+// publisher confirm). A dequeue acknowledges its message only after it has read it.
 import { randomUUID } from "node:crypto";
 import { connect, type ConfirmChannel } from "amqplib";
 import {
@@ -14,11 +15,11 @@ import {
 import { password } from "../common/password.js";
 import { errors } from "./errors.js";
 
-/** The only queue. It has the name of a workload's first key. */
+/** The name of the only queue, which is also the first key of a workload. */
 export const queueName = "k0";
 
 export function rabbitMqClient(address: Address): Client {
-  // A dequeue with an error has acknowledged nothing, so its message must return to the queue.
+  // A dequeue counts as a read: after an error it has acknowledged nothing, so its message must return to the queue.
   return libraryClient({ open: (signal) => open(address, signal), errors, reads: ["dequeue", "is-empty"] });
 }
 
@@ -33,7 +34,7 @@ export async function declareQueue(address: Address, replicas: number, signal: A
 export const loginAt = ({ host, port }: Address) => ({ hostname: host, port, username: "guest", password });
 
 async function open(address: Address, signal: AbortSignal): Promise<QueueConnection> {
-  // The library's own `close` waits for the node. This signal destroys the socket.
+  // The library's own `close` waits for the node. Aborting this controller destroys the socket at once.
   const socket = new AbortController();
   const close = (): void => socket.abort();
   signal.addEventListener("abort", close);
@@ -53,13 +54,15 @@ async function open(address: Address, signal: AbortSignal): Promise<QueueConnect
 }
 
 class QueueConnection implements Connection {
-  #isReturned = false;
+  #wasReturned = false;
 
   constructor(
     readonly channel: ConfirmChannel,
     private readonly socket: AbortController,
   ) {
-    channel.on("return", () => (this.#isReturned = true));
+    channel.on("return", () => {
+      this.#wasReturned = true;
+    });
   }
 
   async perform({ function: name, key, input }: ClientInvocation, signal: AbortSignal): Promise<JsonValue> {
@@ -79,13 +82,13 @@ class QueueConnection implements Connection {
   }
 
   #publish(message: JsonValue, messageId = randomUUID()): Promise<null> {
-    this.#isReturned = false;
-    // A node also confirms a message that reached no queue. With `mandatory`, it returns it first.
+    this.#wasReturned = false;
+    // A node also confirms a message that has reached no queue. With `mandatory`, it first sends such a message back.
     const options = { persistent: true, mandatory: true, messageId };
     return new Promise((resolve, reject) => {
       this.channel.sendToQueue(queueName, Buffer.from(JSON.stringify(message)), options, (error: Error | null) => {
         if (error !== null) reject(error);
-        else if (this.#isReturned) reject(new Error("message returned"));
+        else if (this.#wasReturned) reject(new Error("message returned"));
         else resolve(null);
       });
     });
@@ -95,35 +98,39 @@ class QueueConnection implements Connection {
     const message = await this.channel.get(queueName, { noAck: false });
     if (message === false) return null;
     const value = storedValue(message.content.toString());
-    // Acknowledge only what the history will show.
+    // After the time limit, the history will not show this message, so it must stay in the queue.
     signal.throwIfAborted();
     this.channel.ack(message);
     return value;
   }
 
   /**
-   * The queue counts its ready messages and its consumers, including each holder of a message.
-   * But a node reports two zeros if the queue does not answer, and it may ask a stale replica.
-   * So the counts must follow a probe through the queue. A probe holds null, so a dequeue that
-   * meets an abandoned one finds nothing.
+   * Whether the queue is certainly empty. The queue counts its ready messages and its consumers, and each client that
+   * holds an unacknowledged message is a consumer. But two zeros prove nothing: a node also reports them if the queue
+   * does not answer, or if it has asked a stale replica.
+   *
+   * So the client sends a probe through the queue, and requires the counts to follow it: one ready, and then one held.
+   * The probe's value is null, so a dequeue that gets an abandoned probe reports an empty queue.
    */
   async #isEmpty(): Promise<boolean> {
-    if (!(await this.#counts({ ready: 0, held: 0 }))) return false;
+    if (!(await this.#hasCounts({ ready: 0, held: 0 }))) return false;
+
     const probe = randomUUID();
     await this.#publish(null, probe);
-    if (!(await this.#counts({ ready: 1, held: 0 }))) return false;
+    if (!(await this.#hasCounts({ ready: 1, held: 0 }))) return false;
+
     const message = await this.channel.get(queueName, { noAck: false });
     if (message === false) return false;
     if (message.properties.messageId !== probe) {
       this.channel.nack(message);
       return false;
     }
-    const isAlone = await this.#counts({ ready: 0, held: 1 });
+    const isAlone = await this.#hasCounts({ ready: 0, held: 1 });
     this.channel.ack(message);
     return isAlone;
   }
 
-  async #counts({ ready, held }: { readonly ready: number; readonly held: number }): Promise<boolean> {
+  async #hasCounts({ ready, held }: { readonly ready: number; readonly held: number }): Promise<boolean> {
     const { messageCount, consumerCount } = await this.channel.checkQueue(queueName);
     return messageCount === ready && consumerCount === held;
   }

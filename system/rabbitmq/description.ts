@@ -56,7 +56,7 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
         on: "leader",
         needsPeers: true,
         async perform({ node, admin, others: [target = node], signal, untilLeads }) {
-          await tell(admin, `${password} ${erlangName(target)}`, signal);
+          await askNodeModule(admin, `${password} ${erlangName(target)}`, signal);
           return untilLeads([target]);
         },
       },
@@ -67,26 +67,28 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
       const [first] = clients.values();
       if (first !== undefined) await declareQueue(first, clients.size, signal);
     },
-    async status(admin, signal, { node, nodes }) {
-      const [stage, named] = (await tell(admin, "", signal)).split(" ");
-      if (named === undefined) throw new Error("the node closed the connection");
-      const leader = nodes.find((one) => erlangName(one) === named) ?? null;
+    async status(admin, signal, { nodes }) {
+      const [stage, namedLeader] = (await askNodeModule(admin, "", signal)).split(" ");
+      if (namedLeader === undefined) throw new Error("the node closed the connection");
+      const leader = nodes.find((node) => erlangName(node) === namedLeader) ?? null;
       // A waiting node could serve if its group were complete.
-      const ready = stage === "ready" || stage === "waiting";
-      return { node, ready, groups: [{ group: 0, members: nodes, leader, phase: stage }] };
+      return { ready: stage === "ready" || stage === "waiting", leader, phase: stage };
     },
     connect: (address) => Promise.resolve(rabbitMqClient(address)),
   };
 }
 
-/** Sends one line to `node-module.ts`, which answers with the status. */
-function tell({ host, port }: Address, order: string, signal: AbortSignal): Promise<string> {
+/**
+ * Sends one line to the Erlang module in the node (node-module.ts), which answers with the boot stage and the leader.
+ * The line is empty, or has the password and the name of the node that should become the leader.
+ */
+function askNodeModule({ host, port }: Address, command: string, signal: AbortSignal): Promise<string> {
   const socket = connect({ host, port, signal });
-  socket.write(`${order}\n`);
+  socket.write(`${command}\n`);
   return text(socket);
 }
 
-/** The start script of this machine, with all that it and the server run. */
+/** The start script on this machine, and everything that a container image needs to run it. */
 function hostFiles({ path }: Release): { readonly path?: string; readonly needs?: readonly string[] } {
   if (path === null) return {};
   const home = homeOf(path);
@@ -95,7 +97,7 @@ function hostFiles({ path }: Release): { readonly path?: string; readonly needs?
   return { path: join(home, "sbin", serverScript), needs: [home, ...erlang, "basename", "dirname", "df", "getconf"] };
 }
 
-/** The host is only a part of the name: `node-module.ts` knows the addresses. */
+/** The Erlang name of a node. Its host is never resolved, because node-module.ts supplies the addresses. */
 const erlangName = (node: string): string => `${node}@localhost`;
 
 function launch(program: Program, context: NodeContext): Launch {
@@ -116,7 +118,8 @@ function launch(program: Program, context: NodeContext): Launch {
       MINOS_PASSWORD: password,
       HOME: dataDirectory,
       ERL_CRASH_DUMP_SECONDS: "0",
-      // The script becomes the VM and leaves the boot to us. Otherwise it hides the exit code.
+      // With these two, the script is replaced by the VM, and node-module.ts boots RabbitMQ. Otherwise the script would
+      // hide the exit code.
       RABBITMQ_ALLOW_INPUT: "true",
       RABBITMQ_NODE_ONLY: "true",
       // One scheduler that never spins, and that is not bound to the first processor.
@@ -125,7 +128,7 @@ function launch(program: Program, context: NodeContext): Launch {
       RABBITMQ_NODE_IP_ADDRESS: listen.client.host,
       RABBITMQ_NODE_PORT: String(listen.client.port),
       RABBITMQ_DIST_PORT: String(listen.peer.port),
-      // These six do not exist. They keep the machine's own settings and plugins out.
+      // The next six paths do not exist. They keep the machine's own settings and plugins out.
       RABBITMQ_CONFIG_FILE: join(dataDirectory, "rabbitmq.conf"),
       RABBITMQ_CONFIG_FILES: join(dataDirectory, "conf.d"),
       RABBITMQ_CONF_ENV_FILE: join(dataDirectory, "rabbitmq-env.conf"),
@@ -140,13 +143,13 @@ function launch(program: Program, context: NodeContext): Launch {
   };
 }
 
-/** Flags, because any configuration file makes a node parse its schemas at each start. */
+/** The settings, as flags of the VM. Any configuration file would make a node parse its schemas at each start. */
 function configuration({ node, nodes, thresholds }: NodeContext): readonly string[] {
   // The first node founds the cluster. Each other node waits for those before it, and joins them.
-  const joined = nodes.slice(0, nodes.indexOf(node)).map((one) => `'${erlangName(one)}'`);
+  const earlierNodes = nodes.slice(0, nodes.indexOf(node)).map((earlier) => `'${erlangName(earlier)}'`);
   return [
     ["-rabbit", "loopback_users", "[]"],
-    ["-rabbit", "cluster_nodes", `{[${joined.join(",")}],disc}`],
+    ["-rabbit", "cluster_nodes", `{[${earlierNodes.join(",")}],disc}`],
     ["-rabbit", "log", "[{categories,[{connection,[{level,error}]}]}]"],
     // By default, followers look for a silent leader every 5 s. Most faults end before that.
     ["-aten", "poll_interval", "500"],

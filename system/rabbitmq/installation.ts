@@ -7,8 +7,8 @@ import { namesIn } from "../../cluster/index.js";
 export const serverScript = "rabbitmq-server";
 
 /**
- * The folder with `sbin` and `plugins`.
- * Debian's command links to a wrapper that needs root. A link to the real script is beside that.
+ * Finds the folder with `sbin` and `plugins` from the path of the command. Debian's command is a link to a wrapper that
+ * needs root, but the wrapper's folder has a link to the real script.
  */
 export function homeOf(path: string): string {
   return dirname(dirname(realpathSync(join(dirname(realpathSync(path)), serverScript))));

@@ -1,5 +1,8 @@
-// An Erlang module that runs inside each node. It replaces epmd, which knows only one port for each
-// node and outlives it. It also reports the status, for which `rabbitmqctl` would start a new VM.
+// The source of an Erlang module that runs inside each node, and has three jobs:
+// - It replaces epmd, Erlang's name server. epmd knows one port for each node, so the nodes could not dial each other
+//   through separate proxies. It would also outlive a killed node.
+// - It boots RabbitMQ, and skips some slow steps of that.
+// - It answers on the admin port with the node's status, for which `rabbitmqctl` would start a new VM each time.
 import { queueName } from "./client.js";
 
 export const moduleName = "minos_node";
@@ -85,7 +88,7 @@ awaits_peer() ->
 % The callbacks of -epmd_module.
 start_link() -> ignore.
 register_node(Name, Port) -> register_node(Name, Port, inet).
-% A new number at each start keeps the process ids of two lives apart.
+% A new "creation" number at each start keeps the process ids from before and after a restart apart.
 register_node(_, _, _) -> {ok, 3 + rand:uniform(1 bsl 31)}.
 names(_) -> {ok, []}.
 listen_port_please(Name, _) -> {ok, element(2, address(Name))}.

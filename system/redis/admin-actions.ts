@@ -1,6 +1,6 @@
 // The background saves of a server, and a failover that a Sentinel forces.
 import { setTimeout as elapse } from "node:timers/promises";
-import { pooledRequester, type System, type AdminAction } from "../../cluster/index.js";
+import { pooledRequester, type Address, type System, type AdminAction } from "../../cluster/index.js";
 import { retry } from "../common/retry.js";
 import { openRedis } from "./client.js";
 import { service } from "./sentinels.js";
@@ -13,31 +13,39 @@ const ask = pooledRequester(async (address, signal) => {
   };
 });
 
-/** `INFO` has all the lines of `done` when the work has ended well. */
-const inBackground = (command: string, done: readonly string[]): AdminAction => ({
+/**
+ * An action whose command starts work in the background. That work has succeeded once `INFO` has all `successLines`.
+ */
+const inBackground = (command: string, successLines: readonly string[]): AdminAction => ({
   on: "any",
   async perform({ client, signal }) {
     const runIdIn = (info: string) => /^run_id:(\w+)/m.exec(info)?.[1];
     const runId = runIdIn(await ask(client, ["INFO", "server"], signal));
     await ask(client, [command], signal);
-    const last = await retry(`${command} did not end well`, signal, async () => {
+    const finalInfo = await retry(`${command} did not end well`, signal, async () => {
       const info = await ask(client, ["INFO", "server", "persistence"], signal);
-      const missing = done.find((line) => !info.includes(line));
+      const missing = successLines.find((line) => !info.includes(line));
       if (missing !== undefined) throw new Error(`INFO lacks ${missing}`);
       return info;
     });
-    // A new process has these lines too.
-    if (runIdIn(last) !== runId) throw new Error(`the server restarted during ${command}`);
-    return done;
+
+    // A server that has just restarted has these lines too.
+    if (runIdIn(finalInfo) !== runId) throw new Error(`the server restarted during ${command}`);
+    return successLines;
   },
 });
 
 const askAgainMs = 200;
 
-/** Throws any other error. */
-function lacksFitReplica(error: unknown): true {
-  if (error instanceof Error && error.message.startsWith("NOGOODSLAVE")) return true;
-  throw error;
+/** Asks a Sentinel to begin a failover. Returns false if it knows no replica that it could promote. */
+async function tryFailover(sentinel: Address, signal: AbortSignal): Promise<boolean> {
+  try {
+    await ask(sentinel, ["SENTINEL", "FAILOVER", service], signal);
+    return true;
+  } catch (error) {
+    if (error instanceof Error && error.message.startsWith("NOGOODSLAVE")) return false;
+    throw error;
+  }
 }
 
 export const adminActions = {
@@ -51,9 +59,8 @@ export const adminActions = {
     on: "leader",
     needsPeers: true,
     async perform({ admin, others, signal, untilLeads }) {
-      // A Sentinel refuses until a replica has reported a fit state. It asks each one every ten seconds.
-      while (await ask(admin, ["SENTINEL", "FAILOVER", service], signal).then(() => false, lacksFitReplica))
-        await elapse(askAgainMs, undefined, { signal });
+      // A Sentinel refuses until a replica has reported a good state, and it asks each replica only every ten seconds.
+      while (!(await tryFailover(admin, signal))) await elapse(askAgainMs, undefined, { signal });
       return untilLeads(others);
     },
   },

@@ -1,4 +1,6 @@
-// ioredis on one node. Like a client of Sentinel, it takes answers only from a primary.
+// A client of one node, with the npm package ioredis. A replica would answer reads from its own copy, but an
+// application that uses Sentinel talks only to the primary. So this client accepts answers only from a server that is a
+// primary.
 import { Redis, type ChainableCommander } from "ioredis";
 import { unlessAborted } from "../../common/index.js";
 import {
@@ -31,11 +33,12 @@ export async function openRedis(address: Address, signal: AbortSignal): Promise<
     enableReadyCheck: false,
     disableClientInfo: true,
   });
+
   // `connect` only says that the connection is closed. The event says why.
   const failed = new Promise<never>((_, reject) => redis.on("error", reject));
   try {
     await unlessAborted(signal, Promise.race([failed, redis.connect()]));
-    // Nothing waits for this answer either. If the login fails, so do all later commands.
+    // The login is not awaited, for the same reason that there is no handshake. If it fails, so do all later commands.
     redis.auth(password).catch(() => undefined);
     return redis;
   } catch (error) {
@@ -44,15 +47,15 @@ export async function openRedis(address: Address, signal: AbortSignal): Promise<
   }
 }
 
-/** `waitFor`: how many replicas must have a write before it counts as done. */
-export function redisClient(address: Address, waitFor: number): Client {
+/** A write is `ok` only once `replicasToWaitFor` replicas have it. */
+export function redisClient(address: Address, replicasToWaitFor: number): Client {
   return libraryClient({
     errors,
     reads,
     async open(signal) {
       const redis = await openRedis(address, signal);
       return {
-        perform: (request) => perform(redis, request, waitFor),
+        perform: (request) => perform(redis, request, replicasToWaitFor),
         isOpen: () => redis.status === "ready" && redis.stream.writable,
         close: () => redis.disconnect(),
       };
@@ -60,7 +63,10 @@ export function redisClient(address: Address, waitFor: number): Client {
   });
 }
 
-/** The first line makes a replica refuse the whole script. Else it would report old mismatches. */
+/**
+ * The line `#!lua` makes a replica refuse the whole script. Without it, a replica would report mismatches from old
+ * data.
+ */
 const compareAndSet = `#!lua
 local observed = redis.call("GET", KEYS[1])
 if observed == ARGV[1] then redis.call("SET", KEYS[1], ARGV[2]) end
@@ -68,22 +74,25 @@ return observed`;
 
 const put = (redis: Redis, key: string, value: JsonValue) => redis.set(key, JSON.stringify(value)).then(() => null);
 
-async function perform(redis: Redis, request: ClientRequest, waitFor: number): Promise<JsonValue> {
+async function perform(redis: Redis, request: ClientRequest, replicasToWaitFor: number): Promise<JsonValue> {
   const key = JSON.stringify(request.key);
   if (request.function === "set-get")
     return ((await readAtPrimary(redis.multi().smembers(key))) as readonly string[]).map(valueOf);
   if (reads.includes(request.function)) return valueOf(await readAtPrimary(redis.multi().get(key)));
+
   const write = request.function === "put" ? put : nativeWrites[request.function];
   if (write !== undefined) {
     const output = await write(redis, key, request.input);
-    await replicate(redis, waitFor);
+    await waitForReplicas(redis, replicasToWaitFor);
     return output;
   }
-  const input = request.input as Readonly<Record<"expected" | "new", JsonValue>>;
+
+  // What remains is `cas`.
+  const input = request.input as { readonly expected: JsonValue; readonly new: JsonValue };
   const expected = JSON.stringify(input.expected);
   const found = await redis.eval(compareAndSet, 1, key, expected, JSON.stringify(input.new));
   if (found !== expected) return { status: found === null ? "not-found" : "mismatch", observed: valueOf(found) };
-  await replicate(redis, waitFor);
+  await waitForReplicas(redis, replicasToWaitFor);
   return { status: "ok", observed: input.expected };
 }
 
@@ -98,8 +107,11 @@ async function readAtPrimary(read: ChainableCommander): Promise<unknown> {
   return value;
 }
 
-/** It skips keys that expire, because each server hides them by its own clock. */
-const lastingKeys = `#!lua flags=no-writes
+/**
+ * A script that returns all keys without an expiry. Each server hides an expired key by its own clock, so those may
+ * differ.
+ */
+const readLastingKeys = `#!lua flags=no-writes
 local data = {}
 for _, key in ipairs(redis.call("KEYS", "*")) do
   if redis.call("PTTL", key) == -1 then
@@ -108,17 +120,22 @@ for _, key in ipairs(redis.call("KEYS", "*")) do
 end
 return cjson.encode(data)`;
 
-/** By Redis' manual on replication, the id and the offset of its stream identify one version of the data. */
+/**
+ * Reads a server's own data. By Redis' manual on replication, its replication id and offset identify one version of the
+ * data.
+ */
 export async function digest({ client, signal }: DigestSite) {
   const redis = await openRedis(client, signal);
-  const asked = Promise.all([redis.info("replication"), redis.eval(lastingKeys, 0)]);
-  const [info, data] = await unlessAborted(signal, asked).finally(() => redis.disconnect());
+  const answers = Promise.all([redis.info("replication"), redis.eval(readLastingKeys, 0)]);
+  const [info, data] = await unlessAborted(signal, answers).finally(() => redis.disconnect());
   const position = info.match(/(?<=^master_repl(?:id|_offset):)\w+/gm)?.join(":");
   return { position, data: JSON.parse(String(data)) as Record<string, JsonValue> };
 }
 
-/** The primary has the write already, so no error here may pass for a refusal. */
-async function replicate(redis: Redis, replicas: number): Promise<void> {
+/**
+ * Runs WAIT. The primary already has the write, so any error is renamed, and cannot be taken for a definite refusal.
+ */
+async function waitForReplicas(redis: Redis, replicas: number): Promise<void> {
   if (replicas === 0) return;
   const reached = await redis.wait(replicas, 0).catch((cause: unknown) => {
     throw new Error("WAIT failed", { cause });

@@ -1,4 +1,5 @@
-// How Minos starts Redis: each node is a server with a Sentinel as its companion.
+// How Minos starts Redis. Each node runs a server and, beside it, a Sentinel. The Sentinels watch the primary, and
+// promote a replica when a majority of them agrees that it has failed.
 import { createHash } from "node:crypto";
 import { unlessAborted, withLimit } from "../../common/index.js";
 import {
@@ -26,26 +27,28 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     ...defaultFields(entry, release),
     functions,
     ports: { client: 6379, peer: 6379, admin: 26_379, sentinel: 26_379 },
-    // A primary waits up to 10 s for its replicas before it stops. A deposed one serves until a
-    // Sentinel has watched it for 8 s, and Sentinels ask for its role only every 10 s.
     timing: {
       electionTimeoutMs: 4_000,
       bootTimeoutMs,
+      // A primary waits up to 10 s for its replicas before it stops.
       stopTimeoutMs: 25_000,
+      // A deposed primary serves until a Sentinel has watched it for 8 s, and Sentinels ask for its role only every 10
+      // s.
       loadAfterReturnMs: 20_000,
       statusEveryMs: 400,
     },
     defaults: {
       workload: "set",
-      // So many sets never fill up. The final reads then show exactly which additions survived.
+      // With this many sets, none fills up. The final reads then show exactly which additions have survived.
       keys: 48,
-      // `standard` also pauses nodes, after which a Sentinel does nothing for 30 s (TILT).
+      // The preset `standard` would also pause nodes, after which a Sentinel does nothing for 30 s (its TILT mode).
       nemesis: "partitions",
       rate_per_s: 400,
       time_limit_ms: 45_000,
       operation_timeout_ms: 1_000,
       recovery_bound_ms: 30_000,
-      // Two primaries first show as a stale read. Writes vanish only when one of them steps down.
+      // Two primaries first show as a stale read. The run must continue to show the writes that vanish when one steps
+      // down.
       on_violation: "continue",
     },
     documentedWeaknesses: weaknessesOf(entry, settings),
@@ -58,7 +61,7 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     electsLeaders: true,
     onlyLeaderServes: true,
     adminActions,
-    // In bytes.
+    // Both are in bytes.
     thresholds: { "auto-aof-rewrite-min-size": [16_384, 65_536], "repl-backlog-size": [16_384, 65_536] },
     snapshotLines: {
       taken: /Background (?:AOF rewrite|saving) terminated with success/,
@@ -117,7 +120,7 @@ function serverConfiguration(context: NodeContext, settings: RedisSettings): str
 function sentinelConfiguration(context: NodeContext): string {
   const { node, nodes, peers, addressOf } = context;
   const [primary = node, ...replicas] = nodes;
-  const idOf = (one: NodeName): string => createHash("sha1").update(one).digest("hex");
+  const idOf = (member: NodeName): string => createHash("sha1").update(member).digest("hex");
   const options = [
     `myid ${idOf(node)}`,
     "resolve-hostnames yes",
@@ -128,26 +131,28 @@ function sentinelConfiguration(context: NodeContext): string {
     `auth-pass ${service} ${password}`,
     `down-after-milliseconds ${service} 2000`,
     `failover-timeout ${service} 2000`,
-    // A Sentinel would find these by itself, but that takes up to 10 s.
-    ...replicas.map((one) => `known-replica ${service} ${formatAddress(addressOf(one))}`),
+    // A Sentinel would discover the replicas and the other Sentinels by itself, but that takes up to 10 s.
+    ...replicas.map((replica) => `known-replica ${service} ${formatAddress(addressOf(replica))}`),
     ...[...peers.keys()].map(
-      (one) => `known-sentinel ${service} ${formatAddress(addressOf(one, "sentinel"))} ${idOf(one)}`,
+      (peer) => `known-sentinel ${service} ${formatAddress(addressOf(peer, "sentinel"))} ${idOf(peer)}`,
     ),
   ];
+
   const lines = options.map((option) => `sentinel ${option}`);
   return configuration(context, "sentinel", lines);
 }
 
-/** Waits until one primary feeds all other nodes, so that the load begins on a whole cluster. */
+/** Waits until one primary replicates to all other nodes, so that the load begins on a complete cluster. */
 async function untilReplicating(clients: ReadonlyMap<NodeName, Address>, signal: AbortSignal): Promise<void> {
-  const feedsAll = async (address: Address): Promise<boolean> => {
+  const hasAllReplicas = async (address: Address): Promise<boolean> => {
     const redis = await openRedis(address, signal);
     const info = await unlessAborted(signal, redis.info("replication")).finally(() => redis.disconnect());
     return info.match(/state=online/g)?.length === clients.size - 1;
   };
+
   await retry(`Redis was not ready within ${bootTimeoutMs / 1000} s`, signal, async () => {
     // On a busy machine, an early failover may close these connections.
-    for (const address of clients.values()) if (await feedsAll(address).catch(() => false)) return;
+    for (const address of clients.values()) if (await hasAllReplicas(address).catch(() => false)) return;
     throw new Error("no primary has all its replicas");
   });
 }
@@ -168,6 +173,7 @@ function weaknessesOf({ claim }: CatalogueEntry, { wait, appendfsync }: RedisSet
     message: "WAIT makes a loss less likely, but Redis is not strongly consistent with it either.",
     source: "https://redis.io/docs/latest/commands/wait/",
   };
+
   const weaknesses = [...(appendfsync === "always" ? [] : [unsynced]), wait === "0" ? failover : despiteWait];
   const expiry = {
     classes: ["lock held twice", "lease ended early"],

@@ -114,7 +114,8 @@ class Writer {
 
   readonly write = async (node: NodeName, timeoutMs = 15_000): Promise<ClientReply> => {
     const { cluster, options } = this.bench;
-    const id = (this.sent += 1);
+    this.sent += 1;
+    const id = this.sent;
     const idle = this.#idle.get(node)?.pop();
     const client = idle ?? (await options.system.connect(cluster.clientAddress(node), new AbortController().signal));
     this.#all.add(client);

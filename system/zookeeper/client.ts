@@ -1,4 +1,5 @@
-// One znode for each key. A register is its data. Ids and the elements of a set are its sequential children.
+// A client of one server. Each key is one znode. A register is the znode's data. Unique ids and the elements of a set
+// are its sequential children, whose names ZooKeeper numbers.
 import { isDeepStrictEqual } from "node:util";
 import {
   libraryClient,
@@ -37,6 +38,7 @@ async function perform(
       return valueOf(await read(session, path, reads));
     case "put": {
       const data = encode(request.input);
+      // The znode may be absent, and another client may create it between the two requests.
       while (!(await session.setData(path, data)) && !(await session.create(path, data))) signal.throwIfAborted();
       return null;
     }
@@ -68,6 +70,9 @@ async function addChild(session: Session, path: string, value: JsonValue, signal
 
 const valueInName = (name: string) => storedValue(decodeURIComponent(name.slice(0, name.indexOf("@"))));
 
+/**
+ * A server answers reads from its own copy. This brings that copy up to date first, as far as the setting `reads` asks.
+ */
 async function catchUp(session: Session, reads: Reads): Promise<void> {
   if (reads === "sync") await session.sync();
   // The server answers this write only after it has applied all earlier ones.
@@ -79,7 +84,10 @@ async function read(session: Session, path: string, reads: Reads): Promise<Znode
   return session.getData(path);
 }
 
-/** Plain reads are local. They need no position: a server grants a session only after it has applied all before it. */
+/**
+ * Reads all znodes from the server's own copy, and closes the session. The digest needs no position, because a server
+ * grants a new session only after it has applied all earlier writes.
+ */
 export async function digestOf(session: Session, signal: AbortSignal) {
   signal.addEventListener("abort", () => session.close());
   const entryOf = async (name: string) => {
@@ -90,7 +98,7 @@ export async function digestOf(session: Session, signal: AbortSignal) {
   return { data: Object.fromEntries(await read().finally(() => session.close())) as Record<string, JsonValue> };
 }
 
-type CasInput = Readonly<Record<"expected" | "new", JsonValue>>;
+type CasInput = { readonly expected: JsonValue; readonly new: JsonValue };
 
 /**
  * ZooKeeper compares versions, not values. Only a linearizable read proves a mismatch: any other
@@ -103,6 +111,7 @@ async function compareAndSet(session: Session, path: string, input: CasInput, si
     const found = await read(session, path, "after-write").catch((error: unknown) => {
       throw new NotSent(error);
     });
+
     const observed = valueOf(found);
     if (!isDeepStrictEqual(observed, input.expected))
       return { status: observed === null ? "not-found" : "mismatch", observed };

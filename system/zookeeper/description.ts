@@ -23,7 +23,7 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     peerAddressing: "per-observer",
     ports: { client: 2181, admin: 2181, peer: 2888, election: 3888, behindRelay: 3889 },
     timing: {
-      // The followers wait for the old leader, then vote and join the new one.
+      // The followers first wait for the old leader. Then they vote, and join the new one.
       electionTimeoutMs: syncLimitMs + 500,
       bootTimeoutMs,
       loadAfterReturnMs: 5_000,
@@ -31,18 +31,18 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
       redialMs,
     },
     defaults: {
-      // A server that is cut off soon stops serving. Only a slow one serves old values for long.
+      // Latency shows stale reads best: a server that is cut off soon stops serving, but a slow one serves old values.
       ...(settings.reads === "plain" ? { nemesis: "latency" } : {}),
       time_limit_ms: 50_000,
       rate_per_s: 300,
       keys: 12,
-      // A paused leader must get requests even while its clients wait for their time limit.
+      // Many clients, so that a paused leader still gets requests while other clients wait for their time limit.
       concurrency: 18,
       operation_timeout_ms: 1_000,
       recovery_bound_ms: 30_000,
     },
     documentedWeaknesses: weaknessesOf(entry, settings),
-    // A follower that loses its leader may log a "Severe unrecoverable error", but it recovers.
+    // "Severe unrecoverable error" is no crash: a follower that loses its leader may log it, and then recovers.
     crashPatterns: [javaCrash],
     dataFiles: ["version-2/log.*", "version-2/snapshot.*", "version-2/*Epoch"],
     damagePromise: {
@@ -57,7 +57,7 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     thresholds: { snapCount: [300, 600, 1_200], commitLogCount: [500, 750, 1_000] },
     snapshotLines: { taken: /Snapshot taken in /, received: /Getting a snapshot from leader/ },
     membership,
-    // It uses the time of day only for the stamps in `Stat` (ZooKeeper Programmer's Guide, "Time in ZooKeeper").
+    // ZooKeeper uses the time of day only for the stamps in `Stat` (its Programmer's Guide, "Time in ZooKeeper").
     clockTolerance: { offsetMs: Infinity },
     launch: (context) => launch(entry, release, settings, context),
     async setUp(clients, signal) {
@@ -84,7 +84,7 @@ function weaknessesOf({ claim }: Entry, { reads, forceSync }: ZooKeeperSettings)
   if (reads === "sync")
     weaknesses.push({
       ...stale,
-      // A lost write can look like a stale read, so this covers only the case that we know.
+      // A lost write can look like a stale read, so the weakness explains only the known case: just after a pause.
       afterFaults: ["pause", "pause-program"],
       withinMs: 3_000,
       message: "A sync does not ask a majority, so a deposed leader may answer it and then serve an old value.",

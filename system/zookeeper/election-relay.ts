@@ -1,8 +1,9 @@
 // Keeps ZooKeeper's elections behind the proxies.
 //
-// A server hangs up on a peer with a lower number, and calls back at the address in that peer's
-// greeting. That is where the peer listens, so the votes would pass every cut. This relay takes the
-// address out of each greeting. The server then calls the address in its own configuration.
+// When a server is called by a peer with a lower id, it hangs up, and calls back at the address in that peer's first
+// message. That is the address on which the peer really listens, so the votes would bypass the proxies, and no
+// partition would affect them. This relay removes the address from each first message. The server then calls back at
+// the address in its own configuration, which is a proxy.
 import { scriptText } from "../../common/index.js";
 import { type Address, type Launch } from "../../cluster/index.js";
 

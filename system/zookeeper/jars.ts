@@ -14,7 +14,10 @@ const artifactsOf = (version: string): readonly string[] => [
   "io.netty:netty-handler:4.1.130.Final",
 ];
 
-/** One project lists all jars, because each start of Maven takes seconds. */
+/**
+ * The shell command that downloads the jars. It writes one Maven project with all of them, because each start of Maven
+ * takes seconds.
+ */
 export function installCommand(version: string, folder: string): string {
   const name = "<groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version>";
   const project = `<project><modelVersion>4.0.0</modelVersion>${name}<dependencies>%s</dependencies></project>`;

@@ -1,4 +1,5 @@
-// The command line and the files of one server.
+// The command line and the files of one server. Servers find each other in one of two ways. If the members are fixed,
+// each has its own list of its proxies. If the run changes members, all share one list of names (named-peers.ts).
 import { join } from "node:path";
 import { ClusterError, type Joined, type Launch, type NodeContext, type NodeName } from "../../cluster/index.js";
 import type { CatalogueEntry, Release } from "../common/entry.js";
@@ -35,15 +36,17 @@ export function launch(
   // Java skips absent entries, so one class path serves this machine and the official image.
   const classPath = [...jars, `/apache-zookeeper-${release.version}-bin/lib/*`, "/conf"];
   const program = programOf(entry, release, { command: ["java"], path, needs: [...runtime, ...jars] });
+
   if (context.joined !== undefined && (release.path === null || process.platform !== "linux"))
     throw new ClusterError(
       "changes of ZooKeeper's members need Linux, and its files on this machine",
       "minos systems zookeeper says how to install them",
     );
+
   const peers = context.joined === undefined ? fixedPeers(context) : changingPeers(context, context.joined);
   const content = `${[...peers.lines, ...configurationOf(context, settings)].join("\n")}\n`;
   return {
-    // The official image cannot run a companion.
+    // A run that changes members needs a relay beside the server, which the official image cannot run.
     program: context.joined !== undefined && program.kind === "image" ? (program.otherwise ?? program) : program,
     args: [
       ...javaOptions,
@@ -65,23 +68,26 @@ export function launch(
 
 /** How a server finds the others. */
 interface Peers extends Required<Pick<Launch, "companions" | "files">> {
+  /** The main configuration file. */
   readonly configuration: Omit<Launch["files"][number], "content">;
+  /** The lines of that file that concern the peers. */
   readonly lines: readonly string[];
   readonly javaOptions: readonly string[];
 }
 
 function fixedPeers({ node, nodes, listen, listenOn, addressOf }: NodeContext): Peers {
   const outer = listenOn("election");
-  // In a container, a server listens on the wildcard, and its peers do not call back there.
+  // election-relay.ts explains the relay. A server in a container needs none: it listens on the wildcard address, and
+  // its peers do not call back there.
   const needsRelay = outer.host !== "0.0.0.0";
   const election = needsRelay ? listenOn("behindRelay") : outer;
-  const addressesOf = (one: NodeName): string =>
-    one === node
+  const addressesOf = (server: NodeName): string =>
+    server === node
       ? `${listen.peer.host}:${listen.peer.port}:${election.port}`
-      : `${addressOf(one).host}:${addressOf(one).port}:${addressOf(one, "election").port}`;
+      : `${addressOf(server).host}:${addressOf(server).port}:${addressOf(server, "election").port}`;
   return {
     configuration: { path: "zoo.cfg" },
-    lines: nodes.map((one, index) => `server.${index + 1}=${addressesOf(one)}`),
+    lines: nodes.map((server, index) => `server.${index + 1}=${addressesOf(server)}`),
     javaOptions: [],
     companions: needsRelay ? [electionRelay(outer, election)] : [],
     files: [],
@@ -90,10 +96,10 @@ function fixedPeers({ node, nodes, listen, listenOn, addressOf }: NodeContext): 
 
 function changingPeers(context: NodeContext, { times, members }: Joined): Peers {
   return {
-    // The server keeps its members in this file. It needs a new one to join again.
+    // The server rewrites this file when members change. To join again after its removal, it needs a new one.
     configuration: { path: times === 0 ? "zoo.cfg" : `zoo-${times}.cfg`, once: true },
     lines: [
-      ...members.map((one) => `server.${context.nodes.indexOf(one) + 1}=${namedAddressesOf(one)}`),
+      ...members.map((member) => `server.${context.nodes.indexOf(member) + 1}=${namedAddressesOf(member)}`),
       "reconfigEnabled=true",
       // Otherwise only a superuser may change the members.
       "skipACL=yes",

@@ -9,14 +9,17 @@ import { namedAddressesOf } from "./named-peers.js";
 import { int32, sessionTimeoutMs } from "./session.js";
 
 const opCodes = { getData: 4, reconfig: 16, closeSession: -11 } as const;
-/** Where the fields of an answer begin, behind its length, xid and zxid. */
+/**
+ * The offsets of an answer's fields. Before them come its length, the request's id (xid) and the transaction's id
+ * (zxid).
+ */
 const answerAt = { error: 16, dataLength: 20, data: 24 } as const;
 
-function sized(...parts: readonly Buffer[]): Buffer {
+function withLength(...parts: readonly Buffer[]): Buffer {
   const body = Buffer.concat(parts);
   return Buffer.concat([int32(body.length), body]);
 }
-const text = (value: string | null): Buffer => (value === null ? int32(-1) : sized(Buffer.from(value)));
+const text = (value: string | null): Buffer => (value === null ? int32(-1) : withLength(Buffer.from(value)));
 const int64 = (hex: string): Buffer => Buffer.from(hex.padStart(16, "0"), "hex");
 
 /** Sends one request in a session of its own, and returns the data of its answer. A new session needs a majority. */
@@ -26,12 +29,21 @@ async function ask(
   ...body: readonly Buffer[]
 ): Promise<string> {
   const socket = addAbortSignal(signal, connect(clientOf(node)));
-  socket.write(sized(int32(0), int64("0"), int32(sessionTimeoutMs), int64("0"), sized(Buffer.alloc(16)), Buffer.of(0)));
-  socket.once("readable", () =>
-    socket.write(
-      Buffer.concat([sized(int32(1), int32(opCode), ...body), sized(int32(2), int32(opCodes.closeSession))]),
-    ),
+  // ConnectRequest: protocol version, last zxid seen, time-out, session id, password, and whether it is read-only.
+  const connectRequest = withLength(
+    int32(0),
+    int64("0"),
+    int32(sessionTimeoutMs),
+    int64("0"),
+    withLength(Buffer.alloc(16)),
+    Buffer.of(0),
   );
+  const request = withLength(int32(1), int32(opCode), ...body);
+  const closeRequest = withLength(int32(2), int32(opCodes.closeSession));
+  socket.write(connectRequest);
+  socket.once("readable", () => socket.write(Buffer.concat([request, closeRequest])));
+
+  // The server ends the connection after the last request. The first of its answers is that to the ConnectRequest.
   const bytes = await buffer(socket);
   const answer = bytes.length < 4 ? bytes : bytes.subarray(4 + bytes.readInt32BE());
   if (answer.length < answerAt.dataLength) throw new Error(`${node} ended the connection without an answer`);
@@ -54,13 +66,15 @@ export const membership: Membership = {
   list: async (site) => (await configurationAt(site)).members,
   async change({ how, node }, site) {
     if (how === "add") await site.start();
-    // A new server answers only when it follows the leader.
+    // An added server is asked itself, because it answers only once it follows the leader.
     const { version, members } = await configurationAt(how === "add" ? { ...site, node } : site);
     if (members.includes(node) === (how === "add")) return;
+
     const id = idOf(node, site);
     const server = `server.${id}=${namedAddressesOf(node)};${textOf(site.contextOf(node).listen.client)}`;
-    const [joining, leaving] = how === "add" ? [server, null] : [null, String(id)];
-    // With the version, a request that arrives late changes nothing.
+    const joining = how === "add" ? server : null;
+    const leaving = how === "add" ? null : String(id);
+    // The request names the version of the configuration that it changes, so it has no effect if it arrives late.
     await ask(site, opCodes.reconfig, text(joining), text(leaving), text(null), int64(version));
   },
 };

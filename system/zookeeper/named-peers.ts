@@ -1,7 +1,8 @@
 // Keeps the servers behind the proxies while their members change.
 //
-// `reconfig` gives all servers one list of addresses, and each listens on its own entry. So the list has
-// names. Each server resolves them to loopback addresses of its own, and a relay leads from there to its proxies.
+// ZooKeeper's `reconfig` gives all servers the same list of addresses, and each server listens on its own entry. So an
+// entry cannot be a proxy. Instead the list has host names, such as `n2:2890:3890`. Each server has its own hosts file,
+// which resolves these names to loopback addresses that only it uses, and a relay connects those to its proxies.
 import { scriptText } from "../../common/index.js";
 import { type Launch, type NodeContext, type NodeName } from "../../cluster/index.js";
 
@@ -9,7 +10,10 @@ const ports = { peer: 2890, election: 3890 } as const;
 
 export const namedAddressesOf = (node: NodeName): string => `${node}:${ports.peer}:${ports.election}`;
 
-/** No other server of this machine has the same port, so none has the same addresses. */
+/**
+ * The loopback address at which this server sees `node`. It contains the server's own port, so it is unique on the
+ * machine.
+ */
 const hostOf = (node: NodeName, { nodes, listen: { peer } }: NodeContext): string =>
   `127.${peer.port >> 8}.${peer.port & 255}.${nodes.indexOf(node) + 1}`;
 

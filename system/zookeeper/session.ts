@@ -1,4 +1,5 @@
-// One session on one connection, with the npm package node-zookeeper-client.
+// One ZooKeeper session on one connection, with the npm package node-zookeeper-client. The library would reconnect by
+// itself. Here the session ends with its connection, so that no request is sent twice.
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import zookeeper, { type Client, type Exception, type Stat } from "node-zookeeper-client";
@@ -31,12 +32,18 @@ export const sessionTimeoutMs = 40_000;
 
 type Done<T> = (error: Error | Exception | null, result: T) => void;
 
-/** The library has no sync and always reconnects, so we need its inner parts (version 1.1.3). */
+/** The private parts of the library (version 1.1.3). They are needed to send a sync, and to prevent reconnects. */
 interface ConnectionManager {
   readonly socket?: Socket;
   readonly connectTimeoutHandler: NodeJS.Timeout;
   connect(): void;
-  queue(request: ReturnType<typeof syncRequest>, done: Done<unknown>): void;
+  queue(request: RawRequest, done: Done<unknown>): void;
+}
+
+/** A request in the form that the library queues. */
+interface RawRequest {
+  readonly header: { readonly xid: number; readonly type: number };
+  toBuffer(): Buffer;
 }
 
 /** Rejects if the server does not serve. A new session needs a majority. */
@@ -50,13 +57,14 @@ export async function openSession({ host, port }: Address, signal: AbortSignal):
     clearTimeout(manager.connectTimeoutHandler);
     manager.socket?.destroy();
   };
+
   client.connect();
-  // The library calls this again when the connection has ended.
+  // The library calls `connect` again when the connection has ended. That must end the session instead.
   manager.connect = close;
   try {
     await unlessAborted(signal, unlessAborted(ended.signal, once(client, "connected")));
   } catch (error) {
-    // The library makes its socket in the next tick.
+    // The library creates its socket only in the next tick, so there may be nothing to close yet.
     process.nextTick(close);
     throw error;
   }
@@ -94,8 +102,9 @@ export async function openSession({ host, port }: Address, signal: AbortSignal):
 const opCodes = { create: 1, sync: 9 } as const;
 
 /** A sync of "/". The server syncs all znodes, whatever the path. */
-function syncRequest() {
-  // The library sets `xid`, and parses the answer by `type`. Both create and sync answer a path.
+function syncRequest(): RawRequest {
+  // The library fills in the request's id, `xid`, and parses the answer by `type`. It does not know sync, but the
+  // answer to a create has the same form.
   const header = { xid: 0, type: opCodes.create };
   const toBuffer = (): Buffer => {
     const path = Buffer.from("/");

@@ -15,21 +15,36 @@ export async function status(admin: Address, signal: AbortSignal, asked: Asked):
   return statusOf(answer, asked);
 }
 
-/** A follower does not say whom it follows, so we remember the latest leader of each cluster. */
-const leaders = new WeakMap<Asked["nodes"], { readonly node: NodeName | null; readonly epoch: number }>();
+interface KnownLeader {
+  /** Null if no server is known to lead in this epoch. */
+  readonly node: NodeName | null;
+  readonly epoch: number;
+}
+
+/**
+ * A follower does not say whom it follows, so Minos remembers for each cluster which server last said that it leads.
+ */
+const leaders = new WeakMap<Asked["nodes"], KnownLeader>();
 
 /** Reads an answer to `srvr`. */
 export function statusOf(answer: string, { node, nodes }: Asked): NodeStatus {
   const [, zxid = null, mode = null] = /^Zxid: (0x[0-9a-f]+)\nMode: (\w+)\n/m.exec(answer) ?? [];
+  // A zxid is the id of the server's last transaction. Its upper 32 bits are the epoch, which grows with each new
+  // leader.
   const epoch = Number(BigInt(zxid ?? 0) >> 32n);
+
   let latest = leaders.get(nodes) ?? { node: null, epoch };
   if (mode === "leader" && epoch >= latest.epoch) latest = { node, epoch };
   else if (epoch > latest.epoch || node === latest.node) latest = { node: null, epoch: Math.max(epoch, latest.epoch) };
   leaders.set(nodes, latest);
-  const leader = mode === "leader" ? node : mode === "follower" ? latest.node : null;
+
+  let leader: NodeName | null = null;
+  if (mode === "leader") leader = node;
+  else if (mode === "follower") leader = latest.node;
+
   return {
     node,
-    // A server without a majority does not serve, but it could.
+    // A server without a majority does not serve, but it is up, and would serve if its peers were.
     ready: mode !== null || answer.includes("not currently serving requests"),
     groups: [{ group: 0, members: nodes, leader, phase: mode ?? "not serving" }],
     extra: { zxid },

@@ -1,7 +1,7 @@
-// HTTP for what Minos asks many times a second. `node:http` takes three times the processor time for
-// such a question, and `fetch` more.
+// A minimal HTTP client for the documents that Minos fetches many times a second, such as statuses. `node:http` takes
+// three times the processor time for such a request, and `fetch` even more.
 import type { Address } from "../../names.js";
-import { pooledRequester, textOf, type Line } from "./asker.js";
+import { pooledRequester, textOf, type PooledConnection } from "./pooled-requester.js";
 import { openSocket } from "./open-socket.js";
 
 interface Response {
@@ -12,9 +12,9 @@ interface Response {
 const maxHeadBytes = 2 ** 16;
 const maxBodyBytes = 64 * 2 ** 20;
 
-const ask = pooledRequester(openLine);
+const get = pooledRequester(openConnection);
 
-/** Like `getText`. It also rejects if the document is not JSON. */
+/** Gets a document as `getText` does, and parses it. Also rejects if the document is not JSON. */
 export async function getJson(address: Address, path: string, signal: AbortSignal): Promise<unknown> {
   return JSON.parse(await getText(address, path, signal)) as unknown;
 }
@@ -24,22 +24,24 @@ export async function getJson(address: Address, path: string, signal: AbortSigna
  * `Content-Length`. Rejects if the status is not 200, if the connection fails, or when `signal` aborts.
  */
 export async function getText(address: Address, path: string, signal: AbortSignal): Promise<string> {
-  const { status, body } = await ask(address, path, signal);
+  const { status, body } = await get(address, path, signal);
   if (status !== 200) throw new Error(`${path} answers ${status}: ${body.slice(0, 200)}`);
   return body;
 }
 
-async function openLine(address: Address, signal: AbortSignal): Promise<Line<string, Response>> {
+async function openConnection(address: Address, signal: AbortSignal): Promise<PooledConnection<string, Response>> {
   let waiting: { resolve(response: Response): void; reject(error: Error): void } | null = null;
   let reader = new ResponseReader();
   const socket = await openSocket(address, signal, {
     onBytes(bytes) {
       if (waiting === null) throw new Error("the server sent bytes that nothing had asked for");
-      const response = reader.take(bytes);
+      const response = reader.push(bytes);
       if (response === null) return;
-      if (reader.closes) socket.destroy();
+
+      if (reader.serverCloses) socket.destroy();
       waiting.resolve(response);
-      [waiting, reader] = [null, new ResponseReader()];
+      waiting = null;
+      reader = new ResponseReader();
     },
     onEnd: (error) => waiting?.reject(error),
   });
@@ -53,39 +55,52 @@ async function openLine(address: Address, signal: AbortSignal): Promise<Line<str
   };
 }
 
-/** Reads one response (RFC 9112). */
+/** The empty line between the head of a response and its body. */
+const endOfHead = "\r\n\r\n";
+const statusLine = /^HTTP\/1\.[01] (\d{3})/;
+const announcesClose = /^HTTP\/1\.0|\nconnection: *close/i;
+const contentLength = /\ncontent-length: *(\d+)\r/i;
+
+/** Reads one response (RFC 9112), which may arrive in any number of pieces. */
 class ResponseReader {
   /** The server will not answer again on this connection. */
-  closes = false;
+  serverCloses = false;
   #head = "";
   #status = 0;
+  /** Null until the head is complete. */
   #body: Buffer | null = null;
-  #filled = 0;
+  #bodyBytesRead = 0;
 
-  /** Returns the response once it is whole. */
-  take(bytes: Buffer): Response | null {
-    let from = 0;
+  /** Adds the next piece. Returns the response once it is complete. */
+  push(bytes: Buffer): Response | null {
+    let bodyOffset = 0;
     if (this.#body === null) {
-      const before = this.#head.length;
-      const own = bytes.indexOf("\r\n\r\n");
-      this.#head += bytes.toString("latin1", 0, own < 0 ? bytes.length : own + 4);
-      const end = this.#head.indexOf("\r\n\r\n");
+      const earlierLength = this.#head.length;
+      const endInPiece = bytes.indexOf(endOfHead);
+      this.#head += bytes.toString("latin1", 0, endInPiece < 0 ? bytes.length : endInPiece + endOfHead.length);
+
+      // The empty line may span two pieces, so the search is repeated in all that has arrived.
+      const end = this.#head.indexOf(endOfHead);
       if (end < 0 && this.#head.length > maxHeadBytes) throw new Error("the server's answer is not HTTP");
       if (end < 0) return null;
-      this.#body = this.#bodyFor(this.#head.slice(0, end + 2));
-      from = end + 4 - before;
+      const bodyLength = this.#parseHead(this.#head.slice(0, end + "\r\n".length));
+      this.#body = Buffer.allocUnsafe(bodyLength);
+      bodyOffset = end + endOfHead.length - earlierLength;
     }
-    this.#filled += bytes.copy(this.#body, this.#filled, from);
-    return this.#filled < this.#body.length ? null : { status: this.#status, body: this.#body.toString() };
+
+    this.#bodyBytesRead += bytes.copy(this.#body, this.#bodyBytesRead, bodyOffset);
+    return this.#bodyBytesRead < this.#body.length ? null : { status: this.#status, body: this.#body.toString() };
   }
 
-  #bodyFor(head: string): Buffer {
-    this.#status = Number(/^HTTP\/1\.[01] (\d{3})/.exec(head)?.[1]);
-    this.closes = /^HTTP\/1\.0|\nconnection: *close/i.test(head);
-    const length = Number(/\ncontent-length: *(\d+)\r/i.exec(head)?.[1]);
+  /** Returns the length of the body. */
+  #parseHead(head: string): number {
+    this.#status = Number(statusLine.exec(head)?.[1]);
+    this.serverCloses = announcesClose.test(head);
+    const length = Number(contentLength.exec(head)?.[1]);
+
     if (Number.isNaN(this.#status)) throw new Error("the server's answer is not HTTP");
     if (Number.isNaN(length)) throw new Error(`the server answers ${this.#status} without a Content-Length`);
     if (length > maxBodyBytes) throw new Error(`the server answers with more than ${maxBodyBytes} bytes`);
-    return Buffer.allocUnsafe(length);
+    return length;
   }
 }

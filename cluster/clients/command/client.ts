@@ -1,11 +1,13 @@
-// A `Client` whose operations go to a process.
+// A `Client` that sends each operation to a process of the user's client command, and turns the reply into an outcome.
 import type { Client, ClientAnswer, ClientHooks, ClientInvocation, ClientRequest } from "../../index.js";
 import { fieldOf, type JsonValue } from "../../../history/index.js";
 import { stepsOf, type Outputs, type Step } from "./outputs.js";
 import { timedOut } from "./protocol.js";
 import type { Lease } from "./pool.js";
 
-/** A client's own time-out begins a moment after that of Minos, and its answer needs time too. */
+/**
+ * Minos waits this much longer than the time-out, because the process starts its own timer later and must still answer.
+ */
 const slackMs = 200;
 
 export class CommandClient implements Client {
@@ -14,7 +16,7 @@ export class CommandClient implements Client {
   constructor(
     private readonly lease: Lease,
     private readonly outputs: Outputs,
-    /** Goes before each key. Histories have the keys without it. */
+    /** Goes before each key that is sent to the process. The history has the keys without the prefix. */
     private readonly prefix: string,
   ) {}
 
@@ -36,36 +38,47 @@ export class CommandClient implements Client {
     const { outputs, prefix } = this;
     const { timeoutMs } = invocation;
     const beganMs = performance.now();
-    // A request that is sent near its limit would be indeterminate for no reason.
+    // The wait for a process gets only half the time. A request that is sent near its limit would be indeterminate for
+    // no reason.
     const error = this.lease.isReady ? null : await this.lease.prepare(timeoutMs / 2);
     if (invocation.relayed !== undefined) this.lease.carry(invocation.relayed);
     if (!this.lease.isReady) return { outcome: "fail", error: error ?? "the client was closed", attempts: 0 };
-    const request = prefixed(invocation, prefix);
+
+    const request = withPrefixedKeys(invocation, prefix);
     const check = outputs.expect(request);
     const limitMs = timeoutMs + slackMs - (performance.now() - beganMs);
     hooks.called();
     const reply = await this.lease.ask({ f: request.function, key: request.key, input: request.input }, limitMs, check);
     if (reply.kind === "ok" || reply.kind === "fail") hooks.returned();
-    if (reply.kind === "ok") return { outcome: "ok", output: recorded(invocation, reply.output) };
+
+    if (reply.kind === "ok") return { outcome: "ok", output: outputForHistory(invocation, reply.output) };
     if (reply.kind === "silence") return { outcome: "info", error: timedOut(limitMs) };
     const hasNoEffect = reply.kind === "fail" || (reply.kind === "unknown" && outputs.isRead(request));
     return { outcome: hasNoEffect ? "fail" : "info", error: reply.error };
   }
 }
 
-export function prefixed(request: ClientRequest, prefix: string): ClientRequest {
+/** Returns the request with the prefix before its key, and before each key of a transaction. */
+export function withPrefixedKeys(request: ClientRequest, prefix: string): ClientRequest {
   if (prefix === "") return request;
-  const keyOf = (key: JsonValue = null): JsonValue =>
-    key === null ? null : prefix + (typeof key === "string" ? key : JSON.stringify(key));
-  const steps = stepsOf(request)?.map((step) => step.with(1, keyOf(step[1])));
-  return { function: request.function, key: keyOf(request.key), input: steps ?? request.input };
+  const prefixed = (key: JsonValue = null): JsonValue => {
+    if (key === null) return null;
+    return prefix + (typeof key === "string" ? key : JSON.stringify(key));
+  };
+  const steps = stepsOf(request)?.map((step) => step.with(1, prefixed(step[1])));
+  return { function: request.function, key: prefixed(request.key), input: steps ?? request.input };
 }
 
-/** The output for the history. It has passed its check, so that of a transaction has the steps of the request. */
-export function recorded(request: ClientRequest, output: JsonValue): JsonValue {
-  // A struct gives null for a field that was not set. The checker would take that for an absent key.
+/**
+ * Returns the output as the history records it. The steps of a transaction get their keys back without the prefix.
+ * The output must have passed its check, so that it has as many steps as the request.
+ */
+export function outputForHistory(request: ClientRequest, output: JsonValue): JsonValue {
+  // Languages such as Go write null for a field that was not set. The checker would take that for an absent key.
   if (request.function === "cas" && fieldOf(output, "observed") === null)
     return { status: fieldOf(output, "status") ?? null };
+
   const steps = stepsOf(request);
-  return steps === null ? output : (output as readonly Step[]).map((step, at) => step.with(1, steps[at]?.[1] ?? null));
+  if (steps === null) return output;
+  return (output as readonly Step[]).map((step, index) => step.with(1, steps[index]?.[1] ?? null));
 }

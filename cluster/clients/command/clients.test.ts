@@ -279,7 +279,8 @@ describe("the set-up", () => {
     const succeeded: string[] = [];
     const { setUp, events } = clientsOf(
       ({ f }, process) => {
-        const left = (failures[f] = (failures[f] ?? 0) - 1);
+        const left = (failures[f] ?? 0) - 1;
+        failures[f] = left;
         if (left < 0) return void succeeded.push(f);
         return left === 0 ? (process.exit(1), null) : { unknown: "not yet" };
       },

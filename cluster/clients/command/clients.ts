@@ -1,16 +1,18 @@
-// All clients of one cluster: their processes, their log, and what the user learns of their trouble.
+// All clients of one cluster that run as a client command. This class joins the other files of the folder: it owns the
+// pool of processes (pool.ts), waits until the system serves (set-up.ts), asks for statuses (status.ts), writes the
+// processes' standard error to one log, and tells the user when a process misbehaves.
 import { mkdirSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { LimitedFile, servingOf, type Client, type ClientProcess, type Clients } from "../../index.js";
-import { adminActionLimitMs, type ClientSite, type NodeName, type Relay } from "../../index.js";
+import { adminActionLimitMs, type ClientSite, type NodeName, type Relay, type RelayTo } from "../../index.js";
 import type { JsonValue } from "../../../history/index.js";
 import type { RunProcesses } from "../../local/index.js";
 import { CommandClient } from "./client.js";
 import { Conversation } from "./conversation.js";
 import type { DescribedClient } from "./describe.js";
 import { Outputs } from "./outputs.js";
-import { Pool, Lease, type Place } from "./pool.js";
+import { Pool, Lease, type Destination } from "./pool.js";
 import type { Request, Trouble } from "./protocol.js";
 import { SetUp } from "./set-up.js";
 import { startHere } from "./start.js";
@@ -19,10 +21,18 @@ import { Statuses, statusOf } from "./status.js";
 export const defaultTimeoutMs = 1_000;
 export const defaultRecoveryMs = 30_000;
 const maxLogBytes = 16 * 2 ** 20;
-/** The least time for an overdue answer. A library may try several times, each with the whole time-out. */
+/**
+ * A late answer gets at least this long before its process is killed. A library may retry, with the whole time-out each
+ * time.
+ */
 const minOverdueMs = 5_000;
-/** How long a process may only fail. Its successor must have time within the recovery bound. */
-const failingMs = { min: 1_000, max: 5_000 };
+/**
+ * A process whose requests all fail is replaced after a time in this range, so that its successor fits in the recovery
+ * bound.
+ */
+const replaceFailingAfterMs = { min: 1_000, max: 5_000 };
+
+const relayOnLoopback: RelayTo = (relay, _node, target) => relay.listen(target);
 
 export class CommandClients implements Clients {
   readonly status: Clients["status"];
@@ -32,11 +42,13 @@ export class CommandClients implements Clients {
   readonly #folder: string;
   readonly #timeoutMs: number;
   readonly #overdueMs: number;
-  /** The kinds of trouble that the user has been told of. */
-  readonly #told = new Set<string>();
+  /** The kinds of trouble that have been reported to the user. Each is reported only once. */
+  readonly #reportedKinds = new Set<string>();
+  /** Finds processes that the clients leave behind. Created with the first process that starts on this machine. */
   #registry: Promise<RunProcesses> | null = null;
   #threads = 1;
-  #started = 0;
+  #processCount = 0;
+  /** The first violation of the protocol by any process. */
   #mistake: string | null = null;
   #isSetUp = false;
   #closed: Promise<void> | null = null;
@@ -44,7 +56,9 @@ export class CommandClients implements Clients {
   constructor(
     private readonly described: DescribedClient,
     private readonly site: ClientSite,
-    /** `givesStatus`: the system has no status but that of its clients. */
+    /**
+     * `givesStatus`: Minos asks these clients for the status of nodes, because the system has no `status` of its own.
+     */
     private readonly options: { readonly givesStatus: boolean },
   ) {
     const { plan, nodes, system } = site;
@@ -57,25 +71,29 @@ export class CommandClients implements Clients {
     this.#outputs = new Outputs(system.initialValue, site.signatures);
     this.#timeoutMs = plan?.operation_timeout_ms ?? defaultTimeoutMs;
     this.#overdueMs = Math.max(minOverdueMs, 3 * this.#timeoutMs);
+
     const openMs = (): number => Math.max(2 * this.#overdueMs, this.#isSetUp ? 0 : system.timing.bootTimeoutMs);
     const recoveryMs = plan?.recovery_bound_ms ?? defaultRecoveryMs;
+    const destinationCount = described.routes ? 1 : this.#servers().length;
+    const threadsPerDestination = Math.ceil((plan?.concurrency ?? 1) / destinationCount);
     this.#pool = new Pool({
-      begin: () => this.#begin(),
-      openOf: (place, relay) => this.#openOf(place, relay),
+      start: () => this.#startConversation(),
+      openRequestFor: (destination, relay) => this.#openRequestFor(destination, relay),
       openMs,
       maxOpening: () => (this.#isSetUp ? Math.max(2, availableParallelism()) : Infinity),
-      maxOverdue: Math.ceil((plan?.concurrency ?? 1) / (described.routes ? 1 : this.#servers().length)) + 1,
-      wornOutMs: Math.max(failingMs.min, Math.min(failingMs.max, recoveryMs / 3)),
-      // The answer to a status says nothing about who serves.
+      maxOverdue: threadsPerDestination + 1,
+      replaceFailingAfterMs: Math.max(replaceFailingAfterMs.min, Math.min(replaceFailingAfterMs.max, recoveryMs / 3)),
+      // Followers answer `status` too, so where these clients ask for it, a success does not show who serves.
       onlyOneServes: servingOf(system, nodes).onlyLeaderServes && !options.givesStatus,
     });
+
     const statuses = new Statuses(site, this.#pool, openMs, (line) => {
-      if (this.#isFirstOfKind("leader")) site.emit({ type: "output", line });
+      if (this.#claimFirstReport("leader")) site.emit({ type: "output", line });
     });
-    // After a mistake, the boot need not wait for a status: `setUp` ends it with the sentence.
-    const asks = (): boolean => described.hasStatus && (this.#isSetUp || this.#mistake === null);
+    // After a mistake during the boot, every node counts as ready, so that `setUp` can report the mistake at once.
+    const shouldAsk = (): boolean => described.hasStatus && (this.#isSetUp || this.#mistake === null);
     this.status = options.givesStatus
-      ? async (node, signal) => (asks() ? statuses.of(node, signal) : statusOf(node, nodes))
+      ? async (node, signal) => (shouldAsk() ? statuses.of(node, signal) : statusOf(node, nodes))
       : undefined;
   }
 
@@ -84,11 +102,13 @@ export class CommandClients implements Clients {
     // A run adds one background reader for each server, unless the system wraps its driver.
     const hasReaders = site.plan !== undefined && site.system.wrapDriver === undefined;
     this.#threads = threads + (hasReaders && described.functions.includes("get") ? this.#servers().length : 0);
-    const forStatus = this.options.givesStatus && described.hasStatus ? site.nodes.length : 0;
     if (described.note !== undefined) site.emit({ type: "output", line: described.note });
-    // Starts during the load would take the first seconds of the fault.
+
+    const forStatus = this.options.givesStatus && described.hasStatus ? site.nodes.length : 0;
+    // A fault of connections needs new processes behind relays. To start them then would take its first seconds.
     const forRelays = site.prepare?.includes("break-connections") === true ? threads : 0;
-    this.#pool.keepWaiting(this.#places().length + forStatus + forRelays + 1);
+    const spare = 1;
+    this.#pool.keepWaiting(this.#destinations().length + forStatus + forRelays + spare);
   }
 
   async setUp(signal: AbortSignal): Promise<void> {
@@ -100,8 +120,16 @@ export class CommandClients implements Clients {
 
   #newSetUp(): SetUp {
     const { described, site } = this;
-    const known = { pool: this.#pool, places: this.#places(), readMs: this.#overdueMs, logPath: this.#log.path };
-    return new SetUp({ described, site, prefix: site.prefix ?? "", ...known, mistake: () => this.#mistake });
+    return new SetUp({
+      described,
+      site,
+      pool: this.#pool,
+      destinations: this.#destinations(),
+      prefix: site.prefix ?? "",
+      readMs: this.#overdueMs,
+      logPath: this.#log.path,
+      mistake: () => this.#mistake,
+    });
   }
 
   async connect(node: NodeName, isRelayed = false): Promise<Client> {
@@ -129,14 +157,15 @@ export class CommandClients implements Clients {
   }
 
   close(): Promise<void> {
-    return (this.#closed ??= this.#close());
+    this.#closed ??= this.#close();
+    return this.#closed;
   }
 
   async #close(): Promise<void> {
     await this.#pool.close();
     const registry = await this.#registry?.catch(() => null);
-    for (const left of (await registry?.end()) ?? [])
-      this.site.emit({ type: "output", line: `left behind by the client: ${left}` });
+    for (const leftBehind of (await registry?.end()) ?? [])
+      this.site.emit({ type: "output", line: `left behind by the client: ${leftBehind}` });
     this.#log.close();
   }
 
@@ -144,42 +173,47 @@ export class CommandClients implements Clients {
     return servingOf(this.site.system, this.site.nodes).servers;
   }
 
-  /** The place of each thread. */
-  #places(): readonly Place[] {
+  /** The server of each thread, by the thread's number. Each server appears at least once. */
+  #destinations(): readonly Destination[] {
     const servers = this.described.routes ? [null] : this.#servers();
     const length = Math.max(this.#threads, servers.length);
     return Array.from({ length }, (_, thread) => servers[thread % servers.length] ?? null);
   }
 
-  async #openOf(place: Place, relay?: Relay): Promise<Request> {
-    const { prefix, relayTo = (own, _, target) => own.listen(target) } = this.site;
+  /** Builds the request `open`, which tells a process its node and the addresses of all nodes. */
+  async #openRequestFor(destination: Destination, relay?: Relay): Promise<Request> {
+    const { prefix, relayTo = relayOnLoopback } = this.site;
     const addresses = [...this.site.addresses()];
-    // A client may follow a redirect to any of the nodes that it was told.
+    // A client may follow a redirect to any of the nodes, so all addresses must lead through the relay.
     if (relay !== undefined) for (const entry of addresses) entry[1] = await relayTo(relay, ...entry);
+
+    const withKnownPort = addresses.filter(([, { port }]) => port !== 0);
     return {
       f: "open",
-      node: place,
+      node: destination,
       nodes: Object.fromEntries(addresses.map(([node, { host }]) => [node, host])),
-      ports: Object.fromEntries(addresses.flatMap(([node, { port }]) => (port === 0 ? [] : [[node, port]]))),
+      ports: Object.fromEntries(withKnownPort.map(([node, { port }]) => [node, port])),
       timeout_ms: this.#timeoutMs,
       ...(prefix === undefined ? {} : { prefix }),
     };
   }
 
-  #begin(): Conversation {
-    const number = ++this.#started;
-    return new Conversation(this.#start(), {
+  #startConversation(): Conversation {
+    const number = ++this.#processCount;
+    return new Conversation(this.#startProcess(), {
       overdueMs: this.#overdueMs,
       log: (line) => this.#log.append(Buffer.from(`[${number}] ${line}\n`)),
       onLost: (trouble) => this.#report(trouble),
     });
   }
 
-  async #start(): Promise<ClientProcess> {
+  async #startProcess(): Promise<ClientProcess> {
     const { command, environment } = this.described;
     const { start, runId } = this.site;
     mkdirSync(this.#folder, { recursive: true });
+    // The log must exist even if the client never writes to it.
     this.#log.append(Buffer.alloc(0));
+
     if (start !== undefined) return start(command, environment);
     this.#registry ??= import("../../local/index.js").then(
       ({ RunProcesses }) => new RunProcesses(`${runId}-client`, this.#folder),
@@ -187,17 +221,22 @@ export class CommandClients implements Clients {
     return startHere(command, environment, await this.#registry);
   }
 
-  /** During the boot, exits and silence are expected, and `setUp` reports a mistake. */
+  /**
+   * Tells the user of a lost process. During the boot, exits and silence are expected, and `setUp` reports mistakes.
+   */
   #report({ kind, error }: Trouble): void {
     if (kind === "mistake") this.#mistake ??= error;
-    if (!this.#isSetUp || !this.#isFirstOfKind(kind)) return;
+    if (!this.#isSetUp || !this.#claimFirstReport(kind)) return;
     // No run is valid after a mistake.
     if (kind === "mistake") this.site.emit({ type: "error", detail: error, endsRun: true, cause: "client" });
     else if (kind === "silence") this.site.emit({ type: "output", line: error });
     else this.site.emit({ type: "error", detail: `${error}. Minos replaces such a process` });
   }
 
-  #isFirstOfKind(kind: string): boolean {
-    return !this.#told.has(kind) && this.#told.add(kind).has(kind);
+  /** Returns true only in the first call for each kind. */
+  #claimFirstReport(kind: string): boolean {
+    if (this.#reportedKinds.has(kind)) return false;
+    this.#reportedKinds.add(kind);
+    return true;
   }
 }

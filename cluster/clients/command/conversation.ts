@@ -1,8 +1,15 @@
-// One process of a client: one request at a time, each with one reply.
+// The exchange of JSON lines with one process of a client command: one request at a time, each with one reply.
+//
+// Every request gets a reply, whatever the process does. If it writes a wrong line, exits, or stays silent, the reply
+// is a `Trouble` (protocol.ts). Silence has two stages:
+//
+//   request sent ---- limitMs ----> the caller gets "silence" ---- overdueMs ----> the process is killed
+//
+// An answer that arrives between the two is dropped, and the process can then serve again.
 import { within, messageOf } from "../../../common/index.js";
 import { type ClientProcess } from "../../index.js";
 import { type JsonValue } from "../../../history/index.js";
-import { exit, mistake, maxLineLength, replyIn, shown, silence } from "./protocol.js";
+import { exit, mistake, maxLineLength, replyIn, printable, silence } from "./protocol.js";
 import type { Asked, Reply, Request, Trouble } from "./protocol.js";
 
 export interface ConversationOptions {
@@ -10,25 +17,26 @@ export interface ConversationOptions {
   readonly overdueMs: number;
   /** Gets each line of standard error. */
   readonly log?: (line: string) => void;
-  /** Gets the reason if the process is lost: a mistake, an exit, or lasting silence. */
+  /** Gets the reason if Minos gives the process up: a mistake, an exit, or lasting silence. */
   readonly onLost?: (trouble: Trouble) => void;
 }
 
-/** Says what is wrong with the output of an `ok`, after "the client answered …, ". Null if nothing is. */
+/** Returns what is wrong with the output of an `ok`, as a clause to follow "the client answered …, ", or null. */
 export type OutputCheck = (output: JsonValue) => string | null;
 
-interface Open extends Asked {
+interface PendingRequest extends Asked {
   readonly check: OutputCheck | undefined;
   readonly resolve: (reply: Reply) => void;
   readonly limitMs: number;
+  /** When the request was sent, by `performance.now()`. */
   readonly askedMs: number;
   timer: NodeJS.Timeout;
 }
 
-/** A child of the process can keep its pipes open for ever. */
+/** How long Minos reads on after the exit. The wait is limited, because a child can keep the pipes open for ever. */
 const lastOutputMs = 200;
-/** How long a process may take to end by itself. `go run` then removes its temporary files. */
-const farewellMs = 1_000;
+/** How long a process may take to end by itself before it is killed. `go run` removes its temporary files then. */
+const exitGraceMs = 1_000;
 const tailLines = 4;
 const maxTailLineLength = 200;
 const maxLogLineLength = 16_384;
@@ -36,11 +44,11 @@ const maxLogLineLength = 16_384;
 export class Conversation {
   /** The exit code of the process, or else how it ended. Never rejects. */
   readonly ended: ClientProcess["ended"];
-  /** The last lines of its standard error. */
+  /** The last lines of the process's standard error. */
   readonly errors: string[] = [];
   readonly #started: Promise<ClientProcess | null>;
   #process: ClientProcess | null = null;
-  #open: Open | null = null;
+  #pending: PendingRequest | null = null;
   #lastId = 0;
   #isOver = false;
 
@@ -54,37 +62,46 @@ export class Conversation {
         (started) => this.#follow(started),
         (error: unknown) => `it could not be started: ${messageOf(error)}`,
       )
-      .then((how) => {
-        this.#lose(exit(how, this.#open, this.errors));
-        return how;
+      .then((exitStatus) => {
+        this.#abandon(exit(exitStatus, this.#pending, this.errors));
+        return exitStatus;
       });
   }
 
-  /** It takes no more requests. */
+  /** The process has ended or was given up, so it takes no more requests. */
   get isOver(): boolean {
     return this.#isOver;
   }
 
   /** An answer is pending, and may be overdue. */
   get isBusy(): boolean {
-    return this.#open !== null;
+    return this.#pending !== null;
   }
 
   /** Never rejects. After `silence`, the process stays busy until its late answer, which is dropped. */
   ask(request: Request, limitMs: number, check?: OutputCheck): Promise<Reply> {
-    if (this.#open !== null) throw new Error("a client's process takes one request at a time");
+    if (this.#pending !== null) throw new Error("a client's process takes one request at a time");
     const id = ++this.#lastId;
     const line = JSON.stringify({ id, ...request });
-    if (this.#isOver) return this.ended.then((how) => exit(how, { id, line }, this.errors));
+    if (this.#isOver) return this.ended.then((exitStatus) => exit(exitStatus, { id, line }, this.errors));
+
     return new Promise((resolve) => {
       const { overdueMs } = this.options;
-      const onLimit = (): void => {
-        open.timer = setTimeout(() => this.#lose(silence(open, limitMs + overdueMs)), overdueMs);
-        resolve(silence(open, limitMs));
+      const onTimeout = (): void => {
+        pending.timer = setTimeout(() => this.#abandon(silence(pending, limitMs + overdueMs)), overdueMs);
+        resolve(silence(pending, limitMs));
       };
       const askedMs = performance.now();
-      const open: Open = { id, line, check, resolve, limitMs, askedMs, timer: setTimeout(onLimit, limitMs) };
-      this.#open = open;
+      const pending: PendingRequest = {
+        id,
+        line,
+        check,
+        resolve,
+        limitMs,
+        askedMs,
+        timer: setTimeout(onTimeout, limitMs),
+      };
+      this.#pending = pending;
       this.#withProcess(({ input }) => input.write(`${line}\n`));
     });
   }
@@ -96,63 +113,72 @@ export class Conversation {
 
   /** Ends the process: at once if it is busy. An open request gets an indeterminate outcome. */
   async close(): Promise<void> {
-    const open = this.#open;
-    const waitMs = open === null ? farewellMs : 0;
-    // A short run may end before a silent process is due to be killed. A library's own time-outs are over by now.
-    const silentMs = performance.now() - (open?.askedMs ?? Infinity);
-    if (open !== null && silentMs > 2 * open.limitMs) this.#lose(silence(open, silentMs));
+    const pending = this.#pending;
+    const waitMs = pending === null ? exitGraceMs : 0;
+    // A short run may end before a silent process is due to be killed, so the silence is reported here. After twice
+    // the limit, the library's own time-outs have certainly expired.
+    const silentMs = performance.now() - (pending?.askedMs ?? Infinity);
+    if (pending !== null && silentMs > 2 * pending.limitMs) this.#abandon(silence(pending, silentMs));
+
     this.#isOver = true;
     this.#settle({ kind: "unknown", error: "the client was closed" });
     this.endInput();
     await within(waitMs, this.ended);
     this.#withProcess((process) => process.kill());
-    await within(farewellMs, this.ended);
+    await within(exitGraceMs, this.ended);
   }
 
+  /** Calls `use` now, or as soon as the process has started. */
   #withProcess(use: (process: ClientProcess) => unknown): void {
     if (this.#process !== null) use(this.#process);
     else void this.#started.then((process) => process !== null && use(process));
   }
 
+  /** Reads the output of the process until it ends. Returns its exit code, or else how it ended. */
   async #follow(process: ClientProcess): Promise<number | string> {
     // A write to a dead process fails, and its exit is reported anyway.
     process.input.on("error", () => undefined);
-    const read = Promise.all([
-      readLines(process.output, maxLineLength, (line, isWhole) => this.#take(line, isWhole)),
-      readLines(process.errors, maxLogLineLength, (line) => this.#keep(line)),
+    const allRead = Promise.all([
+      readLines(process.output, maxLineLength, (line, isWhole) => this.#onOutputLine(line, isWhole)),
+      readLines(process.errors, maxLogLineLength, (line) => this.#onErrorLine(line)),
     ]);
     this.#process = process;
-    const how = await process.ended;
-    await within(lastOutputMs, read);
+
+    const exitStatus = await process.ended;
+    await within(lastOutputMs, allRead);
     for (const stream of [process.input, process.output, process.errors]) stream.destroy();
-    return how;
+    return exitStatus;
   }
 
-  #take(line: string, isWhole: boolean): void {
+  #onOutputLine(line: string, isWhole: boolean): void {
     if (this.#isOver || (isWhole && line.trim() === "")) return;
-    if (!isWhole) return this.#lose(mistake(line, `which goes on for over ${maxLineLength / 2 ** 20} MiB`));
-    const reply = replyIn(line, this.#open);
-    const problem = reply.kind === "ok" ? (this.#open?.check?.(reply.output) ?? null) : null;
-    if (problem !== null) this.#lose(mistake(line, problem));
-    else if (reply.kind === "mistake") this.#lose(reply);
+    if (!isWhole) return this.#abandon(mistake(line, `which goes on for over ${maxLineLength / 2 ** 20} MiB`));
+
+    const reply = replyIn(line, this.#pending);
+    const problem = reply.kind === "ok" ? (this.#pending?.check?.(reply.output) ?? null) : null;
+    if (problem !== null) this.#abandon(mistake(line, problem));
+    else if (reply.kind === "mistake") this.#abandon(reply);
     else this.#settle(reply);
   }
 
-  #keep(line: string): void {
+  #onErrorLine(line: string): void {
     this.options.log?.(line);
     if (line.trim() === "") return;
-    if (this.errors.push(shown(line.trim(), maxTailLineLength)) > tailLines) this.errors.shift();
+    this.errors.push(printable(line.trim(), maxTailLineLength));
+    if (this.errors.length > tailLines) this.errors.shift();
   }
 
   #settle(reply: Reply): void {
-    const open = this.#open;
-    this.#open = null;
-    clearTimeout(open?.timer);
-    open?.resolve(reply);
+    const pending = this.#pending;
+    this.#pending = null;
+    clearTimeout(pending?.timer);
+    pending?.resolve(reply);
   }
 
-  /** After a mistake, no later line of the process can be trusted. */
-  #lose(trouble: Trouble): void {
+  /**
+   * Kills the process and answers its pending request with the trouble. After a mistake, no later line can be trusted.
+   */
+  #abandon(trouble: Trouble): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#withProcess((process) => process.kill());
@@ -165,22 +191,23 @@ export class Conversation {
 function readLines(
   stream: ClientProcess["output"],
   maxLength: number,
-  take: (line: string, isWhole: boolean) => void,
+  onLine: (line: string, isWhole: boolean) => void,
 ): Promise<void> {
-  let rest = "";
+  let unfinishedLine = "";
   stream.setEncoding("utf8").on("data", (text: string) => {
     const [first = "", ...others] = text.split("\n");
-    const lines = [rest + first, ...others];
-    rest = lines.pop() ?? "";
-    for (const line of lines) take(line, true);
-    if (rest.length <= maxLength) return;
-    take(rest, false);
-    rest = "";
+    const lines = [unfinishedLine + first, ...others];
+    unfinishedLine = lines.pop() ?? "";
+    for (const line of lines) onLine(line, true);
+    if (unfinishedLine.length <= maxLength) return;
+    onLine(unfinishedLine, false);
+    unfinishedLine = "";
   });
+
   return new Promise((resolve) => {
     stream.on("error", () => resolve());
     stream.on("end", () => {
-      if (rest !== "") take(rest, true);
+      if (unfinishedLine !== "") onLine(unfinishedLine, true);
       resolve();
     });
   });

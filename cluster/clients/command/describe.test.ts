@@ -35,10 +35,23 @@ test.each<[string, Script, string]>([
   ["prints a banner", () => "> npm start", "`> npm start`, which is not JSON"],
   ["misspells a field", () => ({ ok: { function: [] } }), "function: expected an object with some of functions"],
   ["ends without output", (_, process) => (process.exit(0), null), "exited (code 0) without an answer"],
-  ["hangs", (_, process) => ((process.atEnd = () => undefined), null), "no answer"],
+  [
+    "hangs",
+    (_, process) => {
+      process.atEnd = () => undefined;
+      return null;
+    },
+    "no answer",
+  ],
   [
     "does not flush",
-    (_, process) => ((process.atEnd = () => (process.print('{"id":1,"ok":null}\n'), process.exit(0))), null),
+    (_, process) => {
+      process.atEnd = () => {
+        process.print('{"id":1,"ok":null}\n');
+        process.exit(0);
+      };
+      return null;
+    },
     'within 10 s; expected a line such as {"id":1,"ok":…}. Flush after each line',
   ],
 ])("a client that %s is a usage error", async (_, script, message) => {

@@ -1,10 +1,12 @@
-// Asks a client what it can do. A plan needs that before any node runs.
+// Starts a client command once and sends it the request `describe`, to learn which functions and features it has.
+// The plan depends on the answer, so this happens before any node runs. A client that does not know `describe` is
+// taken to support only `get` and `put`.
 import * as v from "valibot";
 import { UsageError, within } from "../../../common/index.js";
 import { type AdminAction, type StartClient } from "../../index.js";
 import { fieldOf, type JsonValue } from "../../../history/index.js";
 import { Conversation } from "./conversation.js";
-import { seeProtocol, shown, type Reply } from "./protocol.js";
+import { seeProtocol, printable, type Reply } from "./protocol.js";
 import { assertShellAvailable, startHere } from "./start.js";
 
 export interface DescribeOptions {
@@ -16,24 +18,33 @@ export interface DescribeOptions {
   readonly isDryRun?: boolean | undefined;
 }
 
+/** A client command, together with its answer to `describe`. */
 export interface DescribedClient {
+  /** The shell command that starts one process of the client. */
   readonly command: string;
+  /** Further environment variables for each of its processes. */
   readonly environment: Readonly<Record<string, string>>;
   /** The functions that workloads may call. */
   readonly functions: readonly string[];
+  /** The client answers the request `setup`. */
   readonly hasSetUp: boolean;
+  /** The client answers the request `status`, which names the leader. */
   readonly hasStatus: boolean;
+  /** The client answers the request `digest`, by which replicas are compared. */
   readonly hasDigest?: boolean;
+  /** The admin actions that the client can perform, by name. */
   readonly admin_actions?: Readonly<Record<string, Pick<AdminAction, "on" | "nodes">>> | undefined;
-  /** It chooses a node by itself. */
+  /** The client chooses a node by itself. */
   readonly routes: boolean;
-  /** The functions that it may answer from a cache. */
+  /** The functions that the client may answer from a cache. */
   readonly buffered?: readonly string[] | undefined;
-  /** The variables that `--set` may give it. */
+  /** The names of the environment variables that `--set` may give the client. */
   readonly settings: readonly string[];
+  /** The workload that the client asks for, unless the plan names another. */
   readonly workload?: string | undefined;
+  /** The consistency model that the system promises to this client. */
   readonly consistency?: string | undefined;
-  /** Why Minos had to guess all this, if the user should know. */
+  /** A line for the user, if the client did not describe itself and Minos has assumed the defaults. */
   readonly note?: string | undefined;
 }
 
@@ -55,46 +66,61 @@ const answerSchema = v.nullable(
   ),
   {},
 );
-const ofProtocol = ["describe", "open", "setup", "status", "digest", "admin"];
+
+/** Requests that belong to the protocol itself. A client lists them among its functions, but no workload calls them. */
+const protocolFunctions = ["describe", "open", "setup", "status", "digest", "admin"];
 
 /** The first start may compile the client. */
 const firstStartMs = 180_000;
-/** After this time, the end of its input shows whether a client holds its answer back. */
-const promptMs = 3_000;
+/**
+ * If the answer takes longer, Minos closes the client's input, which makes a client without flushes write its answer.
+ */
+const promptAnswerMs = 3_000;
+/** How long Minos then waits for such an answer. */
 const flushMs = 500;
+/** The limit for a further process, which need not be compiled again. */
 const secondStartMs = 10_000;
 
 /**
  * Starts a client in any language once, and asks what it can do (docs/clients.md). `environment` gives it variables.
  * Rejects with UsageError if it does not start or breaks the protocol.
+ *
+ * @example
+ * ```ts
+ * import { describeClient } from "minos-suite";
+ *
+ * const client = await describeClient("python3 client.py");
+ * console.log(client.functions); // such as ["get", "put", "cas"]
+ * ```
  */
 export async function describeClient(command: string, options: DescribeOptions = {}): Promise<DescribedClient> {
   const { environment = {}, start = startHere } = options;
   const assumed = { command, environment, functions: ["get", "put"], settings: Object.keys(environment) };
   if (options.isDryRun === true) return { ...assumed, hasSetUp: false, hasStatus: false, routes: false };
   if (options.start === undefined) assertShellAvailable();
-  const begun: Conversation[] = [];
-  const begin = (): Conversation => {
+
+  const conversations: Conversation[] = [];
+  const startProcess = (): Conversation => {
     const conversation = new Conversation(start(command, environment), { overdueMs: 0 });
-    begun.push(conversation);
+    conversations.push(conversation);
     return conversation;
   };
+
   try {
-    const reply = await firstReply(begin);
+    const reply = await firstReply(startProcess);
     // A program that ends with code 0 and no answer is no client at all.
-    const hasStumbled = reply.kind === "exit" && (await begun.at(-1)?.ended) !== 0;
-    const isTolerated = hasStumbled && (await runsWithoutInput(begin()));
-    if (reply.kind === "mistake" || reply.kind === "silence" || (reply.kind === "exit" && !isTolerated))
-      throw new UsageError(`--client ${shown(command)}: ${reply.error}`, seeProtocol);
-    const { functions, workload, consistency, ...told } = v.parse(
-      answerSchema,
-      reply.kind === "ok" ? reply.output : {},
-    );
+    const hasFailedOnDescribe = reply.kind === "exit" && (await conversations.at(-1)?.ended) !== 0;
+    const isTolerated = hasFailedOnDescribe && (await runsWithoutInput(startProcess()));
+    const isUnusable = reply.kind === "mistake" || reply.kind === "silence" || (reply.kind === "exit" && !isTolerated);
+    if (isUnusable) throw new UsageError(`--client ${printable(command)}: ${reply.error}`, seeProtocol);
+
+    const answer = reply.kind === "ok" ? reply.output : {};
+    const { functions, workload, consistency, ...otherFields } = v.parse(answerSchema, answer);
     return {
-      ...told,
+      ...otherFields,
       command,
       environment,
-      functions: functions.filter((one) => !ofProtocol.includes(one)),
+      functions: functions.filter((functionName) => !protocolFunctions.includes(functionName)),
       hasSetUp: functions.includes("setup"),
       hasStatus: functions.includes("status"),
       hasDigest: functions.includes("digest"),
@@ -103,40 +129,48 @@ export async function describeClient(command: string, options: DescribeOptions =
       note: reply.kind === "ok" && reply.output !== null ? undefined : noteOn(reply),
     };
   } finally {
-    await Promise.all(begun.map((conversation) => conversation.close()));
+    await Promise.all(conversations.map((conversation) => conversation.close()));
   }
 }
 
 function noteOn(reply: Reply): string {
-  const why = reply.kind === "exit" ? reply.error : "the client does not know describe";
-  return `Minos assumes only get and put, no setup, no status and no routing (${seeProtocol}), because ${why}`;
+  const reason = reply.kind === "exit" ? reply.error : "the client does not know describe";
+  return `Minos assumes only get and put, no setup, no status and no routing (${seeProtocol}), because ${reason}`;
 }
 
-/** The plan is made before `open`, so a declaration there comes too late. It must not go unnoticed. */
+/**
+ * Checks the answer to `open`. A client that describes itself there does so too late for the plan, and must learn that.
+ */
 export const problemOfOpen = (output: JsonValue): string | null =>
   Object.keys(answerSchema.wrapped.entries).some((field) => fieldOf(output, field) !== undefined)
     ? 'but Minos needs this before open. Give it as the answer to {"id":1,"f":"describe"}, and answer open with "ok":null'
     : null;
 
-async function firstReply(begin: () => Conversation): Promise<Reply> {
-  const first = begin();
-  const asked = first.ask({ f: "describe" }, firstStartMs, problemOf);
-  const prompt = await within(promptMs, asked);
-  if (prompt !== null) return prompt;
+/** Sends `describe`, and tells a client that is slow to start from one that does not flush its output. */
+async function firstReply(startProcess: () => Conversation): Promise<Reply> {
+  const first = startProcess();
+  const reply = first.ask({ f: "describe" }, firstStartMs, problemOfDescription);
+  const promptReply = await within(promptAnswerMs, reply);
+  if (promptReply !== null) return promptReply;
+
   first.endInput();
-  if ((await within(flushMs, asked)) === null) return asked;
+  if ((await within(flushMs, reply)) === null) return reply;
   // Either it did not flush, or it has just finished its start.
-  return begin().ask({ f: "describe" }, secondStartMs, problemOf);
+  return startProcess().ask({ f: "describe" }, secondStartMs, problemOfDescription);
 }
 
-/** Tells a client that stumbles over an unknown request from one that cannot start. */
+/**
+ * Tells a client that fails on an unknown request from one that cannot start: only the first ends well without input.
+ */
 async function runsWithoutInput(conversation: Conversation): Promise<boolean> {
   conversation.endInput();
   return (await within(secondStartMs, conversation.ended)) === 0;
 }
 
-function problemOf(output: JsonValue): string | null {
+function problemOfDescription(output: JsonValue): string | null {
   const [issue] = v.safeParse(answerSchema, output, { abortEarly: true }).issues ?? [];
   if (issue === undefined) return null;
-  return `which does not describe it: ${shown([v.getDotPath(issue) ?? [], issue.message].flat().join(": "), 200)}`;
+  const path = v.getDotPath(issue);
+  const problem = path === null ? issue.message : `${path}: ${issue.message}`;
+  return `which does not describe it: ${printable(problem, 200)}`;
 }

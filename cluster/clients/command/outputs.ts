@@ -1,41 +1,50 @@
-// Checks the form of outputs. A checker would blame the system for a value that the client has garbled.
+// Checks the form of a client's answers, so that the system is not blamed for a value that the client has garbled.
+//
+// For example, a client writes 7, forgets to decode what it reads, and answers "7". A checker would report a read of a
+// value that nobody wrote. So Minos remembers which JSON types were written to each key. If a read has another type,
+// and its value was never written to any key, the client has made a mistake and the run is unknown.
 import { firstProblem, type ClientRequest, type Signatures } from "../../index.js";
 import { canonical, transactionFunction, type JsonValue } from "../../../history/index.js";
 import type { OutputCheck } from "./conversation.js";
-import { shown } from "./protocol.js";
+import { printable } from "./protocol.js";
 
+/** One step of a transaction: `[action, key, value]`, where the action is "r", "w" or "append". */
 export type Step = readonly JsonValue[];
 
-/** A client that garbles values does so from its first reads on. So values are checked only this long. */
+/** Values are checked only until this many have been written. A client that garbles them does so from the start. */
 const maxWrites = 10_000;
 
 const isList = (value: JsonValue | undefined): value is readonly JsonValue[] => Array.isArray(value);
-const text = (value: JsonValue | undefined): string => shown(JSON.stringify(value ?? null), 60);
+const quoted = (value: JsonValue | undefined): string => printable(JSON.stringify(value ?? null), 60);
 
 /** The steps of a transaction; null for any other request. */
 export const stepsOf = ({ function: name, input }: ClientRequest): readonly Step[] | null =>
   name === transactionFunction && isList(input) && input.every(isList) ? input : null;
 
-/** A value's JSON type. A string in quotes is JSON, or Python's bytes, that the client did not decode. */
+/** A string that begins with a quote is JSON, or Python's `b'…'`, that the client has not decoded. */
+const undecodedString = /^b?["']/;
+
+/** The form of a value is its JSON type, except that undecoded strings have a form of their own. */
 function formOf(value: JsonValue): string {
-  if (typeof value === "string") return /^b?["']/.test(value) ? "quoted" : "string";
+  if (typeof value === "string") return undecodedString.test(value) ? "quoted" : "string";
   return isList(value) ? "list" : typeof value;
 }
 
 /** Knows the forms of the values that one cluster's clients have written. */
 export class Outputs {
   /** For each key, one written value of each form. */
-  readonly #written = new Map<string, Map<string, JsonValue>>();
-  readonly #lists = new Set<string>();
-  /** A system that mixes up keys returns one of these, and that is not the client's mistake. */
-  readonly #values: Set<string>;
+  readonly #examplesByKey = new Map<string, Map<string, JsonValue>>();
+  /** The keys to which a transaction has appended. */
+  readonly #listKeys = new Set<string>();
+  /** A system that mixes up keys returns a value of this set, and that is not the client's mistake. */
+  readonly #allWrittenValues: Set<string>;
   #writesLeft = maxWrites;
 
   constructor(
     initialValue: JsonValue,
     private readonly signatures: Signatures = new Map(),
   ) {
-    this.#values = new Set([canonical(initialValue)]);
+    this.#allWrittenValues = new Set([canonical(initialValue)]);
   }
 
   /** Whether a request certainly changes nothing. */
@@ -46,15 +55,20 @@ export class Outputs {
     return typeof reads === "boolean" ? reads : reads(request.input);
   }
 
-  /** Call this before the request is sent. A function without a signature may answer anything. */
+  /**
+   * Records what the request writes, and returns the check for its answer. Call this before the request is sent.
+   * Returns undefined if the function's signature allows any answer.
+   */
   expect(request: ClientRequest): OutputCheck | undefined {
     const { function: name, key, input } = request;
     const steps = stepsOf(request);
     if (steps !== null) return this.#expectSteps(steps);
+
     const { reads, stores, answer } = this.signatures.get(name) ?? {};
-    for (const value of stores?.(input) ?? []) this.#note(key, value);
-    // It may leave any value.
+    for (const value of stores?.(input) ?? []) this.#recordWrite(key, value);
+    // A function that declares neither may write any value, so no later read can be checked.
     if (reads === undefined && stores === undefined) this.#writesLeft = 0;
+
     if (answer === undefined) return undefined;
     return (output) =>
       answer(output, {
@@ -67,43 +81,52 @@ export class Outputs {
 
   #expectSteps(steps: readonly Step[]): OutputCheck {
     for (const [action, key = null, value = null] of steps) {
-      if (action !== "r") this.#note(key, value);
-      if (action === "append" && this.#writesLeft > 0) this.#lists.add(canonical(key));
+      if (action !== "r") this.#recordWrite(key, value);
+      if (action === "append" && this.#writesLeft > 0) this.#listKeys.add(canonical(key));
     }
+
     return (output) => {
       if (!isList(output) || output.length !== steps.length)
         return `but a transaction answers its ${steps.length} steps, with the value of each read filled in`;
-      return firstProblem(steps, (step, at) => this.#problemOfStep(step, output[at]));
+      return firstProblem(steps, (step, index) => this.#problemOfStep(step, output[index]));
     };
   }
 
   #problemOfStep(step: Step, answer: JsonValue | undefined): string | null {
     const [action, key = null] = step;
-    const kept = action === "r" ? 2 : 3;
-    if (!isList(answer) || answer.length < 3 || canonical(answer.slice(0, kept)) !== canonical(step.slice(0, kept)))
-      return `but ${text(answer)} is no answer to the step ${text(step)}; keep the steps in their order`;
+    // The answer repeats the action and the key of each step, and also the value of a write.
+    const echoedFields = action === "r" ? 2 : 3;
+    if (
+      !isList(answer) ||
+      answer.length < 3 ||
+      canonical(answer.slice(0, echoedFields)) !== canonical(step.slice(0, echoedFields))
+    )
+      return `but ${quoted(answer)} is no answer to the step ${quoted(step)}; keep the steps in their order`;
+
     const [, , value = null] = answer;
     if (action !== "r" || value === null) return null;
-    return this.#lists.has(canonical(key)) ? this.#problemOfList(key, value) : this.#problemOfValue(key, value);
+    return this.#listKeys.has(canonical(key)) ? this.#problemOfList(key, value) : this.#problemOfValue(key, value);
   }
 
   #problemOfList(key: JsonValue, value: JsonValue): string | null {
-    if (!isList(value)) return `but ${text(key)} is a list, so its read answers a list or null`;
-    return firstProblem(value, (one) => this.#problemOfValue(key, one));
+    if (!isList(value)) return `but ${quoted(key)} is a list, so its read answers a list or null`;
+    return firstProblem(value, (element) => this.#problemOfValue(key, element));
   }
 
-  #note(key: JsonValue, value: JsonValue): void {
-    if (--this.#writesLeft <= 0) return;
-    const name = canonical(key);
-    const forms = this.#written.get(name) ?? new Map<string, JsonValue>();
-    this.#written.set(name, forms.set(formOf(value), value));
-    this.#values.add(canonical(value));
+  #recordWrite(key: JsonValue, value: JsonValue): void {
+    this.#writesLeft -= 1;
+    if (this.#writesLeft <= 0) return;
+
+    const keyText = canonical(key);
+    const forms = this.#examplesByKey.get(keyText) ?? new Map<string, JsonValue>();
+    this.#examplesByKey.set(keyText, forms.set(formOf(value), value));
+    this.#allWrittenValues.add(canonical(value));
   }
 
   #problemOfValue(key: JsonValue, value: JsonValue): string | null {
-    const forms = value === null || this.#writesLeft <= 0 ? undefined : this.#written.get(canonical(key));
-    if (forms === undefined || forms.has(formOf(value)) || this.#values.has(canonical(value))) return null;
+    const forms = value === null || this.#writesLeft <= 0 ? undefined : this.#examplesByKey.get(canonical(key));
+    if (forms === undefined || forms.has(formOf(value)) || this.#allWrittenValues.has(canonical(value))) return null;
     const [example] = forms.values();
-    return `but ${text(key)} got values such as ${text(example)}, and none such as ${text(value)}. Store each value as JSON, and decode it when you read it`;
+    return `but ${quoted(key)} got values such as ${quoted(example)}, and none such as ${quoted(value)}. Store each value as JSON, and decode it when you read it`;
   }
 }

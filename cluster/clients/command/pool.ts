@@ -1,4 +1,11 @@
-// The processes of one cluster's clients. Starts are slow, so a process serves one client after another.
+// The pool of processes behind the clients of one cluster. After each `info`, Minos replaces a client, but to start a
+// process may take seconds. So processes outlive clients: a client holds a `Lease` on one, and returns it when it ends.
+//
+// A process goes through these states:
+//
+//   waiting (started ahead of need) -> opening (has got `open` for a node) -> open (leased or free) -> over
+//
+// A process whose `open` fails is waiting again.
 import { messageOf, within } from "../../../common/index.js";
 import { Relay, type NodeName, type RelayedOperation } from "../../index.js";
 import { noProcess } from "../../../history/index.js";
@@ -6,42 +13,44 @@ import type { Conversation, OutputCheck } from "./conversation.js";
 import { problemOfOpen } from "./describe.js";
 import type { Request, Reply } from "./protocol.js";
 
-/** The node for which a process is opened; null for a client that routes. */
-export type Place = NodeName | null;
+/** The node to which a process sends its requests. Null for a client that chooses nodes by itself. */
+export type Destination = NodeName | null;
 
-interface Member {
+interface PooledProcess {
   readonly conversation: Conversation;
-  /** Absent: it waits for its `open`. */
-  place?: Place | undefined;
-  /** Its `open` named the addresses of this relay. Only a fault of connections takes such a process. */
+  /** Absent while the process is waiting. */
+  destination?: Destination | undefined;
+  /** The TCP relay through which the process reaches the nodes. Only a fault of connections uses such a process. */
   relay?: Relay | undefined;
-  /** While its `open` runs: resolves with the error, or null. */
+  /** Null unless the process is opening. Resolves with the error of `open`, or with null if it has succeeded. */
   opening: Promise<string | null> | null;
   isTaken: boolean;
-  /** Since when none of its requests has succeeded. */
+  /** The time of the first failure since the last success, or null if the last request has succeeded. */
   failsSinceMs: number | null;
 }
 
 export interface PoolOptions {
-  readonly begin: () => Conversation;
-  /** With a relay, it rejects if that cannot listen. */
-  readonly openOf: (place: Place, relay?: Relay) => Promise<Request>;
+  /** Starts a new process. */
+  readonly start: () => Conversation;
+  /** Builds the request `open`. Rejects if the relay cannot listen. */
+  readonly openRequestFor: (destination: Destination, relay?: Relay) => Promise<Request>;
   /** The limit for `open`, which includes the start of a new process. */
   readonly openMs: () => number;
-  /** How many processes of one place may have an overdue answer before it gets no new one. */
+  /** A destination gets no new process while this many of its free processes still owe an answer. */
   readonly maxOverdue: number;
-  /** How many processes of one place may open at once. A storm of starts starves the nodes and the runner. */
+  /** How many processes of one destination may open at once. A storm of starts starves the nodes and the runner. */
   readonly maxOpening: () => number;
   /** A process is replaced when its requests have failed for this long. */
-  readonly wornOutMs: number;
-  /** Only one place serves at a time. While it does, the processes of the others fail rightly. */
+  readonly replaceFailingAfterMs: number;
+  /** Only one node serves at a time. While it does, the processes of the others are right to fail, and are kept. */
   readonly onlyOneServes?: boolean;
 }
 
 interface FailedOpen {
   readonly error: string;
-  /** The client itself gave the error. */
+  /** The error is the client's answer, rather than an exit, silence or a mistake. */
   readonly isAnswer: boolean;
+  /** Until this time, the destination gets the same error without a new attempt. */
   readonly untilMs: number;
 }
 
@@ -49,163 +58,185 @@ interface FailedOpen {
 const afterFailedOpenMs = 200;
 
 export class Pool {
-  readonly #members = new Set<Member>();
-  readonly #failedOpens = new Map<Place, FailedOpen>();
+  readonly #processes = new Set<PooledProcess>();
+  readonly #failedOpens = new Map<Destination, FailedOpen>();
   #isClosed = false;
   /** Why the last process with a relay could not use it. */
   relayProblem: string | null = null;
 
   constructor(private readonly options: PoolOptions) {}
 
-  /** Starts processes until so many wait for their `open`. */
+  /** Starts processes until `count` of them are waiting. */
   keepWaiting(count: number): void {
-    const waiting = this.#free().filter(({ place }) => place === undefined).length;
-    for (let more = count - waiting; more > 0 && !this.#isClosed; more--) this.#start();
+    const waiting = this.#unleased().filter(({ destination }) => destination === undefined).length;
+    for (let missing = count - waiting; missing > 0 && !this.#isClosed; missing--) this.#start();
   }
 
-  /** A process of the place, which may still be opening, or why there is none. Its lease gives it back. */
-  take(place: Place, isRelayed: boolean): Member | string {
+  /** Reserves a process for the destination, which may still be opening. Returns the reason if there is none. */
+  take(destination: Destination, isRelayed: boolean): PooledProcess | string {
     if (this.#isClosed) return "the clients were closed";
-    const own = this.#free().filter((member) => member.place === place && (member.relay !== undefined) === isRelayed);
-    const member =
-      own.find(({ conversation, opening }) => opening === null && !conversation.isBusy) ??
-      own.find(({ opening }) => opening !== null) ??
-      (own.length < this.options.maxOverdue
-        ? this.#openNew(place, isRelayed)
-        : `${noProcess}: all are still busy with earlier requests`);
-    if (typeof member !== "string") member.isTaken = true;
-    return member;
+    const candidates = this.#unleased().filter(
+      (pooled) => pooled.destination === destination && (pooled.relay !== undefined) === isRelayed,
+    );
+    const idle = candidates.find(({ conversation, opening }) => opening === null && !conversation.isBusy);
+    const existing = idle ?? candidates.find(({ opening }) => opening !== null);
+    if (existing === undefined && candidates.length >= this.options.maxOverdue)
+      return `${noProcess}: all are still busy with earlier requests`;
+
+    const pooled = existing ?? this.#openNew(destination, isRelayed);
+    if (typeof pooled !== "string") pooled.isTaken = true;
+    return pooled;
   }
 
   /**
-   * Notes how a request ended. A client may cling to a dead connection, and the system would get the
-   * blame for its errors. So a process that only fails makes way for a new one.
+   * Records how a request has ended, and closes a process that has only failed for too long. Such a process may be
+   * stuck on a dead connection, and the system would get the blame for its errors.
    */
-  tally(member: Member, hasSucceeded: boolean): void {
+  recordResult(pooled: PooledProcess, hasSucceeded: boolean): void {
     const nowMs = performance.now();
     if (hasSucceeded && this.options.onlyOneServes === true)
-      for (const other of this.#members) if (other.place !== member.place) other.failsSinceMs = null;
-    member.failsSinceMs = hasSucceeded ? null : (member.failsSinceMs ?? nowMs);
-    if (nowMs - (member.failsSinceMs ?? nowMs) >= this.options.wornOutMs) void member.conversation.close();
+      for (const other of this.#processes) if (other.destination !== pooled.destination) other.failsSinceMs = null;
+
+    pooled.failsSinceMs = hasSucceeded ? null : (pooled.failsSinceMs ?? nowMs);
+    const failingForMs = nowMs - (pooled.failsSinceMs ?? nowMs);
+    if (failingForMs >= this.options.replaceFailingAfterMs) void pooled.conversation.close();
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await Promise.all([...this.#members].map(({ conversation }) => conversation.close()));
+    await Promise.all([...this.#processes].map(({ conversation }) => conversation.close()));
   }
 
-  #free(): readonly Member[] {
-    return [...this.#members].filter(({ isTaken, conversation }) => !isTaken && !conversation.isOver);
+  #unleased(): readonly PooledProcess[] {
+    return [...this.#processes].filter(({ isTaken, conversation }) => !isTaken && !conversation.isOver);
   }
 
-  #start(): Member {
-    const member: Member = { conversation: this.options.begin(), opening: null, isTaken: false, failsSinceMs: null };
-    this.#members.add(member);
-    void member.conversation.ended.then(() => {
-      this.#members.delete(member);
-      member.relay?.close();
+  #start(): PooledProcess {
+    const pooled: PooledProcess = {
+      conversation: this.options.start(),
+      opening: null,
+      isTaken: false,
+      failsSinceMs: null,
+    };
+    this.#processes.add(pooled);
+    void pooled.conversation.ended.then(() => {
+      this.#processes.delete(pooled);
+      pooled.relay?.close();
     });
-    return member;
+    return pooled;
   }
 
-  #openNew(place: Place, isRelayed: boolean): Member | string {
-    const failed = this.#failedOpens.get(place);
+  #openNew(destination: Destination, isRelayed: boolean): PooledProcess | string {
+    const failed = this.#failedOpens.get(destination);
     if (failed !== undefined && performance.now() < failed.untilMs) return failed.error;
-    const opening = [...this.#members].filter((one) => one.place === place && one.opening !== null);
-    if (opening.length >= this.options.maxOpening())
-      // If the last one could not connect, these probably wait for the system too.
+
+    const opening = [...this.#processes].filter(
+      (pooled) => pooled.destination === destination && pooled.opening !== null,
+    );
+    if (opening.length >= this.options.maxOpening()) {
+      // If the last process could not connect, those that are opening probably wait for the system too.
       return failed?.isAnswer === true ? failed.error : `${noProcess}: others are starting`;
-    const member = this.#free().find((one) => one.place === undefined) ?? this.#start();
-    member.place = place;
-    member.relay = isRelayed ? new Relay() : undefined;
-    member.opening = this.#open(member, place);
+    }
+
+    const pooled = this.#unleased().find((free) => free.destination === undefined) ?? this.#start();
+    pooled.destination = destination;
+    pooled.relay = isRelayed ? new Relay() : undefined;
+    pooled.opening = this.#open(pooled, destination);
     this.keepWaiting(1);
-    return member;
+    return pooled;
   }
 
-  async #open(member: Member, place: Place): Promise<string | null> {
-    const { conversation, relay } = member;
-    const reply = await this.options.openOf(place, relay).then(
-      (open) => conversation.ask(open, this.options.openMs(), problemOfOpen),
+  /** Sends `open` to the process. Returns the error, or null if it has succeeded. */
+  async #open(pooled: PooledProcess, destination: Destination): Promise<string | null> {
+    const { conversation, relay } = pooled;
+    const reply = await this.options.openRequestFor(destination, relay).then(
+      (request) => conversation.ask(request, this.options.openMs(), problemOfOpen),
       (error: unknown) => ({ kind: "fail", error: messageOf(error), hasNoRelay: true }) as const,
     );
-    member.opening = null;
-    this.#failedOpens.delete(place);
-    if (reply.kind !== "ok" || conversation.isOver) relay?.close();
-    if (relay) this.relayProblem = "hasNoRelay" in reply ? reply.error : reply.kind === "ok" ? null : relay.problem;
+    pooled.opening = null;
+    this.#failedOpens.delete(destination);
+
+    if (relay !== undefined) {
+      if (reply.kind !== "ok" || conversation.isOver) relay.close();
+      if ("hasNoRelay" in reply) this.relayProblem = reply.error;
+      else this.relayProblem = reply.kind === "ok" ? null : relay.problem;
+    }
     if (reply.kind === "ok") return null;
-    member.place = undefined;
-    member.relay = undefined;
+
+    pooled.destination = undefined;
+    pooled.relay = undefined;
     if (reply.kind === "silence") void conversation.close();
-    else this.tally(member, false);
+    else this.recordResult(pooled, false);
+
     const isAnswer = reply.kind === "fail" || reply.kind === "unknown";
     const error = isAnswer ? `open: ${reply.error}` : reply.error;
-    this.#failedOpens.set(place, { error, isAnswer, untilMs: performance.now() + afterFailedOpenMs });
+    this.#failedOpens.set(destination, { error, isAnswer, untilMs: performance.now() + afterFailedOpenMs });
     return error;
   }
 }
 
-/** One client's hold on a process of the pool. It keeps its process, so that it keeps its session. */
+/** One client's hold on a process of the pool. The client keeps the same process while it can, and so its session. */
 export class Lease {
-  #member: Member | null = null;
+  #process: PooledProcess | null = null;
   #isAsking = false;
   #isClosed = false;
 
   constructor(
     private readonly pool: Pool,
-    readonly place: Place,
+    readonly destination: Destination,
     private readonly isRelayed = false,
   ) {}
 
-  /** Hands the operation to the relay of its process, or says there why none can be had. */
+  /** Hands the operation to the relay of the process. Without a process, it records the reason in the operation. */
   carry(operation: RelayedOperation): void {
-    if (this.isReady) this.#member?.relay?.carry(operation);
+    if (this.isReady) this.#process?.relay?.carry(operation);
     else operation.problem = this.pool.relayProblem;
   }
 
-  /** It has a process that takes a request now. */
+  /** Whether the lease has a process that can take a request now. */
   get isReady(): boolean {
-    const member = this.#member;
-    return member?.opening === null && !member.conversation.isOver && !member.conversation.isBusy;
+    const pooled = this.#process;
+    return pooled?.opening === null && !pooled.conversation.isOver && !pooled.conversation.isBusy;
   }
 
-  /** Waits for an open process. Returns why there is none, or null. It sends no operation. */
+  /** Waits until the lease has an open process. Returns null then, and otherwise the reason why it has none. */
   async prepare(withinMs: number): Promise<string | null> {
     if (this.isReady) return null;
-    this.#leave();
-    const member = this.#isClosed ? closed : this.pool.take(this.place, this.isRelayed);
-    if (typeof member === "string") return member;
-    this.#member = member;
-    const opening = member.opening?.then((error) => ({ error }));
+    this.#release();
+    const pooled = this.#isClosed ? closed : this.pool.take(this.destination, this.isRelayed);
+    if (typeof pooled === "string") return pooled;
+    this.#process = pooled;
+
+    const opening = pooled.opening?.then((error) => ({ error }));
     const opened = opening === undefined ? { error: null } : await within(withinMs, opening);
     if (opened?.error === null && this.isReady) return null;
-    // Another process may be free sooner.
-    this.#leave();
+    // The process is not ready in time, so the next attempt may take another one.
+    this.#release();
     return opened === null ? `${noProcess}: it has not answered open yet` : (opened.error ?? closed);
   }
 
   /** Writes the request at once. The lease must be ready. */
   async ask(request: Request, limitMs: number, check?: OutputCheck): Promise<Reply> {
-    const member = this.#member;
-    if (member === null) throw new Error("a request needs a process");
+    const pooled = this.#process;
+    if (pooled === null) throw new Error("a request needs a process");
     this.#isAsking = true;
-    const reply = await member.conversation.ask(request, limitMs, check);
+    const reply = await pooled.conversation.ask(request, limitMs, check);
     this.#isAsking = false;
-    this.pool.tally(member, reply.kind === "ok");
-    if (!this.isReady) this.#leave();
+    this.pool.recordResult(pooled, reply.kind === "ok");
+    if (!this.isReady) this.#release();
     return reply;
   }
 
-  /** Gives the process back. During a request it is killed, as a client that dies. */
+  /** Returns the process to the pool. A process with an open request is killed instead, like a client that dies. */
   close(): void {
     this.#isClosed = true;
-    if (this.#isAsking) void this.#member?.conversation.close();
-    this.#leave();
+    if (this.#isAsking) void this.#process?.conversation.close();
+    this.#release();
   }
 
-  #leave(): void {
-    if (this.#member !== null) this.#member.isTaken = false;
-    this.#member = null;
+  #release(): void {
+    if (this.#process !== null) this.#process.isTaken = false;
+    this.#process = null;
   }
 }
 

@@ -1,9 +1,10 @@
-// Keeps the keys of a run apart from the data that a system has already. Histories have the keys without the prefix.
+// A system that already runs, or whose volumes were copied, may hold data from before the test. Each run therefore puts
+// a prefix of its own before every key, so that its keys begin absent. The history has the keys without the prefix.
 import { createHash, randomUUID } from "node:crypto";
 import type { Client, System } from "../../index.js";
-import { prefixed, recorded } from "./client.js";
+import { outputForHistory, withPrefixedKeys } from "./client.js";
 
-/** The start of each key of a run. The id has the time and the process, so no two runs share it. */
+/** The prefix of the keys of a run. The run's id contains the time and the process id, so no two runs share it. */
 export const prefixOf = (runId: string): string =>
   `minos-${createHash("sha256").update(runId).digest("hex").slice(0, 12)}-`;
 
@@ -11,14 +12,15 @@ export const prefixOf = (runId: string): string =>
 export function withKeyPrefix(system: System): System {
   const clientsAt = system.clientsAt?.bind(system);
   if (clientsAt) return { ...system, clientsAt: (site) => clientsAt({ ...site, prefix: prefixOf(site.runId) }) };
-  // `connect` does not know its run.
+
+  // `connect` is not told the run's id, so the prefix is random.
   const prefix = prefixOf(randomUUID());
-  const wrapped = (client: Client): Client => ({
+  const withPrefix = (client: Client): Client => ({
     close: () => client.close(),
     async invoke(invocation, hooks) {
-      const answer = await client.invoke({ ...invocation, ...prefixed(invocation, prefix) }, hooks);
-      return Array.isArray(answer.output) ? { ...answer, output: recorded(invocation, answer.output) } : answer;
+      const answer = await client.invoke({ ...invocation, ...withPrefixedKeys(invocation, prefix) }, hooks);
+      return Array.isArray(answer.output) ? { ...answer, output: outputForHistory(invocation, answer.output) } : answer;
     },
   });
-  return { ...system, connect: async (address, signal) => wrapped(await system.connect(address, signal)) };
+  return { ...system, connect: async (address, signal) => withPrefix(await system.connect(address, signal)) };
 }

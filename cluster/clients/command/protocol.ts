@@ -1,15 +1,20 @@
-// The lines of the protocol, and the sentences for a client that breaks it.
+// Parses the answers of a client command (docs/clients.md), and words the errors for a client that breaks the protocol.
+//
+//   request   {"id":3,"f":"put","key":"k1","input":7}
+//   answer    {"id":3,"ok":null}   or   {"id":3,"fail":"reason"}   or   {"id":3,"unknown":"reason"}
 import { brokenContract, type JsonValue } from "../../../history/index.js";
 
-/** A request without its id. */
+/** A request without its id. `f` is the name of the function. */
 export type Request = { readonly f: string; readonly [field: string]: JsonValue };
 
+/** A well-formed answer. `unknown` is the protocol's word for the outcome `info`. */
 export type Answer =
   | { readonly kind: "ok"; readonly output: JsonValue }
   | { readonly kind: "fail" | "unknown"; readonly error: string };
 
 /** What came in place of an answer. The request may or may not take effect. */
 export interface Trouble {
+  /** `mistake`: a line that breaks the protocol. `silence`: no line in time. `exit`: the process has ended. */
   readonly kind: "mistake" | "silence" | "exit";
   readonly error: string;
 }
@@ -28,42 +33,52 @@ const maxShown = 120;
 const maxReasonLength = 300;
 const outcomes = ["ok", "fail", "unknown"] as const;
 
-/** One short line that cannot control a terminal. */
-export function shown(text: string, max = maxShown): string {
+/** Control characters, line separators, and the marks that change the direction of text. */
+const unprintable = /[\p{Cc}\u2028-\u202E\u2066-\u2069]/gu;
+
+/** Shortens a client's text to one line that is safe to print in a terminal. */
+export function printable(text: string, max = maxShown): string {
   // The cut may split a surrogate pair, which the buffer repairs.
   const short = text.length <= max ? text : `${Buffer.from(text.slice(0, max)).toString()}…`;
-  return short.replaceAll(/[\p{Cc}\u2028-\u202E\u2066-\u2069]/gu, (control) =>
+  return short.replaceAll(unprintable, (control) =>
     /\s/.test(control) ? " " : `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
 }
 
-/** A line that the client should not have written. `what` follows it in the sentence. */
-export function mistake(line: string, what: string): Trouble {
-  return { kind: "mistake", error: `${brokenContract.answered} \`${shown(line)}\`, ${what}` };
+/**
+ * The trouble for a line that the client should not have written. `problem` is a clause such as "which is not JSON".
+ */
+export function mistake(line: string, problem: string): Trouble {
+  return { kind: "mistake", error: `${brokenContract.answered} \`${printable(line)}\`, ${problem}` };
 }
 
-const defaultAnswer = (id: number): string => `a line such as {"id":${id},"ok":…}`;
+const exampleAnswer = (id: number): string => `a line such as {"id":${id},"ok":…}`;
 
+/** The trouble for a request that got no answer in time. */
 export function silence({ id, line }: Asked, withinMs: number): Trouble {
-  // A process that has answered before does flush.
+  // A process that has answered an earlier request evidently flushes its output.
   const advice = id === 1 ? "Flush after each line" : "Give each call of the library the timeout_ms of open";
-  const expected = `expected ${defaultAnswer(id)}. ${advice}`;
-  return { kind: "silence", error: `${brokenContract.late} to \`${shown(line)}\` ${inTime(withinMs)}; ${expected}` };
+  const expected = `expected ${exampleAnswer(id)}. ${advice}`;
+  return {
+    kind: "silence",
+    error: `${brokenContract.late} to \`${printable(line)}\` ${withinText(withinMs)}; ${expected}`,
+  };
 }
 
 /** The error of an operation whose answer is overdue. A correct client can be late too, so it is no mistake. */
-export const timedOut = (withinMs: number): string => `timed out: no answer ${inTime(withinMs)}`;
+export const timedOut = (withinMs: number): string => `timed out: no answer ${withinText(withinMs)}`;
 
-const inTime = (ms: number): string => `within ${Math.round(ms / 100) / 10} s`;
+const withinText = (ms: number): string => `within ${Math.round(ms / 100) / 10} s`;
 
-/** `errors` are the last lines of its standard error. */
-export function exit(how: number | string, asked: Asked | null, errors: readonly string[]): Trouble {
-  const when = asked === null ? "before the end of its input" : `without an answer to \`${shown(asked.line)}\``;
-  const expected = asked === null ? "" : `; expected ${defaultAnswer(asked.id)}`;
+/** The trouble for a process that has ended. `errors` are the last lines of its standard error. */
+export function exit(exitStatus: number | string, asked: Asked | null, errors: readonly string[]): Trouble {
+  const cause = typeof exitStatus === "number" ? `code ${exitStatus}` : exitStatus;
+  const when = asked === null ? "before the end of its input" : `without an answer to \`${printable(asked.line)}\``;
+  const expected = asked === null ? "" : `; expected ${exampleAnswer(asked.id)}`;
   const tail = errors.length === 0 ? "" : `. Its standard error ends with \`${errors.join(" | ")}\``;
   return {
     kind: "exit",
-    error: `${brokenContract.exited} (${typeof how === "number" ? `code ${how}` : how}) ${when}${expected}${tail}`,
+    error: `${brokenContract.exited} (${cause}) ${when}${expected}${tail}`,
   };
 }
 
@@ -71,23 +86,26 @@ export function exit(how: number | string, asked: Asked | null, errors: readonly
 export function replyIn(line: string, asked: Asked | null): Reply {
   const fields = objectIn(line);
   if (typeof fields === "string") {
-    const expected = asked === null ? "no line" : defaultAnswer(asked.id);
+    const expected = asked === null ? "no line" : exampleAnswer(asked.id);
     return mistake(line, `which is not ${fields}; expected ${expected}. Write logs to standard error`);
   }
+
   if (asked === null) return mistake(line, "although no request was open; expected one line for each request");
-  const request = `\`${shown(asked.line)}\``;
+  const request = `\`${printable(asked.line)}\``;
   if (fields["id"] !== asked.id) return mistake(line, `but the request was ${request}; expected "id":${asked.id}`);
-  const [kind, ...more] = outcomes.filter((name) => name in fields);
-  if (kind === undefined || more.length > 0)
+
+  const [kind, ...furtherKinds] = outcomes.filter((name) => name in fields);
+  if (kind === undefined || furtherKinds.length > 0)
     return mistake(line, `but the answer to ${request} needs exactly one of the fields "ok", "fail" and "unknown"`);
+
   const value = fields[kind] ?? null;
   if (kind === "ok") return { kind, output: value };
   // `"fail": false` may well mean success, and a write that counts as failed would accuse the system.
   if (typeof value !== "string") return mistake(line, `but "${kind}" takes the reason as a string`);
-  return { kind, error: shown(value, maxReasonLength) };
+  return { kind, error: printable(value, maxReasonLength) };
 }
 
-/** The object in a line, or what the line is not. */
+/** Parses a line as an object. If it is none, returns "JSON" or "a JSON object", to complete "which is not …". */
 function objectIn(line: string): Readonly<Record<string, JsonValue>> | string {
   try {
     const value: unknown = JSON.parse(line);

@@ -1,4 +1,5 @@
-// A system that already runs. Minos knows none of its nodes, so it only loads and judges it.
+// The backend for a system that somebody else has started, such as a staging cluster. Only the user's client knows how
+// to reach it. Minos knows none of its nodes, so it injects no faults: it only runs the load and judges the history.
 import { BootInterrupted, ClusterError, nodeName } from "../../index.js";
 import type { Backend, Cluster, ClusterEvent, ClusterOptions, System } from "../../index.js";
 import type { DescribedClient } from "./describe.js";
@@ -9,19 +10,29 @@ import { systemOfClient } from "./system.js";
 /** The name of such a system and of its backend. */
 export const runningName = "running";
 
-/** It stands for the whole system. */
+/** A cluster needs at least one node. This one stands for the whole system. */
 const node = nodeName("system");
-const untouchable = "Minos did not start this system, and injects faults into none of its parts";
+const whyNoFaults = "Minos did not start this system, and injects faults into none of its parts";
 
-/** The `system` and `on` of a test whose system already runs. The client knows its addresses. */
-export function runningSystem(given: DescribedClient): { readonly system: System; readonly on: Backend } {
-  const described = { ...given, routes: true, hasStatus: false };
-  const known = systemOfClient(runningName, described);
+/**
+ * Returns the `system` and `on` of a test whose system already runs. The client must know its addresses.
+ *
+ * @example
+ * ```ts
+ * import { describeClient, run, runningSystem, workloads } from "minos-suite";
+ *
+ * const client = await describeClient("python3 client.py");
+ * const { verdict } = await run({ ...runningSystem(client), workload: workloads.register });
+ * ```
+ */
+export function runningSystem(client: DescribedClient): { readonly system: System; readonly on: Backend } {
+  const described = { ...client, routes: true, hasStatus: false };
+  const base = systemOfClient(runningName, described);
   const system: System = {
-    ...withKeyPrefix(known),
+    ...withKeyPrefix(base),
     // The system is up already, so a long wait would only hide a wrong address.
-    timing: { ...known.timing, bootTimeoutMs: 15_000 },
-    defaults: { ...known.defaults, nodes: 1, concurrency: 8, nemesis: "none" },
+    timing: { ...base.timing, bootTimeoutMs: 15_000 },
+    defaults: { ...base.defaults, nodes: 1, concurrency: 8, nemesis: "none" },
     refuses: (nodes) => (nodes === 1 ? null : "Minos does not know the nodes of a system that already runs"),
   };
   return { system, on: { name: runningName, nodeNames: () => [node], create: async (options) => clusterOf(options) } };
@@ -32,9 +43,11 @@ function clusterOf({ system, nodes, runId, directory, plan, signatures }: Cluste
   const emit = (event: ClusterEvent): void => listeners.forEach((listener) => listener(event));
   const site = { system, plan, signatures, runId, directory, nodes, addresses: () => new Map(), emit };
   const clients = system.clientsAt?.(site);
-  const refuse = (): Promise<never> => Promise.reject(new ClusterError(untouchable));
-  const unseen = { pid: null, incarnation: null, cpuTimeMs: null, exitCode: null, exitSignal: null };
-  const nowhere = () => ({ host: "", port: 0 });
+
+  const refuse = (): Promise<never> => Promise.reject(new ClusterError(whyNoFaults));
+  const unknownProcess = { pid: null, incarnation: null, cpuTimeMs: null, exitCode: null, exitSignal: null };
+  const noAddress = () => ({ host: "", port: 0 });
+
   return {
     nodes,
     clients,
@@ -44,9 +57,9 @@ function clusterOf({ system, nodes, runId, directory, plan, signatures }: Cluste
       terminate: refuse,
       pause: refuse,
       resume: refuse,
-      observe: async () => ({ node, state: "running", ...unseen }),
+      observe: async () => ({ node, state: "running", ...unknownProcess }),
     },
-    whyUnsupported: () => untouchable,
+    whyUnsupported: () => whyNoFaults,
     async boot(signal) {
       const beganMs = performance.now();
       clients?.warmUp(plan?.concurrency ?? 1);
@@ -58,8 +71,8 @@ function clusterOf({ system, nodes, runId, directory, plan, signatures }: Cluste
       return { bootMs: performance.now() - beganMs, details: { started: "clients", keys } };
     },
     onEvent: (listener) => void listeners.push(listener),
-    clientAddress: nowhere,
-    adminAddress: nowhere,
+    clientAddress: noAddress,
+    adminAddress: noAddress,
     status: async () => statusOf(node, nodes),
     healEverything: async () => undefined,
     async teardown() {

@@ -1,112 +1,140 @@
-// Waits until a system that has just started serves its clients.
+// Waits until a system that has just started serves a client command. A node may be up long before that, for example
+// while the cluster elects its first leader. So Minos sends the client's `setup` request, and then reads a key that
+// nobody has written, and it repeats both until they succeed. The answer to that read also shows whether the client
+// reports an absent key as the protocol says.
 import { statSync } from "node:fs";
 import { unlessAborted, withLimit } from "../../../common/index.js";
 import { servingOf, SystemFailed } from "../../index.js";
 import type { ClientRequest, ClientSite, NodeName } from "../../index.js";
 import { canonical, transactionFunction, type JsonValue } from "../../../history/index.js";
-import { prefixed } from "./client.js";
+import { withPrefixedKeys } from "./client.js";
 import type { OutputCheck } from "./conversation.js";
 import type { DescribedClient } from "./describe.js";
 import { Outputs, type Step } from "./outputs.js";
-import { Lease, type Place, type Pool } from "./pool.js";
+import { Lease, type Destination, type Pool } from "./pool.js";
 import { seeProtocol, type Request } from "./protocol.js";
 
 export interface SetUpOptions {
   readonly described: DescribedClient;
   readonly site: ClientSite;
   readonly pool: Pool;
-  /** The place of each thread. */
-  readonly places: readonly Place[];
+  /** The server of each thread, by the thread's number. */
+  readonly destinations: readonly Destination[];
+  /** The prefix of all keys. */
   readonly prefix: string;
   /** The limit of one read. */
   readonly readMs: number;
   readonly logPath: string;
-  /** The first mistake of any process. Waiting does not cure it. */
+  /** Returns the first violation of the protocol by any process. That ends the wait, because retries cannot cure it. */
   readonly mistake: () => string | null;
 }
 
 const retryMs = 100;
 /** After this time, the user learns what Minos waits for. */
-const tellAfterMs = 5_000;
+const reportWaitAfterMs = 5_000;
 /** No workload writes this key. */
 const probeKey = "unwritten";
 
 export class SetUp {
-  /** The places that have yet to serve, each with its last error. */
-  readonly #errors = new Map<Place, string>();
+  /** The servers that have not served yet, each with its last error. */
+  readonly #errors = new Map<Destination, string>();
 
   constructor(private readonly options: SetUpOptions) {}
 
   /**
    * Opens a process for each thread, runs `setup`, and reads. Rejects with SystemFailed after the boot time, or after
-   * a third of it if another tier serves the client.
+   * a third of it if nodes of another service turn out to serve the client.
    */
   async perform(signal: AbortSignal): Promise<void> {
-    const { site, pool, places } = this.options;
+    const { site, pool, destinations } = this.options;
     const { bootTimeoutMs } = site.system.timing;
-    const leases = places.map((place) => new Lease(pool, place));
-    const early = new AbortController();
-    const tell = (): void => site.emit({ type: "output", line: `the system does not serve yet: ${this.#why()}` });
-    const timers = [setTimeout(tell, tellAfterMs), setTimeout(() => void this.#tryOthers(early), bootTimeoutMs / 3)];
+    const leases = destinations.map((destination) => new Lease(pool, destination));
+    const earlyFailure = new AbortController();
+    const reportWait = (): void =>
+      site.emit({ type: "output", line: `the system does not serve yet: ${this.#describeErrors()}` });
+    const timers = [
+      setTimeout(reportWait, reportWaitAfterMs),
+      setTimeout(() => void this.#tryOtherServices(earlyFailure), bootTimeoutMs / 3),
+    ];
+
     const wait = (limited: AbortSignal) => unlessAborted(limited, this.#untilServing(leases, limited));
     try {
-      await withLimit(AbortSignal.any([signal, early.signal]), bootTimeoutMs, wait);
+      await withLimit(AbortSignal.any([signal, earlyFailure.signal]), bootTimeoutMs, wait);
     } catch (error) {
       if (error instanceof SystemFailed || signal.aborted) throw error;
-      throw (early.signal.reason as SystemFailed | undefined) ?? this.#failure(` within ${bootTimeoutMs / 1000} s`);
+      throw (
+        (earlyFailure.signal.reason as SystemFailed | undefined) ?? this.#failure(` within ${bootTimeoutMs / 1000} s`)
+      );
     } finally {
       timers.forEach(clearTimeout);
       for (const lease of leases) lease.close();
     }
   }
 
-  /** Those of these nodes that serve a read now. */
+  /** Tries a read at each of the nodes, and returns the nodes that have served it. */
   async serving(nodes: readonly NodeName[]): Promise<readonly NodeName[]> {
     const leases = nodes.map((node) => new Lease(this.options.pool, node));
     const errors = await Promise.all(leases.map((lease) => this.#read(lease).finally(() => lease.close())));
-    return nodes.filter((_, at) => errors[at] === null);
+    return nodes.filter((_, index) => errors[index] === null);
   }
 
-  /** If another tier serves the client, the roles are probably wrong, and waiting does not help. */
-  async #tryOthers(early: AbortController): Promise<void> {
+  /**
+   * If nodes of another service serve the client, Minos has probably chosen the wrong servers, and waiting is useless.
+   */
+  async #tryOtherServices(earlyFailure: AbortController): Promise<void> {
     const { system, nodes } = this.options.site;
-    const late = [...this.#errors.keys()];
-    const isOther = (node: NodeName) => late.every((one) => one && system.services?.[one] !== system.services?.[node]);
-    const others = (await this.serving(late.length === 0 ? [] : nodes.filter(isOther))).join();
-    const advice = `if ${others} should get the clients, add --serve ${others}; else raise x-minos.boot_timeout`;
-    if (others !== "" && this.#errors.size > 0) early.abort(this.#failure(`, although ${others} did`, advice));
+    const failing = [...this.#errors.keys()];
+    const isOfOtherService = (node: NodeName) =>
+      failing.every((server) => server && system.services?.[server] !== system.services?.[node]);
+    const candidates = failing.length === 0 ? [] : nodes.filter(isOfOtherService);
+
+    const serving = (await this.serving(candidates)).join();
+    const advice = `if ${serving} should get the clients, add --serve ${serving}; else raise x-minos.boot_timeout`;
+    if (serving !== "" && this.#errors.size > 0) earlyFailure.abort(this.#failure(`, although ${serving} did`, advice));
   }
 
-  /** Places with the same error are named together. */
-  #why(): string {
-    const at = (error: string) => [...this.#errors].flatMap(([place, own]) => (own === error ? (place ?? []) : []));
-    const errors = [...new Set(this.#errors.values())].map((error) => [at(error).join(", ") || [], error].flat());
-    return errors.map((parts) => parts.join(": ")).join("; ") || "the client has not answered open";
+  /** Lists the last errors, such as "n1, n2: get: no leader; n3: open: refused". */
+  #describeErrors(): string {
+    const descriptions = [...new Set(this.#errors.values())].map((error) => {
+      const servers = [...this.#errors.keys()].filter(
+        (server) => server !== null && this.#errors.get(server) === error,
+      );
+      return servers.length === 0 ? error : `${servers.join(", ")}: ${error}`;
+    });
+    return descriptions.join("; ") || "the client has not answered open";
   }
 
-  /** It points to the logs that may have the cause. */
+  /** Creates the error of a failed set-up. Its hint points to the logs that may show the cause. */
   #failure(detail: string, ...hints: string[]): SystemFailed {
     const { site, logPath } = this.options;
-    const [node] = [...this.#errors.keys()].map((place) => place ?? site.nodes[0]);
+    const [node] = [...this.#errors.keys()].map((destination) => destination ?? site.nodes[0]);
     if (node && site.logOf) hints.push(`the log of ${node} is ${site.logOf(node)}`);
     if (statSync(logPath, { throwIfNoEntry: false })?.size) hints.push(`the client's standard error is in ${logPath}`);
-    return new SystemFailed(`the system did not serve the client${detail}: ${this.#why()}`, hints.join("; ") || null);
+    const message = `the system did not serve the client${detail}: ${this.#describeErrors()}`;
+    return new SystemFailed(message, hints.join("; ") || null);
   }
 
   async #untilServing(leases: readonly Lease[], signal: AbortSignal): Promise<void> {
-    const { described, site, places } = this.options;
+    const { described, site, destinations } = this.options;
     const { timing } = site.system;
     const { onlyLeaderServes } = servingOf(site.system, site.nodes);
-    const firsts = leases.filter((_, at) => places.indexOf(places[at] ?? null) === at);
+    const onePerServer = leases.filter((_, index) => destinations.indexOf(destinations[index] ?? null) === index);
+
     if (described.hasSetUp)
-      await this.#untilOne(firsts, signal, (lease) => this.#ask(lease, { f: "setup" }, timing.bootTimeoutMs));
-    if (onlyLeaderServes) await this.#untilOne(firsts, signal, this.#read);
-    else await Promise.all(firsts.map((lease) => this.#untilOne([lease], signal, this.#read)));
+      await this.#retryUntilOneSucceeds(onePerServer, signal, (lease) =>
+        this.#ask(lease, { f: "setup" }, timing.bootTimeoutMs),
+      );
+    if (onlyLeaderServes) await this.#retryUntilOneSucceeds(onePerServer, signal, this.#read);
+    else await Promise.all(onePerServer.map((lease) => this.#retryUntilOneSucceeds([lease], signal, this.#read)));
+
     // A process that cannot open now gets another try with its first operation.
     await Promise.all(leases.map((lease) => lease.prepare(timing.bootTimeoutMs)));
     this.#assertProtocol();
   }
 
+  /**
+   * Reads through the lease, or only opens its process if the client has no suitable read. Returns the error, or null.
+   */
   readonly #read = (lease: Lease): Promise<string | null> => {
     const probe = this.#probe();
     const { site, readMs } = this.options;
@@ -115,15 +143,19 @@ export class SetUp {
   };
 
   /** Tries the leases in turn, until one has no error. */
-  async #untilOne(leases: readonly Lease[], signal: AbortSignal, attempt: (lease: Lease) => Promise<string | null>) {
+  async #retryUntilOneSucceeds(
+    leases: readonly Lease[],
+    signal: AbortSignal,
+    attempt: (lease: Lease) => Promise<string | null>,
+  ) {
     for (;;) {
       for (const lease of leases) {
         signal.throwIfAborted();
-        if (!this.#errors.has(lease.place)) this.#errors.set(lease.place, "the client has not answered");
+        if (!this.#errors.has(lease.destination)) this.#errors.set(lease.destination, "the client has not answered");
         const error = await attempt(lease);
         this.#assertProtocol();
-        if (error === null) return leases.forEach(({ place }) => this.#errors.delete(place));
-        this.#errors.set(lease.place, error);
+        if (error === null) return leases.forEach(({ destination }) => this.#errors.delete(destination));
+        this.#errors.set(lease.destination, error);
       }
       await new Promise((resolve) => setTimeout(resolve, retryMs));
     }
@@ -134,6 +166,7 @@ export class SetUp {
     if (mistake !== null) throw new SystemFailed(mistake, seeProtocol);
   }
 
+  /** Sends a request. Returns the error, or null if it has succeeded. */
   async #ask(lease: Lease, request: Request, limitMs: number, check?: OutputCheck): Promise<string | null> {
     const error = await lease.prepare(this.options.site.system.timing.bootTimeoutMs);
     if (error !== null) return error;
@@ -142,7 +175,7 @@ export class SetUp {
     return reply.kind === "fail" || reply.kind === "unknown" ? `${request.f}: ${reply.error}` : reply.error;
   }
 
-  /** A read that changes nothing. Null if the client has no such function. */
+  /** A read of the unwritten key, with the check for its answer. Null if the client has no function for that. */
   #probe(): { readonly request: Request; readonly check: OutputCheck } | null {
     const { described, site, prefix } = this.options;
     const reads: readonly ClientRequest[] = [
@@ -150,17 +183,19 @@ export class SetUp {
       ...(described.functions.includes("put") ? [{ function: "get", key: probeKey, input: null }] : []),
       { function: transactionFunction, key: null, input: [["r", probeKey, null]] },
     ];
-    const read = reads.find((one) => described.functions.includes(one.function));
+    const read = reads.find((candidate) => described.functions.includes(candidate.function));
     if (read === undefined) return null;
-    const { function: f, key, input } = prefixed(read, prefix);
+
+    const { function: f, key, input } = withPrefixedKeys(read, prefix);
     const { initialValue } = site.system;
-    const ofForm = new Outputs(initialValue).expect({ function: f, key, input });
+    const checkForm = new Outputs(initialValue).expect({ function: f, key, input });
     // A client that knows only lists may read an empty one.
-    const absent = (f === "get" ? [initialValue] : [initialValue, null, []]).map((one) => canonical(one));
-    const ofValue = (output: JsonValue): string | null =>
-      absent.includes(canonical(f === "get" ? output : ((output as readonly Step[])[0]?.[2] ?? null)))
-        ? null
-        : `but no client wrote the key "${prefix}${probeKey}", so its read gives ${JSON.stringify(initialValue)}`;
-    return { request: { f, key, input }, check: (output) => ofForm?.(output) ?? ofValue(output) };
+    const valuesOfAbsentKey = f === "get" ? [initialValue] : [initialValue, null, []];
+    const checkValue = (output: JsonValue): string | null => {
+      const value = f === "get" ? output : ((output as readonly Step[])[0]?.[2] ?? null);
+      if (valuesOfAbsentKey.some((allowed) => canonical(allowed) === canonical(value))) return null;
+      return `but no client wrote the key "${prefix}${probeKey}", so its read gives ${JSON.stringify(initialValue)}`;
+    };
+    return { request: { f, key, input }, check: (output) => checkForm?.(output) ?? checkValue(output) };
   }
 }

@@ -10,8 +10,11 @@ export function assertShellAvailable(): void {
   if (process.platform === "win32") throw new UsageError("--client needs Linux or macOS", "use WSL");
 }
 
-/** Descriptor 3 closes when Minos ends in any way. The group then dies, even if the client hangs. */
-const watched = '(read -r _ <&3; kill -KILL 0) >/dev/null 2>&1 & exec /bin/sh -c "$0" 3<&-';
+/**
+ * A shell script that runs the command in `$0`, with a watchdog in the background. The watchdog reads descriptor 3,
+ * a pipe that closes when Minos ends in any way. It then kills the whole process group, even if the client hangs.
+ */
+const withWatchdog = '(read -r _ <&3; kill -KILL 0) >/dev/null 2>&1 & exec /bin/sh -c "$0" 3<&-';
 
 /** Runs the command with `sh` in the working directory. `registry` finds children that leave its group. */
 export async function startHere(
@@ -19,14 +22,15 @@ export async function startHere(
   environment: Readonly<Record<string, string>>,
   registry?: RunProcesses,
 ): Promise<ClientProcess> {
-  // In a group of its own, it gets no Ctrl-C, and one signal reaches all its processes.
-  const child = spawn("/bin/sh", ["-c", watched, command], {
+  // In a process group of its own, the client gets no Ctrl-C, and one signal reaches all its processes.
+  const child = spawn("/bin/sh", ["-c", withWatchdog, command], {
     stdio: ["pipe", "pipe", "pipe", "pipe"],
     detached: true,
     env: { ...process.env, ...environment, ...registry?.environment() },
   });
+
   let hasEnded = false;
-  // After the exit, a stranger may get the group's number.
+  // After the exit, an unrelated process may get the group's id, so no signal is sent any more.
   const kill = (): void => {
     if (!hasEnded && child.pid !== undefined) sendSignal({ pid: -child.pid }, "SIGKILL");
   };
@@ -38,6 +42,7 @@ export async function startHere(
       resolve(code ?? String(signal));
     }),
   );
+
   await once(child, "spawn");
   registry?.holdGroup(child);
   return { input: child.stdin, output: child.stdout, errors: child.stderr, ended, kill };

@@ -1,11 +1,11 @@
-// The status of a node, as far as a client knows it.
+// Gets the status of nodes from a client command, whose answer to `status` names only the leader.
 import { unlessAborted } from "../../../common/index.js";
 import { type Address, type ClientSite, type NodeName, type NodeStatus } from "../../index.js";
 import { fieldOf, type JsonValue } from "../../../history/index.js";
 import { Lease, type Pool } from "./pool.js";
-import { shown } from "./protocol.js";
+import { printable } from "./protocol.js";
 
-/** A ready node in one group of all nodes. Without `leader`, the system has none. */
+/** The status of a ready node in one group of all nodes. Leave out `leader` if the system has no leaders. */
 export const statusOf = (node: NodeName, members: readonly NodeName[], leader?: NodeName | null): NodeStatus => ({
   node,
   ready: true,
@@ -16,22 +16,22 @@ export const statusOf = (node: NodeName, members: readonly NodeName[], leader?: 
 export class Statuses {
   readonly #leases = new Map<NodeName, Lease>();
   /** Callers share an open request, so a node that hangs costs no further processes. */
-  readonly #asked = new Map<NodeName, Promise<NodeStatus>>();
+  readonly #pending = new Map<NodeName, Promise<NodeStatus>>();
   /** The leader that each node has named last. */
-  readonly #named = new Map<NodeName, NodeName | null>();
+  readonly #lastNamedLeaders = new Map<NodeName, NodeName | null>();
 
   constructor(
     private readonly site: ClientSite,
     private readonly pool: Pool,
     private readonly limitMs: () => number,
-    /** Gets the sentence about a leader that is no known node. */
-    private readonly onStranger: (message: string) => void,
+    /** Gets the message if the client names a leader that is no known node. */
+    private readonly onUnknownLeader: (message: string) => void,
   ) {}
 
   of(node: NodeName, signal: AbortSignal): Promise<NodeStatus> {
-    const asked = this.#asked.get(node) ?? this.#ask(node).finally(() => this.#asked.delete(node));
-    this.#asked.set(node, asked);
-    return unlessAborted(signal, asked);
+    const status = this.#pending.get(node) ?? this.#ask(node).finally(() => this.#pending.delete(node));
+    this.#pending.set(node, status);
+    return unlessAborted(signal, status);
   }
 
   async #ask(node: NodeName): Promise<NodeStatus> {
@@ -41,25 +41,36 @@ export class Statuses {
     if (error !== null) throw new Error(error);
     const reply = await lease.ask({ f: "status" }, this.limitMs(), problemOf);
     if (reply.kind !== "ok") throw new Error(reply.error);
+
     const { nodes, addresses } = this.site;
-    const told = fieldOf(reply.output, "leader");
-    if (typeof told !== "string" || told === "") return statusOf(node, nodes, this.#leaderFor(node, null));
-    const leader = nodeAt(told, addresses());
+    const reportedLeader = fieldOf(reply.output, "leader");
+    if (typeof reportedLeader !== "string" || reportedLeader === "")
+      return statusOf(node, nodes, this.#leaderFor(node, null));
+
+    const leader = nodeAt(reportedLeader, addresses());
     if (leader !== null) return statusOf(node, nodes, this.#leaderFor(node, nodes.includes(leader) ? leader : null));
+
     const known = [...addresses()].map(([name, { host }]) => `${name} (${host})`).join(", ");
-    const message = `the client names the leader "${shown(told)}", which is none of ${known}`;
-    this.onStranger(message);
+    const message = `the client names the leader "${printable(reportedLeader)}", which is none of ${known}`;
+    this.onUnknownLeader(message);
     throw new Error(message);
   }
 
-  /** Only the leader's own tier elects it. The other nodes need not know it, so they follow that tier's majority. */
+  /**
+   * Records the leader that a node has named, and returns the leader for its status. A leader is elected only by its
+   * tier, the nodes of the same service. A node of another tier need not know it, and gets that tier's majority.
+   */
   #leaderFor(node: NodeName, named: NodeName | null): NodeName | null {
     const { nodes, system } = this.site;
-    const tierOf = (one: NodeName) => nodes.filter((other) => system.services?.[other] === system.services?.[one]);
-    const isElected = (one: NodeName): boolean =>
-      2 * tierOf(one).filter((voter) => this.#named.get(voter) === one).length > tierOf(one).length;
-    this.#named.set(node, named);
-    return named ?? nodes.find((one) => !tierOf(one).includes(node) && isElected(one)) ?? null;
+    const tierOf = (member: NodeName) => nodes.filter((peer) => system.services?.[peer] === system.services?.[member]);
+    const isElected = (candidate: NodeName): boolean => {
+      const voters = tierOf(candidate);
+      const votes = voters.filter((voter) => this.#lastNamedLeaders.get(voter) === candidate);
+      return 2 * votes.length > voters.length;
+    };
+
+    this.#lastNamedLeaders.set(node, named);
+    return named ?? nodes.find((candidate) => !tierOf(candidate).includes(node) && isElected(candidate)) ?? null;
   }
 }
 
@@ -70,12 +81,16 @@ function problemOf(output: JsonValue): string | null {
     : 'but status answers "ok":{"leader":…} with a node or null';
 }
 
+/** `[scheme://]host[:port][/]`, where the host may be in brackets. Captures the host and the port. */
+const hostAndPortOfUrl = /^(?:\w+:\/\/)?\[?(.*?)\]?(?::(\d+))?\/?$/;
+
 /** The node with this name, host, `host:port` or URL. Null if there is none. */
 function nodeAt(target: string, addresses: ReadonlyMap<NodeName, Address>): NodeName | null {
-  const [, host = target, port] = /^(?:\w+:\/\/)?\[?(.*?)\]?(?::(\d+))?\/?$/.exec(target) ?? [];
-  const fitting = [...addresses].filter(([node, address]) =>
-    [node, address.host].some((one) => one === host || one === target),
+  const [, host = target, port] = hostAndPortOfUrl.exec(target) ?? [];
+  const onHost = [...addresses].filter(([node, address]) =>
+    [node, address.host].some((name) => name === host || name === target),
   );
-  const [found] = fitting.length === 1 ? fitting : fitting.filter(([, address]) => address.port === Number(port));
+  // The port matters only if several nodes share the host.
+  const [found] = onHost.length === 1 ? onHost : onHost.filter(([, address]) => address.port === Number(port));
   return found?.[0] ?? null;
 }

@@ -1,4 +1,5 @@
-// Makes systems of a client's description.
+// Builds a `System` around a client command: either a described system with its client replaced, or a system of which
+// Minos knows nothing but the client, such as one that a compose file starts.
 import {
   ClusterError,
   completeSystem,
@@ -10,31 +11,45 @@ import {
 import { CommandClients, defaultRecoveryMs, defaultTimeoutMs } from "./clients.js";
 import type { DescribedClient } from "./describe.js";
 
-/** The workload that the client asks for, else `fallback`. Without either, a plan takes one that fits its functions. */
+/**
+ * The plan's defaults that the client asks for. Without a workload or `fallback`, the plan takes one that fits the
+ * functions.
+ */
 function defaultsOf(described: DescribedClient, fallback?: string): PlanDefaults {
   const { consistency, workload = fallback } = described;
   return { ...(workload === undefined ? {} : { workload }), ...(consistency === undefined ? {} : { consistency }) };
 }
 
-/** The admin actions that the client offers replace those of the same name. */
-function adminActionsOf({ admin_actions: offered }: DescribedClient, own: System["adminActions"] = {}) {
+/** The field `adminActions`, if the client offers any. They replace existing actions of the same name. */
+function adminActionsOf({ admin_actions: offered }: DescribedClient, existing: System["adminActions"] = {}) {
   const actions = Object.entries(offered ?? {}).map(([name, action]): [string, AdminAction] => [
     name,
     { ...action, perform: async ({ clients, node }) => (await clients?.perform?.(name, node)) ?? null },
   ]);
-  return offered && { adminActions: { ...own, ...Object.fromEntries(actions) } };
+  return offered && { adminActions: { ...existing, ...Object.fromEntries(actions) } };
 }
 
-/** The same system with the command as its client. It keeps its own status, and cannot be simulated. */
+/**
+ * Returns the same system with a client command in place of its client. It keeps its `status`, and cannot be simulated.
+ *
+ * @example
+ * ```ts
+ * import { describeClient, local, run, store, withClient, workloads } from "minos-suite";
+ *
+ * const system = withClient(await store(), await describeClient("python3 store-client.py"));
+ * await run({ system, on: local(), workload: workloads.register });
+ * ```
+ */
 export function withClient(description: SystemDescription, described: DescribedClient): System {
   const system = completeSystem(description);
   const { functions, routes } = described;
-  // A system without defaults has groups of three, and one with defaults has a single group.
+  // A system without `defaults` runs in groups of three. The result has `defaults`, so it must say that explicitly.
   const { workload, ...defaults }: PlanDefaults = system.defaults ?? { replication: 3 };
-  const hasAll = system.functions.every((name) => functions.includes(name));
-  const lacking = system.membership?.functions?.find((name) => !functions.includes(name));
-  const fixed = lacking === undefined ? null : `the client lacks the function ${lacking}`;
-  const made: System = {
+  const hasAllFunctions = system.functions.every((name) => functions.includes(name));
+  const lackingFunction = system.membership?.functions?.find((name) => !functions.includes(name));
+  const whyMembersAreFixed = lackingFunction === undefined ? null : `the client lacks the function ${lackingFunction}`;
+
+  const result: System = {
     ...system,
     ...adminActionsOf(described, system.adminActions),
     functions,
@@ -43,20 +58,27 @@ export function withClient(description: SystemDescription, described: DescribedC
     buffered: described.buffered ?? [],
     maxValueBytes: undefined,
     repeatsRequests: false,
-    ...(fixed === null
+    ...(whyMembersAreFixed === null
       ? {}
-      : { unsupportedFaults: { ...system.unsupportedFaults, "change-members": fixed, "spare-nodes": fixed } }),
-    defaults: { ...defaults, ...defaultsOf(described, hasAll ? workload : undefined) },
+      : {
+          unsupportedFaults: {
+            ...system.unsupportedFaults,
+            "change-members": whyMembersAreFixed,
+            "spare-nodes": whyMembersAreFixed,
+          },
+        }),
+    defaults: { ...defaults, ...defaultsOf(described, hasAllFunctions ? workload : undefined) },
     clientsAt: (site) => new CommandClients(described, site, { givesStatus: false }),
   };
-  delete made.deterministic;
-  return made;
+
+  delete result.deterministic;
+  return result;
 }
 
 /** A system of which only the client is known. Its backend starts the nodes, and asks the clients for statuses. */
 export function systemOfClient(name: string, described: DescribedClient): System {
-  const unknown = (what: string) => (): never => {
-    throw new ClusterError(`Minos knows only the client of ${name}, so it cannot ${what}`);
+  const cannot = (action: string) => (): never => {
+    throw new ClusterError(`Minos knows only the client of ${name}, so it cannot ${action}`);
   };
   return completeSystem({
     name,
@@ -74,9 +96,9 @@ export function systemOfClient(name: string, described: DescribedClient): System
     clientCommand: described.command,
     clientsRoute: described.routes,
     buffered: described.buffered ?? [],
-    launch: unknown("start a node"),
-    status: unknown("ask a node itself"),
-    connect: unknown("connect without it"),
+    launch: cannot("start a node"),
+    status: cannot("ask a node itself"),
+    connect: cannot("connect without it"),
     clientsAt: (site) => new CommandClients(described, site, { givesStatus: true }),
   });
 }

@@ -45,7 +45,7 @@ test("the nodes of other tiers follow the leader that its own tier has elected",
   } as unknown as ClientSite;
   let leader: string | null = null;
   const member = { opening: null, conversation: { ask: async () => ({ kind: "ok", output: { leader } }) } };
-  const pool = { take: () => member, tally: () => undefined } as unknown as Pool;
+  const pool = { take: () => member, recordResult: () => undefined } as unknown as Pool;
   const statuses = new Statuses(site, pool, () => 1_000, expect.fail);
   const reported = async (node: string, named: string | null) => {
     leader = named;

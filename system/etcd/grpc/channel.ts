@@ -1,5 +1,14 @@
-// gRPC calls over one connection of HTTP/2 (RFC 9113). A call needs at most one write to the socket, and
-// nothing is ever sent twice. `@grpc/grpc-js` needs ten times the processor time, more than etcd itself.
+// A minimal gRPC client on one HTTP/2 connection (RFC 9113). `@grpc/grpc-js` takes ten times the processor time, which
+// is more than etcd itself needs. Here a call takes at most one write to the socket, and nothing is ever sent twice.
+//
+// HTTP/2 carries frames: a header of nine bytes (length 3, type 1, flags 1, stream 4), and a payload. Each call is one
+// stream:
+//
+//   client:  HEADERS (the method)   DATA (the request)
+//   server:  HEADERS                DATA (the answer)    HEADERS (trailers, with `grpc-status`)
+//
+// A gRPC message has a prefix of five bytes: a flag for compression, and its length. Flow control allows each side to
+// send only as many bytes of DATA as the other side's window, both for each stream and for the whole connection.
 import type { Socket } from "node:net";
 import { openSocket, textOf, type Address } from "../../../cluster/index.js";
 import { decodeHeaders, encodeHeaders } from "./hpack.js";
@@ -8,16 +17,26 @@ import { encode, Message, type Fields } from "./protobuf.js";
 const frame = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, goAway: 7, window: 8, continuation: 9 } as const;
 const flag = { acknowledge: 1, endStream: 1, endHeaders: 4, padded: 8, priority: 32 } as const;
 const setting = { tableSize: 1, initialWindow: 4 } as const;
-const headBytes = 9;
+const frameHeaderBytes = 9;
+const messagePrefixBytes = 5;
+/** A setting is an id of two bytes and a value of four. */
+const settingBytes = 6;
 const maxPayloadBytes = 16_384;
-const firstWindow = 65_535;
+/** The window of each side until it announces another. */
+const initialWindow = 65_535;
+/** The window that this client grants, so large that the server never waits. */
 const largeWindow = 2 ** 30;
-const lastStream = 2 ** 31 - 1;
+/** Also the mask for the 31 bits of a stream's id or of a window's increment. */
+const maxStreamId = 2 ** 31 - 1;
 /** etcd refuses requests above 1.5 MiB, and Minos asks for single keys. */
 const maxAnswerBytes = 16 * 2 ** 20;
-/** The server pings after each request, unless a ping is open. A prompt answer would double the work of both. */
+/**
+ * Pings are answered this rarely. The server pings after each request unless a ping is open, so prompt answers would
+ * double the work.
+ */
 const pingsEveryMs = 1_000;
 
+/** The names of gRPC's status codes, by number. */
 const statusNames = (
   "OK CANCELLED UNKNOWN INVALID_ARGUMENT DEADLINE_EXCEEDED NOT_FOUND ALREADY_EXISTS PERMISSION_DENIED RESOURCE_EXHAUSTED " +
   "FAILED_PRECONDITION ABORTED OUT_OF_RANGE UNIMPLEMENTED INTERNAL UNAVAILABLE DATA_LOSS UNAUTHENTICATED"
@@ -27,8 +46,9 @@ interface Call {
   readonly stream: number;
   /** The part of the request that the server has no room for yet. */
   unsent: Buffer;
-  /** Bytes that the stream has sent, minus those that the server has allowed beyond its first window. */
+  /** How much of its window the stream has used: the bytes that it has sent, minus the server's increments. */
   used: number;
+  /** The bytes of the answer so far. */
   answer: Buffer | null;
   readonly onStream: ((piece: Buffer) => void) | undefined;
   resolve(answer: Message): void;
@@ -36,24 +56,27 @@ interface Call {
 }
 
 export class Channel {
-  /** The calls of one turn of the event loop leave together, at its end. */
+  /** Sends all calls of one turn of the event loop in one write, at the end of that turn. For shared channels. */
   gathersCalls = false;
   readonly #calls = new Map<number, Call>();
-  readonly #headers = new Map<string, Buffer>();
+  readonly #headersByPath = new Map<string, Buffer>();
   /** Frames for the next write. */
-  #out: Buffer[] = [];
+  #outgoing: Buffer[] = [];
+  /** The start of a frame whose rest has not arrived yet. */
   #unread: Buffer | null = null;
-  /** A block of headers that further frames continue. */
-  #block: { readonly bytes: Buffer; readonly ends: boolean } | null = null;
-  /** The last trailers that said OK. Nearly all are the same bytes. */
-  #okBlock: Buffer | null = null;
+  /** A block of headers that awaits a CONTINUATION frame. `ends` says whether the block ends its stream. */
+  #partialHeaders: { readonly bytes: Buffer; readonly ends: boolean } | null = null;
+  /** The last trailers that said OK. Nearly all trailers are the same bytes, so they need not be decoded again. */
+  #lastOkTrailers: Buffer | null = null;
   #nextStream = 1;
-  #window = firstWindow;
-  #streamWindow = firstWindow;
+  #connectionWindow = initialWindow;
+  #streamWindow = initialWindow;
+  /** The bytes of DATA that have arrived since this client last renewed the connection's window. */
   #received = 0;
-  #ping: Buffer | null = null;
-  #pingedAtMs = 0;
-  #isGoing = false;
+  #unansweredPing: Buffer | null = null;
+  #pingAnsweredAtMs = 0;
+  /** The server has sent GOAWAY: it finishes the accepted calls, and takes no new ones. */
+  #isGoingAway = false;
   #onSettings = (): void => undefined;
 
   private constructor(
@@ -72,19 +95,20 @@ export class Channel {
       },
     });
     const channel: Channel = new Channel(socket, textOf(address));
-    const giveUp = (): void => void socket.destroy(signal.reason as Error);
-    signal.addEventListener("abort", giveUp, { once: true });
+
+    const abort = (): void => void socket.destroy(signal.reason as Error);
+    signal.addEventListener("abort", abort, { once: true });
     await new Promise<void>((resolve, reject) => {
       channel.#onSettings = resolve;
       fail = reject;
-      channel.#greet();
-    }).finally(() => signal.removeEventListener("abort", giveUp));
+      channel.#sendPreface();
+    }).finally(() => signal.removeEventListener("abort", abort));
     return channel;
   }
 
   /** False if the connection has ended, or the server takes no more calls on it. */
   get isOpen(): boolean {
-    return this.socket.writable && !this.#isGoing && this.#nextStream < lastStream;
+    return this.socket.writable && !this.#isGoingAway && this.#nextStream < maxStreamId;
   }
 
   /**
@@ -95,51 +119,65 @@ export class Channel {
   call(method: string, request: Fields, onStream?: Call["onStream"]): Promise<Message> {
     if (!this.isOpen) return Promise.reject(new Error("Connection dropped"));
     const bytes = encode(request);
-    const unsent = Buffer.allocUnsafe(5 + bytes.length);
+    const unsent = Buffer.allocUnsafe(messagePrefixBytes + bytes.length);
     // The message is not compressed.
-    unsent.writeUInt32BE(bytes.length, unsent.writeUInt8(0));
-    unsent.set(bytes, 5);
+    unsent.writeUInt8(0, 0);
+    unsent.writeUInt32BE(bytes.length, 1);
+    unsent.set(bytes, messagePrefixBytes);
+
     return new Promise((resolve, reject) => {
       const call: Call = { stream: this.#nextStream, unsent, used: 0, answer: null, onStream, resolve, reject };
       this.#nextStream += 2;
       this.#calls.set(call.stream, call);
-      if (this.gathersCalls && this.#out.length === 0) setImmediate(() => this.#flush());
-      if (this.#ping !== null && performance.now() - this.#pingedAtMs >= pingsEveryMs) this.#answerPing();
+
+      if (this.gathersCalls && this.#outgoing.length === 0) setImmediate(() => this.#flush());
+      if (this.#unansweredPing !== null && performance.now() - this.#pingAnsweredAtMs >= pingsEveryMs)
+        this.#answerPing();
       this.#queue(frame.headers, flag.endHeaders, call.stream, this.#headersOf(method));
       this.#queueData(call);
       if (!this.gathersCalls) this.#flush();
     });
   }
 
-  #greet(): void {
-    const settings = Buffer.alloc(12);
+  #sendPreface(): void {
+    // A table size of 0 forbids the server to compress headers with a dynamic table, which hpack.ts lacks.
+    const settings = Buffer.alloc(2 * settingBytes);
     settings.writeUInt16BE(setting.tableSize, 0);
-    settings.writeUInt32BE(largeWindow, settings.writeUInt16BE(setting.initialWindow, 6));
-    this.#out.push(Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
+    settings.writeUInt16BE(setting.initialWindow, settingBytes);
+    settings.writeUInt32BE(largeWindow, settingBytes + 2);
+
+    this.#outgoing.push(Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
     this.#queue(frame.settings, 0, 0, settings);
-    this.#allow(largeWindow);
+    this.#queueWindowUpdate(largeWindow);
     this.#flush();
   }
 
   #headersOf(path: string): Buffer {
-    let block = this.#headers.get(path);
+    let block = this.#headersByPath.get(path);
     if (block === undefined) {
       const request = { ":method": "POST", ":scheme": "http", ":path": path, ":authority": this.authority };
       block = encodeHeaders({ ...request, "content-type": "application/grpc", te: "trailers" });
-      this.#headers.set(path, block);
+      this.#headersByPath.set(path, block);
     }
     return block;
   }
 
   #answerPing(): void {
-    if (this.#ping === null) return;
-    this.#queue(frame.ping, flag.acknowledge, 0, this.#ping);
-    [this.#ping, this.#pingedAtMs] = [null, performance.now()];
+    if (this.#unansweredPing === null) return;
+    this.#queue(frame.ping, flag.acknowledge, 0, this.#unansweredPing);
+    this.#unansweredPing = null;
+    this.#pingAnsweredAtMs = performance.now();
   }
 
+  /** Queues as much of the call's request as the windows allow. */
   #queueData(call: Call): void {
     for (;;) {
-      const room = Math.min(call.unsent.length, maxPayloadBytes, this.#window, this.#streamWindow - call.used);
+      const room = Math.min(
+        call.unsent.length,
+        maxPayloadBytes,
+        this.#connectionWindow,
+        this.#streamWindow - call.used,
+      );
       if (room <= 0) return;
       const isLast = room === call.unsent.length;
       this.#queue(
@@ -148,121 +186,144 @@ export class Channel {
         call.stream,
         isLast ? call.unsent : call.unsent.subarray(0, room),
       );
-      call.unsent = isLast ? nothing : call.unsent.subarray(room);
+      call.unsent = isLast ? noBytes : call.unsent.subarray(room);
       call.used += room;
-      this.#window -= room;
+      this.#connectionWindow -= room;
     }
   }
 
-  /** Lets the server send so many more bytes. */
-  #allow(bytes: number): void {
+  /** Lets the server send this many more bytes on the connection. */
+  #queueWindowUpdate(bytes: number): void {
     const increment = Buffer.alloc(4);
     increment.writeUInt32BE(bytes);
     this.#queue(frame.window, 0, 0, increment);
   }
 
   #queue(type: number, flags: number, stream: number, payload: Buffer): void {
-    const head = Buffer.allocUnsafe(headBytes);
+    const head = Buffer.allocUnsafe(frameHeaderBytes);
     head.writeUInt32BE(256 * payload.length + type, 0);
-    head.writeUInt32BE(stream, head.writeUInt8(flags, 4));
-    this.#out.push(head, payload);
+    head.writeUInt8(flags, 4);
+    head.writeUInt32BE(stream, 5);
+    this.#outgoing.push(head, payload);
   }
 
   #flush(): void {
-    if (this.#out.length === 0) return;
-    this.socket.write(Buffer.concat(this.#out));
-    this.#out = [];
+    if (this.#outgoing.length === 0) return;
+    this.socket.write(Buffer.concat(this.#outgoing));
+    this.#outgoing = [];
   }
 
   #receive(chunk: Buffer): void {
     const bytes = this.#unread === null ? chunk : Buffer.concat([this.#unread, chunk]);
-    let at = 0;
-    while (at + headBytes <= bytes.length) {
-      const head = bytes.readUInt32BE(at);
-      const end = at + headBytes + (head >>> 8);
-      if (head >>> 8 > maxPayloadBytes) throw new Error("the server does not speak HTTP/2");
+    let offset = 0;
+    while (offset + frameHeaderBytes <= bytes.length) {
+      const lengthAndType = bytes.readUInt32BE(offset);
+      const length = lengthAndType >>> 8;
+      if (length > maxPayloadBytes) throw new Error("the server does not speak HTTP/2");
+      const end = offset + frameHeaderBytes + length;
       if (end > bytes.length) break;
-      const stream = bytes.readUInt32BE(at + 5) & lastStream;
-      this.#take(head & 0xff, bytes.readUInt8(at + 4), stream, bytes.subarray(at + headBytes, end));
-      at = end;
+
+      const flags = bytes.readUInt8(offset + 4);
+      const stream = bytes.readUInt32BE(offset + 5) & maxStreamId;
+      this.#onFrame(lengthAndType & 0xff, flags, stream, bytes.subarray(offset + frameHeaderBytes, end));
+      offset = end;
     }
-    this.#unread = at === bytes.length ? null : Buffer.from(bytes.subarray(at));
-    // A server that stops waits for this answer.
-    if (this.#isGoing) this.#answerPing();
+    this.#unread = offset === bytes.length ? null : Buffer.from(bytes.subarray(offset));
+
+    // A server that shuts down waits for the answer to its ping.
+    if (this.#isGoingAway) this.#answerPing();
     this.#flush();
   }
 
-  #take(type: number, flags: number, stream: number, payload: Buffer): void {
+  #onFrame(type: number, flags: number, stream: number, payload: Buffer): void {
     const call = this.#calls.get(stream);
-    if (type === frame.data) this.#takeData(call, flags, payload);
-    else if (type === frame.headers || type === frame.continuation) this.#takeHeaders(call, type, flags, payload);
-    else if (type === frame.window) {
-      const more = payload.readUInt32BE(0) & lastStream;
-      if (stream === 0) this.#window += more;
-      else if (call !== undefined) call.used -= more;
-      for (const one of this.#calls.values()) this.#queueData(one);
-    } else if (type === frame.reset) this.#end(call, new Error(`RST_STREAM with code ${payload.readUInt32BE(0)}`));
-    else if (type === frame.goAway) this.#goAway(payload.readUInt32BE(0) & lastStream);
-    else if ((flags & flag.acknowledge) !== 0) return;
-    else if (type === frame.settings) this.#takeSettings(payload);
-    else if (type === frame.ping) {
-      if (this.gathersCalls && this.#out.length === 0) setImmediate(() => this.#flush());
-      this.#answerPing();
-      this.#ping = Buffer.from(payload);
+    const isAcknowledgement = (flags & flag.acknowledge) !== 0;
+    switch (type) {
+      case frame.data:
+        return this.#onDataFrame(call, flags, payload);
+      case frame.headers:
+      case frame.continuation:
+        return this.#onHeadersFrame(call, type, flags, payload);
+      case frame.window:
+        return this.#onWindowUpdate(call, stream, payload.readUInt32BE(0) & maxStreamId);
+      case frame.reset:
+        return this.#end(call, new Error(`RST_STREAM with code ${payload.readUInt32BE(0)}`));
+      case frame.goAway:
+        return this.#goAway(payload.readUInt32BE(0) & maxStreamId);
+      case frame.settings:
+        if (!isAcknowledgement) this.#onSettingsFrame(payload);
+        return;
+      case frame.ping:
+        if (!isAcknowledgement) this.#onPing(payload);
     }
   }
 
-  #takeSettings(payload: Buffer): void {
-    for (let at = 0; at + 6 <= payload.length; at += 6)
-      if (payload.readUInt16BE(at) === setting.initialWindow) this.#streamWindow = payload.readUInt32BE(at + 2);
-    this.#queue(frame.settings, flag.acknowledge, 0, nothing);
+  /** The stream 0 stands for the whole connection. */
+  #onWindowUpdate(call: Call | undefined, stream: number, increment: number): void {
+    if (stream === 0) this.#connectionWindow += increment;
+    else if (call !== undefined) call.used -= increment;
+    for (const openCall of this.#calls.values()) this.#queueData(openCall);
+  }
+
+  /** Answers the previous ping, if it is still open, and keeps this one for later. */
+  #onPing(payload: Buffer): void {
+    if (this.gathersCalls && this.#outgoing.length === 0) setImmediate(() => this.#flush());
+    this.#answerPing();
+    this.#unansweredPing = Buffer.from(payload);
+  }
+
+  #onSettingsFrame(payload: Buffer): void {
+    for (let offset = 0; offset + settingBytes <= payload.length; offset += settingBytes)
+      if (payload.readUInt16BE(offset) === setting.initialWindow) this.#streamWindow = payload.readUInt32BE(offset + 2);
+    this.#queue(frame.settings, flag.acknowledge, 0, noBytes);
     for (const call of this.#calls.values()) this.#queueData(call);
     this.#onSettings();
   }
 
-  #takeData(call: Call | undefined, flags: number, payload: Buffer): void {
+  #onDataFrame(call: Call | undefined, flags: number, payload: Buffer): void {
     this.#received += payload.length;
     if (this.#received > largeWindow / 2) {
-      this.#allow(this.#received);
+      this.#queueWindowUpdate(this.#received);
       this.#received = 0;
     }
+
     if (call === undefined) return;
     const content = contentOf(flags & flag.padded, payload);
     call.onStream?.(content);
-    call.answer = call.onStream === undefined ? Buffer.concat([call.answer ?? nothing, content]) : emptyMessage;
+    call.answer = call.onStream === undefined ? Buffer.concat([call.answer ?? noBytes, content]) : emptyMessage;
     if (call.answer.length > maxAnswerBytes) throw new Error(`an answer has more than ${maxAnswerBytes} bytes`);
     if ((flags & flag.endStream) !== 0) this.#end(call, new Error("the answer has no status"));
   }
 
-  #takeHeaders(call: Call | undefined, type: number, flags: number, payload: Buffer): void {
-    const before = type === frame.continuation ? this.#block : null;
-    const bytes = before === null ? contentOf(flags, payload) : Buffer.concat([before.bytes, payload]);
-    const ends = before?.ends ?? (flags & flag.endStream) !== 0;
-    this.#block = (flags & flag.endHeaders) === 0 ? { bytes: Buffer.from(bytes), ends } : null;
-    if (this.#block !== null || !ends || call === undefined) return;
+  #onHeadersFrame(call: Call | undefined, type: number, flags: number, payload: Buffer): void {
+    const earlier = type === frame.continuation ? this.#partialHeaders : null;
+    const bytes = earlier === null ? contentOf(flags, payload) : Buffer.concat([earlier.bytes, payload]);
+    const ends = earlier?.ends ?? (flags & flag.endStream) !== 0;
+    this.#partialHeaders = (flags & flag.endHeaders) === 0 ? { bytes: Buffer.from(bytes), ends } : null;
+    if (this.#partialHeaders !== null || !ends || call === undefined) return;
+
+    // The complete block ends the stream, so it holds the trailers.
+    const error = this.#errorIn(bytes);
+    if (error !== null) return this.#end(call, error);
     const { answer } = call;
-    const isWhole =
-      answer !== null && answer.length >= 5 && answer[0] === 0 && answer.readUInt32BE(1) === answer.length - 5;
-    this.#end(
-      call,
-      this.#errorIn(bytes) ?? (isWhole ? new Message(answer, 5) : new Error("the answer is not one message")),
-    );
+    if (answer === null || !isOneMessage(answer)) return this.#end(call, new Error("the answer is not one message"));
+    this.#end(call, new Message(answer, messagePrefixBytes));
   }
 
   #errorIn(trailers: Buffer): Error | null {
-    if (this.#okBlock?.equals(trailers) === true) return null;
+    if (this.#lastOkTrailers?.equals(trailers) === true) return null;
     const headers = decodeHeaders(trailers);
     const status = headers.get("grpc-status") ?? "no status";
     if (status !== "0")
       return new Error(`${statusNames[Number(status)] ?? status}: ${unescape(headers.get("grpc-message") ?? "")}`);
-    this.#okBlock = Buffer.from(trailers);
+    this.#lastOkTrailers = Buffer.from(trailers);
     return null;
   }
 
-  #goAway(lastTaken: number): void {
-    this.#isGoing = true;
+  #goAway(lastAcceptedStream: number): void {
+    this.#isGoingAway = true;
     for (const call of this.#calls.values())
-      if (call.stream > lastTaken) this.#end(call, new Error("Connection dropped: GOAWAY"));
+      if (call.stream > lastAcceptedStream) this.#end(call, new Error("Connection dropped: GOAWAY"));
     if (this.#calls.size === 0) this.socket.destroy();
   }
 
@@ -272,17 +333,23 @@ export class Channel {
     if (result instanceof Error) call.reject(result);
     else call.resolve(result);
     // An open connection would delay a server that stops.
-    if (this.#isGoing && this.#calls.size === 0) this.socket.destroy();
+    if (this.#isGoingAway && this.#calls.size === 0) this.socket.destroy();
   }
 }
 
-const nothing = Buffer.alloc(0);
-const emptyMessage = Buffer.alloc(5);
+const noBytes = Buffer.alloc(0);
+const emptyMessage = Buffer.alloc(messagePrefixBytes);
+
+/** Whether the bytes are exactly one gRPC message, without compression. */
+const isOneMessage = (bytes: Buffer): boolean =>
+  bytes.length >= messagePrefixBytes && bytes[0] === 0 && bytes.readUInt32BE(1) === bytes.length - messagePrefixBytes;
 
 /** A frame's payload without padding and priority. */
 function contentOf(flags: number, payload: Buffer): Buffer {
   if ((flags & (flag.padded | flag.priority)) === 0) return payload;
   const padding = (flags & flag.padded) === 0 ? null : payload.readUInt8(0);
-  const from = (padding === null ? 0 : 1) + ((flags & flag.priority) === 0 ? 0 : 5);
+  const paddingLengthBytes = padding === null ? 0 : 1;
+  const priorityBytes = (flags & flag.priority) === 0 ? 0 : 5;
+  const from = paddingLengthBytes + priorityBytes;
   return payload.subarray(from, payload.length - (padding ?? 0));
 }

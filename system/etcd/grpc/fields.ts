@@ -1,19 +1,34 @@
-// The numbers of fields in etcd's api/etcdserverpb/rpc.proto and api/mvccpb/kv.proto.
-// A request and its response share one table, except those of a watch.
+// The numbers of the fields of etcd's messages, from its api/etcdserverpb/rpc.proto and api/mvccpb/kv.proto.
+// A request and its response share one table, so two fields of a table may have the same number.
 import type { Message } from "./protobuf.js";
+
+/** ResponseHeader. `field` is the number of the header itself in every response. */
 export const header = { field: 1, memberId: 2, revision: 3, term: 4 } as const;
+/** RangeRequest, and `pairs` of RangeResponse. */
 export const range = { key: 1, end: 2, limit: 3, revision: 4, serializable: 7, pairs: 2 } as const;
+/** KeyValue. `creation` is the revision that created the key, and `revision` the one that last changed it. */
 export const pair = { key: 1, creation: 2, revision: 3, value: 5, lease: 6 } as const;
+/** PutRequest. */
 export const put = { key: 1, value: 2, lease: 3 } as const;
+/** Compare, the condition of a transaction. */
 export const compare = { target: 2, key: 3, creation: 5, value: 7 } as const;
+/** TxnRequest, and `succeeded` and `responses` of TxnResponse. */
 export const transaction = { compare: 1, success: 2, failure: 3, succeeded: 2, responses: 3 } as const;
+/** RequestOp and ResponseOp, one step of a transaction. */
 export const step = { range: 1, put: 2 } as const;
+/** LeaseGrantRequest, and `id` of its response. */
 export const grant = { ttlS: 1, id: 2 } as const;
+/** LeaseRevokeRequest. */
 export const revoke = { id: 1 } as const;
+/** LeaseKeepAliveRequest, and `ttlS` of its response. */
 export const keepAlive = { id: 1, ttlS: 3 } as const;
+/** DeleteRangeResponse. */
 export const deletion = { count: 2 } as const;
+/** `create` of WatchRequest, and the fields of the WatchCreateRequest in it. */
 export const watchRequest = { create: 1, key: 1, end: 2, from: 3, progress: 4, previous: 6 } as const;
+/** WatchResponse. `oldest` is its `compact_revision`. */
 export const watchResponse = { created: 3, canceled: 4, oldest: 5, reason: 6, events: 11 } as const;
+/** Event, one change that a watcher gets. */
 export const event = { isDelete: 1, pair: 2, previous: 3 } as const;
 
 /** Every answer has a header. Throws if it is missing. */

@@ -1,4 +1,5 @@
-// The headers of HTTP/2 (RFC 7541), for a connection that allows its server no dynamic table.
+// HPACK (RFC 7541), the encoding of headers in HTTP/2. This is only the part that gRPC needs on a connection which
+// allows its server no dynamic table: plain literals for requests, and literals and Huffman codes for responses.
 
 /** A request's headers as plain literals. Each name and value is shorter than 127 bytes. */
 export function encodeHeaders(headers: Readonly<Record<string, string>>): Buffer {
@@ -7,33 +8,49 @@ export function encodeHeaders(headers: Readonly<Record<string, string>>): Buffer
   return Buffer.from(fields.join(""), "latin1");
 }
 
-/** The fields of a block that spell out their names. Those of gRPC are among them. Throws for a malformed block. */
+/**
+ * Decodes the fields of a block whose names are spelt out, which those of gRPC always are. Fields whose names come from
+ * the static table, such as `:status`, are skipped. Throws for a malformed block.
+ */
 export function decodeHeaders(block: Buffer): ReadonlyMap<string, string> {
   const headers = new Map<string, string>();
-  let at = 0;
-  const integer = (bits: number): number => {
-    const max = 2 ** bits - 1;
-    let value = block.readUInt8(at++) & max;
-    for (let factor = 1, goesOn = value === max; goesOn; factor *= 0x80) {
-      const byte = block.readUInt8(at++);
+  let offset = 0;
+
+  /** An integer begins in the low bits of a byte. If those are all set, it continues with seven bits per byte. */
+  const readInteger = (prefixBits: number): number => {
+    const max = 2 ** prefixBits - 1;
+    let value = block.readUInt8(offset++) & max;
+    for (let factor = 1, continues = value === max; continues; factor *= 0x80) {
+      const byte = block.readUInt8(offset++);
       value += (byte & 0x7f) * factor;
-      goesOn = byte >= 0x80;
+      continues = byte >= 0x80;
     }
     return value;
   };
-  const text = (): string => {
-    const isCoded = block.readUInt8(at) >= 0x80;
-    const length = integer(7);
-    const bytes = block.subarray(at, (at += length));
+
+  const readText = (): string => {
+    const isHuffman = block.readUInt8(offset) >= 0x80;
+    const length = readInteger(7);
+    const bytes = block.subarray(offset, offset + length);
+    offset += length;
     if (bytes.length < length) throw new Error("a header ends inside a text");
-    return isCoded ? decodeHuffman(bytes) : bytes.toString("latin1");
+    return isHuffman ? decodeHuffman(bytes) : bytes.toString("latin1");
   };
-  while (at < block.length) {
-    const first = block.readUInt8(at);
-    // A field of the static table, or a new size of the dynamic one.
-    if (first >= 0x80 || first >> 5 === 1) integer(first >= 0x80 ? 7 : 5);
-    else if (integer(first >= 0x40 ? 6 : 4) === 0) headers.set(text(), text());
-    else text();
+
+  // The high bits of its first byte tell the kind of a field (section 6).
+  while (offset < block.length) {
+    const firstByte = block.readUInt8(offset);
+    const isIndexed = firstByte >= 0x80;
+    const isTableSizeUpdate = firstByte >> 5 === 1;
+    if (isIndexed || isTableSizeUpdate) {
+      readInteger(isIndexed ? 7 : 5);
+      continue;
+    }
+
+    const indexOfName = readInteger(firstByte >= 0x40 ? 6 : 4);
+    const name = indexOfName === 0 ? readText() : null;
+    const value = readText();
+    if (name !== null) headers.set(name, value);
   }
   return headers;
 }
@@ -59,13 +76,14 @@ const longestCode = 19;
 
 function decodeHuffman(bytes: Buffer): string {
   let text = "";
-  // `rank` is the code so far, minus the first code of its length.
+  // `rank` is the code that has been read so far, minus the first code of the same length.
   let rank = 0;
   let length = 0;
   for (const byte of bytes)
     for (let bit = 7; bit >= 0; bit--) {
       rank = 2 * rank + ((byte >> bit) & 1);
-      const symbols = symbolsOfLength[++length] ?? "";
+      length += 1;
+      const symbols = symbolsOfLength[length] ?? "";
       if (rank < symbols.length) {
         text = text + symbols.charAt(rank);
         rank = 0;

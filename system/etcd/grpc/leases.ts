@@ -1,31 +1,36 @@
-// Gives each client a channel. A few clients of a member get one each. Many share one, because a
-// system call for each request costs etcd and Minos more than the request itself.
+// Hands out gRPC channels to clients. A lease here is a client's hold on a channel, and has nothing to do with the
+// leases of etcd.
+//
+// While a member of etcd has few clients, each gets a channel of its own. With many, they share one channel, on which
+// their requests leave together. A system call for each request would cost etcd and Minos more than the request itself.
 import { unlessAborted } from "../../../common/index.js";
 import { textOf, type Address } from "../../../cluster/index.js";
 import { Channel } from "./channel.js";
 
 export interface Lease {
   readonly channel: Channel;
-  /** False if the client should take a new lease. */
+  /** False if the channel has ended, or if this client should move to the shared one. It then takes a new lease. */
   isOpen(): boolean;
   /** The channel ends with its last lease. An open call may still take effect. */
   close(): void;
 }
 
+/** The clients of one member of etcd. */
 interface Member {
-  /** Clients that hold a lease or wait for one. */
+  /** How many clients hold a lease or wait for one. */
   clients: number;
   /** The channel that further clients join. */
-  shared: Held | null;
+  shared: LeasedChannel | null;
 }
 
-interface Held {
+interface LeasedChannel {
   readonly opening: Promise<Channel>;
-  readonly giveUp: AbortController;
+  readonly abortOpening: AbortController;
+  /** How many leases the channel has. */
   clients: number;
 }
 
-const maxOwnChannels = 12;
+const maxUnsharedChannels = 12;
 const members = new Map<string, Member>();
 
 /** Rejects as `Channel.open` does. */
@@ -34,23 +39,29 @@ export async function leaseChannel(address: Address, signal: AbortSignal): Promi
   const member = members.get(name) ?? { clients: 0, shared: null };
   members.set(name, member);
   member.clients += 1;
-  const isShared = member.shared !== null || member.clients > maxOwnChannels;
-  const held = member.shared ?? open(address, isShared);
-  if (isShared) member.shared = held;
-  held.clients += 1;
+
+  const isShared = member.shared !== null || member.clients > maxUnsharedChannels;
+  const leased = member.shared ?? open(address, isShared);
+  if (isShared) member.shared = leased;
+  leased.clients += 1;
+
   let isClosed = false;
   const close = (): void => {
     if (isClosed) return;
     isClosed = true;
-    // This client may have given up on the channel, so the next one tries another.
-    if (member.shared === held) member.shared = null;
-    if (--member.clients === 0) members.delete(name);
-    if (--held.clients > 0) return;
-    held.giveUp.abort();
-    held.opening.then(({ socket }) => socket.destroy()).catch(() => undefined);
+    // This client may be leaving because the channel is stuck, so later clients get a new one.
+    if (member.shared === leased) member.shared = null;
+    member.clients -= 1;
+    if (member.clients === 0) members.delete(name);
+
+    leased.clients -= 1;
+    if (leased.clients > 0) return;
+    leased.abortOpening.abort();
+    leased.opening.then(({ socket }) => socket.destroy()).catch(() => undefined);
   };
+
   try {
-    const channel = await unlessAborted(signal, held.opening);
+    const channel = await unlessAborted(signal, leased.opening);
     return { channel, isOpen: () => channel.isOpen && (isShared || member.shared === null), close };
   } catch (error) {
     close();
@@ -58,11 +69,11 @@ export async function leaseChannel(address: Address, signal: AbortSignal): Promi
   }
 }
 
-function open(address: Address, isShared: boolean): Held {
-  const giveUp = new AbortController();
-  const opening = Channel.open(address, giveUp.signal).then((channel) => {
+function open(address: Address, isShared: boolean): LeasedChannel {
+  const abortOpening = new AbortController();
+  const opening = Channel.open(address, abortOpening.signal).then((channel) => {
     channel.gathersCalls = isShared;
     return channel;
   });
-  return { opening, giveUp, clients: 0 };
+  return { opening, abortOpening, clients: 0 };
 }

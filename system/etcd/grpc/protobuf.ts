@@ -1,20 +1,28 @@
-// As much of Protocol Buffers as etcd's messages need: varints and fields with a length.
+// As much of Protocol Buffers as etcd's messages need. A message is a sequence of fields. Each begins with a tag,
+// which is 8 × the field's number + its wire type. A varint is an integer in seven bits per byte, the lowest first.
 // Source: https://protobuf.dev/programming-guides/encoding/
 
-/** The fields of a message to send. A list is a nested message. An `id` comes from `Message.id`. */
+const wireType = { varint: 0, fixed64: 1, withLength: 2, fixed32: 5 } as const;
+
+/**
+ * The fields of a message to send, as pairs of number and value. A list is a nested message. An `id` comes from
+ * `Message.id`.
+ */
 export type Fields = readonly (readonly [number: number, value: number | string | Fields | { readonly id: string }])[];
 
 export function encode(fields: Fields): number[] {
   const bytes: number[] = [];
   for (const [number, value] of fields) {
     const isId = typeof value === "object" && "id" in value;
-    pushVarint(bytes, 8 * number + (typeof value === "number" || isId ? 0 : 2));
+    const isVarint = typeof value === "number" || isId;
+    pushVarint(bytes, 8 * number + (isVarint ? wireType.varint : wireType.withLength));
+
     if (typeof value === "number") pushVarint(bytes, value);
     else if (isId) bytes.push(...Buffer.from(value.id || "00", "hex"));
     else {
       const content = typeof value === "string" ? Buffer.from(value) : encode(value);
       pushVarint(bytes, content.length);
-      for (let at = 0; at < content.length; at++) bytes.push(content[at] ?? 0);
+      for (let index = 0; index < content.length; index++) bytes.push(content[index] ?? 0);
     }
   }
   return bytes;
@@ -26,9 +34,9 @@ function pushVarint(bytes: number[], value: number): void {
   bytes.push(rest);
 }
 
-/** A received message. Each method throws if its bytes are malformed. */
+/** A received message. Each method searches the bytes for its field, and throws if they are malformed. */
 export class Message {
-  #at = 0;
+  #offset = 0;
 
   constructor(
     private readonly bytes: Buffer,
@@ -38,66 +46,68 @@ export class Message {
 
   /** The first nested message with this number; null if there is none. */
   message(number: number): Message | null {
-    return this.#seek(number) ? this.#nested() : null;
+    return this.#seek(number) ? this.#readNested() : null;
   }
 
-  /** The first string with this number. The encoding leaves out an empty one. */
+  /** The first string with this number. Empty if there is none, because the encoding leaves out empty strings. */
   text(number: number): string {
     const nested = this.message(number);
     return nested === null ? "" : this.bytes.toString("utf8", nested.start, nested.end);
   }
 
-  /** The encoding leaves out 0. Beyond 2^53, the result is only near. */
+  /** The first integer with this number, or 0 if there is none. Above 2^53 it is rounded, so use `id` for ids. */
   integer(number: number): number {
-    return this.#seek(number) ? this.#varint() : 0;
+    return this.#seek(number) ? this.#readVarint() : 0;
   }
 
-  /** An integer of up to 64 bits, as a text that is good for comparing. Empty for 0. */
+  /** An integer of up to 64 bits, as the hex digits of its varint. It can be compared and sent back. Empty for 0. */
   id(number: number): string {
     if (!this.#seek(number)) return "";
-    const from = this.#at;
-    this.#varint();
-    return this.bytes.toString("hex", from, this.#at);
+    const from = this.#offset;
+    this.#readVarint();
+    return this.bytes.toString("hex", from, this.#offset);
   }
 
   /** The bytes of each nested message with this number. */
   all(number: number): readonly Buffer[] {
     const found: Buffer[] = [];
-    for (let from = this.start; this.#seek(number, from); from = this.#at) {
-      const { start, end } = this.#nested();
+    for (let from = this.start; this.#seek(number, from); from = this.#offset) {
+      const { start, end } = this.#readNested();
       found.push(this.bytes.subarray(start, end));
     }
     return found;
   }
 
-  /** Moves behind the next tag of this field. */
+  /** Moves to the value of the next field with this number. Returns false if there is none. */
   #seek(number: number, from = this.start): boolean {
-    for (this.#at = from; this.#at < this.end;) {
-      const tag = this.#varint();
+    for (this.#offset = from; this.#offset < this.end;) {
+      const tag = this.#readVarint();
       if (tag >> 3 === number) return true;
+
       const type = tag & 7;
-      if (type === 0) this.#varint();
-      else if (type === 2) this.#nested();
-      else if (type === 1 || type === 5) this.#skip(type === 1 ? 8 : 4);
+      if (type === wireType.varint) this.#readVarint();
+      else if (type === wireType.withLength) this.#readNested();
+      else if (type === wireType.fixed64) this.#skip(8);
+      else if (type === wireType.fixed32) this.#skip(4);
       else throw new Error(`etcd's answer has the unknown wire type ${type}`);
     }
     return false;
   }
 
-  #nested(): Message {
-    const length = this.#varint();
+  #readNested(): Message {
+    const length = this.#readVarint();
     this.#skip(length);
-    return new Message(this.bytes, this.#at - length, this.#at);
+    return new Message(this.bytes, this.#offset - length, this.#offset);
   }
 
   #skip(length: number): void {
-    this.#at += length;
-    if (this.#at > this.end) throw new Error("etcd's answer ends inside a field");
+    this.#offset += length;
+    if (this.#offset > this.end) throw new Error("etcd's answer ends inside a field");
   }
 
-  #varint(): number {
-    for (let value = 0, factor = 1; this.#at < this.end; factor *= 0x80) {
-      const byte = this.bytes[this.#at++] ?? 0;
+  #readVarint(): number {
+    for (let value = 0, factor = 1; this.#offset < this.end; factor *= 0x80) {
+      const byte = this.bytes[this.#offset++] ?? 0;
       value += (byte & 0x7f) * factor;
       if (byte < 0x80) return value;
     }

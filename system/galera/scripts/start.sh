@@ -1,7 +1,8 @@
 #!/bin/sh -e
-# The first start of the first node founds the cluster, and the others copy its data.
-# A later start first recovers the node's position, as Debian's service does.
-# A killed transfer leaves its pids behind, and a container soon gives them to other processes.
+# Starts a node of Galera. The arguments are the server's command line, and FOUNDS is "true" on the first node.
+# The first start of the first node founds the cluster, and the other nodes copy its data.
+# A later start first recovers the node's position in the order of transactions, as Debian's service does.
+# Old pid files are removed: a killed state transfer leaves them behind, and a container soon reuses those pids.
 cd "$DATA"
 mkdir -p bin
 rm -f mariadb/*.pid

@@ -1,6 +1,7 @@
 #!/bin/sh -e
-# etcd holds the settings of PostgreSQL, so the first node gives it a password before any Patroni
-# starts. Patroni 3.0.2 exits if its member of etcd does not know the cluster's version yet.
+# Waits for the node's member of etcd, and then runs the arguments, which start Patroni.
+# etcd holds the settings of PostgreSQL, so the first node (FOUNDS=true) gives it a password before any Patroni starts.
+# The script also waits until etcd knows the cluster's version, because Patroni 3.0.2 would exit without it.
 ask() { echo "$2" | curl --silent --noproxy '*' --max-time 2 --data @- "$ETCD/v3/auth/$1" || :; }
 login='{"name":"root","password":"'$PATRONI_SUPERUSER_PASSWORD'"}'
 export PATRONI_POSTGRESQL_PGPASS="${TMPDIR:-/tmp}/pgpass"

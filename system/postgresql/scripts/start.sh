@@ -1,10 +1,10 @@
 #!/bin/sh -e
 # Creates the database at the first start. The arguments go to the server.
 if [ ! -d "$PGDATA" ]; then
-  # shellcheck disable=SC2086 # It holds several options.
+  # shellcheck disable=SC2086 # INITDB_OPTIONS holds several options.
   echo "$PASSWORD" | "$BIN/initdb" --no-sync --pwfile=/dev/stdin $INITDB_OPTIONS
   echo "host all all all $AUTH_METHOD" >"$PGDATA/pg_hba.conf"
 fi
-# Minos waits for the end of all old processes, but another process may have the old pid by now.
+# All old processes of the node have ended. But an unrelated process may have the old pid, and the server would refuse.
 rm -f "$PGDATA/postmaster.pid"
 exec "$BIN/postgres" "$@"

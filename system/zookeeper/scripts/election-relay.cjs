@@ -1,20 +1,26 @@
-// Passes connections on, and takes the address out of each greeting.
-// A greeting has a version (8 bytes), the sender's number (8), a length (4) and an address.
-// Servers also accept the older greeting, which is only the number.
+// Passes connections from `outer` to `inner`, and removes the sender's address from the first message of each.
+// ../election-relay.ts says why. That message, the greeting, has a version (8 bytes), the sender's id (8), the length
+// of the address (4) and the address. Servers also accept an older greeting, which is only the id.
 const { connect, createServer } = require("node:net");
 const { pipeline } = require("node:stream");
+
 const [outer, inner] = JSON.parse(process.argv[1]);
+const offsets = { id: 8, addressLength: 16, address: 20 };
+
 createServer({ noDelay: true }, (peer) => {
-  let head = Buffer.alloc(0);
+  let received = Buffer.alloc(0);
   peer
     .on("error", () => {})
-    .on("data", function greet(bytes) {
-      head = Buffer.concat([head, bytes]);
-      const end = head.length < 20 ? Infinity : 20 + head.readInt32BE(16);
-      if (head.length < end) return;
-      peer.off("data", greet);
+    .on("data", function readGreeting(bytes) {
+      received = Buffer.concat([received, bytes]);
+      if (received.length < offsets.address) return;
+      const endOfGreeting = offsets.address + received.readInt32BE(offsets.addressLength);
+      if (received.length < endOfGreeting) return;
+
+      peer.off("data", readGreeting);
       const server = connect({ ...inner, noDelay: true });
-      server.write(Buffer.concat([head.subarray(8, 16), head.subarray(end)]));
+      const id = received.subarray(offsets.id, offsets.addressLength);
+      server.write(Buffer.concat([id, received.subarray(endOfGreeting)]));
       pipeline(peer, server, peer, () => {});
     });
 }).listen(outer);

@@ -1,6 +1,8 @@
-// Passes connections on along each route. It dials a target that refuses again, for `redialMs`.
+// The relay of ../named-peers.ts. For each route, it listens at `from` and passes connections on to `to`. If the target
+// refuses, it keeps dialling for `redialMs`.
 const { connect, createServer } = require("node:net");
 const { pipeline } = require("node:stream");
+
 for (const { from, to, redialMs } of JSON.parse(process.argv[1]))
   createServer({ noDelay: true }, (caller) => {
     const giveUpMs = performance.now() + redialMs;

@@ -37,7 +37,9 @@ export function scripted(script: Script) {
     const output = new PassThrough();
     const errors = new PassThrough();
     let end = (_how: number | string): void => undefined;
-    const ended = new Promise<number | string>((resolve) => (end = resolve));
+    const ended = new Promise<number | string>((resolve) => {
+      end = resolve;
+    });
     const stop = (how: number | string, lastLogLines = ""): void => {
       if (!process.isAlive) return;
       process.isAlive = false;

@@ -1,33 +1,37 @@
 // A connection for protocols in which each request gets one answer that begins with its length.
-import { openSocket, type Address, type Line } from "../../cluster/index.js";
+import { openSocket, type Address, type PooledConnection } from "../../cluster/index.js";
 
 const lengthBytes = 4;
 
 /** `sizeOf` reads the first four bytes of an answer, and returns its whole size. Rejects as `openSocket` does. */
-export async function framedLine(
+export async function openFramedConnection(
   address: Address,
   signal: AbortSignal,
   sizeOf: (head: Buffer) => number,
-): Promise<Line<Uint8Array, Buffer>> {
+): Promise<PooledConnection<Uint8Array, Buffer>> {
   let received = Buffer.alloc(0);
   let waiting: { resolve(answer: Buffer): void; reject(error: Error): void } | null = null;
-  let ended: Error | null = null;
+  let endError: Error | null = null;
+
   const socket = await openSocket(address, signal, {
     onBytes(bytes) {
       received = Buffer.concat([received, bytes]);
       if (received.length < lengthBytes || received.length < sizeOf(received)) return;
       if (waiting === null || received.length > sizeOf(received)) throw new Error("an answer came without a request");
+
       waiting.resolve(received);
-      [waiting, received] = [null, Buffer.alloc(0)];
+      waiting = null;
+      received = Buffer.alloc(0);
     },
     onEnd(error) {
-      ended = error;
+      endError = error;
       waiting?.reject(error);
     },
   });
+
   const query = (request: Uint8Array) =>
     new Promise<Buffer>((resolve, reject) => {
-      if (ended !== null) return reject(ended);
+      if (endError !== null) return reject(endError);
       waiting = { resolve, reject };
       socket.write(request);
     });
