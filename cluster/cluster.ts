@@ -188,7 +188,7 @@ export class ClusterError extends Error {
 }
 
 /** Returns a resource that exists only after the boot. Throws a ClusterError with its name if it is missing. */
-export function made<T>(resource: T | null | undefined, name: string): T {
+export function requireBooted<T>(resource: T | null | undefined, name: string): T {
   if (resource === null || resource === undefined)
     throw new ClusterError(`the cluster has not been booted with ${name}`);
   return resource;

@@ -9,7 +9,7 @@ import type Docker from "dockerode";
 import { allOrFirstError } from "../common/index.js";
 import {
   exitOnDamage,
-  made,
+  requireBooted,
   peerPortsOf,
   RealCluster,
   type Address,
@@ -250,15 +250,15 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
         detail: `${link.from} cannot try a connection now; the attempt was made in Toxiproxy's network namespace`,
       });
     }
-    return made(this.#proxy, "Toxiproxy").tools().dial(listen.host, listen.port);
+    return requireBooted(this.#proxy, "Toxiproxy").tools().dial(listen.host, listen.port);
   }
 
   clientAddress(node: NodeName): Address {
-    return made(this.#proxy, "Toxiproxy").published(this.mesh().clientAddress(node).port);
+    return requireBooted(this.#proxy, "Toxiproxy").published(this.mesh().clientAddress(node).port);
   }
 
   adminAddress(node: NodeName): Address {
-    return made(this.#proxy, "Toxiproxy").published(this.mesh().adminAddress(node).port);
+    return requireBooted(this.#proxy, "Toxiproxy").published(this.mesh().adminAddress(node).port);
   }
 
   readonly processes: Processes = { ...this.realProcesses, suspendNow: (node) => this.member(node).suspendNow() };
@@ -273,8 +273,8 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
   }
 
   readonly packets: Packets = {
-    drop: async (links, percent) => made(this.#packets, "rules for packets").drop(links, percent),
-    observe: () => made(this.#packets, "rules for packets").counts(),
+    drop: async (links, percent) => requireBooted(this.#packets, "rules for packets").drop(links, percent),
+    observe: () => requireBooted(this.#packets, "rules for packets").counts(),
   };
 
   readonly resources: Resources = {
@@ -289,13 +289,13 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     fillDisk: async (node, full) => {
       // A node may exit on a full disk, because it must not acknowledge what it cannot store.
       if (!this.damaged.has(node)) this.markDamaged(node, "full");
-      await made(this.#disks, "disks of a limited size")(full ? "fill" : "empty", node);
+      await requireBooted(this.#disks, "disks of a limited size")(full ? "fill" : "empty", node);
       if (full || this.damaged.get(node) !== "full") return;
       this.damaged.delete(node);
       // The process that has met the full disk may exit later, and that is still no crash.
       this.exits.expectExit(node, { ...exitOnDamage("full"), until: this.exits.untilRestart(node) });
     },
-    observeDisk: (node) => made(this.#disks, "disks of a limited size")("measure", node),
+    observeDisk: (node) => requireBooted(this.#disks, "disks of a limited size")("measure", node),
   };
 
   readonly inspection: Inspection = {

@@ -9,7 +9,7 @@ import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import {
   ClusterError,
-  made,
+  requireBooted,
   type Cgroups,
   type ClusterEvent,
   type LogFollower,
@@ -314,7 +314,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
   }
 
   container(): Docker.Container {
-    return made(this.#container, `a container for ${this.node}`);
+    return requireBooted(this.#container, `a container for ${this.node}`);
   }
 
   /** Stops reporting this container's exit. */

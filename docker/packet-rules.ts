@@ -13,7 +13,7 @@ import {
   ClusterError,
   findProgram,
   linkName,
-  made,
+  requireBooted,
   oneAtATime,
   type DirectedLink,
   type PacketCounts,
@@ -143,7 +143,7 @@ export class PacketRules {
 
   /** Runs commands in order until a required one fails. Returns the output of the last. */
   async #run(commands: readonly Command[]): Promise<string> {
-    const sidecar = made(this.#sidecar, "rules for packets");
+    const sidecar = requireBooted(this.#sidecar, "rules for packets");
     const script = [scriptText("docker/scripts/run-commands.cjs"), JSON.stringify(commands)] as const;
     return runInside(this.options.docker, sidecar, script, "change the packet rules");
   }

@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import type Docker from "dockerode";
 import { withLimit } from "../common/index.js";
-import { ClusterError, getText, made, type Address } from "../cluster/index.js";
+import { ClusterError, getText, requireBooted, type Address } from "../cluster/index.js";
 import { callEngine, inspectContainer, startTimeout } from "./engine.js";
 import { startHelper, type RunInEngine } from "./helper-container.js";
 import { containerUser } from "./host-files.js";
@@ -143,11 +143,11 @@ export class ProxyContainer {
   }
 
   tools(): NamespaceTools {
-    return made(this.#tools, "Toxiproxy");
+    return requireBooted(this.#tools, "Toxiproxy");
   }
 
   container(): Docker.Container {
-    return made(this.#container, "Toxiproxy");
+    return requireBooted(this.#container, "Toxiproxy");
   }
 
   logTail(): Promise<readonly string[]> {

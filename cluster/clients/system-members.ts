@@ -3,7 +3,7 @@
 // decides how a node is launched, and whether its exit is a crash.
 import type { ClientInvocation, ClientReply } from "../client.js";
 import { connectTo } from "../clients.js";
-import { made, type Cluster } from "../cluster.js";
+import { requireBooted, type Cluster } from "../cluster.js";
 import type { NodeEnd } from "../crashes.js";
 import { panicAsNotice, type ExpectedExits } from "../expected-exits.js";
 import { invokeClient } from "./invoke-client.js";
@@ -62,7 +62,7 @@ export class SystemMembers implements Members {
   }
 
   get #membership() {
-    return made(this.system.membership, "members that can change");
+    return requireBooted(this.system.membership, "members that can change");
   }
 
   change(change: MemberChange, through: NodeName, timeoutMs: number): Promise<void> {
@@ -135,7 +135,7 @@ export class SystemMembers implements Members {
       nodes: cluster.nodes,
       clientOf: (member) => cluster.clientAddress(member),
       adminOf: (member) => cluster.adminAddress(member),
-      contextOf: (member) => made(contexts.get(member), "ports"),
+      contextOf: (member) => requireBooted(contexts.get(member), "ports"),
       signal,
     };
   }

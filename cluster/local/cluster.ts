@@ -7,7 +7,7 @@ import { cp } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import {
   ClusterError,
-  made,
+  requireBooted,
   operatingSystem,
   peerPortsOf,
   RealCluster,
@@ -98,7 +98,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
 
     await this.#createNodes();
     const server = await this.#startProxies();
-    const { shared, routerApi } = made(this.#ports, "ports");
+    const { shared, routerApi } = requireBooted(this.#ports, "ports");
     if (shared.length > 0) {
       // A real Toxiproxy has no router, so a built-in server runs beside it for that.
       const routerServer =
@@ -118,11 +118,11 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
 
   /** Clients dial a node directly. A fault of their connections brings its own relay (cluster/relay/). */
   clientAddress(node: NodeName): Address {
-    return made(this.#ports, "ports").listen(node, this.options.system.ports.client);
+    return requireBooted(this.#ports, "ports").listen(node, this.options.system.ports.client);
   }
 
   adminAddress(node: NodeName): Address {
-    return made(this.#ports, "ports").listen(node, this.options.system.ports.admin);
+    return requireBooted(this.#ports, "ports").listen(node, this.options.system.ports.admin);
   }
 
   readonly inspection: Inspection = {
@@ -196,7 +196,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
 
   /** Starts a real Toxiproxy, or the built-in server for null. */
   async #startServer(program: string | null, port: number): Promise<RunningProxyServer> {
-    const registration = made(this.#registration, "a record");
+    const registration = requireBooted(this.#registration, "a record");
     const server = await startProxyServer(program, {
       port,
       environment: registration.environment(),
@@ -211,7 +211,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
   }
 
   async #startProxies(): Promise<RunningProxyServer> {
-    const ports = made(this.#ports, "ports");
+    const ports = requireBooted(this.#ports, "ports");
     const { system, toxiproxy = null } = this.options;
     const server = await this.#startServer(toxiproxy === "PATH" ? "toxiproxy-server" : toxiproxy, ports.proxyApi);
     const counters = toxiproxy === null ? builtinCounters(server.api) : kernelCounters(runSsLocally);

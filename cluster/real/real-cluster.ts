@@ -10,7 +10,7 @@ import { messageOf, allOrFirstError, withLimit, UsageError } from "../../common/
 import { askStatus, Readiness } from "../clients/ask-status.js";
 import { assertCapable, neededForShape, type CapabilityName, type UnsupportedReasons } from "../capabilities.js";
 import type { Clients, ClientSite } from "../clients.js";
-import { BootInterrupted, ClusterError, made, SystemFailed } from "../cluster.js";
+import { BootInterrupted, ClusterError, requireBooted, SystemFailed } from "../cluster.js";
 import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport } from "../cluster.js";
 import type { Evidence } from "../crashes.js";
 import { exitOnDamage, isRewritten, withoutLog, type DiskState } from "../damage.js";
@@ -255,7 +255,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     cut: async (node, cut) => {
       this.assertCapable("power-cut");
       const user = { end: () => this.#kill(node), observe: () => this.member(node).observe() };
-      return made(this.loopDisks.get(node), "disks that can lose power").cutPower(user, cut);
+      return requireBooted(this.loopDisks.get(node), "disks that can lose power").cutPower(user, cut);
     },
     cuts: async (node) => this.loopDisks.get(node)?.cuts() ?? [],
   };
@@ -403,6 +403,6 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   /** The proxies between the nodes. Throws before the boot. */
   protected mesh(): Proxies {
-    return made(this.proxies, "proxies");
+    return requireBooted(this.proxies, "proxies");
   }
 }

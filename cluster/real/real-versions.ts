@@ -6,7 +6,7 @@
 // agreed.
 import type { Checker } from "../../checker/index.js";
 import { messageOf, allOrFirstError, unlessAborted, withLimit, UsageError } from "../../common/index.js";
-import { made, SystemFailed, type Cluster, type ClusterEvent, type ClusterOptions } from "../cluster.js";
+import { requireBooted, SystemFailed, type Cluster, type ClusterEvent, type ClusterOptions } from "../cluster.js";
 import type { NodeName } from "../names.js";
 import { upgradeStepsOf, type UpgradeStep, type Versions } from "../upgrades/contract.js";
 import { resultOfUpgrade } from "../upgrades/result.js";
@@ -78,7 +78,7 @@ export class RealVersions implements Versions {
 
   async replace(node: NodeName, version: string): Promise<void> {
     const step = this.steps.find((candidate) => candidate.version === version);
-    this.#assignedSteps.set(node, made(step, `the version ${version}`));
+    this.#assignedSteps.set(node, requireBooted(step, `the version ${version}`));
 
     try {
       await this.start(node, version);

@@ -9,7 +9,7 @@ import { resolve } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { allOrFirstError, unlessAborted } from "../../common/index.js";
-import { ClusterError, made, RealCluster } from "../../cluster/index.js";
+import { ClusterError, requireBooted, RealCluster } from "../../cluster/index.js";
 import type { Address, BootReport, ClusterEvent, ClusterOptions, NodeName, NodeStatus } from "../../cluster/index.js";
 import type { Evidence, Inspection, Packets, Processes, RelayTo, Resources } from "../../cluster/index.js";
 import { connectEngine, ContainerLog, createLoopDisks, endsContainer, EngineEvents, Images } from "../index.js";
@@ -68,7 +68,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const running = deferred<{ readonly docker: Docker; readonly started: StartedProject }>();
     const clientContainer = async () => {
       const { docker, started } = await running.promise;
-      return { docker, container: docker.getContainer(made(started.services.get(client ?? ""), "clients").Id) };
+      return {
+        docker,
+        container: docker.getContainer(requireBooted(started.services.get(client ?? ""), "clients").Id),
+      };
     };
     const relays = deferred<RelayTo>();
 
@@ -189,7 +192,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const { project, probes = true } = this.options;
     const ends = await allOrFirstError(
       servicesWithFilter(project).map(async (name) => {
-        const { Id, NetworkSettings } = made(filters.get(name), `a filter for ${name}`);
+        const { Id, NetworkSettings } = requireBooted(filters.get(name), `a filter for ${name}`);
         const networks = Object.entries(NetworkSettings.Networks);
         const hasIpv6 = networks.some(([, { GlobalIPv6Address }]) => GlobalIPv6Address !== "");
         if (hasIpv6 && this.whyUnsupported("cut-drop") === null)
@@ -258,7 +261,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     await elapse(this.options.system.timing.bootTimeoutMs / 3, null, { ref: false });
     if (this.stage !== "booting") return;
 
-    await this.#followServiceLog(made(this.#docker, "an engine"), name, containerId);
+    await this.#followServiceLog(requireBooted(this.#docker, "an engine"), name, containerId);
     const tail = (await this.#serviceLogs.get(name)?.tail()) ?? [];
     if (this.stage === "booting") this.#bootAbort.abort(endedAtBoot(name, exitCode ?? 1, this.#logOf(name), tail));
   }
@@ -311,7 +314,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
   /** `port` is 0 if only a client describes the system. Then the first port of the service applies. */
   #addressOf(name: NodeName, port: number): Address {
-    const host = made(this.#hosts.get(name), `an address for ${name}`);
+    const host = requireBooted(this.#hosts.get(name), `an address for ${name}`);
     return { host, port: port || firstPortOf(this.options.project.model.services[name] ?? {}) };
   }
 

@@ -4,7 +4,7 @@
 // owners. The volumes have the run's labels, so they are removed with everything else.
 import { join } from "node:path";
 import { scriptText } from "../../common/index.js";
-import { ClusterError, made } from "../../cluster/index.js";
+import { ClusterError, requireBooted } from "../../cluster/index.js";
 import { callEngine, imageLabelsOf, Images, labelsOf, readEngine, type RunInEngine } from "../index.js";
 import { maxCopy, statsOf } from "./file/host-paths.js";
 import { escapeDollars, mapValues, type Model, type Mount } from "./file/model.js";
@@ -50,7 +50,7 @@ export async function withFilledCopies(
   // Before version 26, the engine cannot mount a part of a volume. But it can bind that part's path on this machine.
   const mountpoints = new Map<string | undefined, string>();
   for (const [key] of copies) {
-    const volume = docker.getVolume(made(derived.volumes?.[key]?.name, key));
+    const volume = docker.getVolume(requireBooted(derived.volumes?.[key]?.name, key));
     const { Mountpoint } = await callEngine(`inspect ${volume.name}`, () => volume.inspect());
     mountpoints.set(key, Mountpoint);
   }

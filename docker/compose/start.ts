@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { allOrFirstError, withLimit } from "../../common/index.js";
-import { ClusterError, made, SystemFailed } from "../../cluster/index.js";
+import { ClusterError, requireBooted, SystemFailed } from "../../cluster/index.js";
 import { callEngine, ContainerLog, inspectContainer, label, type RunInEngine } from "../index.js";
 import type { Model } from "./file/model.js";
 import { allAwaited, keyOf, nextWave } from "./file/order.js";
@@ -79,7 +79,7 @@ async function startInOrder(start: StartOptions): Promise<void> {
     const found = await containersOf(start);
     for (const awaited of allAwaited(derived).filter(({ name }) => wave.includes(name))) {
       const service = found.find(({ name, isFilter }) => name === awaited.name && !isFilter);
-      const container = made(service, `a container for ${awaited.name}`);
+      const container = requireBooted(service, `a container for ${awaited.name}`);
       const goal = awaited.condition === "service_healthy" ? "ready" : "done";
       const wait = waitUntil(start, container, goal).then(() => met.add(keyOf(awaited)));
       // The wait may fail while Compose starts other services. The race above then reports the failure.

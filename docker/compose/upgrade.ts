@@ -1,7 +1,7 @@
 // Upgrades the nodes of a compose file, for `--upgrade-to IMAGE`. Compose replaces a node's container by one with the
 // new image. The node keeps its volumes, and also its address, which belongs to its filter.
 import { UsageError } from "../../common/index.js";
-import { ClusterError, made, RealVersions, type NodeName, type System } from "../../cluster/index.js";
+import { ClusterError, requireBooted, RealVersions, type NodeName, type System } from "../../cluster/index.js";
 import { callEngine, inspectContainer, type Images } from "../index.js";
 import { mapValues, without, type Model } from "./file/model.js";
 import type { Project } from "./file/project.js";
@@ -70,7 +70,7 @@ export class ServiceVersions extends RealVersions {
 
   override async booted(): Promise<void> {
     if (this.steps.length === 0) return;
-    const { member } = made(this.#context, "images");
+    const { member } = requireBooted(this.#context, "images");
 
     // A mount below /dev holds no data. The file for assertions is mounted there.
     const lastingMountsOf = (node: NodeName) =>
@@ -87,8 +87,8 @@ export class ServiceVersions extends RealVersions {
   }
 
   protected override async start(node: NodeName, image: string): Promise<void> {
-    const { docker, project, member } = made(this.#context, "images");
-    const { model } = made(
+    const { docker, project, member } = requireBooted(this.#context, "images");
+    const { model } = requireBooted(
       [...this.#steps.values()].find((step) => step.image === image),
       image,
     );
@@ -98,7 +98,7 @@ export class ServiceVersions extends RealVersions {
       const { isOk, errors } = await project.call(args, model);
       if (!isOk) throw new ClusterError(`Docker Compose could not replace ${node}: ${errors.at(-1)}`);
       return inspectContainer(
-        docker.getContainer(made(model.services[node]?.container_name, `a name for ${node}`)),
+        docker.getContainer(requireBooted(model.services[node]?.container_name, `a name for ${node}`)),
         node,
       );
     });
@@ -107,7 +107,7 @@ export class ServiceVersions extends RealVersions {
   /** Returns the image that a node really runs, or a text that equals no step if the upgrade has had no effect. */
   protected override async read(node: NodeName, signal: AbortSignal): Promise<string> {
     const { Image, Config, State } = await inspectContainer(
-      made(this.#context, "images").member(node).container(),
+      requireBooted(this.#context, "images").member(node).container(),
       node,
     );
     if (!State.Running) throw new ClusterError(`${node} does not run`);

@@ -3,7 +3,7 @@
 import { all, unknownReason, type Checker } from "../../checker/index.js";
 import {
   ClusterError,
-  made,
+  requireBooted,
   replyOf,
   type CapabilityName,
   type ClusterOptions,
@@ -150,7 +150,7 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
 
   protected createNode(hooks: NodeHooks): VirtualNode {
     const { node } = hooks;
-    const disk = made(this.#disks.get(node), `a disk for ${node}`);
+    const disk = requireBooted(this.#disks.get(node), `a disk for ${node}`);
     const asksForState = this.options.plan?.nemesis.options[roughOptions.killsNeedFiles] === true;
     return new VirtualNode({
       ...hooks,

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import type { Result } from "../../checker/index.js";
 import { UsageError, messageOf } from "../../common/index.js";
-import { made, steadyUnixMs, type Backend, type Cluster, type System } from "../../cluster/index.js";
+import { requireBooted, steadyUnixMs, type Backend, type Cluster, type System } from "../../cluster/index.js";
 import { faults } from "../../nemesis/index.js";
 import type { CompleteTest } from "../index.js";
 import { checkerName, countCopies, notCounted, resultOfCopies } from "./finding.js";
@@ -72,7 +72,7 @@ function traced(cluster: Cluster, directory: string, newTags: () => Tags): Clust
     checker: { name: checkerName, check: () => withUnknownReason(result, begun?.tags.foreign ?? null) },
     async boot(signal) {
       const report = await boot(signal);
-      const pids = made(cluster.processes.pids, "processes on this machine");
+      const pids = requireBooted(cluster.processes.pids, "processes on this machine");
       begun = { tags: newTags(), aheadMs: wallClockAheadMs() };
       for (const node of cluster.nodes)
         ends.push(await trace(resolve(directory, "nodes", node), () => pids(node, "search")));

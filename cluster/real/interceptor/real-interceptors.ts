@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { allOrFirstError, UsageError } from "../../../common/index.js";
 import type { CapabilityName } from "../../capabilities.js";
-import { made, type ClusterEvent } from "../../cluster.js";
+import { requireBooted, type ClusterEvent } from "../../cluster.js";
 import type { ExpectedExits } from "../../expected-exits.js";
 import type { NodeName } from "../../names.js";
 import type { LoopDisk } from "../loop-disk.js";
@@ -32,12 +32,12 @@ export class RealInterceptors implements Interceptors {
   }
 
   async arm(node: NodeName, order: InterceptorOrder): Promise<void> {
-    await made(this.of(node), `an interceptor for ${node}`).arm(order);
+    await requireBooted(this.of(node), `an interceptor for ${node}`).arm(order);
   }
 
   async fail(node: NodeName, error: CallError, losesData: boolean): Promise<readonly FailedBytes[]> {
-    const disk = losesData ? made(this.disks.get(node), "disks that can lose power") : undefined;
-    return made(this.of(node), `an interceptor for ${node}`).fail(error, disk);
+    const disk = losesData ? requireBooted(this.disks.get(node), "disks that can lose power") : undefined;
+    return requireBooted(this.of(node), `an interceptor for ${node}`).fail(error, disk);
   }
 
   async release(node: NodeName): Promise<void> {
@@ -50,7 +50,7 @@ export class RealInterceptors implements Interceptors {
   }
 
   clockOf(node: NodeName): NodeInterceptor["clock"] & object {
-    return made(this.of(node)?.clock, "clocks that can be changed");
+    return requireBooted(this.of(node)?.clock, "clocks that can be changed");
   }
 
   /** Gives each node an interceptor, if one of the prepared abilities needs it. */
