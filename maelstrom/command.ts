@@ -1,4 +1,6 @@
-// minos maelstrom: `minos run --program`, under the names and units of Maelstrom's command.
+// The command `minos maelstrom`. It takes the options of `maelstrom test`, under their names and in their units, so
+// that users can keep the commands that they have. It translates them into the options of `minos run --program`, and
+// runs that.
 import { Option, type Command } from "commander";
 import { implies, isolationLevelNamed, whyNoLevel } from "../checker/index.js";
 import { UsageError } from "../common/index.js";
@@ -12,15 +14,40 @@ import { programWorkloads } from "./workloads/registry.js";
 
 const largestSeed = optionTable.seed.type.max;
 
-type OfNodes = "program" | "bin" | "on" | "nodeCount" | "nodes" | "serviceMemory";
-type OfLoad = "workload" | "concurrency" | "rate" | "timeLimit" | "recoveryTime" | "consistencyModels" | "keyCount";
-type OfNetwork = "nemesis" | "nemesisInterval" | "latency" | "latencyDist" | "loss" | "topology" | "availability";
-type Advised = "recoveryBound" | "keys" | "operationTimeout" | "checkerTime" | "checkerMemory";
+/** The advice of an unknown verdict names options of `minos run`, so they must work here too, without being listed. */
+const hiddenRunOption = (flags: string): Option => new Option(flags, "as for minos run").hideHelp();
 
-/** The advice of an unknown verdict names options of `minos run`, so they must work here too. */
-const ofAdvice = (flags: string): Option => new Option(flags, "as for minos run").hideHelp();
+/** The options as Commander parses them. `register` describes each. */
+interface MaelstromFlags {
+  readonly program?: string;
+  readonly bin?: string;
+  readonly on?: string;
+  readonly nodeCount?: string;
+  readonly nodes?: string;
+  readonly serviceMemory?: string;
 
-interface MaelstromFlags extends Readonly<Partial<Record<OfNodes | OfLoad | OfNetwork | Advised, string>>> {
+  readonly workload?: string;
+  readonly concurrency?: string;
+  readonly rate?: string;
+  readonly timeLimit?: string;
+  readonly recoveryTime?: string;
+  readonly consistencyModels?: string;
+  readonly keyCount?: string;
+
+  readonly nemesis?: string;
+  readonly nemesisInterval?: string;
+  readonly latency?: string;
+  readonly latencyDist?: string;
+  readonly loss?: string;
+  readonly topology?: string;
+  readonly availability?: string;
+
+  readonly recoveryBound?: string;
+  readonly keys?: string;
+  readonly operationTimeout?: string;
+  readonly checkerTime?: string;
+  readonly checkerMemory?: string;
+
   readonly maxTxnLength?: number;
   readonly maxWritesPerKey?: number;
   readonly logStderr?: boolean;
@@ -45,11 +72,11 @@ export function register(command: Command, { numberOption, run }: CommandHost): 
     .option("--rate <n>", "requests per second, all clients together (default: 50)")
     .option("--time-limit <seconds>", "how long clients send requests (default: 5)")
     .option("--recovery-time <seconds>", "how long nodes get to converge before the final reads (default: 10)")
-    .addOption(ofAdvice("--recovery-bound <duration>"))
-    .addOption(ofAdvice("--keys <n>"))
-    .addOption(ofAdvice("--operation-timeout <duration>"))
-    .addOption(ofAdvice("--checker-time <duration>"))
-    .addOption(ofAdvice("--checker-memory <MiB>"))
+    .addOption(hiddenRunOption("--recovery-bound <duration>"))
+    .addOption(hiddenRunOption("--keys <n>"))
+    .addOption(hiddenRunOption("--operation-timeout <duration>"))
+    .addOption(hiddenRunOption("--checker-time <duration>"))
+    .addOption(hiddenRunOption("--checker-memory <MiB>"))
     .option("--nemesis <faults>", "faults, separated by commas: rough, partition, latency, packet-loss, pause, kill")
     .option(
       "--nemesis-interval <seconds>",
@@ -90,94 +117,94 @@ export function register(command: Command, { numberOption, run }: CommandHost): 
       ]),
     )
     .option("--results <folder>", "the results folder", "store")
-    .action(async (given: readonly string[], _: unknown, command: Command) => {
-      const rest = withoutDashedOptions(given, command);
+    .action(async (args: readonly string[], _: unknown, command: Command) => {
+      const rest = withoutDashedOptions(args, command);
       await performTests(rest, command.opts(), command, run);
     });
 }
 
+/** An en dash or an em dash in the place of one or both hyphens of an option. */
+const typographicDashes = /^(?:[–—]-?|-[–—])(?=[a-z])/;
+
 /**
- * Public solutions have `–-nemesis` with an en dash in their commands. As an argument for the program
- * it would give a valid run without faults, so it is read as the option. Returns the other arguments.
+ * Published solutions to Maelstrom's exercises have `–-nemesis` with an en dash in their commands. As an argument for
+ * the program that would give a valid run without faults, so it is read as the option. Returns the other arguments.
  */
-function withoutDashedOptions(given: readonly string[], command: Command): readonly string[] {
-  const plain = given.map((arg) => arg.replace(/^(?:[–—]-?|-[–—])(?=[a-z])/, "--"));
-  const first = plain.findIndex((arg, at) => arg !== given[at] && command.options.some(({ long }) => long === arg));
-  if (first === -1) return given;
+function withoutDashedOptions(args: readonly string[], command: Command): readonly string[] {
+  const plain = args.map((arg) => arg.replace(typographicDashes, "--"));
+  const isOption = (arg: string): boolean => command.options.some(({ long }) => long === arg);
+  const first = plain.findIndex((arg, index) => arg !== args[index] && isOption(arg));
+  if (first === -1) return args;
+
   const { operands, unknown } = command.parseOptions(plain.slice(first));
-  return [...given.slice(0, first), ...operands, ...unknown];
+  return [...args.slice(0, first), ...operands, ...unknown];
 }
 
+/** Runs the test as often as `--test-count` says, and stops at the first run that is not valid. */
 async function performTests(
-  given: readonly string[],
+  args: readonly string[],
   options: MaelstromFlags,
   command: Command,
   run: CommandHost["run"],
 ): Promise<void> {
-  // People replace either `./maelstrom` or `./maelstrom test -w`.
-  const rest = given.slice(given[0] === "test" ? 1 : 0);
+  // Users put `minos maelstrom` in the place of either `./maelstrom` or `./maelstrom test -w`, so both forms must work.
+  const rest = args.slice(args[0] === "test" ? 1 : 0);
   const [workload = "lin-kv", ...parameters] = options.workload === undefined ? rest : [options.workload, ...rest];
+
   const tail = parameters.length === 0 ? [] : ["--", ...parameters.map(quoted)];
-  const rerun = (seed: number) =>
-    ["minos maelstrom", workload, ...optionsOf(command), `--seed ${seed}`, ...tail].join(" ");
+  const rerunCommandOf = (seed: number) =>
+    ["minos maelstrom", workload, ...optionsToRepeat(command), `--seed ${seed}`, ...tail].join(" ");
+
   for (let test = 0; test < options.testCount; test += 1) {
     const seed = options.seed === undefined ? undefined : (options.seed + test) % (largestSeed + 1);
     const { flags, workloadOptions } = requestOf({ ...options, workload }, parameters, seed);
-    if ((await run(flags, workloadOptions, rerun)) !== exitCodes.valid) return;
+    if ((await run(flags, workloadOptions, rerunCommandOf)) !== exitCodes.valid) return;
   }
 }
 
-/** The options that the user gave, and that decide one test. */
-function optionsOf(command: Command): readonly string[] {
-  return command.options.flatMap((option) => {
+/** The options that a command which repeats one test gives in another way, or does not need. */
+const notRepeated = ["workload", "seed", "testCount", "json"];
+
+/** The options that the user gave and that decide a test, as text for a command line. */
+function optionsToRepeat(command: Command): readonly string[] {
+  const texts: string[] = [];
+  for (const option of command.options) {
     const name = option.attributeName();
-    if (command.getOptionValueSource(name) !== "cli" || ["workload", "seed", "testCount", "json"].includes(name))
-      return [];
-    return option.isBoolean() ? `${option.long}` : `${option.long} ${quoted(String(command.getOptionValue(name)))}`;
-  });
+    if (command.getOptionValueSource(name) !== "cli" || notRepeated.includes(name)) continue;
+
+    const value = option.isBoolean() ? "" : ` ${quoted(String(command.getOptionValue(name)))}`;
+    texts.push(`${option.long}${value}`);
+  }
+  return texts;
 }
 
 /** Maelstrom's durations are bare seconds. */
 const withUnit = (text: string | undefined): string | undefined => (/^[\d.]+$/.test(text ?? "") ? `${text}s` : text);
 
+/** Translates the options into the flags of `minos run`, and the options of the workload. Throws UsageError. */
 function requestOf(
   options: MaelstromFlags & { readonly workload: string },
   parameters: readonly string[],
   seed?: number,
 ) {
-  const { workload, nemesisInterval, availability, maxTxnLength, maxWritesPerKey } = options;
-  const program = options.program ?? options.bin;
-  if (program === undefined)
-    throw new UsageError("name your node with --program", "minos maelstrom -w echo --program ./node.js");
+  const { workload } = options;
+  const program = programTextOf(options, parameters);
   const nodes = options.nodeCount ?? options.nodes?.split(",").length.toString();
-  // Public commands ask for partitions of a single node, and Maelstrom runs them.
-  const asked = options.nemesis === undefined ? [] : kindsIn(options.nemesis);
-  const possible = asked.filter((kind) => Number(nodes) !== 1 || !needsLinks(kind));
-  const leavesOut = possible.length < asked.length;
-  const settings = Object.entries({
-    "latency-ms": options.latency,
-    "latency-dist": options.latencyDist,
-    loss: options.loss,
-    topology: options.topology,
-    availability: availability === "total" ? 1 : availability,
-    "fault-interval-ms": nemesisInterval === undefined ? undefined : Number(nemesisInterval) * 1000,
-    "service-memory-mb": options.serviceMemory,
-    "link-faults-left-out": leavesOut || undefined,
-    "log-stderr": options.logStderr,
-    "log-net-send": options.logNetSend,
-    "log-net-recv": options.logNetRecv,
-  }).flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]));
+
+  // Published commands ask for partitions of a single node, and Maelstrom runs them. So such faults are left out.
+  const askedKinds = options.nemesis === undefined ? [] : kindsIn(options.nemesis);
+  const possibleKinds = askedKinds.filter((kind) => Number(nodes) !== 1 || !needsLinks(kind));
+  const leavesOutKinds = possibleKinds.length < askedKinds.length;
+
   const definition = programWorkloads.get(workload);
+  const isTransactional = definition !== undefined && hasTransactions(definition);
   const flags = {
     results: options.results,
     on: options.on,
-    program:
-      parameters.length === 0
-        ? program
-        : `${/\s/.test(program) && options.bin === undefined ? program : commandText([program])} ${commandText(parameters)}`,
+    program,
     workload,
     nodes,
-    nemesis: leavesOut ? possible.join(",") || "none" : options.nemesis,
+    nemesis: leavesOutKinds ? possibleKinds.join(",") || "none" : options.nemesis,
     seed,
     // The final reads need a client at each node.
     concurrency: Number(options.concurrency) < Number(nodes ?? 5) ? "1n" : options.concurrency,
@@ -189,29 +216,68 @@ function requestOf(
     operationTimeout: options.operationTimeout,
     checkerTime: options.checkerTime,
     checkerMemory: options.checkerMemory,
-    consistency:
-      definition !== undefined && hasTransactions(definition) ? levelOf(options.consistencyModels) : undefined,
-    set: settings.length === 0 ? undefined : settings.join(","),
+    consistency: isTransactional ? levelOf(options.consistencyModels) : undefined,
+    set: settingsTextOf(options, leavesOutKinds),
   };
-  // Maelstrom ignores the options of other workloads.
-  const own = Object.entries({ max_steps: maxTxnLength, retire_after: maxWritesPerKey }).flatMap(([name, value]) =>
-    value !== undefined && definition?.ownOptions.some((option) => option.name === name) === true
-      ? [[name, value] as const]
-      : [],
-  );
-  return { flags, workloadOptions: Object.fromEntries(own) };
+
+  // Maelstrom ignores the options of other workloads, so they are no error here either.
+  const workloadOptions: Record<string, number> = {};
+  const values = { max_steps: options.maxTxnLength, retire_after: options.maxWritesPerKey };
+  for (const [name, value] of Object.entries(values)) {
+    const isKnown = definition?.ownOptions.some((option) => option.name === name) === true;
+    if (value !== undefined && isKnown) workloadOptions[name] = value;
+  }
+  return { flags, workloadOptions };
 }
 
-/** A verdict is about one level. Of a list, that is the one that implies the others. */
+/** The value for `--program` of `minos run`, with the program's arguments. Throws UsageError if no program is named. */
+function programTextOf(options: MaelstromFlags, parameters: readonly string[]): string {
+  const program = options.program ?? options.bin;
+  if (program === undefined)
+    throw new UsageError("name your node with --program", "minos maelstrom -w echo --program ./node.js");
+  if (parameters.length === 0) return program;
+
+  // With a space, `--program` is a command line, but `--bin` is still one path.
+  const isCommandLine = /\s/.test(program) && options.bin === undefined;
+  const start = isCommandLine ? program : commandText([program]);
+  return `${start} ${commandText(parameters)}`;
+}
+
+/** The value for `--set` (cluster/settings.ts), or undefined if there is nothing to set. */
+function settingsTextOf(options: MaelstromFlags, leavesOutLinkFaults: boolean): string | undefined {
+  const { availability, nemesisInterval } = options;
+  const settings = {
+    "latency-ms": options.latency,
+    "latency-dist": options.latencyDist,
+    loss: options.loss,
+    topology: options.topology,
+    availability: availability === "total" ? 1 : availability,
+    "fault-interval-ms": nemesisInterval === undefined ? undefined : Number(nemesisInterval) * 1000,
+    "service-memory-mb": options.serviceMemory,
+    "link-faults-left-out": leavesOutLinkFaults ? true : undefined,
+    "log-stderr": options.logStderr,
+    "log-net-send": options.logNetSend,
+    "log-net-recv": options.logNetRecv,
+  };
+
+  const pairs = Object.entries(settings)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${name}=${value}`);
+  return pairs.length === 0 ? undefined : pairs.join(",");
+}
+
+/** A verdict is about one isolation level. From a list of levels, this takes the one that implies the others. */
 function levelOf(models: string | undefined): string | undefined {
   if (models === undefined) return models;
-  const refusal = (why: string) =>
-    new UsageError(`--consistency-models: ${why}`, "the report shows all other levels, too");
+
+  const refusal = (reason: string) =>
+    new UsageError(`--consistency-models: ${reason}`, "the report shows all other levels, too");
   const levels = models.split(/\s*,\s*/).map((model) => {
     const level = isolationLevelNamed(model);
     if (level === null) throw refusal(whyNoLevel(model));
     return level;
   });
+
   const strongest = levels.find((level) => levels.every((other) => implies(level, other)));
   if (strongest === undefined) throw refusal(`none of ${levels.join(", ")} implies the others; name one`);
   return strongest;

@@ -1,4 +1,8 @@
-// What a hunt of a program draws from a seed: size, pace, latency, load and faults.
+// Draws the plan for one run in a hunt of a program. A hunt makes many short runs in virtual time, and each seed gets
+// its own number of nodes, rate, latency and faults. Whatever the user has given stays fixed.
+//
+// Minos does not know how fast a program elects a leader or retries a message. So each run also draws an "election
+// time", and scales its length, its rate and its faults to that. nemesis.ts says what rough faults are.
 import type { System } from "../cluster/index.js";
 import { createRandom, type Random, UsageError } from "../common/index.js";
 import { generators, huntNemesisName, electionsPerRound, defaultElectionMs } from "../nemesis/index.js";
@@ -9,26 +13,35 @@ import { freezeAfter } from "./workloads/lin-kv.js";
 import { minCompleted, type ProgramWorkload } from "./workloads/load.js";
 
 export interface HuntedProgram {
-  /** Its command. */
+  /** The command that starts the program. */
   readonly program: string;
   readonly system: System;
   readonly workload: ProgramWorkload;
 }
 
-/** Programs elect within 0.15 to 4 s. A long election time makes a long run, so few seeds get one. */
+/**
+ * Pairs of a time and its weight. Programs elect within 0.15 to 4 s. A long time makes a long run, so few seeds get
+ * one.
+ */
 const electionTimesMs = [
   [defaultElectionMs, 22],
   [1_000, 2],
   [3_000, 1],
 ] as const;
-/** Three nodes are cheapest, and reach rare states soonest. Some mistakes in counting need four or five. */
+/**
+ * Pairs of a number of nodes and its weight. Three nodes are cheapest, and reach rare states soonest. Some mistakes in
+ * counting a majority need four or five.
+ */
 const sizes = [
   [3, 7],
   [4, 1],
   [5, 2],
 ] as const;
 
-/** Under rough faults, a fragile program does too little to go wrong. So these seeds get few and long faults. */
+/**
+ * Under rough faults, a fragile program does too little to go wrong. So a share of the seeds is "plain": few, long
+ * faults.
+ */
 const plain = {
   share: 1 / 8,
   electionMs: 2 * defaultElectionMs,
@@ -38,54 +51,63 @@ const plain = {
   ],
 } as const;
 
-/** Loss comes only as a fault. As a setting it would go on while the nodes must converge. */
+/**
+ * Draws the latency of the network, unless the user's settings in `pinned` fix it. Loss of messages comes only as a
+ * fault. As a setting, it would go on while the nodes must converge.
+ */
 function drawSettings(random: Random, pinned = ""): string {
   const drawn = {
     "latency-ms": random.pick([1, 1, 2, 5, 10, 20]),
     "latency-dist": random.pick(["constant", "uniform", "exponential"]),
   };
-  const pairs = Object.entries(drawn).flatMap(([name, value]) =>
-    pinned.includes(`${name}=`) ? [] : `${name}=${value}`,
-  );
+  const pairs = Object.entries(drawn)
+    .filter(([name]) => !pinned.includes(`${name}=`))
+    .map(([name, value]) => `${name}=${value}`);
   return [...pairs, pinned].filter(Boolean).join(",");
 }
 
 function drawSize(random: Random, options: HuntPlanOptions, isPlain: boolean): Pick<Plan, "nodes" | "concurrency"> {
-  const { concurrency: clients = `${random.pick([2, 4, 8])}n` } = options;
+  // A concurrency such as "4n" means four clients for each node.
+  const clients = options.concurrency ?? `${random.pick([2, 4, 8])}n`;
   const isPerNode = String(clients).endsWith("n");
   const count = Number.parseInt(String(clients), 10);
-  const nodes =
-    options.nodes ??
-    Math.min(random.pickWeighted<number>(isPlain ? plain.sizes : sizes), isPerNode ? Infinity : Math.max(3, count));
+
+  const maxNodes = isPerNode ? Infinity : Math.max(3, count);
+  const nodes = options.nodes ?? Math.min(random.pickWeighted<number>(isPlain ? plain.sizes : sizes), maxNodes);
   const concurrency = isPerNode ? count * nodes : count;
+  // This form of the test also refuses a concurrency that is not a number.
   if (!(concurrency >= nodes))
     throw new UsageError(`--concurrency: ${clients} is less than the ${nodes} nodes`, "each node needs a client");
   return { nodes, concurrency };
 }
 
-/** The plan of a seed. It draws whatever `options` leaves open. Throws UsageError. */
+/** Returns the plan of a seed, in which all that `options` leaves open is drawn. Throws UsageError. */
 export function huntPlan(seed: number, options: HuntPlanOptions, { program, system, workload }: HuntedProgram): Plan {
   const random = createRandom(seed, "hunt of a program");
   const isPlain = kindsIn(options.nemesis ?? roughName).includes(roughName) && random.fork("plain").chance(plain.share);
   const { nodes, concurrency } = drawSize(random.fork("size"), options, isPlain);
   const text = drawSettings(random.fork("settings"), options.settings);
   const settings = orRefusal(() => parseProgramSettings(text), "maelstrom", "--set: ");
-  const fitting = electionTimesMs.filter(
-    ([ms], at) => at === 0 || electionsPerRound * ms <= (options.timeLimitMs ?? Infinity),
+
+  // A setting of 0 for `fault-interval-ms` means that the user has not chosen an election time.
+  const fittingTimes = electionTimesMs.filter(
+    ([ms], index) => index === 0 || electionsPerRound * ms <= (options.timeLimitMs ?? Infinity),
   );
   const electionMs =
-    settings["fault-interval-ms"] || (isPlain ? plain.electionMs : random.fork("beat").pickWeighted(fitting));
+    settings["fault-interval-ms"] || (isPlain ? plain.electionMs : random.fork("beat").pickWeighted(fittingTimes));
   const timeLimitMs = options.timeLimitMs ?? Math.max(1_000, Math.ceil((2 + 3 * electionsPerRound) * electionMs));
+  // The rate is drawn as a number of operations in each election time.
   const ratePerS = options.ratePerS ?? Math.ceil((random.fork("rate").pick([3, 6, 12, 12, 24]) * 1000) / electionMs);
-  const frozen = { [freezeAfter.name]: random.fork("frozen").pick([0, 1, 3, 3, 6]) };
-  const asked = roughKindsIn(options.nemesis ?? roughName, nodes, true);
+  const freezeOption = { [freezeAfter.name]: random.fork("frozen").pick([0, 1, 3, 3, 6]) };
+
+  const faultKinds = roughKindsIn(options.nemesis ?? roughName, nodes, true);
   const shape = { hopMs: hopMsOf(settings), endsInFault: workload.converges, isPlain };
   const limits = limitsOf(settings, workload.timeoutMs);
   const plan = planOfHunt({
     system,
     workload,
     ...consistencyOf(workload, system, options.consistency),
-    nemesis: generators.rough({ name: huntNemesisName, ...asked, ...shape, electionTimesMs: [electionMs] }),
+    nemesis: generators.rough({ name: huntNemesisName, ...faultKinds, ...shape, electionTimesMs: [electionMs] }),
     seed,
     nodes,
     replication: nodes,
@@ -96,19 +118,21 @@ export function huntPlan(seed: number, options: HuntPlanOptions, { program, syst
       keys: options.keys ?? random.fork("keys").pick([2, 2, 4]),
       operationTimeoutMs: limits.operation_timeout_ms,
       recoveryBoundMs: limits.recovery_bound_ms,
-      options: workload.ownOptions.includes(freezeAfter) && options.keys === undefined ? frozen : {},
+      options: workload.ownOptions.includes(freezeAfter) && options.keys === undefined ? freezeOption : {},
     },
     requirements: { ...noRequirements, completed_operations: minCompleted({ ratePerS, timeLimitMs }) },
     labels: { program, settings: text },
   });
+
   // The replay files of programs have these fields in this order.
-  const { name, faults, options: ofNemesis } = plan.nemesis;
-  return { ...plan, nemesis: { name, faults, options: ofNemesis } };
+  const { name, faults, options: nemesisOptions } = plan.nemesis;
+  return { ...plan, nemesis: { name, faults, options: nemesisOptions } };
 }
 
 /**
- * The first success of a run without faults takes about one election. If that is slow, the returned settings pin an
- * election time that is a little longer. Undefined if the default ones fit, or if the user has chosen the timing.
+ * Adapts a hunt to a program that elects slowly. In a run without faults, the first success takes about one election.
+ * If that is slow, this returns settings that pin a slightly longer election time. It returns undefined if the default
+ * times fit, or if the user has chosen the timing.
  */
 export async function fitHunt(
   options: HuntPlanOptions,
@@ -117,6 +141,7 @@ export async function fitHunt(
 ): Promise<string | undefined> {
   const { settings = "", timeLimitMs } = options;
   if (timeLimitMs !== undefined || settings.includes("fault-interval-ms=")) return undefined;
+
   const withoutFaults = {
     ...options,
     nodes: options.nodes ?? 3,
@@ -125,7 +150,10 @@ export async function fitHunt(
     timeLimitMs: 8_000,
     ratePerS: 20,
   };
+
   const tookMs = (await firstOkMs(huntPlan(0, withoutFaults, hunted))) ?? 0;
   if (tookMs <= 2 * defaultElectionMs) return undefined;
-  return [settings, `fault-interval-ms=${100 * Math.round((1.2 * tookMs) / 100)}`].filter(Boolean).join(",");
+
+  const electionMs = 100 * Math.round((1.2 * tookMs) / 100);
+  return [settings, `fault-interval-ms=${electionMs}`].filter(Boolean).join(",");
 }

@@ -1,5 +1,8 @@
-// Tests programs that speak Maelstrom's protocol on standard input and output (docs/maelstrom.md).
-// A program is a system that brings its backend, its workloads and its nemesis.
+// Tests programs that speak Maelstrom's protocol on standard input and output (docs/maelstrom.md). To the rest of
+// Minos, a program is a system that brings its own backends, workloads and nemesis. README.md follows one run through
+// this folder.
+//
+// This file is all that Minos loads at its start. The code that runs a program is in parts.ts, and is loaded on demand.
 import type { Extension } from "../plan/index.js";
 import { recordedMistakes } from "./checkers/checkers.js";
 import { modelsOfWorkloads, programModels } from "./checkers/models.js";

@@ -1,4 +1,8 @@
-// Turns the text of `--nemesis` into the nemesis of a program's run.
+// Turns the text of `--nemesis`, such as "partition,kill", into the nemesis of a program's run. There are two styles:
+//
+// - As in Maelstrom, long faults alternate with quiet periods.
+// - If the list contains `rough`, faults are short, overlap, and are aimed at the messages that the nodes send
+//   (docs/maelstrom.md#rough-faults).
 import {
   generators,
   programKinds,
@@ -10,47 +14,54 @@ import {
 import { unknownName, UsageError } from "../common/index.js";
 import type { ProgramSettings } from "./cluster/settings.js";
 
-/** The kinds that `--nemesis` names. Most programs keep their state in memory, so kills must be asked for. */
+/** The kinds of faults that a text names. `standard` has no kills, because most programs keep their state in memory. */
 export const kindsIn = (text: string): readonly string[] =>
   text === "standard" ? ["partition", "latency", "packet-loss"] : [...new Set(text.trim().split(/\s*,\s*/))];
 
+/** Whether a kind of fault acts on the links between nodes, and so is impossible with a single node. */
 export const needsLinks = (kind: string): boolean => (programKinds[kind]?.minNodes ?? 1) > 1;
 
 export const roughName = "rough";
 
 /**
- * The kinds of rough faults for the value of `--nemesis`. `rough` stands for all that the cluster can take,
- * except power cuts. Throws UsageError.
+ * The kinds of faults for the value of `--nemesis`: `named` has those that the user listed, and `kinds` all that may be
+ * drawn. The word `rough` adds all kinds that the cluster can take, except power cuts. Throws UsageError.
  */
 export function roughKindsIn(text: string, nodes: number, canPause: boolean): Pick<RoughOptions, "kinds" | "named"> {
   const asked = text === "none" ? [] : kindsIn(text);
   const named = asked.filter((name) => name !== roughName);
   for (const kind of named) assertKindSupported(kind, nodes, canPause);
-  // An unasked kill may have to become a pause.
-  const defaultKinds = [...(nodes > 1 ? kindsIn("standard") : []), ...(canPause ? ["pause", "kill"] : [])];
-  return { named, kinds: [...new Set([...(asked.includes(roughName) ? defaultKinds : []), ...named])] };
+
+  const linkKinds = nodes > 1 ? kindsIn("standard") : [];
+  // A kill that the user did not ask for becomes a pause if the program keeps no state, so it needs pauses too.
+  const processKinds = canPause ? ["pause", "kill"] : [];
+  const roughKinds = asked.includes(roughName) ? [...linkKinds, ...processKinds] : [];
+  return { named, kinds: [...new Set([...roughKinds, ...named])] };
 }
 
-/** A message takes its latency, and a little time in the pipes. */
+/** The mean time from one node to another: the latency of the network, and a little time in the pipes. */
 export const hopMsOf = (settings: ProgramSettings): number => settings["latency-ms"] + 0.5;
 
 /**
- * The nemesis for the text of `--nemesis`. If the workload `converges`, a fault lasts until the load ends.
- * Its draw throws UsageError for a kind that the cluster cannot take.
+ * Creates the nemesis for the text of `--nemesis`. If the workload `converges`, a fault lasts until the load ends. The
+ * nemesis throws UsageError when it draws its faults, if the cluster cannot take one of the kinds.
  */
 export function nemesisOf(name: string, settings: ProgramSettings, converges: boolean): Nemesis {
   const intervalMs = settings["fault-interval-ms"];
   const isRough = kindsIn(name).includes(roughName);
+
   const draw: Nemesis["draw"] = (seed, limits) => {
     const { kinds, named } = roughKindsIn(name, limits.nodes.length, limits.capabilities.pause.able);
     if (!isRough)
       return generators.alternating(name, kinds, { intervalMs, endsInPartition: converges }).draw(seed, limits);
+
     const electionTimesMs: RoughOptions["electionTimesMs"] =
       intervalMs > 0 ? [intervalMs] : [defaultElectionMs, 1_000, 3_000];
     const options = { name, kinds, named, electionTimesMs, hopMs: hopMsOf(settings), endsInFault: converges };
     const drawn = generators.rough(options).draw(seed, limits);
     return { ...drawn, options: { ...drawn.options, [roughOptions.requiredKinds]: named } };
   };
+
   return { name, ...(isRough ? { timeLimitMs: 20_000 } : {}), draw };
 }
 

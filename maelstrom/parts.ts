@@ -1,4 +1,6 @@
-// A user's program as a system under test. It has no ports and no status: the cluster talks to it.
+// Describes a user's program as a `System`, so that the rest of Minos can test it like any other. The system brings its
+// own parts: one workload, the backends `stdio` and `simulation`, a nemesis, and the plans of a hunt. A program has no
+// ports and no status. Its cluster talks to it through standard input and output.
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
@@ -16,17 +18,20 @@ import { programWorkloads } from "./workloads/registry.js";
 
 export { register } from "./command.js";
 
-/** Maelstrom counts from `n0`. */
+/** Maelstrom names its nodes from `n0` on, while other clusters of Minos begin with `n1`. */
 const namesFromZero = (count: number) => nodeNames(count, 0);
 
-const stdio = (program: Program): Backend => ({
+const stdioBackend = (program: Program): Backend => ({
   name: "stdio",
   nodeNames: namesFromZero,
-  create: async (options) => new (await import("./cluster/stdio-cluster.js")).StdioCluster(options, program),
+  async create(options) {
+    const { StdioCluster } = await import("./cluster/stdio-cluster.js");
+    return new StdioCluster(options, program);
+  },
   abandonedRuns: async () => (await import("../cluster/local/index.js")).abandonedRuns(),
 });
 
-const simulation = (program: Program): Backend => ({
+const simulationBackend = (program: Program): Backend => ({
   name: "simulation",
   isVirtual: true,
   nodeNames: namesFromZero,
@@ -74,7 +79,7 @@ export function systemOf(text: string, name = "lin-kv", choice: SystemChoice = {
     parts: {
       isClosed: true,
       workloads: [workload],
-      backends: [stdio(program), simulation(program)],
+      backends: [stdioBackend(program), simulationBackend(program)],
       nemesis: (kinds) => nemesisOf(kinds, settings, workload.converges),
       fitHunt: (options, firstOkMs) => fitHunt(options, firstOkMs, { program: text, system, workload }),
       huntPlan: (seed, options) => huntPlan(seed, options, { program: text, system, workload }),

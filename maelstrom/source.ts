@@ -1,13 +1,17 @@
-// The source of `--program`. It answers without the code that runs a program, which only `load` imports.
+// The `SystemSource` for `--program`, which tells plans, replays and campaigns where the system under test comes from.
+// Most questions can be answered from the options alone, so only `load` imports the code that runs a program.
 import { sep } from "node:path";
 import { plural, UsageError } from "../common/index.js";
 import type { SystemChoice, SystemSource } from "../plan/index.js";
 import { quoted } from "../run/index.js";
 
-/** Null unless the choice names a program. `system` is then only the name of its file. */
+/**
+ * Returns null unless the choice names a program. In that case `choice.system` is only the name of the program's file.
+ */
 export function programSource(choice: SystemChoice): SystemSource | null {
   const { program, system = "", on } = choice;
   if (program === undefined) return null;
+
   const workload = typeof choice.workload === "object" ? choice.workload.name : choice.workload;
   return {
     name: program,
@@ -21,7 +25,8 @@ export function programSource(choice: SystemChoice): SystemSource | null {
         throw new UsageError("--client: the clients of --program speak Maelstrom's protocol", hint);
       return (await import("./parts.js")).systemOf(program, workload, choice);
     },
-    // The workload decides which messages the program gets. Its settings come with each plan.
+    // The workload is a part of the build because it decides which messages the program gets. Settings come with each
+    // plan.
     build: { program, workload },
     bringsNames: true,
     commands: [program],

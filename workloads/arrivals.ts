@@ -34,7 +34,9 @@ export interface ArrivalSource {
   readonly dropped: number;
 }
 
-/** For a rate that changes in phases: the factor by which the rate is multiplied at a time, and when that phase ends. */
+/**
+ * For a rate that changes in phases: the factor by which the rate is multiplied at a time, and when that phase ends.
+ */
 export type RateAt = (atMs: number) => { readonly factor: number; readonly untilMs: number };
 
 /**
@@ -152,7 +154,9 @@ export class ClosedLoop implements ArrivalSource {
   }
 }
 
-/** Sends as much as the system takes: each free thread starts its next operation at once, except in a phase of rate 0. */
+/**
+ * Sends as much as the system takes: each free thread starts its next operation at once, except in a phase of rate 0.
+ */
 export class Saturation implements ArrivalSource {
   readonly dropped = 0;
   #nowMs = 0;

@@ -17,7 +17,9 @@ export interface Choice {
   readonly random: Random;
   /** The suggested key: first each key once, then by the plan's key distribution. A burst of operations shares one. */
   readonly key: string;
-  /** The number of earlier operations on `key`. Write when it is 0, because a read of an unwritten key shows nothing. */
+  /**
+   * The number of earlier operations on `key`. Write when it is 0, because a read of an unwritten key shows nothing.
+   */
   readonly asked: number;
   /** All keys of the run. */
   readonly keys: readonly string[];

@@ -1,5 +1,5 @@
-// Some workloads build sets, counters and locks out of get, put and cas (objects.ts). The recorded history then has only
-// those three functions, but the checkers of sets and counters need operations such as `add`. This file helps to
+// Some workloads build sets, counters and locks out of get, put and cas (objects.ts). The recorded history then has
+// only those three functions, but the checkers of sets and counters need operations such as `add`. This file helps to
 // derive that second history from the first:
 //
 //   recorded:  get → "7:1,2"   cas "7:1,2" → "7:1,2,3"

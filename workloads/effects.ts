@@ -42,7 +42,9 @@ export const unlessAnswer = (refusal: false | null, did: string): Effect => ({
   isIn: ({ output }) => output !== refusal,
 });
 
-/** The effect of cas. A cas may rightly miss for a long time, so it is due only if it expects the latest put's value. */
+/**
+ * The effect of cas. A cas may rightly miss for a long time, so it is due only if it expects the latest put's value.
+ */
 export const swaps: Effect = {
   did: "swapped a value",
   isIn: (cas) => !isRefusedCas(cas),

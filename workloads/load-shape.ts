@@ -55,7 +55,9 @@ export const burstOption = wholeNumber(
   "number of operations that start at the same time on one key, from different clients (only with an open loop); the rate stays the same",
 );
 
-/** Returns the rate over time for phases that repeat in a cycle. Without phases the rate is constant, and this is null. */
+/**
+ * Returns the rate over time for phases that repeat in a cycle. Without phases the rate is constant, and this is null.
+ */
 function rateOf(phases: v.InferOutput<typeof phasesSchema>): RateAt | null {
   if (phases.length === 0) return null;
   const cycleMs = phases.reduce((sum, { for_ms }) => sum + for_ms, 0);

@@ -64,7 +64,9 @@ const isAcquire = ({ from, to }: LockStep): boolean => from.owner === "" && to.o
 /** Breaking a lock counts as a release. */
 const isRelease = ({ from, to }: LockStep): boolean => from.owner !== "" && to.owner === "";
 
-/** The time in which an owner surely held a lock: from its acquire's return to the first call that may have released it. */
+/**
+ * The time in which an owner surely held a lock: from its acquire's return to the first call that may have released it.
+ */
 interface Holding {
   readonly acquire: LockStep;
   readonly fromNs: number;
@@ -173,7 +175,9 @@ interface Sighting {
   readonly sinceMs: number;
 }
 
-/** Notes that a client saw this text in the lock at `seenMs`, and tells whether the text has been there for too long. */
+/**
+ * Notes that a client saw this text in the lock at `seenMs`, and tells whether the text has been there for too long.
+ */
 type IsOverdue = (text: string, seenMs: number) => boolean;
 
 /** Acquires a lock, reads it back, writes the guarded key, and releases the lock. */

@@ -21,7 +21,9 @@ import type { Workload } from "./workload.js";
 /** The requests of one task: either `Steps`, which depend on the answers, or a fixed list. */
 type Program = Iterator<ClientRequest, unknown, Answer>;
 
-/** Changes the object that is stored in `keys`. `key` is the first of them, and `known` the last answer for that key. */
+/**
+ * Changes the object that is stored in `keys`. `key` is the first of them, and `known` the last answer for that key.
+ */
 type Writer = (key: string, known: Answer | null, keys: readonly string[]) => Program;
 
 interface Specification extends Pick<Workload, "name" | "description" | "prefers" | "native"> {

@@ -1,5 +1,5 @@
-// Stores an object, such as a set, a counter or a lock, as a string in one key. A client changes the object by replacing
-// the string with cas. The string is `objectId:content`. For example, `7:1,2,3` is a set with three elements.
+// Stores an object, such as a set, a counter or a lock, as a string in one key. A client changes the object by
+// replacing the string with cas. The string is `objectId:content`. For example, `7:1,2,3` is a set with three elements.
 //
 // Each put that creates an object gives it a new id. The id is needed because a put with an indeterminate outcome may
 // take effect late, and legally erase later additions. The id then shows that the key holds a different object, so
@@ -53,8 +53,9 @@ export const casOf = (key: string, expected: JsonValue, next: JsonValue): Client
 export type Change = (object: ObjectText, seenMs: number) => string | null;
 
 /**
- * Reads a key and applies `change` by cas; returns whether it did. With `known`, an earlier answer for the key, the read
- * is skipped. Retries only after a mismatch: after an indeterminate operation, a second cas could apply the change twice.
+ * Reads a key and applies `change` by cas; returns whether it did. With `known`, an earlier answer for the key, the
+ * read is skipped. Retries only after a mismatch: after an indeterminate operation, a second cas could apply the change
+ * twice.
  */
 export function* swap(key: string, change: Change, known: Answer | null = null): Steps<boolean> {
   const casAfter = ({ seen, atMs }: Answer): ClientRequest | null => {
@@ -83,7 +84,9 @@ export function answerOf({ outcome, output }: ClientReply, step: ClientRequest, 
     : { seen: fieldOf(output, "observed") ?? null, swapped: false, atMs };
 }
 
-/** What a recorded operation says about an object: it saw a state, or it tried to get from one state to another by cas. */
+/**
+ * What a recorded operation says about an object: it saw a state, or it tried to get from one state to another by cas.
+ */
 export interface Transition<State> {
   readonly operation: Operation;
   /** Identifies the object. */
@@ -93,7 +96,9 @@ export interface Transition<State> {
    * of a read is `done`, and `from` equals `to`.
    */
   readonly isRead: boolean;
-  /** Whether the transition certainly happened (`done`), may have happened (`unknown`), or certainly did not (`none`). */
+  /**
+   * Whether the transition certainly happened (`done`), may have happened (`unknown`), or certainly did not (`none`).
+   */
   readonly effect: "done" | "unknown" | "none";
   readonly from: State;
   readonly to: State;

@@ -41,7 +41,9 @@ export function oneOf(name: string, choices: readonly string[], meaning: string)
   return { name, default: choices[0] ?? "", meaning, problem };
 }
 
-/** Returns the option's value in `values`, or else its default. Throws if the table lacks the option, which is a bug. */
+/**
+ * Returns the option's value in `values`, or else its default. Throws if the table lacks the option, which is a bug.
+ */
 export function valueOf(table: readonly OptionDeclaration[], values: WorkloadOptions["own"], name: string): JsonValue {
   const option = table.find((row) => row.name === name);
   if (option === undefined) throw new Error(`no own option is called ${name}`);

@@ -65,9 +65,9 @@ export const queue: Workload = generatedWorkload(
 const retryAfterMs = 250;
 
 /**
- * Empties the queues at the end of a run, in rounds. In a round, each thread first dequeues from one queue until it gets
- * nothing. Then one thread asks whether that queue is empty. No other request is open then, so no other client holds a
- * message. The drain ends when each queue was empty through each node not in `without`, or after `boundMs`.
+ * Empties the queues at the end of a run, in rounds. In a round, each thread first dequeues from one queue until it
+ * gets nothing. Then one thread asks whether that queue is empty. No other request is open then, so no other client
+ * holds a message. The drain ends when each queue was empty through each node not in `without`, or after `boundMs`.
  */
 class Drain implements Generator {
   /** The rounds to come, beginning with the current one: the queue, and the thread that asks whether it is empty. */

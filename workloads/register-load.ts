@@ -1,5 +1,5 @@
-// The generator of the register workloads. For each arrival it chooses a get, a put or a cas, and a key and a thread for
-// it. register.ts explains why the load looks as it does. Three terms recur here:
+// The generator of the register workloads. For each arrival it chooses a get, a put or a cas, and a key and a thread
+// for it. register.ts explains why the load looks as it does. Three terms recur here:
 //
 // - A key with a "small domain" takes only a few values, such as A, B and C. All other keys get unique numbers.
 // - A "follow-up" is a read of a key that was just written, through another node than the write.
@@ -138,7 +138,8 @@ export class RegisterLoad implements Generator {
     const unwritten = this.#isAllWritten ? undefined : this.#activeKeys.find((state) => !state.written);
     this.#isAllWritten = unwritten === undefined;
 
-    // If only read-only threads are free, a write becomes a read. Writes are hanging then, so a stale read is most likely.
+    // If only read-only threads are free, a write becomes a read. Writes are hanging then, so a stale read is most
+    // likely.
     const wantsRead = unwritten === undefined && draw < readShare;
     if (writers.length === 0 || wantsRead) {
       const wantsFollowUp = burstKey === null && random.chance(this.#numberOption("follow_up_share"));
@@ -253,7 +254,9 @@ export class RegisterLoad implements Generator {
   }
 }
 
-/** Chooses the keys with a small domain. They are the first of each group, so that every group gets both sorts of keys. */
+/**
+ * Chooses the keys with a small domain. They are the first of each group, so that every group gets both sorts of keys.
+ */
 function smallDomainKeys(keys: readonly string[], options: WorkloadOptions, share: number): ReadonlySet<string> {
   const byGroup = groupBy(keys, options.groupOfKey);
   return new Set([...byGroup.values()].flatMap((inGroup) => inGroup.slice(0, Math.floor(inGroup.length * share))));

@@ -1,5 +1,6 @@
-// Checks numbers that only rise, such as ids, tokens and versions. An operation must not see a lower number than one that
-// an answer had shown before the operation was called. The check takes one pass in time order, and needs no search.
+// Checks numbers that only rise, such as ids, tokens and versions. An operation must not see a lower number than one
+// that an answer had shown before the operation was called. The check takes one pass in time order, and needs no
+// search.
 import { describeAnswers, groupBy, violationAt, type Violation, type ViolationClass } from "../checker/index.js";
 import type { Transition } from "./objects.js";
 

@@ -121,8 +121,8 @@ const scenario3Chains = range(30, 40).map((key) => [put(key, key), get(key)]);
 const earlyChains = range(41, 46).map((key) => [put(key, key)]);
 
 /**
- * Requires that each step was answered while the node was dead. A scenario whose kill silently failed would pass, so two
- * sources must show the kill: the confirmation of the fault, and the exit of the node.
+ * Requires that each step was answered while the node was dead. A scenario whose kill silently failed would pass, so
+ * two sources must show the kill: the confirmation of the fault, and the exit of the node.
  */
 function judgeScenario3(run: Recorded): CheckerResult {
   const unknown = (message: string) =>

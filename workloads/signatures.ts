@@ -6,7 +6,9 @@ import type { Signature } from "../cluster/index.js";
 import { fieldOf, transactionFunction, type JsonValue } from "../history/index.js";
 import { commitsWrite, returns, swaps } from "./effects.js";
 
-/** Signatures by the name of their function. Unlike a user's, a built-in function must say what counts as its effect. */
+/**
+ * Signatures by the name of their function. Unlike a user's, a built-in function must say what counts as its effect.
+ */
 export type DeclaredFunctions = Readonly<Record<string, Signature & Required<Pick<Signature, "effect">>>>;
 
 /** Returns the fields of a workload that follow from the signatures of its functions. */

@@ -23,7 +23,9 @@ export interface Task {
 }
 
 export interface TaskSource {
-  /** Creates a read-only task for `thread`. For a follow-up, `key` is the key to read. With null, the source chooses. */
+  /**
+   * Creates a read-only task for `thread`. For a follow-up, `key` is the key to read. With null, the source chooses.
+   */
   read(key: JsonValue | null, thread: number): Task;
   /** Creates a task that changes something. */
   write(): Task;
@@ -103,7 +105,8 @@ export class TaskLoad implements Generator {
     const writers = threads.filter((thread) => !isReadOnlyThread(thread, this.#options));
     const wantsRead = random.chance(this.readShare);
 
-    // If only read-only threads are free, a write becomes a read. Writes are hanging then, so a stale read is most likely.
+    // If only read-only threads are free, a write becomes a read. Writes are hanging then, so a stale read is most
+    // likely.
     if (writers.length > 0 && !wantsRead) {
       const thread = random.pick(writers);
       return this.#start(thread, this.#source.write(), intendedMs);

@@ -19,8 +19,8 @@ import type { MissedBugs, Workload, WorkloadOptions } from "./workload.js";
 const maxSteps = 64;
 const keysInFinalRead = 16;
 /**
- * The chance that a write goes to a key that its transaction has read. A lost update needs such transactions, and random
- * keys rarely give them.
+ * The chance that a write goes to a key that its transaction has read. A lost update needs such transactions, and
+ * random keys rarely give them.
  */
 const updateShare = 0.4;
 
@@ -176,8 +176,8 @@ const whyWaived = "transactions must meet contended_transactions instead";
 const levelsWithRealTime = ["strict-serializable", "strong-snapshot-isolation"];
 
 /**
- * Returns the fields of a workload that say which bugs its transactions cannot reveal. `checksDurability` means that the
- * final reads must show each acknowledged write, at any isolation level.
+ * Returns the fields of a workload that say which bugs its transactions cannot reveal. `checksDurability` means that
+ * the final reads must show each acknowledged write, at any isolation level.
  */
 export function limitsOfTransactions(model: TransactionModel, checksDurability = model === "list-append") {
   const notTested = (level = "strict-serializable"): MissedBugs => {

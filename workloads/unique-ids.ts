@@ -1,6 +1,6 @@
 // The workload `unique-ids`, for a store that has only get, put and cas. Each key holds the last id of a sequence
-// (objects.ts). A client that increments it by cas owns the new id. Nearly every operation is a contended cas, and an id
-// that is granted twice is an obvious violation.
+// (objects.ts). A client that increments it by cas owns the new id. Nearly every operation is a contended cas, and an
+// id that is granted twice is an obvious violation.
 import { describeAnswers, getOrCreate, sequencesOf, violationAt } from "../checker/index.js";
 import type { Recorded, Violation } from "../checker/index.js";
 import { judgeDerived } from "./derived.js";

@@ -1,6 +1,6 @@
-// A workload says what the clients do, and what makes their answers right or wrong. A `Workload` is a fixed description.
-// For each run, its `create` returns a `WorkloadRun` with two generators: the load, which runs during the faults, and
-// the final reads, which follow after the system has recovered.
+// A workload says what the clients do, and what makes their answers right or wrong. A `Workload` is a fixed
+// description. For each run, its `create` returns a `WorkloadRun` with two generators: the load, which runs during the
+// faults, and the final reads, which follow after the system has recovered.
 import type { Checker, RequirementsBeyond, IsolationLevel, WorkloadSetup } from "../checker/index.js";
 import type { ClientRequest, GroupLayout, NodeName, Signatures } from "../cluster/index.js";
 import { transactionFunction, type JsonValue, type Operation } from "../history/index.js";
@@ -64,7 +64,9 @@ export interface Workload {
   readonly functions: readonly string[];
   /** The functions that change nothing. Default: `get`. */
   readonly reads?: readonly string[];
-  /** The functions that replace a value without showing it, and so hide the loss of an earlier write. Default: `put`. */
+  /**
+   * The functions that replace a value without showing it, and so hide the loss of an earlier write. Default: `put`.
+   */
   readonly overwrites?: readonly string[];
   /** The bugs that the checker misses. A function gets the consistency model of the run. Default: none. */
   readonly notTested?: MissedBugs | ((consistency: string | undefined) => MissedBugs);
@@ -75,7 +77,9 @@ export interface Workload {
    * `minos check` judges the stored histories of a built-in workload.
    */
   readonly problemOfOperation?: (operation: Operation) => string | null;
-  /** A variant that calls a system's own functions, such as `set-add`, in place of cas. `formOf` chooses between both. */
+  /**
+   * A variant that calls a system's own functions, such as `set-add`, in place of cas. `formOf` chooses between both.
+   */
   readonly native?: Workload;
   /** The workload creates keys while it runs, so they are known only at the end. */
   readonly createsKeys?: boolean;
@@ -91,7 +95,9 @@ export interface Workload {
    * because it could accuse a correct system.
    */
   readonly dependsOnAnswers?: true;
-  /** Set if the load writes the same few values, so that a few indeterminate writes explain every read. Hunts skip it. */
+  /**
+   * Set if the load writes the same few values, so that a few indeterminate writes explain every read. Hunts skip it.
+   */
   readonly repeatsValues?: boolean;
   /** The weakest isolation level that passes the checker. A hunt draws the workload only if the system claims it. */
   readonly needsIsolation?: IsolationLevel;

@@ -1,9 +1,13 @@
-// The general checkers name an anomaly. A learner also needs the mistake in the code that typically causes it.
-// Many mistakes cause the same anomaly, so each cause has a condition on the history.
+// Suggests the typical cause of a violation. The general checkers name an anomaly, such as a stale read. Most authors
+// of Maelstrom programs are learning, and also need to know which mistake in their code usually causes that anomaly.
+//
+// Many different mistakes cause the same anomaly, and wrong advice is worse than none. So each cause is offered only if
+// the history meets a condition that points to it.
 import { fieldOf, find, some, filter, type JsonValue, type Operation } from "../../history/index.js";
 import { endNs, isRefusedCas, keysWritten, arrayOrEmpty, stepsIn, type Violation } from "../../checker/index.js";
 import { faultBetween, operationsOf, type ProgramRun } from "./common.js";
 
+// Each cause continues the words "Typical cause:".
 const staleRead = "a node answers from its own copy, such as a cache, although another node has accepted a newer write";
 const twoSteps = "a cas compares and writes in two steps, or on a copy that the other nodes do not share";
 const overwritten =
@@ -12,24 +16,37 @@ const interleaved = "a transaction does not exclude the others between its steps
 const definiteError =
   "a node answers with a definite error although the write may have happened. The codes 0 (timeout) and 13 (crash) leave that open";
 
-/** The values that an operation leaves in a key, and those that it finds there. */
-function valuesOf(operation: Operation, key: JsonValue) {
+interface ValuesOfKey {
+  /** The values that the operation leaves in the key, if it takes effect. */
+  readonly written: readonly JsonValue[];
+  /** The values that the operation certainly found there. */
+  readonly found: readonly JsonValue[];
+}
+
+/** What a transaction, or an operation on a register, writes to a key and finds in it. */
+function valuesOf(operation: Operation, key: JsonValue): ValuesOfKey {
   const { function: name, input, output, outcome } = operation;
-  const steps = stepsIn(outcome === "ok" ? output : input).filter((step) => step.key === key);
-  const ofSteps = (isWrite: boolean): readonly JsonValue[] =>
-    steps.flatMap((step) =>
-      step.isWrite !== isWrite ? [] : Array.isArray(step.value) ? arrayOrEmpty(step.value) : [step.value],
-    );
-  if (operation.key !== key) return { written: ofSteps(true), found: outcome === "ok" ? ofSteps(false) : [] };
-  const swaps = name === "cas" && !isRefusedCas(operation);
-  const written = name === "put" ? [input] : swaps ? [fieldOf(input, "new") ?? null] : [];
-  const found = name === "get" ? [output] : swaps ? [fieldOf(input, "expected") ?? null] : [];
-  return { written, found: outcome === "ok" ? found : [] };
+  const isOk = outcome === "ok";
+
+  if (operation.key !== key) {
+    const steps = stepsIn(isOk ? output : input).filter((step) => step.key === key);
+    const valuesOfSteps = (isWrite: boolean): readonly JsonValue[] =>
+      steps
+        .filter((step) => step.isWrite === isWrite)
+        .flatMap(({ value }) => (Array.isArray(value) ? arrayOrEmpty(value) : [value]));
+    return { written: valuesOfSteps(true), found: isOk ? valuesOfSteps(false) : [] };
+  }
+
+  if (name === "put") return { written: [input], found: [] };
+  if (name === "get") return { written: [], found: isOk ? [output] : [] };
+  if (name !== "cas" || isRefusedCas(operation)) return { written: [], found: [] };
+  return { written: [fieldOf(input, "new") ?? null], found: isOk ? [fieldOf(input, "expected") ?? null] : [] };
 }
 
 /** Whether `read` missed `write` only because its node lags. A lost write looks the same at first. */
 function isStaleRead(run: ProgramRun, read: Operation, write: Operation, key: JsonValue): boolean {
   if (read.node === write.node || endNs(write) >= read.callNs) return false;
+
   const isFaultFree = faultBetween(run.faults, -Infinity, endNs(read)) === undefined;
   return isFaultFree ? isFoundAfter(run, read, write, key) : isCutOff(run, read, write);
 }
@@ -38,12 +55,15 @@ function isStaleRead(run: ProgramRun, read: Operation, write: Operation, key: Js
 function isFoundAfter({ operations }: ProgramRun, read: Operation, write: Operation, key: JsonValue): boolean {
   const value = valuesOf(write, key).written.at(-1);
   if (value === undefined) return false;
-  const again = find(
-    operations,
-    (one) => one.index !== write.index && endNs(one) > write.callNs && valuesOf(one, key).written.includes(value),
-  );
-  const between = filter(operations, (one) => one.callNs > read.callNs && endNs(one) < (again?.callNs ?? Infinity));
-  return some(between, (one) => valuesOf(one, key).found.includes(value));
+
+  const writesItAgain = (operation: Operation): boolean =>
+    operation.index !== write.index &&
+    endNs(operation) > write.callNs &&
+    valuesOf(operation, key).written.includes(value);
+  const rewrittenNs = find(operations, writesItAgain)?.callNs ?? Infinity;
+
+  const between = filter(operations, (operation) => operation.callNs > read.callNs && endNs(operation) < rewrittenNs);
+  return some(between, (operation) => valuesOf(operation, key).found.includes(value));
 }
 
 /**
@@ -55,67 +75,88 @@ function isCutOff({ operations, faults }: ProgramRun, read: Operation, write: Op
   const fromNs = fault?.confirmedOn ?? Infinity;
   const toNs = fault?.healRequested ?? Infinity;
   if (fault?.kind !== "partition" || write.callNs < fromNs || endNs(read) > toNs) return false;
+
   const during = filter(operations, ({ callNs }) => callNs > fromNs && callNs < toNs);
-  const own = [...during].filter((one) => one.node === read.node && keysWritten(one).length > 0);
-  return (
-    own.some(({ callNs }) => callNs > write.callNs) && own.every((one) => one.outcome !== "ok" || endNs(one) > toNs)
+  const writesOfNode = [...during].filter(
+    (operation) => operation.node === read.node && keysWritten(operation).length > 0,
   );
+  const hasTriedSince = writesOfNode.some(({ callNs }) => callNs > write.callNs);
+  return hasTriedSince && writesOfNode.every((attempt) => attempt.outcome !== "ok" || endNs(attempt) > toNs);
 }
 
-function ofRegisters(violation: Violation, run: ProgramRun): string | false {
+const hadFaultBy = ({ faults }: ProgramRun, timeNs: number | null | undefined): boolean =>
+  faultBetween(faults, -Infinity, timeNs ?? Infinity) !== undefined;
+
+function causeInRegisters(violation: Violation, run: ProgramRun): string | false {
   const { class: name, claims = [], culprit = Infinity, key, timeNs } = violation;
   if (name === "read of a failed write")
     return operationsOf(violation, run).some(({ outcome }) => outcome === "fail") && definiteError;
-  // After a fault, two leaders or a repeated request fork a cas, too.
-  if (name === "forked CAS") return faultBetween(run.faults, -Infinity, timeNs ?? Infinity) === undefined && twoSteps;
-  const [by = Infinity] = claims.flatMap((claim) =>
+  // After a fault, two leaders or a repeated request can fork a cas too.
+  if (name === "forked CAS") return !hadFaultBy(run, timeNs) && twoSteps;
+
+  // The violation names the write that had replaced the value which the read returned.
+  const [writeIndex = Infinity] = claims.flatMap((claim) =>
     claim.says === "replaced" || claim.says === "left behind" ? claim.by : [],
   );
   const read = run.operations.at(culprit);
-  const write = run.operations.at(by);
+  const write = run.operations.at(writeIndex);
   if (name !== "stale read" || read?.function !== "get" || write === undefined) return false;
   return isStaleRead(run, read, write, key) && staleRead;
 }
 
-function ofTransactions({ class: name, counterexample, timeNs }: Violation, run: ProgramRun): string | false {
+/** The names of the cycles that need the order of one process, or that of real time. */
+const orderAnomaly = /-(?:process|realtime)$/;
+
+const overlap = (first: Operation, second: Operation): boolean =>
+  first !== second && first.callNs <= endNs(second) && second.callNs <= endNs(first);
+
+function causeInTransactions({ class: name, counterexample, timeNs }: Violation, run: ProgramRun): string | false {
   if (name === "G1a") return `an aborted transaction leaves some of its writes, or ${definiteError}`;
+
   const { transactions = [], edges = [] } = counterexample ?? {};
-  const shown = transactions.flatMap(({ index }) => run.operations.at(index) ?? []);
-  if (/-(?:process|realtime)$/.test(name))
-    return (
-      edges.some(({ kind, from, to, key }) => {
-        const read = shown[from];
-        const write = shown[to];
-        return kind === "rw" && read !== undefined && write !== undefined && isStaleRead(run, read, write, key);
-      }) && staleRead
-    );
-  // Transactions that follow each other cannot interleave, and across a fault they need not.
-  const overlap = (one: Operation, other: Operation): boolean =>
-    one !== other && one.callNs <= endNs(other) && other.callNs <= endNs(one);
-  const keysOf = (at: number, isWrite: boolean): readonly JsonValue[] =>
-    stepsIn(transactions[at]?.steps ?? []).flatMap((step) => (step.isWrite || !isWrite ? [step.key] : []));
-  const conflict = (one: number, other: number): boolean =>
-    keysOf(one, true).some((key) => keysOf(other, name === "incompatible orders").includes(key));
-  const meet = shown.some((one, at) => shown.some((other, place) => overlap(one, other) && conflict(at, place)));
-  if (!meet || name === "garbage" || name === "duplicate") return false;
-  if (faultBetween(run.faults, -Infinity, timeNs ?? Infinity) !== undefined) return false;
+  const involved = transactions
+    .map(({ index }) => run.operations.at(index))
+    .filter((operation) => operation !== undefined);
+
+  if (orderAnomaly.test(name)) {
+    const hasStaleRead = edges.some(({ kind, from, to, key }) => {
+      const read = involved[from];
+      const write = involved[to];
+      return kind === "rw" && read !== undefined && write !== undefined && isStaleRead(run, read, write, key);
+    });
+    return hasStaleRead && staleRead;
+  }
+
+  // The remaining causes need two transactions that ran at the same time on the same key, without a fault to blame.
+  const keysOf = (position: number, onlyWritten: boolean): readonly JsonValue[] =>
+    stepsIn(transactions[position]?.steps ?? [])
+      .filter((step) => step.isWrite || !onlyWritten)
+      .map(({ key }) => key);
+  const conflict = (writer: number, rival: number): boolean =>
+    keysOf(writer, true).some((key) => keysOf(rival, name === "incompatible orders").includes(key));
+  const hasRace = involved.some((first, firstPosition) =>
+    involved.some((second, secondPosition) => overlap(first, second) && conflict(firstPosition, secondPosition)),
+  );
+  if (!hasRace || name === "garbage" || name === "duplicate" || hadFaultBy(run, timeNs)) return false;
+
   return name === "lost update" || name === "incompatible orders" ? overwritten : interleaved;
 }
 
-function ofIds(violation: Violation, run: ProgramRun): string {
+function causeInIds(violation: Violation, run: ProgramRun): string {
   const [first, second] = operationsOf(violation, run);
   return first?.node === second?.node
     ? "a node forgets which ids it has given. A node must never repeat an id"
     : "each node counts by itself. Ids must differ between nodes, too: the node's name can be a part of them";
 }
 
-const finders: Readonly<Partial<Record<string, typeof ofRegisters>>> = {
-  linearizability: ofRegisters,
-  "failed-but-seen": ofRegisters,
-  "unique-ids": ofIds,
-  isolation: ofTransactions,
+/** By the name of the checker that found the violation. */
+const causeFinders: Readonly<Partial<Record<string, typeof causeInRegisters>>> = {
+  linearizability: causeInRegisters,
+  "failed-but-seen": causeInRegisters,
+  "unique-ids": causeInIds,
+  isolation: causeInTransactions,
 };
 
-/** The typical cause of a violation, if the history supports one. That is advice, and no finding. */
+/** The typical cause of a violation, or false if the history supports none. A cause is advice, and not a finding. */
 export const typicalCause = (violation: Violation, run: ProgramRun): string | false =>
-  finders[violation.checker]?.(violation, run) ?? false;
+  causeFinders[violation.checker]?.(violation, run) ?? false;

@@ -1,4 +1,6 @@
-// The checkers of Maelstrom's workloads and of its protocol, as values.
+// Assembles the checkers for a run of a Maelstrom program: those of the workloads that no general checker fits, and
+// those that every such run gets, which judge the protocol and the replies. `explained` wraps any checker to add
+// advice.
 import {
   addsOrShowsElement,
   all,
@@ -14,9 +16,12 @@ import {
 } from "../../checker/index.js";
 import { typicalCause } from "./advice.js";
 import { eachKey } from "./common.js";
-import { checkEventualCounter, checkEventualSet } from "./convergence.js";
-import { checkProtocol, checkReplies, measureMessages, messageCountsIn, checkEcho } from "./replies.js";
-import { whyStricter, type Judged } from "./stricter.js";
+import { checkEventualCounter } from "./eventual-counter.js";
+import { checkEventualSet } from "./eventual-set.js";
+import { checkEcho } from "./echo.js";
+import { measureMessages, messageCountsIn } from "./message-counts.js";
+import { checkProtocol, checkReplies } from "./replies.js";
+import { whyStricter, type JudgedRun } from "./stricter.js";
 import { checkWriteCycles } from "./write-cycles.js";
 
 export const programCheckers = {
@@ -34,62 +39,76 @@ export const programCheckers = {
   }),
 } satisfies Record<string, Checker>;
 
-/** Ends the sentence of a violation with its typical cause, and says if Maelstrom would be more lenient. */
-export const explained = (checker: Checker): Checker => ({
-  ...checker,
-  model: checker.model,
-  check: (run) =>
-    composed(
-      resultsOf(checker, run).map((result) => ({
-        ...result,
-        violations: result.violations.map((violation, at) =>
-          at < maxExplained ? withTypicalCause(violation, judged(checker, run, violation, result.level)) : violation,
-        ),
-      })),
-    ),
-});
-
-/** Each may need another check of its key. */
+/** Only this many violations of a result are explained, because each may need another check of its key. */
 const maxExplained = 10;
 
-function withTypicalCause(violation: Violation, run: Judged): Violation {
-  const cause = typicalCause(violation, run);
-  const parts = [violation.message, cause && `Typical cause: ${cause}.`, whyStricter(violation, run)];
-  return { ...violation, message: parts.filter(Boolean).join(" ") };
+/** Wraps a checker so that each violation ends with its typical cause, and says if Maelstrom would be more lenient. */
+export function explained(checker: Checker): Checker {
+  return {
+    ...checker,
+    model: checker.model,
+    check(run) {
+      const results = resultsOf(checker, run).map((result) => {
+        const violations = result.violations.map((violation, index) => {
+          if (index >= maxExplained) return violation;
+          return withAdvice(violation, judgedRunOf(checker, run, violation, result.level));
+        });
+        return { ...result, violations };
+      });
+      return composed(results);
+    },
+  };
 }
 
-const judged = (checker: Checker, run: Recorded, { key }: Violation, level: string | undefined): Judged => ({
-  ...withSequences(run),
-  level,
-  remainsWith(outcomeOf) {
-    const operations = Array.from(sequencesOf(run).operations, (one) => {
-      const outcome = one.key === key ? outcomeOf(one) : "fail";
-      return outcome === one.outcome
-        ? one
-        : { ...one, outcome, output: null, returnNs: outcome === "info" ? null : (one.returnNs ?? one.callNs) };
-    });
-    return resultsOf(checker, { ...run, operations, corruptions: { count: 0 } }).some(({ valid }) => valid === false);
-  },
-});
+function withAdvice(violation: Violation, run: JudgedRun): Violation {
+  const cause = typicalCause(violation, run);
+  const sentences = [violation.message, cause && `Typical cause: ${cause}.`, whyStricter(violation, run)];
+  return { ...violation, message: sentences.filter(Boolean).join(" ") };
+}
+
+/** Gives stricter.ts the run, and a way to check the violation's key again with other outcomes. */
+function judgedRunOf(checker: Checker, run: Recorded, { key }: Violation, level: string | undefined): JudgedRun {
+  return {
+    ...withSequences(run),
+    level,
+    remainsWith(outcomeOf) {
+      const operations = Array.from(sequencesOf(run).operations, (operation) => {
+        // Operations on other keys count as failed, so that they cannot cause a violation.
+        const outcome = operation.key === key ? outcomeOf(operation) : "fail";
+        if (outcome === operation.outcome) return operation;
+
+        const returnNs = outcome === "info" ? null : (operation.returnNs ?? operation.callNs);
+        return { ...operation, outcome, output: null, returnNs };
+      });
+      return resultsOf(checker, { ...run, operations, corruptions: { count: 0 } }).some(({ valid }) => valid === false);
+    },
+  };
+}
 
 const protocol: Checker = explained({ name: "protocol", check: (run) => checkProtocol(withSequences(run)) });
 const writeCycles: Checker = { name: "write-cycles", check: checkWriteCycles };
 
-/** What a cluster of programs checks. The share `availability` of all requests must succeed. */
+/** The checks that every run of a program gets. `settings.availability` is the share of requests that must succeed. */
 export const programChecker = (
   model: string,
   settings: { readonly availability: number; readonly "link-faults-left-out": boolean },
 ): Checker => {
-  const of = (run: Recorded) => ({ ...withSequences(run), model });
+  const withModelName = (run: Recorded) => ({ ...withSequences(run), model });
   return all(
     protocol,
     ...(model === "rw-register" ? [writeCycles] : []),
-    { name: "replies", check: (run) => ({ ...checkReplies(of(run), settings.availability), isBoundByTime: true }) },
-    { name: "messages", check: (run) => measureMessages(of(run), settings["link-faults-left-out"]) },
+    {
+      name: "replies",
+      check: (run) => ({ ...checkReplies(withModelName(run), settings.availability), isBoundByTime: true }),
+    },
+    { name: "messages", check: (run) => measureMessages(withModelName(run), settings["link-faults-left-out"]) },
   );
 };
 
-/** For a stored history. A program's mistake ended its run, so the operations before it must not pass as valid. */
+/**
+ * Checks a stored history for the violations of the protocol that its run recorded. Such a violation ended the run, so
+ * the operations before it must not pass as valid.
+ */
 export const recordedMistakes: Checker = {
   name: protocol.name,
   check(run) {

@@ -1,4 +1,5 @@
-// What the checkers of Maelstrom's workloads share.
+// Helpers that the checkers of Maelstrom's workloads share: to find faults and final reads, to create violations, and
+// to judge a history key by key.
 import { toArray, filter, type HistoryEvent, type Operation, type Sequence } from "../../history/index.js";
 import {
   answered,
@@ -23,25 +24,29 @@ import {
   type ViolationClass,
 } from "../../checker/index.js";
 
+/** The history of a program's run, as these checkers need it. */
 export interface ProgramRun extends Pick<Recorded, "faults" | "nodes"> {
   readonly events: Sequence<HistoryEvent>;
   readonly operations: Sequence<Operation>;
-  /** The events that are neither calls nor completions, which saves a pass over all. */
+  /** The events that are neither calls nor completions. Having them apart saves a pass over all events. */
   readonly others?: readonly HistoryEvent[];
 }
 
-/** One mistake repeats all through a run, and a few examples show it. */
+/** The most violations of one kind to report. One mistake repeats all through a run, and a few examples show it. */
 export const maxShown = 5;
 
 export { answered, endOf, nodeOf };
 
-/** A violation that concerns no single key. */
-export const mistake = (
-  kind: readonly [checker: string, shape: string],
+/**
+ * Creates a violation that concerns no single key. `shape` is a short name for this kind of mistake, and becomes the
+ * last part of the fingerprint.
+ */
+export const keylessViolation = (
+  origin: readonly [checker: string, shape: string],
   name: ViolationClass,
   operations: readonly Operation[],
   message: string,
-): Violation => ({ ...violationAt(name, kind, operations, message), key: null });
+): Violation => ({ ...violationAt(name, origin, operations, message), key: null });
 
 /** The operations that a violation names. */
 export const operationsOf = ({ operations, related = [] }: Violation, run: ProgramRun): readonly Operation[] =>
@@ -57,7 +62,7 @@ export function faultBetween(faults: readonly FaultSpan[], fromNs: number, toNs:
 /** How long Maelstrom lets the nodes converge after the load. */
 export const recoveryNs = 10e9;
 
-/** How long after the end of the load and of all faults an operation began. Null if it is no final read. */
+/** How long after the start of the final phase a read was called, in nanoseconds. Null if it is not a final read. */
 export function pauseBefore({ events }: Pick<ProgramRun, "events">, operation: Operation): number | null {
   const beganNs = isCalledIn(events, operation, "final-read") ? startOfPhase(events, "final-read") : null;
   return beganNs === null ? null : operation.callNs - beganNs;
@@ -65,7 +70,7 @@ export function pauseBefore({ events }: Pick<ProgramRun, "events">, operation: O
 
 /** The first operation of each node. */
 export const firstOfEachNode = (operations: readonly Operation[]): readonly Operation[] =>
-  [...groupBy(operations, nodeOf).values()].flatMap((own) => own.slice(0, 1));
+  [...groupBy(operations, nodeOf).values()].flatMap((ofNode) => ofNode.slice(0, 1));
 
 /** The answered reads at the end of a run, and an unknown reason if some node has none. */
 export function finalReadsOf(run: ProgramRun) {
@@ -74,44 +79,59 @@ export function finalReadsOf(run: ProgramRun) {
   const reads = toArray(answered(operations, "get")).filter(
     (read) => read.callNs >= writtenNs && isCalledIn(events, read, "final-read"),
   );
-  const all = nodes ?? [...new Set(Array.from(operations, nodeOf))];
-  const unread = all.filter((node) => !reads.some((read) => nodeOf(read) === node));
+
+  const requiredNodes = nodes ?? [...new Set(Array.from(operations, nodeOf))];
+  const unreadNodes = requiredNodes.filter((node) => !reads.some((read) => nodeOf(read) === node));
   const reason: UnknownReason = {
-    ...unknownReason("final-reads-missing", `no final read was answered by ${unread.join(", ")}`),
+    ...unknownReason("final-reads-missing", `no final read was answered by ${unreadNodes.join(", ")}`),
     advice: "let each node answer the final reads; minos trace shows what it got and sent",
   };
-  return { reads, unknownReasons: unread.length === 0 ? [] : [reason] };
+  return { reads, unknownReasons: unreadNodes.length === 0 ? [] : [reason] };
 }
 
-/** Lets the check of one object judge each key of a file by itself. */
-export const eachKey =
-  (check: (run: ProgramRun) => CheckerResult) =>
-  (recorded: Recorded): CheckerResult => {
+/**
+ * Turns the check of a single object into one that judges each key by itself. A history from a file may have many keys.
+ */
+export function eachKey(check: (run: ProgramRun) => CheckerResult): (recorded: Recorded) => CheckerResult {
+  return (recorded) => {
     const run = withSequences(recorded);
     const keys = keysIn(run.operations);
     if (keys.every(({ key }) => key === null)) return check(run);
-    const results = keys.map(({ key, operations }) => {
-      const nodes = Array.from(
-        filter(operations, (one) => isCalledIn(run.events, one, "final-read")),
-        nodeOf,
-      );
-      const result = check({ ...run, operations, ...(nodes.length === 0 ? {} : { nodes: [...new Set(nodes)] }) });
-      const violations = result.violations.map((one) => ({ ...one, key }));
-      const unknown = result.unknown.map((one) => ({ ...one, message: `key ${show(key)}: ${one.message}` }));
-      return { ...result, violations, unknown };
-    });
-    const violations = results.flatMap((one) => one.violations);
-    const unknown = results.flatMap((one) => one.unknown);
-    const message = "In the end, the final reads of each key are right.";
-    const bound = results.every((one) => one.isBoundByTime) ? ({ isBoundByTime: true } as const) : {};
-    return { ...resultOf(results[0]?.checker ?? "", violations, {}, unknown), message, ...bound };
-  };
 
-/** The median of some durations, with the greatest beside it. Empty without any. */
+    const results = keys.map(({ key, operations }) => {
+      // Only the nodes that were asked for this key in the end must answer for it.
+      const finalReads = filter(operations, (operation) => isCalledIn(run.events, operation, "final-read"));
+      const nodes = [...new Set(Array.from(finalReads, nodeOf))];
+      const result = check({ ...run, operations, ...(nodes.length === 0 ? {} : { nodes }) });
+      return {
+        ...result,
+        violations: result.violations.map((violation) => ({ ...violation, key })),
+        unknown: result.unknown.map((reason) => ({ ...reason, message: `key ${show(key)}: ${reason.message}` })),
+      };
+    });
+
+    const violations = results.flatMap((result) => result.violations);
+    const unknown = results.flatMap((result) => result.unknown);
+    return {
+      ...resultOf(results[0]?.checker ?? "", violations, {}, unknown),
+      message: "In the end, the final reads of each key are right.",
+      ...boundByTimeIf(results.every((result) => result.isBoundByTime)),
+    };
+  };
+}
+
+/** Marks a result whose violations only say that something was late, which a starved machine could explain. */
+export const boundByTimeIf = (isOnlyLate: boolean) => (isOnlyLate ? ({ isBoundByTime: true } as const) : {});
+
+/** Rounds a duration to whole milliseconds, or to tenths if it is below 10 ms. */
+const roundedMs = (durationNs = 0): number =>
+  durationNs < 1e7 ? Math.round(durationNs / 1e5) / 10 : Math.round(durationNs / 1e6);
+
+/** A figure with the median of some durations, and the greatest as its detail. Without durations there is no figure. */
 export function latencyOf(name: string, durationsNs: readonly number[]): readonly Figure[] {
+  if (durationsNs.length === 0) return [];
+
   const sorted = durationsNs.toSorted((one, other) => one - other);
-  const ms = (ns = 0): number => (ns < 1e7 ? Math.round(ns / 1e5) / 10 : Math.round(ns / 1e6));
-  const median = ms(sorted[Math.floor(sorted.length / 2)]);
-  const max = ms(sorted.at(-1));
-  return sorted.length === 0 ? [] : [{ name: `median ${name}`, value: median, unit: "ms", detail: `max ${max} ms` }];
+  const medianMs = roundedMs(sorted[Math.floor(sorted.length / 2)]);
+  return [{ name: `median ${name}`, value: medianMs, unit: "ms", detail: `max ${roundedMs(sorted.at(-1))} ms` }];
 }

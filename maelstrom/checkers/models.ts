@@ -1,16 +1,20 @@
-// The checkers of Maelstrom's workloads as models of `minos check`. A file may hold anything, so
-// each says which operations it can judge.
+// Offers the checkers of Maelstrom's workloads to `minos check`, which judges a history from a file. A file may hold
+// any operations, so each model also says which form of inputs and answers it can judge.
 import { answers, anyShape, isSome, validating, takes } from "../../checker/index.js";
 import type { FileModel } from "../../run/index.js";
 import { programCheckers } from "./checkers.js";
 
-const element = takes(isSome, "an element");
+const takesElement = takes(isSome, "an element");
 
 export const programModels: readonly FileModel[] = [
   { checker: programCheckers.echo, validate: validating({ echo: takes(isSome, "a text", anyShape) }) },
   {
     checker: programCheckers.eventualSet,
-    validate: validating({ add: element, broadcast: element, get: answers(Array.isArray, "the list of elements") }),
+    validate: validating({
+      add: takesElement,
+      broadcast: takesElement,
+      get: answers(Array.isArray, "the list of elements"),
+    }),
     needsFinalReads: true,
   },
   {
@@ -23,7 +27,7 @@ export const programModels: readonly FileModel[] = [
   },
 ];
 
-/** The model of each workload that has another name than its model. */
+/** By the name of a workload: the model that judges it. Workloads with the same name as their model are left out. */
 export const modelsOfWorkloads: Readonly<Record<string, string>> = {
   broadcast: "eventual-set",
   "g-set": "eventual-set",

@@ -3,9 +3,11 @@ import { describe, expect, test } from "vitest";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import { objectModels, resultsOf, type FaultSpan } from "../../checker/index.js";
 import { last, runOf, shapeOf, type Row } from "../testing/rows.js";
-import { checkEventualCounter, checkEventualSet } from "./convergence.js";
+import { checkEventualCounter } from "./eventual-counter.js";
+import { checkEventualSet } from "./eventual-set.js";
 import { checkOffsetLog } from "../../workloads/index.js";
-import { checkReplies, measureMessages } from "./replies.js";
+import { measureMessages } from "./message-counts.js";
+import { checkReplies } from "./replies.js";
 
 type Case = readonly [claim: string, rows: readonly Row[], expected: string | boolean];
 

@@ -1,4 +1,8 @@
-// The clients `c0`, `c1`, …: each sends one request at a time, and judges the form of its reply.
+// The clients of a program, which Maelstrom's protocol names `c0`, `c1`, and so on. A `Caller` sends one request at a
+// time to a node, and turns the reply into the outcome of an operation.
+//
+// A caller also judges the form of the reply. Most programs come from learners, so for a malformed or missing reply it
+// reports what the node wrote, what was expected, and if possible the likely cause.
 import type { ClientAnswer, ClientHooks, NodeName } from "../../cluster/index.js";
 import { noReply, type JsonValue } from "../../history/index.js";
 import type { Call } from "./calls.js";
@@ -17,11 +21,12 @@ import {
   type ProtocolMistake,
 } from "./protocol.js";
 
-export interface Asking {
+/** A request that a caller is to send. */
+export interface CallerRequest {
   readonly node: NodeName;
   readonly call: Call;
   readonly timeoutMs: number;
-  /** The operation of the load; null for `init` and `topology`, which a node must answer. */
+  /** The operation of the load. It is null for the setup requests `init` and `topology`, which a node must answer. */
   readonly operation: { readonly thread: number; readonly key: JsonValue; readonly hooks: ClientHooks } | null;
 }
 
@@ -34,16 +39,19 @@ export interface CallerOptions {
   unfinishedLineOf(node: NodeName): string;
   /** How long ago the node wrote its last line. */
   silentMsOf(node: NodeName): number;
-  complain(mistake: ProtocolMistake): void;
+  reportMistake(mistake: ProtocolMistake): void;
 }
 
-interface Open extends Asking {
+/** A request that waits for its reply. */
+interface OpenRequest extends CallerRequest {
+  /** The `msg_id` of the request. */
   readonly id: number;
+  /** The request as it was written to the node. */
   readonly line: string;
   cancelTimeOut(): void;
-  /** A message for this client that names no request of it. */
+  /** The line of a reply that arrived for this client with the wrong `in_reply_to`, if any did. */
   stray: string | null;
-  done(answer: ClientAnswer): void;
+  resolve(answer: ClientAnswer): void;
 }
 
 const silenceHint = (isSetup: boolean): string =>
@@ -51,79 +59,113 @@ const silenceHint = (isSetup: boolean): string =>
     ? " Does it read one line at a time, and flush standard output after each line?"
     : " It has stopped writing. Does it forget to reply or to flush, or wait for a reply inside its read loop?";
 
-/** Names what Maelstrom refuses in a reply whose type and value are right. It checks only the type of `init_ok`. */
+/**
+ * Says what Maelstrom would refuse in a reply whose type and value are right: an integer that is written as a float, or
+ * an extra field. Maelstrom allows any fields in `init_ok`. `exact` is the body with its numbers as they were written.
+ */
 function flawOf({ request, expects, takesFloats }: Call, body: Body, exact: Body): string | undefined {
-  const allowed = ["type", "in_reply_to", ...(expects === null ? [] : [expects.field])];
-  const float = floatIn(takesFloats === true || request.type === "init" ? exact["in_reply_to"] : exact);
+  const isInit = request.type === "init";
+  const mustBeIntegers = takesFloats === true || isInit ? exact["in_reply_to"] : exact;
+  const float = floatIn(mustBeIntegers);
   if (float !== undefined) return `It must write ${float} as an integer.`;
-  return request.type === "init" ? undefined : surplusIn(body, allowed, "msg_id");
+  if (isInit) return undefined;
+
+  const allowed = ["type", "in_reply_to", ...(expects === null ? [] : [expects.field])];
+  return surplusIn(body, allowed, "msg_id");
+}
+
+const replyTypeOf = (call: Call): string => `${call.request.type}_ok`;
+
+/** Whether an `in_reply_to` names one of the client's requests before that with the id `currentId`. */
+const isEarlierId = (id: JsonValue | undefined, currentId: number): boolean =>
+  typeof id === "number" && id >= 1 && id < currentId;
+
+/** The outcome that an error reply gives. Some codes are answers, such as "the key does not exist" for a read. */
+function answerOfError(call: Call, code: number, text: JsonValue | undefined): ClientAnswer {
+  const output = call.answers?.[code];
+  if (output !== undefined) return { outcome: "ok", output };
+
+  const detail = typeof text === "string" ? `: ${shortened(text)}` : "";
+  const error = `error ${code} (${errorNameOf(code) ?? "own code"})${detail}`;
+  return { outcome: isDefinite(code) ? "fail" : "info", error };
 }
 
 export class Caller {
   #lastId = 0;
-  #open: Open | null = null;
+  #open: OpenRequest | null = null;
 
   constructor(
     readonly name: string,
     private readonly options: CallerOptions,
   ) {}
 
-  ask(asking: Asking): Promise<ClientAnswer> {
-    const { node, call, timeoutMs, operation } = asking;
-    const id = (this.#lastId += 1);
+  /** Sends a request. The promise always resolves: a missing or malformed reply gives the outcome `info`. */
+  ask(callerRequest: CallerRequest): Promise<ClientAnswer> {
+    const { node, call, timeoutMs, operation } = callerRequest;
+    this.#lastId += 1;
+    const id = this.#lastId;
     // In Node.js 20, a spread with a further field is much slower.
     const body = Object.assign({}, call.request, { msg_id: id });
+
     operation?.hooks.called();
     const line = this.options.deliver({ src: this.name, dest: node, body });
-    return new Promise((done) => {
-      const cancelTimeOut = this.#timeOut(id, timeoutMs);
-      this.#open = { node, call, timeoutMs, operation, id, line, cancelTimeOut, stray: null, done };
-      this.#note("ask", this.#open, () => briefOf(body));
+
+    return new Promise((resolve) => {
+      const cancelTimeOut = this.#startTimer(id, timeoutMs);
+      this.#open = { node, call, timeoutMs, operation, id, line, cancelTimeOut, stray: null, resolve };
+      this.#noteInJournal("ask", this.#open, () => briefOf(body));
     });
   }
 
-  /** Takes a message that the node `from` wrote for this client. Any node may answer. */
+  /**
+   * Takes a message that the node `from` wrote for this client. Any node may answer, not only the one that was asked.
+   */
   receive(from: NodeName, line: string, message: Message): void {
     const open = this.#open;
     if (open === null) return;
+
     const { body } = message;
-    // Maelstrom's Go library leaves the code of a time-out out: findings/maelstrom-go-timeout.sh.
-    const { type, code = errorCodes.timeout, text, in_reply_to: id } = body;
-    const isEarlier = typeof id === "number" && id >= 1 && id < open.id;
-    if (id !== open.id) {
-      const isMeantAsReply = type === `${open.call.request.type}_ok` || type === "error";
-      if (isMeantAsReply && (!isEarlier || open.stray === null)) open.stray = line;
-      // Nothing else can be meant, and a learner should not wait for the time-out.
-      if (open.operation === null && !isEarlier && isMeantAsReply) this.#giveUp(open.id);
-      return;
-    }
+    if (body["in_reply_to"] !== open.id) return this.#receiveStray(open, line, body);
+
     open.operation?.hooks.returned();
-    this.#note("answer", open, () => briefOf(body), from);
-    if (type === "error" && typeof code === "number" && open.operation !== null) {
-      const output = open.call.answers?.[code];
-      const error = `error ${code} (${errorNameOf(code) ?? "own code"})${typeof text === "string" ? `: ${shortened(text)}` : ""}`;
-      return this.#end(
-        output === undefined ? { outcome: isDefinite(code) ? "fail" : "info", error } : { outcome: "ok", output },
-      );
-    }
-    const isOk = type === `${open.call.request.type}_ok`;
+    this.#noteInJournal("answer", open, () => briefOf(body), from);
+
+    // Maelstrom's Go library leaves out the code of a time-out: findings/maelstrom-go-timeout.sh.
+    const { type, code = errorCodes.timeout, text } = body;
+    const isErrorToLoad = type === "error" && open.operation !== null;
+    if (isErrorToLoad && typeof code === "number") return this.#end(answerOfError(open.call, code, text));
+
     const exact = exactBody(line, message);
-    const output = isOk ? open.call.output(body, exact) : undefined;
+    const output = type === replyTypeOf(open.call) ? open.call.output(body, exact) : undefined;
     const flaw = output === undefined ? undefined : flawOf(open.call, body, exact);
     if (output !== undefined && flaw === undefined) return this.#end({ outcome: "ok", output });
-    const why = type === "error" && open.operation !== null ? 'An error needs a number as its "code".' : flaw;
-    const lacks = why === undefined ? "" : ` ${why}`;
-    this.#complain(open, from, "wrong-reply", `answered ${shortened(open.line)} with ${shortened(line)}.${lacks}`);
+
+    const reason = isErrorToLoad ? 'An error needs a number as its "code".' : flaw;
+    const remark = reason === undefined ? "" : ` ${reason}`;
+    this.#report(open, from, "wrong-reply", `answered ${shortened(open.line)} with ${shortened(line)}.${remark}`);
     this.#end({ outcome: "info", error: "a malformed reply" });
   }
 
-  /** Takes a message that a node wrote to itself under this client's name. */
-  overhear(from: NodeName, line: string, { body }: Message): void {
+  /** Remembers a reply that does not name the open request, because it may explain a time-out. */
+  #receiveStray(open: OpenRequest, line: string, { type, in_reply_to: repliedId }: Body): void {
+    const isMeantAsReply = type === replyTypeOf(open.call) || type === "error";
+    if (!isMeantAsReply) return;
+
+    const isLateReply = isEarlierId(repliedId, open.id);
+    if (!isLateReply || open.stray === null) open.stray = line;
+    // During the setup the reply can only be meant for this request, and a learner should not wait for the time-out.
+    if (open.operation === null && !isLateReply) this.#giveUp(open.id);
+  }
+
+  /** Takes a message that a node wrote to itself under this client's name, probably as a reply with unswapped names. */
+  receiveSelfAddressed(from: NodeName, line: string, { body }: Message): void {
     const open = this.#open;
-    // A node may put off a request of the load in this way.
-    if (open?.node !== from || (open.operation !== null && body["type"] !== `${open.call.request.type}_ok`)) return;
-    const what = `wrote ${shortened(line)} to itself. A reply swaps the "src" and the "dest" of its request.`;
-    this.#complain(open, from, "wrong-reply", what);
+    if (open?.node !== from) return;
+    // A node may put off a request of the load by sending it to itself, so only the type of a reply is a mistake there.
+    if (open.operation !== null && body["type"] !== replyTypeOf(open.call)) return;
+
+    const description = `wrote ${shortened(line)} to itself. A reply swaps the "src" and the "dest" of its request.`;
+    this.#report(open, from, "wrong-reply", description);
     this.#end({ outcome: "info", error: "a malformed reply" });
   }
 
@@ -132,61 +174,73 @@ export class Caller {
     this.#end({ outcome: "info", error: "the client was closed" });
   }
 
-  /** The open request cannot time out while its node is paused. Afterwards it gets its whole time again. */
+  /**
+   * Keeps the open request from timing out while its node is paused. Afterwards the request gets its whole time again.
+   */
   setPaused(isPaused: boolean): void {
     const open = this.#open;
     open?.cancelTimeOut();
-    if (open !== null && !isPaused) open.cancelTimeOut = this.#timeOut(open.id, open.timeoutMs);
+    if (open !== null && !isPaused) open.cancelTimeOut = this.#startTimer(open.id, open.timeoutMs);
   }
 
-  #timeOut(id: number, afterMs: number): () => void {
+  /** Returns a function that cancels the timer. */
+  #startTimer(id: number, afterMs: number): () => void {
     const { clock } = this.options;
     return clock.after(afterMs, () => clock.afterOutput(() => this.#giveUp(id)));
   }
 
+  /** Ends the request with this id if it is still open, and reports why it may have got no reply. */
   #giveUp(id: number): void {
     const open = this.#open;
     if (open?.id !== id) return;
+
     const { node, stray, timeoutMs, operation } = open;
     const request = shortened(open.line);
-    const unfinished = this.options.unfinishedLineOf(node);
     const strayId = stray === null ? null : (JSON.parse(stray) as Message).body["in_reply_to"];
-    // The repetition of an earlier reply is allowed, so it proves nothing.
-    const isRepeat = typeof strayId === "number" && strayId >= 1 && strayId < id;
-    if (stray !== null && !isRepeat) {
-      const wrong = strayId === undefined ? 'has no "in_reply_to"' : 'has a wrong "in_reply_to"';
-      this.#complain(open, node, "wrong-id", `answered ${request} with ${shortened(stray)}, which ${wrong}.`);
+    // A node may repeat an earlier reply, so that proves nothing.
+    if (stray !== null && !isEarlierId(strayId, id)) {
+      const flaw = strayId === undefined ? 'has no "in_reply_to"' : 'has a wrong "in_reply_to"';
+      this.#report(open, node, "wrong-id", `answered ${request} with ${shortened(stray)}, which ${flaw}.`);
     } else {
-      const hints = [
-        stray === null ? "" : ` Its reply ${shortened(stray)} names an earlier request.`,
-        unfinished === "" ? "" : ` It wrote ${shortened(unfinished)}, but no line break after it.`,
-        unfinished === "" && this.options.silentMsOf(node) > timeoutMs / 2 ? silenceHint(operation === null) : "",
-      ];
-      const what = `did not answer ${request} within ${timeoutMs / 1000} s.${hints.join("")}`;
-      this.#complain(open, node, operation === null ? "no-setup" : "no-reply", what);
+      const description = `did not answer ${request} within ${timeoutMs / 1000} s.${this.#hintsOnSilence(open)}`;
+      this.#report(open, node, operation === null ? "no-setup" : "no-reply", description);
     }
     this.#end({ outcome: "info", error: noReply });
   }
 
-  #complain({ call, id, operation }: Open, node: NodeName, mistake: ProtocolMistake["mistake"], what: string): void {
-    const value = call.expects === null ? "" : `,"${call.expects.field}":${call.expects.shown}`;
-    const fields = `"type":"${call.request.type}_ok","in_reply_to":${id}${value}`;
-    const expected = `{"src":"${node}","dest":"${this.name}","body":{${fields}}}`;
-    const message = `${node} ${what} Expected: ${expected}`;
-    this.options.complain({ node, mistake, message, thread: operation?.thread ?? null, request: call.request.type });
+  #hintsOnSilence({ node, stray, timeoutMs, operation }: OpenRequest): string {
+    let hints = stray === null ? "" : ` Its reply ${shortened(stray)} names an earlier request.`;
+
+    const unfinished = this.options.unfinishedLineOf(node);
+    if (unfinished !== "") hints += ` It wrote ${shortened(unfinished)}, but no line break after it.`;
+    else if (this.options.silentMsOf(node) > timeoutMs / 2) hints += silenceHint(operation === null);
+    return hints;
   }
 
-  #note(way: "ask" | "answer", { node, id, operation }: Open, text: () => string, by = node): void {
+  /** Reports a mistake of a node, with an example of the right reply. `description` follows the node's name. */
+  #report(open: OpenRequest, node: NodeName, mistake: ProtocolMistake["mistake"], description: string): void {
+    const { call, id, operation } = open;
+    const value = call.expects === null ? "" : `,"${call.expects.field}":${call.expects.shown}`;
+    const fields = `"type":"${replyTypeOf(call)}","in_reply_to":${id}${value}`;
+    const expected = `{"src":"${node}","dest":"${this.name}","body":{${fields}}}`;
+
+    const message = `${node} ${description} Expected: ${expected}`;
+    const thread = operation?.thread ?? null;
+    this.options.reportMistake({ node, mistake, message, thread, request: call.request.type });
+  }
+
+  #noteInJournal(kind: "ask" | "answer", { node, id, operation }: OpenRequest, text: () => string, peer = node): void {
     if (operation === null || !this.options.journal.isKept) return;
+
     const name = `${this.name} ${id}`;
     const commandOf = () => ({ id: name, request: name, key: operation.key, text: text() });
-    this.options.journal.ofClient(way, node, operation.thread, commandOf, by);
+    this.options.journal.noteClientMessage(kind, node, operation.thread, commandOf, peer);
   }
 
   #end(answer: ClientAnswer): void {
     const open = this.#open;
     this.#open = null;
     open?.cancelTimeOut();
-    open?.done(answer);
+    open?.resolve(answer);
   }
 }

@@ -1,15 +1,16 @@
-// The time of a cluster of programs. Nothing between the nodes reads another clock.
+// The clock of a cluster of programs. The router, the network and the clients use no other source of time, so the same
+// code runs in real time with `RealClock`, and in virtual time with the clock in maelstrom/virtual/clock.ts.
 import type { Random } from "../../common/index.js";
 import { systemClock } from "../../history/index.js";
 
 export interface Clock {
-  /** Only differences are meaningful. */
+  /** The present time. Only differences are meaningful. */
   readonly nowNs: () => number;
-  /** Calls back once. The returned function cancels the call. */
+  /** Calls `run` once, after the delay. The returned function cancels the call. */
   after(delayMs: number, run: () => void): () => void;
-  /** Calls back once Minos has read what the nodes have written until now. */
+  /** Calls `run` as soon as Minos has read what the nodes have written until now. */
   afterOutput(run: () => void): void;
-  /** Numbers in [0, 1) for the delays and losses of one path. */
+  /** Returns a source of random numbers in [0, 1), for the delays and losses between one sender and one receiver. */
   noise(random: Random): () => number;
 }
 
@@ -29,7 +30,9 @@ export class RealClock implements Clock {
     };
   }
 
-  /** After a stall of this process, a line may already wait in its pipe. */
+  /**
+   * After a stall of this process, timers fire before pipes are read. So this waits for one round of the event loop.
+   */
   afterOutput(run: () => void): void {
     setImmediate(run);
   }
@@ -38,7 +41,7 @@ export class RealClock implements Clock {
     return () => random.unit();
   }
 
-  /** Cancels all calls. */
+  /** Cancels all calls that `after` has planned. */
   stop(): void {
     for (const timer of this.#timers) clearTimeout(timer);
     this.#timers.clear();

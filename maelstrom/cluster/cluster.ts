@@ -1,5 +1,9 @@
-// A cluster of programs on standard input and output. Minos carries every message itself, so faults
-// need no proxy and no privileges. A subclass brings the clock and the nodes.
+// A cluster of Maelstrom programs. Each node reads messages from standard input and writes messages to standard output.
+// Minos carries every message itself (router.ts), so faults of the network need no proxy and no privileges.
+//
+// This class has all that does not depend on the clock: it sets nodes up with `init` and `topology`, creates clients,
+// offers the faults, and ends the run at a program's first mistake. `StdioCluster` adds processes and real time, and
+// `VirtualCluster` adds simulated nodes and virtual time.
 import type { Checker } from "../../checker/index.js";
 import {
   BootInterrupted,
@@ -32,7 +36,7 @@ import { Router } from "./router.js";
 import type { ProgramSettings } from "./settings.js";
 import { neighboursIn } from "./topologies.js";
 
-const abilities: readonly CapabilityName[] = [
+const supportedCapabilities: readonly CapabilityName[] = [
   "kill",
   "terminate",
   "pause",
@@ -44,8 +48,10 @@ const abilities: readonly CapabilityName[] = [
   "client-death",
 ];
 
+/** A missing reply is recorded at most this often for each type of request. */
 const unansweredEveryNs = 1e9;
 
+/** The program under test, and how to test it. */
 export interface Program {
   readonly command: Command;
   readonly workload: ProgramWorkload;
@@ -57,17 +63,21 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
   readonly nodes: readonly NodeName[];
   protected readonly programs = new Map<NodeName, Node>();
   protected readonly router: Router;
+  /** The nodes that run and have answered their setup. */
   readonly #ready = new Set<NodeName>();
   readonly #listeners: ((event: ClusterEvent) => void)[] = [];
-  /** By thread: the client that sent a node its first `init`, until that thread takes it over. */
-  readonly #introducers = new Map<number, Caller>();
-  /** The client that sets each node up now. */
+  /** By thread: the client that sent a node its first `init`. The thread takes that client over for the load. */
+  readonly #initialCallers = new Map<number, Caller>();
+  /** For each node whose setup is under way: the client that sends it. */
   readonly #settingUp = new Map<NodeName, Caller>();
   readonly #paused = new Set<NodeName>();
   /** By type of request: when a missing reply was last reported. A fault may explain the first ones. */
   readonly #unansweredNs = new Map<string | null, number>();
-  /** Events that end the run. They wait until the load begins, because only then is there a history. */
-  #held: ClusterEvent[] | null = [];
+  /**
+   * Events that end the run, and that happened before the load began. They wait because there is no history to record
+   * them in yet. Null once the load has begun.
+   */
+  #heldEvents: ClusterEvent[] | null = [];
   #isOver = false;
 
   constructor(
@@ -83,7 +93,7 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
       random: createRandom(options.plan?.seed ?? 0, "router"),
       clock,
       isTraced: options.isTraced ?? true,
-      complain: (mistake) => this.#complain(mistake),
+      reportMistake: (mistake) => this.#reportMistake(mistake),
       onFlood: (detail) => this.end({ type: "error", detail, endsRun: true }),
       show: (line) => this.#emit({ type: "output", line }),
     });
@@ -100,16 +110,17 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
     this.#listeners.push(listener);
   }
 
-  /** A program's mistake during `init` is a verdict, so it does not fail the boot. */
+  /** Starts and sets up all nodes. A program's mistake during `init` is a violation, so it does not fail the boot. */
   async boot(signal: AbortSignal) {
     const beganNs = this.clock.nowNs();
     const onAbort = (): void => this.router.hangUp();
     signal.addEventListener("abort", onAbort, { once: true });
+
     try {
       for (const node of this.nodes) this.programs.set(node, this.createNode(this.#hooksOf(node)));
       for (const program of this.programs.values()) await program.start();
       for (const node of this.nodes) this.router.awaitFirstLine(node);
-      if (!signal.aborted) await this.#introduce(this.nodes);
+      if (!signal.aborted) await this.#setUp(this.nodes);
       if (signal.aborted) throw new BootInterrupted();
     } catch (error) {
       await this.teardown();
@@ -117,32 +128,35 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
     } finally {
       signal.removeEventListener("abort", onAbort);
     }
+
     return { bootMs: (this.clock.nowNs() - beganNs) / 1e6, details: { command: this.program.command.join(" ") } };
   }
 
   whyUnsupported(name: CapabilityName): string | null {
-    return abilities.includes(name) ? null : "a program has only messages and a process";
+    return supportedCapabilities.includes(name) ? null : "a program has only messages and a process";
   }
 
   readonly messages: Messages = {
     clientOf: (node, thread) => this.#clientOf(node, thread),
     loadBegins: (nowNs) => {
       this.router.journal.useClock(nowNs);
-      const held = this.#held ?? [];
-      this.#held = null;
+      const held = this.#heldEvents ?? [];
+      this.#heldEvents = null;
       for (const event of held) this.#emit(event);
     },
     counts: () => ({ ...this.router.counts }),
   };
 
   #clientOf(node: NodeName, thread: number): Client {
-    const caller = this.#introducers.get(thread) ?? this.router.newCaller(thread);
-    this.#introducers.delete(thread);
+    const caller = this.#initialCallers.get(thread) ?? this.router.newCaller(thread);
+    this.#initialCallers.delete(thread);
+
     return {
       invoke: async (invocation, hooks) => {
         const call = this.program.workload.calls[invocation.function]?.(invocation);
         if (call === undefined) throw new Error(`${this.program.workload.name} has no function ${invocation.function}`);
         if (!this.#ready.has(node) || this.#isOver) return { outcome: "fail", error: "the node is down" };
+
         const { key, timeoutMs } = invocation;
         return caller.ask({ node, call, timeoutMs, operation: { thread, key, hooks } });
       },
@@ -150,6 +164,7 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
     };
   }
 
+  // A program has no ports, but the interface of a cluster requires addresses.
   clientAddress = () => ({ host: "stdin", port: 0 });
   adminAddress = this.clientAddress;
 
@@ -159,11 +174,12 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
     return { node, ready: this.#ready.has(node), groups: [{ group: 0, members: this.nodes }] };
   }
 
+  /** The control of processes that both subclasses share. Each builds its `processes` from it. */
   protected readonly signals: Processes = {
     start: async (node) => {
       await this.programOf(node).start();
       this.router.restarting.add(node);
-      void this.#introduce([node]);
+      void this.#setUp([node]);
     },
     kill: async (node) => this.#stop(node, "SIGKILL"),
     terminate: async (node) => this.#stop(node, "SIGTERM"),
@@ -207,9 +223,10 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
 
   async healEverything(): Promise<void> {
     this.router.network.heal();
-    for (const [node, program] of this.programs)
+    for (const [node, program] of this.programs) {
       if (program.isRunning) await this.processes.resume(node);
       else await this.processes.start(node);
+    }
   }
 
   /** Ends all requests. What the nodes do from now on does not count. */
@@ -218,21 +235,27 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
     this.router.hangUp();
   }
 
-  /** Sends `init`, and to a node of a broadcast its neighbours. As in Maelstrom, no node gets ahead. */
-  async #introduce(nodes: readonly NodeName[]): Promise<void> {
+  /**
+   * Sends `init` to the nodes, and for a broadcast also `topology`. As in Maelstrom, all nodes must answer one request
+   * before any gets the next. The nodes are ready only if all answers arrive.
+   */
+  async #setUp(nodes: readonly NodeName[]): Promise<void> {
     const { workload, settings } = this.program;
     const init = (node: NodeName) => ({ type: "init", node_id: node, node_ids: this.nodes });
     const topology = () => ({ type: "topology", topology: neighboursIn(settings.topology, this.nodes) });
+
     const callers = nodes.map((node) => {
       const thread = this.nodes.indexOf(node);
       const caller = this.router.newCaller(thread);
-      if (this.#held !== null) this.#introducers.set(thread, caller);
+      if (this.#heldEvents !== null) this.#initialCallers.set(thread, caller);
       this.#settingUp.set(node, caller);
       return { node, caller };
     });
-    // Many nodes share few processors while they start.
+
+    // Many nodes share few processors while they start, so each node beyond five adds a second.
     const timeoutMs = this.options.system.timing.bootTimeoutMs + 1_000 * Math.max(0, this.nodes.length - 5);
-    for (const requestFor of [init, ...(workload.needsTopology ? [topology] : [])]) {
+    const requests = workload.needsTopology ? [init, topology] : [init];
+    for (const requestFor of requests) {
       if (this.#isOver) return;
       const answers = await Promise.all(
         callers.map(({ node, caller }) => {
@@ -244,6 +267,7 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
       const wasStopped = callers.some(({ node, caller }) => this.#settingUp.get(node) !== caller);
       if (wasStopped || answers.some(({ outcome }) => outcome !== "ok")) return;
     }
+
     for (const node of nodes) {
       this.#settingUp.delete(node);
       this.#ready.add(node);
@@ -264,10 +288,11 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
     const { settings } = this.program;
     const onError = (text: string): void => {
       for (const line of text.trimEnd().split("\n")) {
-        this.router.journal.logged(node, line);
+        this.router.journal.noteLogLine(node, line);
         if (settings["log-stderr"]) this.#emit({ type: "output", line: `${node} ${line}` });
       }
     };
+
     return {
       node,
       emit: (event) => this.#onProgramEvent(event),
@@ -276,7 +301,7 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
       },
       onEndlessLine: (begun) => {
         const message = `${node} wrote more than ${maxLineBytes / 2 ** 20} MiB without a line break: ${shortened(begun)} Expected: one message on each line.`;
-        this.#complain({ node, mistake: "not-json", message, thread: null, request: null });
+        this.#reportMistake({ node, mistake: "not-json", message, thread: null, request: null });
       },
       onError: settings["log-stderr"] || this.router.journal.isKept ? onError : () => undefined,
     };
@@ -284,23 +309,26 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
 
   #onProgramEvent(event: ClusterEvent): void {
     const { journal } = this.router;
-    if (event.type === "started" && this.#held === null)
+    if (event.type === "started" && this.#heldEvents === null)
       journal.note({ what: "start", node: event.node, text: "started" });
+
     if (event.type !== "exited") return this.#emit(event);
     if (this.#isOver) return;
+
     this.#ready.delete(event.node);
     journal.note({ what: "crash", node: event.node, text: event.signal ?? `exit code ${event.code}` });
     if (event.expected) this.#emit(event);
     else this.end({ ...event, endsRun: true });
   }
 
-  #complain(mistake: ProtocolMistake): void {
+  #reportMistake(mistake: ProtocolMistake): void {
     const event = { type: "protocol-error", ...mistake } as const;
     if (mistake.mistake !== "no-reply") {
       const { node, message: text } = mistake;
       if (!this.#isOver) this.router.journal.note({ what: "violation", node, invariant: "protocol", text });
       return this.end({ ...event, endsRun: true });
     }
+
     if (this.clock.nowNs() - (this.#unansweredNs.get(mistake.request) ?? -Infinity) < unansweredEveryNs) return;
     this.#unansweredNs.set(mistake.request, this.clock.nowNs());
     this.#emit(event);
@@ -310,8 +338,8 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
   protected end(event: ClusterEvent): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    if (this.#held === null) this.#emit(event);
-    else this.#held.push(event);
+    if (this.#heldEvents === null) this.#emit(event);
+    else this.#heldEvents.push(event);
     this.close();
   }
 

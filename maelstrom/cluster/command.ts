@@ -1,4 +1,6 @@
-// Finds out how to start a user's program.
+// Finds out how to start a user's program. The value of `--program` may be an executable, a script without the right to
+// be executed, or a whole command line such as `python3 node.py`. Each becomes a `Command` that works from any folder,
+// or an error that says what to fix. Windows has rules of its own, which are at the end of this file.
 import { existsSync, statSync } from "node:fs";
 import { delimiter, extname, resolve } from "node:path";
 import { findProgram, headOf, isProgram } from "../../cluster/index.js";
@@ -8,7 +10,7 @@ export type Command = readonly [file: string, ...args: string[]];
 
 export const isWindows = process.platform === "win32";
 
-/** By extension, for a script that the operating system cannot start by itself. */
+/** The interpreter for each file ending, for a script that the operating system cannot start by itself. */
 const interpreters: Readonly<Record<string, Command>> = {
   ...Object.fromEntries([".js", ".mjs", ".cjs"].map((extension) => [extension, [process.execPath]])),
   ".py": [isWindows ? "python" : "python3"],
@@ -16,31 +18,49 @@ const interpreters: Readonly<Record<string, Command>> = {
   ".jar": ["java", "-jar"],
 };
 
-const interpreterOf = (file: string, ending: string): Command | undefined =>
-  /^\.[cm]?ts$/.test(ending) ? typeScriptRunner(resolve(file)) : interpreters[ending];
+const typeScriptEnding = /^\.[cm]?ts$/;
 
-/** Any argument may be asked about, and `statSync` throws for one that is too long for a name. */
+const interpreterOf = (file: string, ending: string): Command | undefined =>
+  typeScriptEnding.test(ending) ? typeScriptRunner(resolve(file)) : interpreters[ending];
+
+/** `existsSync` comes first because any argument may be asked about, and `statSync` throws for too long a name. */
 const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
 
+const hasSeparator = (path: string): boolean => /[/\\]/.test(path);
+
+const shebangProgram = /^#![ \t]*([^ \t\n]*)/;
+/** A first line with only the path of Node.js, such as `#!/usr/local/bin/node`. That path differs between machines. */
+const shebangOfNodeAlone = /^#![ \t]*\S*\/node(?:js)?[ \t]*\n/;
+
 /** The program that a script's first line (#!) names. */
-const shebangOf = (path: string): string | undefined => /^#![ \t]*([^ \t\n]*)/.exec(headOf(path))?.[1];
+const shebangOf = (path: string): string | undefined => shebangProgram.exec(headOf(path))?.[1];
 
-/** A first line with only the path of Node.js, which differs from machine to machine. */
-const namesOnlyNode = (path: string): boolean => /^#![ \t]*\S*\/node(?:js)?[ \t]*\n/.test(headOf(path));
+/**
+ * Whether an argument names a file or a folder. A bare word such as `run` may be a subcommand, so it is never a folder.
+ */
+function namesPath(arg: string): boolean {
+  const looksLikePath = arg === "." || arg === ".." || arg.includes("/");
+  return isFile(arg) || (looksLikePath && existsSync(arg));
+}
 
-/** A bare word such as `run` may be a subcommand, so only a path counts as a folder. */
-const namesPath = (arg: string): boolean => isFile(arg) || (/^\.\.?$|\//.test(arg) && existsSync(arg));
+/** One argument: plain characters and quoted parts, without a space between them. */
+const argumentPattern = /(?:[^\s"']+|"[^"]*"|'[^']*')+/g;
+const quotedPart = /"([^"]*)"|'([^']*)'/g;
+const needsNoQuotes = /^[^\s"']+$/;
 
 /** Splits at spaces outside of quotes. A backslash has no meaning, because Windows has it in paths. */
 const argsOf = (text: string): readonly string[] =>
-  (text.match(/(?:[^\s"']+|"[^"]*"|'[^']*')+/g) ?? []).map((arg) => arg.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
+  (text.match(argumentPattern) ?? []).map((arg) => arg.replaceAll(quotedPart, "$1$2"));
+
+/** Puts an argument in double quotes if it needs them. A double quote inside of it goes in single quotes. */
+function quoteArgument(arg: string): string {
+  if (needsNoQuotes.test(arg)) return arg;
+  const escaped = arg.replaceAll('"', `"'"'"`);
+  return `"${escaped}"`;
+}
 
 /** Joins arguments into a text that `commandOf` splits again. */
-export const commandText = (args: readonly string[]): string =>
-  args.map((arg) => (/^[^\s"']+$/.test(arg) ? arg : `"${arg.replaceAll('"', `"'"'"`)}"`)).join(" ");
-
-const isBatchFile = (path: string): boolean => /\.(?:cmd|bat)$/i.test(path);
-const windowsEndings = [".com", ".exe", ".bat", ".cmd"];
+export const commandText = (args: readonly string[]): string => args.map(quoteArgument).join(" ");
 
 /**
  * The command for a file's path, or for a command line such as `python3 node.py`. Each node runs in a folder
@@ -50,48 +70,76 @@ export function commandOf(text: string): Command {
   const [first = "", ...rest] = isFile(text) ? [text] : argsOf(text);
   const args = rest.map((arg) => (namesPath(arg) ? resolve(arg) : arg));
   if (isWindows) return windowsCommandOf(first, args);
+
   if (!isFile(first)) {
-    if (/[/\\]/.test(first) || findProgram(first) === null) throw new Error(`there is no program ${first}`);
+    if (hasSeparator(first) || findProgram(first) === null) throw new Error(`there is no program ${first}`);
     return [first, ...args];
   }
+
   const interpreter = interpreterOf(first, extname(first));
-  const named = isProgram(first) ? shebangOf(first) : undefined;
-  if (named?.endsWith("\r") === true)
+  const isExecutable = isProgram(first);
+  const shebang = isExecutable ? shebangOf(first) : undefined;
+  if (shebang?.endsWith("\r") === true)
     throw new Error(`${first} has the line ends of Windows; save it with those of Unix`);
-  if (named !== undefined && !isFile(named)) {
-    if (namesOnlyNode(first)) return [...(interpreter ?? [process.execPath]), resolve(first), ...args];
-    throw new Error(`the first line of ${first} names ${named}, which does not exist`);
+  if (shebang !== undefined && !isFile(shebang)) {
+    if (shebangOfNodeAlone.test(headOf(first)))
+      return [...(interpreter ?? [process.execPath]), resolve(first), ...args];
+    throw new Error(`the first line of ${first} names ${shebang}, which does not exist`);
   }
-  if (isProgram(first) && (interpreter === undefined || named !== undefined)) return [resolve(first), ...args];
+
+  const startsByItself = isExecutable && (interpreter === undefined || shebang !== undefined);
+  if (startsByItself) return [resolve(first), ...args];
   if (interpreter === undefined) throw new Error(`${first} may not be run; allow it with: chmod +x ${first}`);
   return [...interpreter, resolve(first), ...args];
 }
+
+const isBatchFile = (path: string): boolean => /\.(?:cmd|bat)$/i.test(path);
+const windowsEndings = [".com", ".exe", ".bat", ".cmd"];
+/** No quoting protects these characters from cmd.exe. */
+const unsafeInBatchArgument = /["%\r\n]/;
 
 /** On Windows, only the ending of a file says how it starts. A user may leave that ending out. */
 export function windowsCommandOf(first: string, args: readonly string[]): Command {
   const ending = extname(first).toLowerCase();
   const interpreter = interpreterOf(first, ending);
   if (interpreter !== undefined && isFile(first)) return [...interpreter, resolve(first), ...args];
-  const names = windowsEndings.includes(ending) ? [first] : windowsEndings.map((one) => first + one);
-  const isPath = /[/\\]/.test(first);
+
+  const names = windowsEndings.includes(ending) ? [first] : windowsEndings.map((added) => first + added);
+  const isPath = hasSeparator(first);
   const folders = isPath ? [] : (process.env["PATH"] ?? "").split(delimiter).filter(Boolean);
-  const own = names.find(isFile);
-  const found = own ?? folders.flatMap((folder) => names.map((name) => resolve(folder, name))).find(existsSync);
-  if (own === undefined && isFile(first))
+  const local = names.find(isFile);
+  const found = local ?? folders.flatMap((folder) => names.map((name) => resolve(folder, name))).find(existsSync);
+  if (local === undefined && isFile(first))
     throw new Error(`Windows cannot start ${first}; name its interpreter first, or give a program the ending .exe`);
   if (found === undefined && (isPath || interpreter !== undefined)) throw new Error(`there is no program ${first}`);
-  // Windows finds a plain program by its own rules, also an alias of its store.
-  if (found === undefined || (own === undefined && !isBatchFile(found))) return [first, ...args];
+
+  // Windows finds a plain program by its own rules, which also cover the aliases of the Microsoft Store.
+  if (found === undefined || (local === undefined && !isBatchFile(found))) return [first, ...args];
+
   const command = [resolve(found), ...args] as const;
-  const unsafe = isBatchFile(found) ? command.find((arg) => /["%\r\n]/.test(arg)) : undefined;
+  const unsafe = isBatchFile(found) ? command.find((arg) => unsafeInBatchArgument.test(arg)) : undefined;
   if (unsafe !== undefined) throw new Error(`cmd.exe would change ${unsafe}: a batch file can get no " and no %`);
   return command;
 }
 
-/** What to spawn. Only cmd.exe can run a batch file, and it has its own rules for quotes. */
+const plainBatchArgument = /^[\w.:\\/-]+$/;
+const trailingBackslashes = /\\+$/;
+
+function quoteForBatchFile(arg: string): string {
+  // A script that compares %1 with a word would see needless quotes.
+  if (plainBatchArgument.test(arg)) return arg;
+  // Backslashes at the end are doubled, or they would escape the closing quote.
+  const escaped = arg.replace(trailingBackslashes, "$&$&");
+  return `"${escaped}"`;
+}
+
+/**
+ * Returns what to spawn for a command. Only cmd.exe can run a batch file, and it has its own rules for quotes.
+ * `isVerbatim` then says that Node.js must not quote the arguments again.
+ */
 export function launchOf(command: Command): { readonly command: Command; readonly isVerbatim: boolean } {
   if (!isWindows || !isBatchFile(command[0])) return { command, isVerbatim: false };
-  // A script that compares %1 with a word would see needless quotes.
-  const line = command.map((arg) => (/^[\w.:\\/-]+$/.test(arg) ? arg : `"${arg.replace(/\\+$/, "$&$&")}"`));
-  return { command: [process.env["ComSpec"] ?? "cmd.exe", "/d", "/s", "/c", `"${line.join(" ")}"`], isVerbatim: true };
+
+  const line = command.map(quoteForBatchFile).join(" ");
+  return { command: [process.env["ComSpec"] ?? "cmd.exe", "/d", "/s", "/c", `"${line}"`], isVerbatim: true };
 }

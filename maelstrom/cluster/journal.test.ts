@@ -21,6 +21,6 @@ test("events of the load have exactly the history's times, and those of the boot
 
 test("the trace masks a credential in a node's log", () => {
   const journal = new Journal(() => 0);
-  journal.logged("n0", "using --password=made-up-21");
+  journal.noteLogLine("n0", "using --password=made-up-21");
   expect(journal.text()).toContain("using --password=***");
 });

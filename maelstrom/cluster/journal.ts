@@ -1,26 +1,36 @@
-// Keeps the messages of a run, and writes them as its trace. The report draws them.
+// Keeps the messages, log lines and faults of a run in memory, and writes them as the run's trace. The report draws its
+// diagram of messages from that trace. A run may have millions of messages, so the journal keeps only the first ones,
+// and counts the rest.
 import type { SendFate, TracedCommand, TraceEvent, TraceHeader } from "../../cluster/index.js";
 import { masked } from "../../history/index.js";
 import { shortened, type Body } from "./protocol.js";
 
-/** For messages between nodes, and again for those of clients. Later ones are only counted. */
+/** The most events to keep for messages between nodes. Messages of clients have the same limit again. */
 const maxEvents = 120_000;
-/** The logs of the nodes have the later lines too. */
+/** The most log lines to keep. The nodes' own logs have the later lines too. */
 const maxLogLines = 60_000;
 
 type Untimed<Event> = Event extends unknown ? Omit<Event, "time_ns"> : never;
 
-/** The body of a message as a person sees it. A long one is not worth writing out in full. */
-const textOf = (line: string, body: Body): string =>
-  shortened(line.length < 1_000 ? JSON.stringify(body) : line.slice(line.indexOf('"body"') + '"body":'.length));
+/** The body of a longer line is not serialized again, because only its beginning is shown. */
+const maxSerializedLength = 1_000;
 
-/** `read_ok {"value":3}`. The arrows of a diagram say who answers what, so the ids are left out. */
-export function briefOf({ type, ...fields }: Body): string {
-  const rest = JSON.stringify({ ...fields, msg_id: undefined, in_reply_to: undefined });
-  return shortened(`${typeof type === "string" ? type : "?"}${rest === "{}" ? "" : ` ${rest}`}`);
+/** The beginning of a message's body, as the report shows it. */
+function textOf(line: string, body: Body): string {
+  if (line.length < maxSerializedLength) return shortened(JSON.stringify(body));
+  return shortened(line.slice(line.indexOf('"body"') + '"body":'.length));
 }
 
-/** Notes what becomes of a message. */
+/**
+ * A short text such as `read_ok {"value":3}`. The arrows of a diagram say who answers what, so the ids are left out.
+ */
+export function briefOf({ type, ...fields }: Body): string {
+  const name = typeof type === "string" ? type : "?";
+  const rest = JSON.stringify({ ...fields, msg_id: undefined, in_reply_to: undefined });
+  return shortened(rest === "{}" ? name : `${name} ${rest}`);
+}
+
+/** Lets the router note what becomes of a message that it has sent. */
 export interface Sent {
   arrived(): void;
   dropped(fate: SendFate): void;
@@ -33,13 +43,21 @@ interface Entry {
 
 export class Journal {
   readonly #events: Entry[] = [];
+  /** How many more events of each kind of message fit. */
   readonly #room = { nodes: maxEvents, clients: maxEvents };
-  readonly #unnoted: Sent = { arrived: () => void (this.#leftOut += 1), dropped: () => undefined };
+  /** Stands for each message that did not fit. */
+  readonly #unnoted: Sent = {
+    arrived: () => {
+      this.#leftOut += 1;
+    },
+    dropped: () => undefined,
+  };
+  /** The number of events that did not fit. */
   #leftOut = 0;
   #logLines = 0;
   #nowNs: () => number;
 
-  /** Unless it `isKept`, it notes nothing. */
+  /** If `isKept` is false, the journal notes nothing. That is faster for runs whose report nobody reads. */
   constructor(
     nowNs: () => number,
     readonly isKept = true,
@@ -62,31 +80,48 @@ export class Journal {
   }
 
   /** Notes a message between nodes, or between a node and a service. */
-  sent(id: number, from: string, to: string, line: string, body: Body): Sent {
-    if (!this.#hasRoom("nodes")) return this.#unnoted;
+  noteSend(id: number, from: string, to: string, line: string, body: Body): Sent {
+    if (!this.#takeRoom("nodes")) return this.#unnoted;
+
     const kind = typeof body["type"] === "string" ? shortened(body["type"]) : "";
     const message = { kind, topic: "agreement", text: textOf(line, body) };
     const send = { what: "send", node: from, id, to, fate: "sent", message } as const;
     const entry: Entry = { atNs: this.#nowNs(), event: send };
     this.#events.push(entry);
+
     return {
       arrived: () => this.note({ what: "receive", node: to, id, from, message }),
-      dropped: (fate) => void (entry.event = { ...send, fate }),
+      dropped: (fate) => {
+        entry.event = { ...send, fate };
+      },
     };
   }
 
-  /** Notes a client's request or its reply. Neither has a latency. A reply may be written `by` another node than the asked one. */
-  ofClient(way: "ask" | "answer", node: string, thread: number, commandOf: () => TracedCommand, by: string): void {
-    if (!this.#hasRoom("clients")) return;
+  /**
+   * Notes a client's request to `node`, or the reply to it. Neither has a latency, so both ends are noted at once.
+   * `peer` is the node that took the request or wrote the reply, and a reply may come from another node than the asked
+   * one.
+   */
+  noteClientMessage(
+    kind: "ask" | "answer",
+    node: string,
+    thread: number,
+    commandOf: () => TracedCommand,
+    peer: string,
+  ): void {
+    if (!this.#takeRoom("clients")) return;
+
     const command = commandOf();
-    this.note({ what: way, node: by, thread, command });
-    this.note({ what: `${way}ed`, node, thread, command });
+    this.note({ what: kind, node: peer, thread, command });
+    this.note({ what: `${kind}ed`, node, thread, command });
   }
 
   /** Notes a line of a node's standard error. */
-  logged(node: string, line: string): void {
+  noteLogLine(node: string, line: string): void {
     if (!this.isKept) return;
-    if (++this.#logLines <= maxLogLines) this.note({ what: "log", node, text: shortened(masked(line)) });
+
+    this.#logLines += 1;
+    if (this.#logLines <= maxLogLines) this.note({ what: "log", node, text: shortened(masked(line)) });
     else this.#leftOut += 1;
   }
 
@@ -97,8 +132,10 @@ export class Journal {
     return [header, ...events].map((line) => `${JSON.stringify(line)}\n`).join("");
   }
 
-  #hasRoom(kind: "nodes" | "clients"): boolean {
+  /** Reserves room for the two events of a message, its sending and its arrival. Returns whether there was any. */
+  #takeRoom(kind: "nodes" | "clients"): boolean {
     if (!this.isKept) return false;
+
     this.#room[kind] -= 2;
     if (this.#room[kind] < 0) this.#leftOut += kind === "nodes" ? 1 : 2;
     return this.#room[kind] >= 0;

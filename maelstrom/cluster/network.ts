@@ -1,5 +1,10 @@
-// The network between the nodes. A message first travels for its latency. Then it passes its link,
-// where faults take effect. So a cut drops what was under way when it began.
+// The simulated network between the nodes of a program. A message takes these steps:
+//
+//   send ── the run's latency ──► enters its link ── a fault's extra latency ──► leaves its link ──► arrives
+//
+// Cuts and packet loss take effect when a message leaves its link. So a cut also drops the messages that were under way
+// when it began. Only two different nodes have a link. Messages to and from a service, and those of a node to itself,
+// have the run's latency and meet no faults.
 import {
   linkName,
   type CutMode,
@@ -15,39 +20,43 @@ import type { Clock } from "./clock.js";
 import type { ProgramSettings } from "./settings.js";
 
 /** A message on its way. Exactly one of the two functions is called, unless the run ends first. */
-export interface Parcel {
+export interface Packet {
   readonly bytes: number;
   arrive(): void;
   drop(fate: SendFate): void;
 }
 
+/** One direction between two nodes, and the faults that are in force on it. */
 interface Link {
   readonly link: DirectedLink;
+  /** Random numbers for the jitter and the loss of faults. */
   readonly noise: () => number;
   cut: CutMode | null;
   shape: LinkShape;
   /** Set while a fault drops messages. */
   loss: { readonly share: number; offeredPackets: number; droppedPackets: number } | null;
-  readonly held: Parcel[];
+  /** The messages that a cut in the mode "stall" holds back until it is healed. */
+  readonly held: Packet[];
   readonly counts: { offeredBytes: number; deliveredBytes: number; lostBytes: number };
 }
 
-/** Each has its own random numbers, so that a change on one path leaves the others alone. */
+/** A sender and a receiver. Each path has its own random numbers, so that a change on one leaves the others alone. */
 interface Path {
   readonly link: Link | undefined;
   readonly noise: () => number;
 }
 
 /**
- * A correct program may never use a link, as one that only asks a service. So each probe of the links
- * sends a probe through them, which no node sees. It shows that a fault is in force.
+ * Minos confirms a fault by the counters of its links. But a correct program may never use a link, for instance if it
+ * only talks to a service. So each observation of the links sends this message through them, which no node sees.
  */
-const probe: Parcel = { bytes: 1, arrive: () => undefined, drop: () => undefined };
+const probe: Packet = { bytes: 1, arrive: () => undefined, drop: () => undefined };
 
 export class Network {
   readonly #links = new Map<string, Link>();
   /** By sender and receiver. A path to or from a service, or from a node to itself, is no link. */
   readonly #paths = new Map<string, Map<string, Path>>();
+  /** The size of all messages that are delayed or held back. */
   bytesUnderWay = 0;
 
   constructor(
@@ -56,69 +65,79 @@ export class Network {
     private readonly random: Random,
     private readonly clock: Clock,
   ) {
-    for (const link of nodes.flatMap((from) => nodes.flatMap((to) => (to === from ? [] : [{ from, to }])))) {
-      const counts = { offeredBytes: 0, deliveredBytes: 0, lostBytes: 0 };
-      const noise = clock.noise(random.fork(`faults of ${linkName(link)}`));
-      this.#links.set(linkName(link), { link, noise, cut: null, shape: {}, loss: null, held: [], counts });
+    for (const from of nodes) {
+      for (const to of nodes) {
+        if (to === from) continue;
+
+        const link = { from, to };
+        const counts = { offeredBytes: 0, deliveredBytes: 0, lostBytes: 0 };
+        const noise = clock.noise(random.fork(`faults of ${linkName(link)}`));
+        this.#links.set(linkName(link), { link, noise, cut: null, shape: {}, loss: null, held: [], counts });
+      }
     }
   }
 
-  /** Carries a message. One to or from a service, or to its own sender, only has its latency. */
-  send(from: string, to: string, parcel: Parcel): void {
+  /** Carries a message from a node or a service to another. */
+  send(from: string, to: string, packet: Packet): void {
     const { link, noise } = this.#paths.get(from)?.get(to) ?? this.#newPath(from, to);
-    if (link !== undefined && this.settings.loss > 0 && noise() < this.settings.loss) return parcel.drop("lost");
-    const delayMs = this.#latencyMs(noise);
-    if (link !== undefined && delayMs === 0) return this.#enter(link, parcel);
-    this.#after(delayMs, parcel, link === undefined ? () => parcel.arrive() : () => this.#enter(link, parcel));
+    if (link !== undefined && this.settings.loss > 0 && noise() < this.settings.loss) return packet.drop("lost");
+
+    const delayMs = this.#drawLatencyMs(noise);
+    if (link !== undefined && delayMs === 0) return this.#enter(link, packet);
+    this.#delay(delayMs, packet, link === undefined ? () => packet.arrive() : () => this.#enter(link, packet));
   }
 
   cut(links: readonly DirectedLink[], mode: CutMode): void {
-    for (const link of this.#named(links)) link.cut = mode;
+    for (const link of this.#statesOf(links)) link.cut = mode;
   }
 
   shape(links: readonly DirectedLink[], shape: LinkShape): void {
-    for (const link of this.#named(links)) link.shape = shape;
+    for (const link of this.#statesOf(links)) link.shape = shape;
   }
 
   dropPackets(links: readonly DirectedLink[], percent: number | null): void {
-    for (const link of this.#named(links))
+    for (const link of this.#statesOf(links))
       link.loss = percent === null ? null : { share: percent / 100, offeredPackets: 0, droppedPackets: 0 };
   }
 
   /** Ends cuts and delays. Without `links`, it ends every fault of every link. */
   heal(links?: readonly DirectedLink[]): void {
-    for (const link of links === undefined ? this.#links.values() : this.#named(links)) {
+    for (const link of links === undefined ? this.#links.values() : this.#statesOf(links)) {
       link.cut = null;
       link.shape = {};
       if (links === undefined) link.loss = null;
-      for (const parcel of link.held.splice(0)) {
-        this.bytesUnderWay -= parcel.bytes;
-        this.#leave(link, parcel);
+      for (const packet of link.held.splice(0)) {
+        this.bytesUnderWay -= packet.bytes;
+        this.#leave(link, packet);
       }
     }
   }
 
   /** The kinds of the faults that are in force on a link. */
   faultsOn(link: DirectedLink): readonly string[] {
-    return this.#named([link]).flatMap(({ cut, shape, loss }) => [
-      ...(cut === null ? [] : ["partition"]),
-      ...(shape.latencyMs === undefined ? [] : ["latency"]),
-      ...(loss === null ? [] : ["packet-loss"]),
-    ]);
+    const kinds: string[] = [];
+    for (const { cut, shape, loss } of this.#statesOf([link])) {
+      if (cut !== null) kinds.push("partition");
+      if (shape.latencyMs !== undefined) kinds.push("latency");
+      if (loss !== null) kinds.push("packet-loss");
+    }
+    return kinds;
   }
 
   observeLinks(): readonly LinkObservation[] {
-    return [...this.#links.values()].map((one) => {
-      this.#enter(one, probe);
-      return { link: one.link, ...one.counts, openConnections: 1, acceptedConnections: 1, refusedConnections: 0 };
+    return [...this.#links.values()].map((state) => {
+      this.#enter(state, probe);
+      return { link: state.link, ...state.counts, openConnections: 1, acceptedConnections: 1, refusedConnections: 0 };
     });
   }
 
   observePackets(): readonly PacketCounts[] {
-    return [...this.#links.values()].flatMap((one) => {
-      if (one.loss === null) return [];
-      this.#enter(one, probe);
-      return [{ link: one.link, offeredPackets: one.loss.offeredPackets, droppedPackets: one.loss.droppedPackets }];
+    return [...this.#links.values()].flatMap((state) => {
+      if (state.loss === null) return [];
+      this.#enter(state, probe);
+      return [
+        { link: state.link, offeredPackets: state.loss.offeredPackets, droppedPackets: state.loss.droppedPackets },
+      ];
     });
   }
 
@@ -129,41 +148,49 @@ export class Network {
     return path;
   }
 
-  #latencyMs(noise: () => number): number {
+  #drawLatencyMs(noise: () => number): number {
     const { "latency-ms": meanMs, "latency-dist": distribution } = this.settings;
     if (meanMs === 0 || distribution === "constant") return meanMs;
-    return meanMs * (distribution === "uniform" ? 2 * noise() : -Math.log(1 - noise()));
+    if (distribution === "uniform") return meanMs * (2 * noise());
+    // The distribution is exponential.
+    return meanMs * -Math.log(1 - noise());
   }
 
-  #enter(link: Link, parcel: Parcel): void {
-    link.counts.offeredBytes += parcel.bytes;
+  #enter(link: Link, packet: Packet): void {
+    link.counts.offeredBytes += packet.bytes;
     const { latencyMs = 0, jitterMs = 0 } = link.shape;
-    if (latencyMs === 0) return this.#leave(link, parcel);
+    if (latencyMs === 0) return this.#leave(link, packet);
+
     const delayMs = latencyMs + jitterMs * (2 * link.noise() - 1);
-    this.#after(delayMs, parcel, () => this.#leave(link, parcel));
+    this.#delay(delayMs, packet, () => this.#leave(link, packet));
   }
 
-  #leave(link: Link, parcel: Parcel): void {
+  #leave(link: Link, packet: Packet): void {
     const { cut, loss, counts } = link;
     if (cut === "stall") {
-      this.bytesUnderWay += parcel.bytes;
-      return void link.held.push(parcel);
+      this.bytesUnderWay += packet.bytes;
+      link.held.push(packet);
+      return;
     }
+
     const isLost = loss !== null && link.noise() < loss.share;
     if (loss !== null) {
       loss.offeredPackets += 1;
       loss.droppedPackets += Number(isLost);
     }
+
     if (cut !== null || isLost) {
-      counts.lostBytes += parcel.bytes;
-      return parcel.drop(cut === null ? "lost" : "discarded by a cut");
+      counts.lostBytes += packet.bytes;
+      return packet.drop(cut === null ? "lost" : "discarded by a cut");
     }
-    counts.deliveredBytes += parcel.bytes;
-    parcel.arrive();
+
+    counts.deliveredBytes += packet.bytes;
+    packet.arrive();
   }
 
-  #after(delayMs: number, { bytes }: Parcel, then: () => void): void {
+  #delay(delayMs: number, { bytes }: Packet, then: () => void): void {
     if (delayMs <= 0) return then();
+
     this.bytesUnderWay += bytes;
     this.clock.after(delayMs, () => {
       this.bytesUnderWay -= bytes;
@@ -171,7 +198,7 @@ export class Network {
     });
   }
 
-  #named(links: readonly DirectedLink[]): readonly Link[] {
+  #statesOf(links: readonly DirectedLink[]): readonly Link[] {
     return links.map((link) => {
       const found = this.#links.get(linkName(link));
       if (found === undefined) throw new Error(`the cluster has no link ${linkName(link)}`);

@@ -1,5 +1,8 @@
-// One node: a process that reads and writes lines, and is started again after a kill. Its standard
-// error goes to its log, with the time of arrival.
+// One node of a program in real time: a process that reads and writes lines, and is started again after a kill. Each
+// start begins a new "incarnation" of the node. Standard error goes to the node's log, with the time of its arrival.
+//
+// A program may start further processes, as a shell script or `go run` does. Signals must reach all of them, so the
+// program gets a process group of its own, and `RunProcesses` finds those that leave the group.
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readdirSync } from "node:fs";
@@ -28,18 +31,23 @@ export interface NodeProgramOptions extends NodeHooks {
   /** `<run>/nodes/<n>`: holds the log, and the working directory `data`. */
   readonly directory: string;
   /** The node's position in the cluster, from 1. */
-  readonly place: number;
+  readonly position: number;
   /** Finds the processes that leave the program's group. Null on Windows, which ends them by itself. */
   readonly processes: RunProcesses | null;
 }
 
-/** A process that the program left behind can keep its pipes open for ever. */
+/**
+ * How long to wait for the last output after an exit. A process that the program left behind can keep the pipes open.
+ */
 const lastOutputMs = 200;
 
 interface Incarnation {
   readonly child: ChildProcessWithoutNullStreams;
+  /** The number of this start of the node, from "1". */
   readonly incarnation: string;
+  /** Resolves when the exit has been reported. */
   readonly ended: Promise<void>;
+  /** Whether Minos has sent a signal to end the process, so that its exit is no crash. */
   isEndRequested: boolean;
   isOver: boolean;
 }
@@ -50,16 +58,18 @@ export class NodeProgram implements ProgramNode {
   readonly #follower: LogFollower;
   #current: Incarnation | null = null;
   #starts = 0;
+  /** The lines that wait to be written to standard input. */
   #unsent = "";
   #output: OutputLines | null = null;
-  /** The processes that the last pause stopped. Only they are worth asking the system about. */
-  #paused: readonly number[] = [];
-  /** The same until they go on. Afterwards their pids may become those of strangers. */
-  #stopped: readonly number[] = [];
+  /** The processes that the last pause stopped. `observe` asks the operating system only about these. */
+  #lastPausedPids: readonly number[] = [];
+  /** The same processes, until they are resumed. Afterwards they may end, and unrelated ones may get their pids. */
+  #pidsToResume: readonly number[] = [];
 
   constructor(private readonly options: NodeProgramOptions) {
     const { node, directory, emit } = options;
     mkdirSync(join(directory, "data"), { recursive: true });
+
     this.#log = new LimitedFile(join(directory, logFile), (reason) =>
       emit({ type: "error", detail: `the log of ${node} ends here: ${reason}` }),
     );
@@ -70,9 +80,10 @@ export class NodeProgram implements ProgramNode {
     this.#follower = new LogFollower(this.#log.path, [], onPanic, (detail) => emit({ type: "error", detail }));
   }
 
-  /** Only its first process. */
+  /** The pid of the program's first process, while it runs. */
   get pids(): readonly number[] {
-    return this.isRunning ? [this.#current?.child.pid ?? []].flat() : [];
+    const pid = this.#current?.child.pid;
+    return this.isRunning && pid !== undefined ? [pid] : [];
   }
 
   get isRunning(): boolean {
@@ -87,7 +98,7 @@ export class NodeProgram implements ProgramNode {
     return (this.#current?.child.stdin.writableLength ?? 0) + this.#unsent.length;
   }
 
-  /** Minos does not see what a process reads, so it goes by the name. */
+  /** Minos does not see which files a real process reads, so it judges by their names. */
   stateFile(): string | undefined {
     try {
       const home = join(this.options.directory, "data");
@@ -100,20 +111,21 @@ export class NodeProgram implements ProgramNode {
   }
 
   async start(): Promise<void> {
-    const { node, command, directory, place, processes, emit } = this.options;
+    const { node, command, directory, position, processes, emit } = this.options;
     if (this.isRunning) throw new ClusterError(`${node} runs already`);
     await this.#current?.ended;
     await this.#follower.beginLife();
+
     const launch = launchOf(command);
     const [file, ...args] = launch.command;
     const [marked, markedArgs] =
-      processes === null ? [file, args] : markedCommand(markOf(processes.token, place), launch.command);
-    // In a group of its own, it gets no Ctrl-C, and one signal reaches all its processes.
-    const how = { cwd: join(directory, "data"), detached: !isWindows, windowsHide: true };
+      processes === null ? [file, args] : markedCommand(markOf(processes.token, position), launch.command);
+    // In a process group of its own, the program gets no Ctrl-C, and one signal reaches all its processes.
+    const spawnOptions = { cwd: join(directory, "data"), detached: !isWindows, windowsHide: true };
     const child = spawn(marked, markedArgs, {
-      ...how,
+      ...spawnOptions,
       windowsVerbatimArguments: launch.isVerbatim,
-      env: { ...process.env, ...processes?.environment(place) },
+      env: { ...process.env, ...processes?.environment(position) },
     });
     await once(child, "spawn").catch((error: unknown) => {
       throw new ClusterError(
@@ -121,19 +133,22 @@ export class NodeProgram implements ProgramNode {
         isWindows ? "check that it is installed, and on PATH" : "check the program's first line (#!)",
       );
     });
+
     processes?.holdGroup(child);
     // A write to a dead process fails, and its exit is reported anyway.
     for (const emitter of [child, child.stdin]) emitter.on("error", () => undefined);
+
     const output = new OutputLines(this.options);
     this.#output = output;
     this.#unsent = "";
-    this.#paused = [];
-    this.#stopped = [];
+    this.#lastPausedPids = [];
+    this.#pidsToResume = [];
     child.stdout.setEncoding("utf8").on("data", (text: string) => output.read(text));
-    child.stderr.on("data", (bytes: Buffer) => this.#keep(bytes));
+    child.stderr.on("data", (bytes: Buffer) => this.#logStandardError(bytes));
+
     this.#starts += 1;
     const incarnation = String(this.#starts);
-    this.#current = { child, incarnation, isEndRequested: false, isOver: false, ended: this.#watch(child) };
+    this.#current = { child, incarnation, isEndRequested: false, isOver: false, ended: this.#awaitExit(child) };
     emit({ type: "started", node, pid: child.pid ?? null, incarnation });
   }
 
@@ -150,35 +165,46 @@ export class NodeProgram implements ProgramNode {
 
   end(signal: NodeJS.Signals): void {
     if (this.#current?.isOver !== false) return;
+
     this.#follower.expectEnd();
     this.#current.isEndRequested = true;
     signalAll(this.#current.child, signal);
   }
 
   async pause(): Promise<void> {
-    const { child } = this.#living();
-    const all = (await this.options.processes?.ofNode(this.options.place)) ?? [];
-    // A program may hide its marks, and must go on all the same.
-    this.#paused = this.#stopped = [...new Set([...this.pids, ...all.map(({ pid }) => pid)])];
+    const { child } = this.#livingIncarnation();
+    const members = (await this.options.processes?.ofNode(this.options.position)) ?? [];
+    // `RunProcesses` knows processes by marks that a program may hide. The first process must be resumed all the same.
+    this.#lastPausedPids = [...new Set([...this.pids, ...members.map(({ pid }) => pid)])];
+    this.#pidsToResume = this.#lastPausedPids;
+
     signalAll(child, "SIGSTOP");
-    for (const one of all) sendSignal(one, "SIGSTOP");
+    for (const member of members) sendSignal(member, "SIGSTOP");
   }
 
   resume(): void {
-    for (const pid of this.#stopped) sendSignal({ pid }, "SIGCONT");
-    this.#stopped = [];
-    if (this.#paused.length > 0) signalAll(this.#living().child, "SIGCONT");
+    for (const pid of this.#pidsToResume) sendSignal({ pid }, "SIGCONT");
+    this.#pidsToResume = [];
+    if (this.#lastPausedPids.length > 0) signalAll(this.#livingIncarnation().child, "SIGCONT");
   }
 
   async observe(): Promise<ProcessObservation> {
     const { node } = this.options;
     const { child, incarnation = null, isOver = false } = this.#current ?? {};
-    const table = this.#paused.length === 0 || isOver ? null : await operatingSystem.processes(this.#paused);
-    const living = this.#paused.flatMap((pid) => table?.factsOf(pid) ?? []).filter(({ state }) => state !== "exited");
+    const table =
+      this.#lastPausedPids.length === 0 || isOver ? null : await operatingSystem.processes(this.#lastPausedPids);
+    const living = this.#lastPausedPids
+      .flatMap((pid) => table?.factsOf(pid) ?? [])
+      .filter(({ state }) => state !== "exited");
     const isPaused = living.length > 0 && living.every(({ state }) => state === "paused");
+
+    let state: ProcessObservation["state"] = isPaused ? "paused" : "running";
+    if (child === undefined) state = "never-started";
+    else if (isOver) state = "exited";
+
     return {
       node,
-      state: child === undefined ? "never-started" : isOver ? "exited" : isPaused ? "paused" : "running",
+      state,
       pid: child?.pid ?? null,
       incarnation,
       cpuTimeMs: living.length === 0 ? null : living.reduce((sum, { cpuTimeMs }) => sum + cpuTimeMs, 0),
@@ -198,30 +224,35 @@ export class NodeProgram implements ProgramNode {
     return this.#current?.isOver !== false;
   }
 
-  #living(): Incarnation {
+  #livingIncarnation(): Incarnation {
     if (this.#current === null || this.#current.isOver) throw new ClusterError(`${this.options.node} is not running`);
     return this.#current;
   }
 
-  async #watch(child: ChildProcessWithoutNullStreams): Promise<void> {
+  /**
+   * Waits for the exit of the first process, kills what it left behind, reads its last output, and reports the exit.
+   */
+  async #awaitExit(child: ChildProcessWithoutNullStreams): Promise<void> {
     const closed = new Promise((resolve) => child.once("close", resolve));
     await new Promise((resolve) => child.once("exit", resolve));
-    const current = this.#living();
+    const current = this.#livingIncarnation();
     const expected = current.isEndRequested;
+
     if (!isWindows) signalAll(child, "SIGKILL");
-    const { node, emit, processes, place } = this.options;
-    await processes?.killNode(place).catch((error: unknown) => {
+    const { node, emit, processes, position } = this.options;
+    await processes?.killNode(position).catch((error: unknown) => {
       emit({ type: "error", detail: `${node} may have left processes behind, because ${messageOf(error)}` });
     });
+
     await Promise.race([closed, elapse(lastOutputMs, undefined, { ref: false })]);
     for (const stream of child.stdio) stream?.destroy();
-    await this.#follower.endLife((said) => {
+    await this.#follower.endLife((fromLog) => {
       current.isOver = true;
-      emit({ type: "exited", node, code: child.exitCode, signal: child.signalCode, expected, ...said });
+      emit({ type: "exited", node, code: child.exitCode, signal: child.signalCode, expected, ...fromLog });
     });
   }
 
-  #keep(bytes: Buffer): void {
+  #logStandardError(bytes: Buffer): void {
     this.options.onError(bytes.toString());
     if (this.#log.append(bytes)) this.#times.grown(this.#log.bytes, steadyUnixMs(), steadyUnixMs());
   }
@@ -232,10 +263,11 @@ function signalAll(child: ChildProcessWithoutNullStreams, signal: NodeJS.Signals
   const { pid } = child;
   if (pid === undefined) return;
   if (!isWindows) return sendSignal({ pid: -pid }, signal);
+
   // Windows soon gives the number of an ended process to another one.
   if (child.exitCode !== null || child.signalCode !== null) return;
-  const alone = (): void => void child.kill();
+  const killChildAlone = (): void => void child.kill();
   spawn("taskkill", ["/pid", String(pid), "/t", "/f"], { stdio: "ignore", windowsHide: true })
-    .once("error", alone)
-    .once("exit", alone);
+    .once("error", killChildAlone)
+    .once("exit", killChildAlone);
 }

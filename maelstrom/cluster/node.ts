@@ -1,23 +1,25 @@
-// What a cluster needs of one node, whether that is a process or runs in virtual time.
+// The interface between a cluster of programs and one of its nodes. A node is a real process (node-program.ts), or runs
+// in virtual time (maelstrom/virtual/node.ts).
 import type { ClusterEvent, NodeName, ProcessObservation } from "../../cluster/index.js";
 
-/** The input of a node. */
+/** What the router needs of a node to deliver messages to it. */
 export interface Inbox {
   readonly isRunning: boolean;
-  /** Input that the program has not read. */
+  /** The size of the input that the program has not read yet. */
   readonly unreadBytes: number;
-  /** Output that waits for the end of its line. */
+  /** What the program has written since its last line break. */
   readonly unfinishedLine: string;
+  /** Writes a line to the program's standard input, and adds the line break. */
   write(line: string): void;
 }
 
 export interface ProgramNode extends Inbox {
-  /** Rejects with ClusterError if it runs already. */
+  /** Starts the program. Rejects with ClusterError if it runs already. */
   start(): Promise<void>;
   end(signal: "SIGKILL" | "SIGTERM"): void;
   pause(): Promise<void>;
   resume(): void;
-  /** The name of a file in which the program seems to keep its state. */
+  /** The name of a file in which the program seems to keep its state, if it has one. */
   stateFile(): string | undefined;
   observe(): Promise<ProcessObservation>;
 }
@@ -26,18 +28,19 @@ export interface ProgramNode extends Inbox {
 export interface NodeHooks {
   readonly node: NodeName;
   emit(event: ClusterEvent): void;
-  /** A line of standard output, without its end. */
+  /** Receives each line of standard output, without its line break. */
   onLine(line: string): void;
-  /** The output has grown beyond `maxLineBytes` without the end of a line. */
+  /** Is called if the output grows beyond `maxLineBytes` without a line break. */
   onEndlessLine(begun: string): void;
-  /** A piece of standard error. */
+  /** Receives each piece of standard error. */
   onError(text: string): void;
 }
 
 export const maxLineBytes = 32 * 2 ** 20;
 
-/** Splits the standard output of one incarnation of a node into lines. */
+/** Splits the standard output of a node into lines. Each start of the node needs a new instance. */
 export class OutputLines {
+  /** The output since the last line break. */
   unfinished = "";
 
   constructor(private readonly hooks: Pick<NodeHooks, "onLine" | "onEndlessLine">) {}
@@ -50,6 +53,7 @@ export class OutputLines {
       from = end + 1;
       this.hooks.onLine(line);
     }
+
     this.unfinished += text.slice(from);
     if (this.unfinished.length <= maxLineBytes) return;
     this.hooks.onEndlessLine(this.unfinished);

@@ -1,5 +1,12 @@
-// Maelstrom's protocol: one JSON message on each line of the standard streams. Source:
-// doc/protocol.md in https://github.com/jepsen-io/maelstrom.
+// Maelstrom's protocol. Each line on a node's standard input and output is one message in JSON:
+//
+//   {"src":"c1","dest":"n0","body":{"type":"read","msg_id":1,"key":3}}
+//
+// This file has the types and error codes of messages, and helpers to parse and check them. Programs in other languages
+// use integers of 64 bits, and Maelstrom tells 5 from 5.0. `JSON.parse` loses both, so the "exact" helpers keep each
+// number as it was written.
+//
+// Source: doc/protocol.md in https://github.com/jepsen-io/maelstrom.
 import type { NodeName } from "../../cluster/index.js";
 import { LosslessNumber, parse, stringify } from "lossless-json";
 import type { JsonValue } from "../../history/index.js";
@@ -31,10 +38,14 @@ export type ErrorName = keyof typeof errorCodes;
 const errorNames = new Map<unknown, string>(Object.entries(errorCodes).map(([name, code]) => [code, name]));
 export const errorNameOf = (code: unknown): string | undefined => errorNames.get(code);
 
-/** Whether the code promises that nothing happened. A program's own codes do not. */
-export const isDefinite = (code: unknown): boolean => !["timeout", "crash", undefined].includes(errorNameOf(code));
+/** Whether an error code promises that nothing happened. A time-out, a crash and a program's own codes do not. */
+export function isDefinite(code: unknown): boolean {
+  const name = errorNameOf(code);
+  return name !== undefined && name !== "timeout" && name !== "crash";
+}
 
-export const isFields = (value: unknown): value is Body =>
+/** Whether a value is a JSON object, as opposed to a list or a scalar. */
+export const isJsonObject = (value: unknown): value is Body =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** Parses a line, or says what it lacks. */
@@ -45,20 +56,29 @@ export function parseMessage(line: string): Message | "not-json" | "not-a-messag
   } catch {
     return "not-json";
   }
+
   const isMessage =
-    isFields(value) && typeof value["src"] === "string" && typeof value["dest"] === "string" && isFields(value["body"]);
+    isJsonObject(value) &&
+    typeof value["src"] === "string" &&
+    typeof value["dest"] === "string" &&
+    isJsonObject(value["body"]);
   return isMessage ? (value as Message) : "not-a-message";
 }
 
-/** The services walk a value by recursion, and the reader of histories has a limit of 200. */
+/**
+ * How deeply a message to a service or a client may be nested. The services walk a value by recursion, and a client's
+ * answer goes into the history, whose reader has a limit of 200 levels.
+ */
 export const maxLevels = { service: 1_000, client: 100 };
-export const isDeeperThan = (levels: number, value: unknown): boolean =>
-  typeof value === "object" &&
-  value !== null &&
-  (levels === 0 || Object.values(value).some((inner) => isDeeperThan(levels - 1, inner)));
 
-/** A double would round a 64-bit id, and would turn 1.0 into 1. */
+export function isDeeperThan(levels: number, value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  return levels === 0 || Object.values(value).some((inner) => isDeeperThan(levels - 1, inner));
+}
+
+/** Matches a text in which `JSON.parse` might change a number: it would round a 64-bit id, and turn 1.0 into 1. */
 const mayLoseDigits = /\d{16}|\d[.eE]/;
+
 const exactNumber = (text: string): unknown =>
   String(Number(text)) === text ? Number(text) : new LosslessNumber(text);
 
@@ -72,29 +92,36 @@ export const exactValue = (text: string): unknown =>
 export const exactBody = (line: string, { body }: Message): Body =>
   mayLoseDigits.test(line) ? (exactValue(line) as Message).body : body;
 
-/** A whole number that an exact value spells as a float, such as 5.0. For Maelstrom it is no integer, and differs from 5. */
+/**
+ * Finds in an exact value a whole number that is written as a float, such as 5.0. For Maelstrom that is not an integer,
+ * and differs from 5.
+ */
 export function floatIn(value: unknown): string | undefined {
-  if (value instanceof LosslessNumber)
-    return /[.eE]/.test(value.value) && Number.isInteger(Number(value.value)) ? value.value : undefined;
+  if (value instanceof LosslessNumber) {
+    const isWrittenAsFloat = /[.eE]/.test(value.value);
+    return isWrittenAsFloat && Number.isInteger(Number(value.value)) ? value.value : undefined;
+  }
   if (typeof value !== "object" || value === null) return undefined;
   return Object.values(value).reduce<string | undefined>((found, inner) => found ?? floatIn(inner), undefined);
 }
 
-/** Names a field that Maelstrom refuses: one that is not `allowed`, or an optional `id` that is no integer. */
-export function surplusIn(fields: object, allowed: readonly string[], id: string): string | undefined {
-  const name = Object.keys(fields).find((one) =>
-    one === id ? !Number.isInteger(Reflect.get(fields, id)) : !allowed.includes(one),
+/** Returns a sentence about a field that Maelstrom refuses: one that is not `allowed`, or an id that is no integer. */
+export function surplusIn(fields: object, allowed: readonly string[], idField: string): string | undefined {
+  const name = Object.keys(fields).find((field) =>
+    field === idField ? !Number.isInteger(Reflect.get(fields, idField)) : !allowed.includes(field),
   );
+
   if (name === undefined) return undefined;
-  return name === id
-    ? `Its "${id}" must be an integer, or be left out.`
+  return name === idField
+    ? `Its "${idField}" must be an integer, or be left out.`
     : `It must not have the field ${shortened(JSON.stringify(name))}.`;
 }
 
+/** Writes JSON, with the numbers of `exactValue` digit for digit. */
 export const exactText = (value: unknown): string => stringify(value) ?? "null";
 
 const sortFields = (_: string, value: unknown): unknown =>
-  isFields(value) && !(value instanceof LosslessNumber)
+  isJsonObject(value) && !(value instanceof LosslessNumber)
     ? Object.fromEntries(Object.entries(value).toSorted(([one], [other]) => (one < other ? -1 : 1)))
     : value;
 
@@ -103,14 +130,14 @@ export const identityOf = (value: unknown): string => stringify(value ?? null, s
 
 const shownLength = 200;
 
-/** The beginning of a text, as a copy: a slice would keep the whole text in memory. */
+/** Cuts a long text for a message. The result is a copy, because a slice would keep the whole text in memory. */
 export const shortened = (text: string): string =>
   text.length <= shownLength ? text : `${Buffer.from(text.slice(0, shownLength)).toString()}…`;
 
 /** What a program can do wrong, apart from giving wrong answers. */
 export interface ProtocolMistake {
   readonly node: NodeName;
-  /** All end the run, except `no-reply`: a correct node may be unable to answer a request. */
+  /** Each kind of mistake ends the run, except `no-reply`: a correct node may be unable to answer a request. */
   readonly mistake:
     | "not-json"
     | "not-a-message"
@@ -119,9 +146,10 @@ export interface ProtocolMistake {
     | "wrong-id"
     | "no-setup"
     | "no-reply";
-  /** Shows the line, and the message that was expected. */
+  /** The message for the user, which shows the wrong line and what was expected. */
   readonly message: string;
-  /** The client's thread and the type of its request, if the mistake concerns one. */
+  /** The thread of the client whose request the mistake concerns, if any. */
   readonly thread: number | null;
+  /** The type of that request. */
   readonly request: string | null;
 }

@@ -26,7 +26,7 @@ function routerWith(settings = "") {
     random: createRandom(1),
     clock: new RealClock(),
     isTraced: true,
-    complain: (mistake) => void mistakes.push(mistake),
+    reportMistake: (mistake) => void mistakes.push(mistake),
     onFlood: (message) => void floods.push(message),
     show: () => undefined,
   });

@@ -1,16 +1,19 @@
-// The settings of a program's run, as `--set NAME=VALUE,…` gives them.
+// The settings of a program's run, such as the latency of its network. A plan stores them as the text that
+// `--set NAME=VALUE,…` takes, and `minos maelstrom` builds that text from its own flags.
 import * as v from "valibot";
 import { topologies } from "./topologies.js";
 
-const number = (max: number, defaultValue: string) => {
+const numberUpTo = (max: number, defaultValue: string) => {
   const expected = `expected a number from 0 to ${max}`;
   return v.optional(
     v.pipe(v.string(), v.regex(/^\d*\.?\d+$/, expected), v.transform(Number), v.maxValue(max, expected)),
     defaultValue,
   );
 };
+
 const choice = <Choice extends string>(choices: readonly Choice[], defaultValue: NoInfer<Choice>) =>
   v.optional(v.picklist(choices, `expected one of ${choices.join(", ")}`), defaultValue);
+
 const flag = v.pipe(
   choice(["true", "false"], "false"),
   v.transform((text) => text === "true"),
@@ -20,19 +23,22 @@ export const latencyDistributions = ["constant", "uniform", "exponential"] as co
 
 const entries = {
   /** The mean delay of a message between nodes, or to a service. */
-  "latency-ms": number(10_000, "0"),
+  "latency-ms": numberUpTo(10_000, "0"),
+  /** How the delays vary around their mean. */
   "latency-dist": choice(latencyDistributions, "constant"),
   /** The share of the messages between nodes that is lost. */
-  loss: number(1, "0"),
+  loss: numberUpTo(1, "0"),
+  /** The neighbours that the nodes of a broadcast are offered. */
   topology: choice(topologies, "grid"),
   /** The share of the requests that must succeed. */
-  availability: number(1, "0"),
+  availability: numberUpTo(1, "0"),
   /** The mean length of a fault, and of the time between two; 0 lets the time limit decide. */
-  "fault-interval-ms": number(3_600_000, "0"),
+  "fault-interval-ms": numberUpTo(3_600_000, "0"),
   /** What all services may store together, in MiB. */
-  "service-memory-mb": number(1_000_000, "256"),
-  /** The command asked for faults of links, but has only one node. The verdict warns of that. */
+  "service-memory-mb": numberUpTo(1_000_000, "256"),
+  /** Set if the command asked for faults of links, but has only one node. The verdict then warns of that. */
   "link-faults-left-out": flag,
+  // These flags show the nodes' standard error, and each message that is sent or received, while the run goes on.
   "log-stderr": flag,
   "log-net-send": flag,
   "log-net-recv": flag,
@@ -43,16 +49,22 @@ export type ProgramSettings = Readonly<v.InferOutput<typeof schema>>;
 
 /** Throws an Error that names the wrong setting. */
 export function parseProgramSettings(text = ""): ProgramSettings {
-  const pairs = text.split(",").flatMap((pair) => (pair === "" ? [] : [pair.split("=")]));
-  const read = v.safeParse(schema, Object.fromEntries(pairs));
-  if (read.success) return read.output;
-  throw new Error(`${v.getDotPath(read.issues[0]) ?? text}: ${read.issues[0].message}`);
+  const pairs = text
+    .split(",")
+    .filter((pair) => pair !== "")
+    .map((pair) => pair.split("="));
+  const parsed = v.safeParse(schema, Object.fromEntries(pairs));
+  if (parsed.success) return parsed.output;
+  throw new Error(`${v.getDotPath(parsed.issues[0]) ?? text}: ${parsed.issues[0].message}`);
 }
 
 /** On a slow network, the default limits grow to the time of this many messages in a row. */
 const maxHops = 10;
 
-/** How long clients wait, and how long the nodes get to converge. `timeoutMs` is the workload's. */
+/**
+ * Returns the default limits of a plan: how long clients wait, and how long the nodes get to converge. `timeoutMs` is
+ * the workload's time-out on a fast network.
+ */
 export function limitsOf(settings: ProgramSettings, timeoutMs: number) {
   const slowestMs = maxHops * settings["latency-ms"];
   return {

@@ -1,19 +1,23 @@
-// The neighbours that a broadcast node is offered. Source: Maelstrom's option `--topology`.
+// In the workload `broadcast`, each node is told which others are its neighbours. That is only a suggestion: a node may
+// send to any other. Source: Maelstrom's option `--topology`.
 
-/** Whether the nodes at two places are neighbours; `one` is the lower place. */
-type Adjacent = (one: number, other: number, count: number) => boolean;
+/** Whether two of `count` nodes are neighbours, given their indices. */
+type Adjacent = (lower: number, higher: number, count: number) => boolean;
 
-const tree =
-  (children: number): Adjacent =>
-  (one, other) =>
-    Math.floor((other - 1) / children) === one;
+/** A tree in which each node has this many children, numbered level by level. */
+function tree(children: number): Adjacent {
+  return (lower, higher) => Math.floor((higher - 1) / children) === lower;
+}
 
 const shapes = {
-  grid: (one, other, count) => {
+  /** A square, filled row by row. */
+  grid: (lower, higher, count) => {
     const side = Math.ceil(Math.sqrt(count));
-    return other - one === side || (other - one === 1 && other % side !== 0);
+    const isBelow = higher - lower === side;
+    const isNextInRow = higher - lower === 1 && higher % side !== 0;
+    return isBelow || isNextInRow;
   },
-  line: (one, other) => other - one === 1,
+  line: (lower, higher) => higher - lower === 1,
   total: () => true,
   tree: tree(2),
   tree2: tree(2),
@@ -27,7 +31,7 @@ export const topologies = Object.keys(shapes) as readonly Topology[];
 /** The neighbours of each node. */
 export function neighboursIn(topology: Topology, nodes: readonly string[]): Record<string, readonly string[]> {
   const adjacent: Adjacent = shapes[topology];
-  const near = (at: number): readonly string[] =>
-    nodes.filter((_, other) => other !== at && adjacent(Math.min(at, other), Math.max(at, other), nodes.length));
-  return Object.fromEntries(nodes.map((node, at) => [node, near(at)]));
+  const neighboursOf = (index: number): readonly string[] =>
+    nodes.filter((_, peer) => peer !== index && adjacent(Math.min(index, peer), Math.max(index, peer), nodes.length));
+  return Object.fromEntries(nodes.map((node, index) => [node, neighboursOf(index)]));
 }

@@ -1,4 +1,5 @@
-// One incarnation of a program, from its start to its exit or its kill.
+// Starts one incarnation of a guest, and gives the outside a handle to control it. index.ts defines both terms. This
+// file puts the parts together: a realm, an event loop, a `process`, open files and a module system.
 import type { Random } from "../../common/index.js";
 import { Modules } from "./code/modules.js";
 import type { GuestProgram } from "./code/program.js";
@@ -14,19 +15,22 @@ import { GuestProcess } from "./node/process.js";
 export interface GuestOptions {
   readonly program: GuestProgram;
   readonly disk: GuestDisk;
-  /** A stream for this incarnation alone. */
+  /** Random numbers for this incarnation alone. */
   readonly random: Random;
   readonly clock: GuestClock;
-  /** A piece of standard output. It comes during the guest's turn, so plan an event, and resolve no promise. */
+  /**
+   * Receives each piece of standard output. The call may come during the guest's turn, when any promise would run as
+   * the guest's. So the listener must plan an event on the clock, and must not resolve a promise.
+   */
   readonly onOutput: (text: string) => void;
-  /** The same for standard error. */
+  /** Receives each piece of standard error, under the same rule. */
   readonly onError: (text: string) => void;
-  /** The incarnation has ended by itself. This comes in an event of its own. */
+  /** Is called, in an event of its own, when the incarnation has ended by itself. */
   readonly onEnd: (end: GuestEnd) => void;
 }
 
 export interface Guest {
-  /** Input that the program has not read. */
+  /** The size of the input that the program has not read yet. */
   unreadBytes(): number;
   /** Writes to standard input. The guest takes its turn at once, so call this from an event of the clock. */
   input(text: string): void;
@@ -34,22 +38,30 @@ export interface Guest {
   resume(): void;
   /** Sends a signal that a program can handle, and that otherwise ends it. */
   signal(signal: NodeJS.Signals): void;
-  /** Ends the incarnation without `onEnd`. Also call it after a run, because the next one then starts faster. */
+  /** Ends the incarnation without `onEnd`. Call this after a run too, so that the next run can use the realm again. */
   kill(): void;
   /**
-   * Kills it just before a later system call on its disk, after `skips` of them have passed. That may be in the middle
-   * of a function such as `writeFileSync`. `onKilled` comes during the guest's turn, as `onOutput` does.
+   * Kills the incarnation just before a later step on its disk (files/open-files.ts), after `skips` steps have passed.
+   * That may be in the middle of a function such as `writeFileSync`. `onKilled` comes during the guest's turn, as
+   * `onOutput` does.
    */
   killAtStep(skips: number, onKilled: () => void): void;
 }
 
 const maxPooledRealms = 32;
+/** The realms of ended incarnations that are fit to be used again. */
 const pooledRealms: Realm[] = [];
 
-/** Inside of a promise, a guest's promises would run after its turn. */
+function recycle(realm: Realm): void {
+  if (pooledRealms.length < maxPooledRealms && realm.reset()) pooledRealms.push(realm);
+}
+
+/** Throws if the clock runs inside of a promise's callback, where a guest's promises would run only after its turn. */
 function checkDraining(): void {
   let hasRun = false;
-  void Promise.resolve().then(() => (hasRun = true));
+  void Promise.resolve().then(() => {
+    hasRun = true;
+  });
   drain();
   if (!hasRun) throw new Error("the clock of a simulated program must not run inside of a promise");
 }
@@ -60,9 +72,10 @@ function createIncarnation(options: GuestOptions): Incarnation {
   const loop = new EventLoop(clock, random.fork("loop"), {
     turn: (run) => takeTurn(incarnation, run),
     onIdle: () => incarnation.process.exitIfIdle(),
-    onOver: () => void (pooledRealms.length < maxPooledRealms && realm.reset() && pooledRealms.push(realm)),
+    onOver: () => recycle(realm),
     onEnd,
   });
+
   const builtins = new Map<string, object>();
   const incarnation: Incarnation = {
     loop,
@@ -74,7 +87,10 @@ function createIncarnation(options: GuestOptions): Incarnation {
     numberedTimers: new Map(),
     builtin(name) {
       let module = builtins.get(name);
-      if (module === undefined) builtins.set(name, (module = createBuiltin(name)));
+      if (module === undefined) {
+        module = createBuiltin(name);
+        builtins.set(name, module);
+      }
       return module;
     },
   };
@@ -87,12 +103,14 @@ export function startGuest(options: GuestOptions): Guest {
   const { loop, process, modules, files } = createIncarnation(options);
   clock.at(clock.nowNs, checkDraining);
   loop.request(0, () => modules.runMain());
+
+  // The input that waits because the guest is paused or busy.
   let heldBytes = 0;
   return {
     unreadBytes: () => heldBytes + process.stdin.readableLength,
     input(text) {
       heldBytes += text.length;
-      loop.now(() => {
+      loop.runNow(() => {
         heldBytes -= text.length;
         process.stdin.arrive(text);
       });
@@ -102,9 +120,11 @@ export function startGuest(options: GuestOptions): Guest {
     signal: (signal) => process.signal(signal),
     kill: () => loop.kill(),
     killAtStep(skips, onKilled) {
-      let left = skips;
+      let skipsLeft = skips;
       files.onStep = () => {
-        if (left-- > 0) return;
+        skipsLeft -= 1;
+        if (skipsLeft >= 0) return;
+
         loop.kill();
         onKilled();
         throw new Error("the process has ended");

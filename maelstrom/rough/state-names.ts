@@ -1,9 +1,14 @@
-// Tells a file of state by its name, where nothing else can. A false positive brings kills that accuse a correct program.
-// A false negative only means that no node is killed, and the verdict says so.
+// Guesses from its name whether a file holds a program's state. Minos kills nodes without being asked only if they seem
+// to keep state, and for a real process it has nothing but the names of the files to go by.
+//
+// The guess is cautious. A wrong yes brings kills that accuse a correct program. A wrong no only means that no node is
+// killed, and the verdict says so.
 
-const ofState =
+/** The short words `wal`, `term` and `kv` count only if they are not part of a longer word. */
+const wordsOfState =
   /state|stor(?:e|age)|data|db|raft|paxos|snap|vote|persist|checkpoint|(?<![a-z])(?:wal|term|kv)(?![a-z])/i;
-const ofOthers = /\.(?:log|out|err|pid|lock)$|logs?\.txt$|debug|trace|stderr|dump|metric|config/i;
+/** Logs, locks, debugging output and configuration. */
+const wordsOfOtherFiles = /\.(?:log|out|err|pid|lock)$|logs?\.txt$|debug|trace|stderr|dump|metric|config/i;
 
-/** `path` leads from the node's folder to the file. */
-export const isNamedAsState = (path: string): boolean => ofState.test(path) && !ofOthers.test(path);
+/** `path` is relative to the node's working folder. */
+export const isNamedAsState = (path: string): boolean => wordsOfState.test(path) && !wordsOfOtherFiles.test(path);

@@ -1,10 +1,12 @@
-// Virtual time for programs. All promises continue after each event, before time moves on.
+// The virtual clock of a cluster of programs. Time jumps from one planned event to the next. After each event, all
+// waiting promises run before time moves on, so the cluster's asynchronous code behaves the same in every run with the
+// same seed.
 import { splitMix, type Random } from "../../common/index.js";
 import { EventQueue } from "../../cluster/simulation/index.js";
 import type { Clock } from "../cluster/clock.js";
 import { drain } from "../guest/index.js";
 
-/** After so many events, the process attends to its signals and its progress line. */
+/** After this many events the clock yields to Node.js, so that the process can handle signals and show its progress. */
 const sliceLength = 2_000;
 
 export class VirtualClock implements Clock {
@@ -16,13 +18,14 @@ export class VirtualClock implements Clock {
     return () => this.queue.cancel(planned);
   }
 
+  /** In virtual time no output can be waiting unread. */
   afterOutput(run: () => void): void {
     run();
   }
 
   /**
-   * A number depends on its time, and not on how many came before. So if shrinking removes a
-   * request, the other messages keep their delays.
+   * Each number depends on the time at which it is drawn, and not on how many were drawn at earlier times. So if
+   * shrinking removes a request, the other messages keep their delays.
    */
   noise(random: Random): () => number {
     const salt = random.uint32();
@@ -32,7 +35,9 @@ export class VirtualClock implements Clock {
       const { nowNs } = this.queue;
       if (nowNs !== lastNs) state = splitMix(splitMix(salt + nowNs / 0x1_0000_0000) ^ nowNs);
       lastNs = nowNs;
-      return splitMix((state += 0x9e37_79b9)) / 0x1_0000_0000;
+      // This is the increment of SplitMix, which gives several draws at one time different numbers.
+      state += 0x9e37_79b9;
+      return splitMix(state) / 0x1_0000_0000;
     };
   }
 
@@ -40,8 +45,11 @@ export class VirtualClock implements Clock {
   drive<T>(work: Promise<T>, afterEvent: () => void): Promise<T> {
     const state = { isSettled: false };
     return new Promise((resolve, reject) => {
-      void Promise.allSettled([work]).then(() => (state.isSettled = true));
-      // Only a macrotask can drain the promises.
+      void Promise.allSettled([work]).then(() => {
+        state.isSettled = true;
+      });
+
+      // Each slice starts from `setImmediate`, because `drain` cannot run promises from inside of a promise's callback.
       const slice = (): void => {
         try {
           for (let count = 0; count < sliceLength && !state.isSettled; count += 1) {

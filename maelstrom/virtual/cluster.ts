@@ -1,5 +1,10 @@
-// Unchanged JavaScript programs in this process, on a virtual clock. It reads no real clock, so the
-// same plan and program give the same history, byte for byte.
+// The backend `simulation` for programs: unchanged JavaScript or TypeScript programs run as guests in this process
+// (maelstrom/guest/), on a virtual clock. Nothing here reads a real clock, so the same plan and the same program give
+// the same history, byte for byte.
+//
+// `ProgramCluster` carries the messages, as it does for real processes. This subclass adds the nodes, their disks,
+// power cuts, and the runtime that lets a run wait in virtual time. If a program needs what is not simulated, the
+// verdict is unknown.
 import { all, unknownReason, type Checker } from "../../checker/index.js";
 import {
   ClusterError,
@@ -28,26 +33,34 @@ import { VirtualNode } from "./node.js";
 import { StateProbe } from "./state-probe.js";
 
 const sampleEveryMs = 500;
-/** A client that finds its node down must not ask again at the same instant. */
+/** The delay of a request that fails. A client that finds its node down must not ask again at the same instant. */
 const refusalMs = 0.1;
-/** Without a trace, a log only explains a crash. */
+/** How much of each node's log is kept. Without a trace, a log only serves to explain a crash. */
 const logBytes = { traced: 8 * 2 ** 20, untraced: 4_096 };
-/** Events and messages. Computing takes no virtual time, so nothing else slows a storm of them down. */
+/**
+ * The most events and messages in a simulated second. Computing takes no virtual time, so nothing else limits a storm.
+ */
 const maxStepsPerSecond = 500_000;
-/** Minos hangs if a run outlasts its plan by this much. */
+/** If a run outlasts its plan by this much virtual time, Minos itself is taken to hang. */
 const graceMs = 3_600_000;
 /**
- * A synchronous call takes no time, and the others little, so a kill at a fixed time would hardly ever fall into one.
- * Therefore some kills wait for a step of the node's work on its disk. Most take one of the first steps.
+ * Work on a simulated disk takes little or no time, so a kill at a fixed time would hardly ever interrupt it. Therefore
+ * this `share` of the kills waits up to `withinMs` for a system call on the disk. Each lets a random number of calls
+ * pass first, up to one of `maxSkips`, so most hit one of the first calls.
  */
 const aimedKills = { share: 1 / 3, withinMs: 200, maxSkips: [3, 7, 7, 31] };
+/** The chance that the file system's journal has just committed when an aimed kill hits. */
+const committedShare = 0.75;
 
 export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
   readonly processes: Processes = { ...this.signals, kill: async (node) => void (await this.#kill(node)) };
   readonly #guest: GuestProgram;
   readonly #disks = createDisks(this.nodes);
+  /** When the load began. */
   #originNs = 0;
+  /** The current simulated second, for `maxStepsPerSecond`. */
   #second = { endsNs: 0, stepsBefore: 0 };
+  /** Why the run needs real time, once that is known. */
   #notSimulated: string | null = null;
 
   /** Throws ClusterError for a program in another language, and for a fault that is not simulated. */
@@ -72,7 +85,8 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
   get #advice(): string {
     const { workload, command } = this.program;
     const args = `-w ${workload.name} --program ${quoted(this.options.plan?.program ?? commandText(command))}`;
-    return `test it in real time: minos maelstrom ${args}${this.nodes.length > 1 ? " --nemesis rough --time-limit 20" : " --node-count 1"}`;
+    const sizeArgs = this.nodes.length > 1 ? "--nemesis rough --time-limit 20" : "--node-count 1";
+    return `test it in real time: minos maelstrom ${args} ${sizeArgs}`;
   }
 
   override boot(signal: AbortSignal) {
@@ -87,24 +101,28 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
     cut: async (node, { flush }) => {
       const { hasCommitted } = await this.#kill(node);
       if (flush) return { marker: "kept", files: [] };
+
       this.programOf(node).options.disk.powerCut({ hasCommitted });
-      const text = `power cut: what was not synced is lost${hasCommitted ? ", except for names and truncations" : ""}`;
+      const exception = hasCommitted ? ", except for names and truncations" : "";
+      const text = `power cut: what was not synced is lost${exception}`;
       this.router.journal.note({ what: "disk", node, text });
       return { marker: "lost", files: [] };
     },
   };
 
-  /** `hasCommitted` says whether the journal of the node's file system is up to date at its end. */
+  /** Kills a node. `hasCommitted` says whether the journal of the node's file system is up to date at that moment. */
   async #kill(node: NodeName): Promise<{ readonly hasCommitted: boolean }> {
     const { share, withinMs, maxSkips } = aimedKills;
-    // Drawn by the time, so that nodes which die together all wait or none, and shrinking keeps the draws.
+    // The draws depend on the time, so that nodes which die together all wait or none does, and shrinking keeps the
+    // draws.
     const random = createRandom(this.options.plan?.seed ?? 0, `kill at ${Math.floor(this.clock.nowNs() / 1e8)}`);
     const isAtStep =
       random.chance(share) &&
       (await this.programOf(node).runToStep(random.integer(0, random.pick(maxSkips)), withinMs));
     if (isAtStep) this.router.journal.note({ what: "disk", node, text: "ends just before a system call on its disk" });
+
     await this.signals.kill(node);
-    return { hasCommitted: isAtStep && random.chance(0.75) };
+    return { hasCommitted: isAtStep && random.chance(committedShare) };
   }
 
   async teardown() {
@@ -169,6 +187,7 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
     for (const node of this.programs.values()) node.halt();
   }
 
+  /** Ends the run because it needs real time. */
   #giveUp(message: string): void {
     this.#notSimulated ??= message;
     this.end({ type: "error", detail: message, endsRun: true });
@@ -178,7 +197,8 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
     const client = this.messages.clientOf(node, thread);
     return {
       invoke: ({ function: name, key, input }, timeoutMs, events) => {
-        // As events, these can fail the run. An error in a promise would be taken for the program's.
+        // The answer is passed on in an event, where an error fails the run. In a promise it would be taken for the
+        // program's.
         client.invoke({ function: name, key, input, timeoutMs, repeat: null }, events).then(
           (answer) => this.clock.after(answer.outcome === "fail" ? refusalMs : 0, () => events.done(replyOf(answer))),
           (error: unknown) =>
@@ -196,6 +216,7 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
     return { time_ns: this.clock.nowNs() - this.#originNs, node, status: this.statusOf(node), ...unmeasured };
   }
 
+  /** Lets virtual time pass until `work` has settled, and watches for a run that never ends or a storm of events. */
   #drive<T>(work: Promise<T>): Promise<T> {
     const { queue } = this.clock;
     const { time_limit_ms: loadMs = 0, recovery_bound_ms: recoveryMs = 0 } = this.options.plan ?? {};
@@ -203,11 +224,14 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
     return this.clock.drive(work, () => {
       const steps = queue.done + this.router.counts.sent;
       if (queue.nowNs > limitNs) throw new Error(`the run is not over after ${limitNs / 1e9} simulated seconds`);
-      if (queue.nowNs >= this.#second.endsNs) this.#second = { endsNs: queue.nowNs + 1e9, stepsBefore: steps };
-      else if (steps - this.#second.stepsBefore > maxStepsPerSecond && this.#notSimulated === null)
+
+      if (queue.nowNs >= this.#second.endsNs) {
+        this.#second = { endsNs: queue.nowNs + 1e9, stepsBefore: steps };
+      } else if (steps - this.#second.stepsBefore > maxStepsPerSecond && this.#notSimulated === null) {
         this.#giveUp(
           `the nodes need real time: they hardly wait, and made ${maxStepsPerSecond} messages and other events in one simulated second`,
         );
+      }
     });
   }
 }

@@ -1,5 +1,7 @@
-// The standard error of a node in virtual time. It stays in memory, so only its end is kept.
+// The standard error of a node in virtual time. The log stays in memory, so only its end is kept: when the newer half
+// is full, it becomes the older half, and the previous older half is dropped.
 
+/** A text, and the virtual time at which it was written. */
 interface Piece {
   readonly atNs: number;
   readonly text: string;
@@ -10,7 +12,7 @@ export class NodeLog {
   #newer: Piece[] = [];
   #newerBytes = 0;
 
-  /** It keeps at least the last `keptBytes`, and about twice as many at most. */
+  /** The log keeps at least the last `keptBytes`, and at most about twice as many. */
   constructor(private readonly keptBytes: number) {}
 
   append(atNs: number, text: string): void {
@@ -23,16 +25,20 @@ export class NodeLog {
     this.#newerBytes += text.length + 1;
   }
 
-  /** The lines from this time on. Each has the time of its beginning. */
+  /** Joins the pieces from this time on into lines. Each line has the time at which its first piece was written. */
   lines(sinceNs = -Infinity): readonly Piece[] {
+    const pieces = [...this.#older, ...this.#newer].filter((piece) => piece.atNs >= sinceNs);
+
     const lines: Piece[] = [];
-    let begun: Piece | null = null;
-    for (const { atNs, text } of [...this.#older, ...this.#newer].filter((piece) => piece.atNs >= sinceNs))
+    let unfinished: Piece | null = null;
+    for (const { atNs, text } of pieces) {
+      // This splits after each line break, and keeps it.
       for (const part of text.split(/(?<=\n)/)) {
-        const line: Piece = { atNs: begun?.atNs ?? atNs, text: (begun?.text ?? "") + part };
-        begun = part.endsWith("\n") ? null : line;
-        if (begun === null) lines.push({ ...line, text: line.text.slice(0, -1) });
+        const line: Piece = { atNs: unfinished?.atNs ?? atNs, text: (unfinished?.text ?? "") + part };
+        unfinished = part.endsWith("\n") ? null : line;
+        if (unfinished === null) lines.push({ ...line, text: line.text.slice(0, -1) });
       }
-    return begun === null ? lines : [...lines, begun];
+    }
+    return unfinished === null ? lines : [...lines, unfinished];
   }
 }

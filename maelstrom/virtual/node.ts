@@ -1,4 +1,6 @@
-// One node in virtual time: a guest between two pipes. Its disk and its log outlive a kill.
+// One node of a program in virtual time. The program runs as a guest (maelstrom/guest/), with a simulated pipe for its
+// input and another for its output. Each start creates a new incarnation of the guest. The node's disk and log outlive
+// a kill.
 import { ClusterError, type ProcessObservation } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import { OutputLines, type NodeHooks, type ProgramNode } from "../cluster/node.js";
@@ -9,10 +11,10 @@ import type { VirtualClock } from "./clock.js";
 import type { NodeLog } from "./node-log.js";
 import type { StateProbe } from "./state-probe.js";
 
-/** A pipe takes a little time, or no two requests would ever overlap. */
+/** The delay of a pipe. Without one, no two requests would ever overlap. */
 const delayNs = { min: 50_000, spread: 200_000 };
 
-/** As with a real pipe, the reader gets all that was written before it woke up, in its order. */
+/** As with a real pipe, the reader gets in one piece all that was written before it woke up. */
 class Pipe {
   #waiting = "";
 
@@ -31,7 +33,7 @@ class Pipe {
     this.#waiting += text;
   }
 
-  /** Hands over at once what waits. */
+  /** Hands the waiting text to the reader at once. */
   readonly flush = (): void => {
     const text = this.#waiting;
     this.#waiting = "";
@@ -45,8 +47,9 @@ export interface VirtualNodeOptions extends NodeHooks {
   readonly random: Random;
   readonly disk: GuestDisk;
   readonly log: NodeLog;
-  /** Null if no fault asks whether the node keeps state. */
+  /** Finds out whether the program keeps its state in a file. Null if no fault depends on that. */
   readonly probe: StateProbe | null;
+  /** Is called if the program needs something that is not simulated. */
   onNotSimulated(reason: string): void;
 }
 
@@ -61,16 +64,20 @@ interface Incarnation {
   readonly output: Pipe;
   readonly lines: OutputLines;
   isPaused: boolean;
+  /** Whether Minos has sent a signal to end the incarnation, so that its exit is no crash. */
   isEndRequested: boolean;
+  /** Null while the incarnation lives. */
   exit: Exit | null;
 }
 
 export class VirtualNode implements ProgramNode {
   #current: Incarnation | null = null;
+  /** How often the node has been started. */
   starts = 0;
   #startedNs = 0;
   #isHalted = false;
-  #hasSpoken = false;
+  /** Whether any incarnation has written to standard output. */
+  #hasWrittenOutput = false;
 
   constructor(readonly options: VirtualNodeOptions) {}
 
@@ -93,9 +100,11 @@ export class VirtualNode implements ProgramNode {
   async start(): Promise<void> {
     const { node, clock, emit } = this.options;
     if (this.isRunning) throw new ClusterError(`${node} runs already`);
+
     // The last incarnation may have ignored SIGTERM.
     this.end("SIGKILL");
     this.#current?.output.flush();
+
     this.#startedNs = clock.nowNs();
     this.starts += 1;
     this.#current = this.#newIncarnation(this.options.random.fork(`life ${this.starts}`));
@@ -110,20 +119,22 @@ export class VirtualNode implements ProgramNode {
   end(signal: "SIGKILL" | "SIGTERM"): void {
     const current = this.#current;
     if (current?.exit !== null) return;
+
     current.isEndRequested = true;
     if (signal === "SIGTERM") return void this.options.clock.after(0, () => current.guest.signal(signal));
     current.guest.kill();
-    this.#exited(current, { code: null, signal });
+    this.#reportExit(current, { code: null, signal });
   }
 
   /**
-   * Lets the node run until it dies at a step of its work on the disk, or until `withinMs` have passed. Resolves to
-   * whether it has reached the step. Call `end` at once afterwards.
+   * Lets the node run until it is killed just before a system call on its disk, after `skips` such calls, or until
+   * `withinMs` have passed. Resolves to whether it was killed. In both cases, call `end` at once afterwards.
    */
   async runToStep(skips: number, withinMs: number): Promise<boolean> {
     const current = this.#current;
     const { clock, disk } = this.options;
     if (current?.exit !== null || current.isPaused || disk.writes === 0) return false;
+
     return new Promise((resolve) => {
       clock.after(withinMs, () => resolve(false));
       current.guest.killAtStep(skips, () => clock.after(0, () => resolve(true)));
@@ -144,9 +155,14 @@ export class VirtualNode implements ProgramNode {
 
   async observe(): Promise<ProcessObservation> {
     const last = this.#current;
+    let state: ProcessObservation["state"] = "running";
+    if (last === null) state = "never-started";
+    else if (last.exit !== null) state = "exited";
+    else if (last.isPaused) state = "paused";
+
     return {
       node: this.options.node,
-      state: last === null ? "never-started" : last.exit !== null ? "exited" : last.isPaused ? "paused" : "running",
+      state,
       pid: null,
       incarnation: last === null ? null : String(this.starts),
       cpuTimeMs: 0,
@@ -155,7 +171,7 @@ export class VirtualNode implements ProgramNode {
     };
   }
 
-  /** The run is over. None of the program's code runs from now on, and that is no exit. */
+  /** Stops the node at the end of the run. None of the program's code runs from now on, and no exit is reported. */
   halt(): void {
     this.#isHalted = true;
     this.#current?.guest.kill();
@@ -169,43 +185,52 @@ export class VirtualNode implements ProgramNode {
       probe?.beforeInput(text);
       guest.input(text);
     });
+
     const guest = startGuest({
       program,
       disk,
       random,
       clock: clock.queue,
       onOutput: (text) => {
-        this.#hasSpoken = true;
+        this.#hasWrittenOutput = true;
         output.write(text);
       },
       onError(text) {
         log.append(clock.nowNs(), text);
         onError(text);
       },
-      onEnd: (end) => this.#ended(current, end),
+      onEnd: (end) => this.#onGuestEnd(current, end),
     });
     const current: Incarnation = { guest, input, output, lines, isPaused: false, isEndRequested: false, exit: null };
     return current;
   }
 
-  #ended(current: Incarnation, end: GuestEnd): void {
+  #onGuestEnd(current: Incarnation, end: GuestEnd): void {
     if (end.type === "not-simulated") return this.options.onNotSimulated(end.reason);
-    // Packages probe odd corners of Node.js while they load. Only real time tells whose mistake an early end is.
-    if (!this.#hasSpoken && !current.isEndRequested) return this.options.onNotSimulated(this.#earlyEnd());
-    // Its last lines may show the mistake.
+    // Packages probe odd corners of Node.js while they load. So an early end may be the simulation's fault, and only a
+    // run in real time can tell.
+    if (!this.#hasWrittenOutput && !current.isEndRequested)
+      return this.options.onNotSimulated(this.#describeEarlyEnd());
+
+    // The program's last lines may show its mistake.
     current.output.flush();
-    this.#exited(current, end.type === "exit" ? { code: end.code, signal: null } : { code: null, signal: end.signal });
+    this.#reportExit(
+      current,
+      end.type === "exit" ? { code: end.code, signal: null } : { code: null, signal: end.signal },
+    );
   }
 
-  #earlyEnd(): string {
+  #describeEarlyEnd(): string {
     const lines = this.options.log.lines().map(({ text }) => text);
-    const said = lines.findLast((line) => /^\w*Error\b/.test(line)) ?? lines.at(-1);
-    return `it ends before its first message, by its own mistake or by a gap of the simulation${said === undefined ? "" : ` (${shortened(said)})`}`;
+    const errorLine = lines.findLast((line) => /^\w*Error\b/.test(line)) ?? lines.at(-1);
+    const detail = errorLine === undefined ? "" : ` (${shortened(errorLine)})`;
+    return `it ends before its first message, by its own mistake or by a gap of the simulation${detail}`;
   }
 
-  #exited(current: Incarnation, exit: Exit): void {
+  #reportExit(current: Incarnation, exit: Exit): void {
     if (current.exit !== null) return;
     current.exit = exit;
+
     const { node, log, emit } = this.options;
     const expected = current.isEndRequested;
     const logTail = expected ? [] : log.lines(this.#startedNs).map(({ text }) => text);

@@ -6,7 +6,10 @@ import { guestProgramOf, startGuest } from "../guest/index.js";
 import { twoDisks, writeProgram } from "../guest/testing/host.js";
 import { StateProbe } from "./state-probe.js";
 
-/** The file with state of a program that runs `atStart` once, and `onRequest` for each later line. It answers with `cache`. */
+/**
+ * The file with state of a program that runs `atStart` once, and `onRequest` for each later line. It answers with
+ * `cache`.
+ */
 async function stateFileOf(atStart: string, onRequest: string): Promise<string | undefined> {
   const code = `const fs = require("fs"), read = (file) => fs.existsSync(file) ? fs.readFileSync(file, "utf8") : "";
     let cache;

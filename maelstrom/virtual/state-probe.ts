@@ -1,18 +1,31 @@
 // Finds out whether a program keeps state in a file, and so claims to survive a kill.
 //
-// Its first life does not show that: `if (existsSync(file))` may lead to a read, or to the removal of an old log.
-// So a copy of the node restarts on a copy of its disk, on a clock of its own. A file holds state if that restart
-// reads bytes from it that the node could not have made anew, and then sends other messages than on an empty disk.
+// Watching the running node does not show that: `if (existsSync(file))` may lead to a read, or to the removal of an old
+// log. So the probe tries a restart, outside of the run and on a clock of its own. It starts one copy of the program on
+// a copy of the node's disk, and another on an empty disk, and gives both the input that the node has got. A file holds
+// state if the first copy reads it, a fresh start would not have produced the same bytes, and the two copies send
+// different messages.
 import { basename, relative } from "node:path";
 import { EventQueue } from "../../cluster/simulation/index.js";
 import { createRandom } from "../../common/index.js";
 import { startGuest, type GuestDisk, type GuestProgram } from "../guest/index.js";
 
+/** The content of each file, by its path from the node's working folder. */
 type Files = ReadonlyMap<string, Buffer>;
 
-/** The copy gets so much time for `init`, and again for the later messages. */
+/** What a copy of the program did. */
+interface Trial {
+  /** The files as they were after `init`. */
+  readonly files: Files;
+  /** All that the copy sent, without timestamps. */
+  readonly sent: string;
+}
+
+/** A copy gets this much time for `init`, and as much again for the later messages. */
 const phase = { durationNs: 2e9, maxEvents: 5_000 };
+/** Only about this much of the node's input is kept for the copies. */
 const maxInputLength = 2 ** 16;
+const timestampPattern = /\d{12,}(?:\.\d+)?/g;
 
 export class StateProbe {
   /** The name of a file with state, once one is found. */
@@ -20,6 +33,7 @@ export class StateProbe {
   /** The first pieces of the node's input. The first of all is `init`. */
   readonly #inputs: string[] = [];
   #inputLength = 0;
+  /** The node's files after it had handled `init`. */
   #afterInit: Files = new Map();
   #writesAtLastProbe = 0;
 
@@ -35,46 +49,65 @@ export class StateProbe {
     if (this.#inputs.length === 1) this.#afterInit = disk.files();
     if (this.#inputLength < maxInputLength) this.#inputs.push(text);
     this.#inputLength += text.length;
-    // A program that only logs is probed ever more rarely.
+
+    // Each probe needs twice as many writes as the one before, so a program that only logs is probed ever more rarely.
     if (this.#inputs.length < 2 || disk.writes <= 2 * this.#writesAtLastProbe || !disk.seeksOwnFile) return;
     this.#writesAtLastProbe = disk.writes;
     this.file = this.#probe();
   }
 
+  /** Returns the name of a file with state, if the trial finds one. */
   #probe(): string | undefined {
-    const present = this.disk.files();
+    const currentFiles = this.disk.files();
     const copy = this.disk.copy({ isEmpty: false });
-    const again = this.#start(copy);
-    const read = [...copy.filesRead].map((path) => relative(copy.home, path)).filter((path) => !path.startsWith(".."));
-    if (read.length === 0) return undefined;
-    const fresh = this.#start(this.disk.copy({ isEmpty: true }));
+    const restarted = this.#runTrial(copy);
+    const pathsRead = [...copy.filesRead]
+      .map((path) => relative(copy.home, path))
+      .filter((path) => !path.startsWith(".."));
+    if (pathsRead.length === 0) return undefined;
+
     // A program may read its old log or its statistics, without sending any of it.
-    if (again.sent === fresh.sent) return undefined;
+    const fresh = this.#runTrial(this.disk.copy({ isEmpty: true }));
+    if (restarted.sent === fresh.sent) return undefined;
+
     // A pid, a lock and default settings are the same after every start. A count of the starts is not.
-    const path = read.find((one) => differs(one, present, this.#afterInit) || differs(one, again.files, fresh.files));
-    return path && basename(path);
+    const statePath = pathsRead.find(
+      (path) => differs(path, currentFiles, this.#afterInit) || differs(path, restarted.files, fresh.files),
+    );
+    return statePath && basename(statePath);
   }
 
-  /** Returns the files as they are after `init`, and what the copy has sent in answer to all input. */
-  #start(disk: GuestDisk): { readonly files: Files; readonly sent: string } {
+  /** Starts a copy of the program on a disk, and gives it the node's input. */
+  #runTrial(disk: GuestDisk): Trial {
     const clock = new EventQueue();
     let sent = "";
-    const hooks = { onOutput: (text: string) => void (sent += text), onError: () => undefined, onEnd: () => undefined };
-    const guest = startGuest({ program: this.program, disk, clock, random: createRandom(0, "probe"), ...hooks });
-    const give = (text: string, atNs: number): void => {
+    const guest = startGuest({
+      program: this.program,
+      disk,
+      clock,
+      random: createRandom(0, "probe"),
+      onOutput(text) {
+        sent += text;
+      },
+      onError: () => undefined,
+      onEnd: () => undefined,
+    });
+
+    const runPhase = (input: string, atNs: number): void => {
       const untilNs = atNs + phase.durationNs;
-      clock.at(atNs, () => guest.input(text));
+      clock.at(atNs, () => guest.input(input));
       for (let left = phase.maxEvents; left > 0 && (clock.nextNs ?? Infinity) < untilNs; left -= 1) clock.step();
     };
-    give(this.#inputs[0] ?? "", 0);
+    runPhase(this.#inputs[0] ?? "", 0);
     const files = disk.files();
     // Some programs read a file only when a request needs it.
-    give(this.#inputs.slice(1).join(""), phase.durationNs);
+    runPhase(this.#inputs.slice(1).join(""), phase.durationNs);
     guest.kill();
-    // Work on the disk takes time, so the times in the messages differ in any case.
-    return { files, sent: sent.replaceAll(/\d{12,}(?:\.\d+)?/g, "") };
+
+    // Work on the disk takes time, so the timestamps in the messages differ in any case.
+    return { files, sent: sent.replaceAll(timestampPattern, "") };
   }
 }
 
-const differs = (path: string, one: Files, other: Files): boolean =>
-  one.get(path)?.toString("latin1") !== other.get(path)?.toString("latin1");
+const differs = (path: string, first: Files, second: Files): boolean =>
+  first.get(path)?.toString("latin1") !== second.get(path)?.toString("latin1");

@@ -1,4 +1,6 @@
-// Logs with offsets: clients send messages, poll them, and commit how far they have come.
+// Maelstrom's workload `kafka`: logs with offsets. A writer sends a message to a log. A consumer polls a few logs from
+// where it stands, and commits the highest offsets that it got. Some consumers first ask for the committed offsets, as
+// a new one would. The checker is that of the general workload `log`.
 import { anyAnswer, getOrCreate, type Effect } from "../../checker/index.js";
 import type { ClientRequest } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
@@ -7,37 +9,45 @@ import { nearest, offsetLog, precedes, type Generator, type Task, type TaskSourc
 import { calls } from "../cluster/calls.js";
 import { programWorkload, retireAfter } from "./load.js";
 
+/** An offset for each of some keys. */
 type Offsets = Record<string, number>;
 
-const step = (name: string, input: JsonValue, key: JsonValue = null): ClientRequest => ({ function: name, key, input });
+type Pair = readonly [offset: number, message: JsonValue];
 
-/** The highest offset that a poll returned for each key. */
+function step(name: string, input: JsonValue, key: JsonValue = null): ClientRequest {
+  return { function: name, key, input };
+}
+
+/** The highest offset that a poll returned for each key. Keys without a message are left out. */
 function highestIn(output: JsonValue): Offsets {
-  const lists = Object.entries((output ?? {}) as Readonly<Record<string, readonly (readonly [number, JsonValue])[]>>);
-  const highest = (pairs: (typeof lists)[number][1]): number =>
-    pairs.reduce((max, [offset]) => Math.max(max, offset), 0);
-  return Object.fromEntries(lists.flatMap(([key, pairs]) => (pairs.length === 0 ? [] : [[key, highest(pairs)]])));
+  const batches = Object.entries((output ?? {}) as Readonly<Record<string, readonly Pair[]>>);
+  const highest = (pairs: readonly Pair[]): number => pairs.reduce((max, [offset]) => Math.max(max, offset), 0);
+  return Object.fromEntries(
+    batches.filter(([, pairs]) => pairs.length > 0).map(([key, pairs]) => [key, highest(pairs)]),
+  );
 }
 
 /** The share of polls by a new consumer, which starts at the committed offsets. */
 const newConsumerShare = 0.25;
-/** A client of Maelstrom polls no key until it is assigned some. */
+/** The share of polls that name no key. A client of Maelstrom sends such polls until it is assigned some keys. */
 const unassignedShare = 0.02;
 
+/** What the clients know of the logs. Creates their tasks. */
 class Logs {
+  /** The logs that get messages. After `sendsPerKey` sends, a new log takes the place of an old one. */
   readonly #inUse: { readonly key: string; sent: number }[];
   /** The highest acknowledged offset of each key. */
   readonly acknowledged = new Map<string, number>();
-  /** By thread: the offsets behind those that its node has shown it. Another node may be further. */
+  /** By thread: for each key, the offset after the last that its node has shown it. Another node may be further. */
   readonly #next = new Map<number, Offsets>();
-  #keys: number;
+  #keyCount: number;
 
   constructor(
-    keys: number,
+    keyCount: number,
     private readonly sendsPerKey: number,
   ) {
-    this.#inUse = Array.from({ length: keys }, (_, at) => ({ key: String(at), sent: 0 }));
-    this.#keys = keys;
+    this.#inUse = Array.from({ length: keyCount }, (_, index) => ({ key: String(index), sent: 0 }));
+    this.#keyCount = keyCount;
   }
 
   source = (random: Random): TaskSource => ({
@@ -49,7 +59,11 @@ class Logs {
     const log = random.pick(this.#inUse);
     const { key } = log;
     log.sent += 1;
-    if (log.sent >= this.sendsPerKey) this.#inUse[this.#inUse.indexOf(log)] = { key: String(this.#keys++), sent: 0 };
+    if (log.sent >= this.sendsPerKey) {
+      this.#inUse[this.#inUse.indexOf(log)] = { key: String(this.#keyCount), sent: 0 };
+      this.#keyCount += 1;
+    }
+
     return {
       // No message equals its offset, so a program that confuses the two is caught.
       first: step("send", 100 + 3 * log.sent, key),
@@ -60,19 +74,25 @@ class Logs {
     };
   }
 
+  /** Creates the task of a consumer: perhaps `list-committed`, then a poll, and a commit if the poll got messages. */
   #consume(random: Random, thread: number): Task {
     const next = getOrCreate(this.#next, thread, (): Offsets => ({}));
     const count = random.chance(unassignedShare) ? 0 : random.integer(1, 3);
     const keys = random.shuffle(this.#inUse.map(({ key }) => key)).slice(0, count);
-    const poll = (from: Offsets): ClientRequest =>
-      step("poll", Object.fromEntries(keys.map((key) => [key, Math.max(0, Math.min(from[key] ?? 0, next[key] ?? 0))])));
+    // A poll never begins beyond what this thread has seen, because a committed offset may be ahead of its node.
+    const poll = (from: Offsets): ClientRequest => {
+      const offsets = keys.map((key) => [key, Math.max(0, Math.min(from[key] ?? 0, next[key] ?? 0))] as const);
+      return step("poll", Object.fromEntries(offsets));
+    };
+
     return {
       first: count > 0 && random.chance(newConsumerShare) ? step("list-committed", keys) : poll(next),
       after: ({ outcome, output }, { function: name }) => {
-        // A new client takes its place, and has seen nothing.
+        // After an indeterminate outcome the thread gets a new client, which has seen nothing.
         if (outcome === "info") this.#next.delete(thread);
         if (outcome !== "ok" || name === "commit") return null;
         if (name === "list-committed") return poll(output as Offsets);
+
         const highest = Object.entries(highestIn(output)).filter(([key]) => keys.includes(key));
         for (const [key, offset] of highest) next[key] = Math.max(offset + 1, next[key] ?? 0);
         return highest.length === 0 ? null : step("commit", Object.fromEntries(highest));
@@ -81,22 +101,30 @@ class Logs {
   }
 }
 
+/** The most keys in one final poll. */
 const keysInPoll = 16;
+/** The pause after a final poll that got nothing new. */
 const pollAgainMs = 200;
 
 /** Polls each log from its start through each node, until all is seen or `boundMs` has passed. */
-function finalPolls(acknowledged: ReadonlyMap<string, number>, nodes: number, boundMs: number): Generator {
-  const readers = Array.from({ length: nodes }, () => ({
+function finalPolls(acknowledged: ReadonlyMap<string, number>, nodeCount: number, boundMs: number): Generator {
+  // One reader for each node, on the thread with the node's index. `next` has the logs that it has yet to finish.
+  const readers = Array.from({ length: nodeCount }, () => ({
     dueMs: 0,
     next: new Map([...acknowledged.keys()].map((key) => [key, 0])),
   }));
+
   return {
     next({ nowMs, freeThreads }) {
       if (nowMs >= boundMs || readers.every(({ next }) => next.size === 0)) return { type: "done" };
-      const dueOf = (thread: number): number =>
-        (readers[thread]?.next.size ?? 0) > 0 ? (readers[thread]?.dueMs ?? 0) : boundMs;
-      const thread = freeThreads.find((one) => dueOf(one) <= nowMs);
+
+      const dueOf = (thread: number): number => {
+        const reader = readers[thread];
+        return reader !== undefined && reader.next.size > 0 ? reader.dueMs : boundMs;
+      };
+      const thread = freeThreads.find((free) => dueOf(free) <= nowMs);
       if (thread === undefined) return { type: "wait", untilMs: Math.min(boundMs, ...freeThreads.map(dueOf)) };
+
       const input = Object.fromEntries([...(readers[thread]?.next ?? [])].slice(0, keysInPoll));
       return {
         type: "operation",
@@ -106,6 +134,7 @@ function finalPolls(acknowledged: ReadonlyMap<string, number>, nodes: number, bo
     update({ nowMs, operation, reply }) {
       const reader = readers[operation.thread];
       if (reader === undefined) return;
+
       const highest = highestIn(reply.output);
       reader.dueMs = nowMs + pollAgainMs;
       for (const [key, from] of Object.entries(operation.input as Offsets)) {
@@ -119,21 +148,26 @@ function finalPolls(acknowledged: ReadonlyMap<string, number>, nodes: number, bo
   };
 }
 
-/** A program that stores no commit may list 0 for each key. */
+/** The keys whose offset is above 0. A program that stores no commit may list 0 for each key, so 0 proves nothing. */
 const keysBeyondStart = (offsets: JsonValue): readonly string[] =>
-  Object.entries(offsets ?? {}).flatMap(([key, offset]) => (Number(offset) > 0 ? [key] : []));
+  Object.entries(offsets ?? {})
+    .filter(([, offset]) => Number(offset) > 0)
+    .map(([key]) => key);
 
-/** A commit answers nothing, so only a list shows its effect. Maelstrom lets each node keep its own commits. */
+/**
+ * A commit answers nothing, so only `list-committed` shows its effect. Maelstrom lets each node keep its own commits,
+ * so a listing must show only those that went through the same node.
+ */
 const showsCommit: Effect = {
   did: "showed the offset of a commit",
   isIn: ({ output }) => keysBeyondStart(output).length > 0,
-  wasDue(list, all) {
-    const commitsItsKey = (one: Operation): boolean =>
-      one.function === "commit" &&
-      one.node === list.node &&
-      precedes(one, list) &&
-      keysBeyondStart(one.input).some((key) => (list.input as readonly string[]).includes(key));
-    return list.outcome === "ok" && nearest(list, all, -1, commitsItsKey) !== undefined;
+  wasDue(listing, operations) {
+    const commitsItsKey = (operation: Operation): boolean =>
+      operation.function === "commit" &&
+      operation.node === listing.node &&
+      precedes(operation, listing) &&
+      keysBeyondStart(operation.input).some((key) => (listing.input as readonly string[]).includes(key));
+    return listing.outcome === "ok" && nearest(listing, operations, -1, commitsItsKey) !== undefined;
   },
   enoughCalls: 10,
 };
@@ -157,7 +191,7 @@ export const kafka = programWorkload(
     return {
       source: logs.source,
       readShare: 0.5,
-      // Maelstrom waits for this time, and then polls for as long again.
+      // Maelstrom waits for the recovery time, and then polls for as long again.
       finalReads: (boundMs) => finalPolls(logs.acknowledged, options.nodes.length, 2 * boundMs),
     };
   },

@@ -1,71 +1,107 @@
-// Registers that clients read, write and compare-and-set.
+// Maelstrom's workload `lin-kv`: clients read, write and compare-and-set registers, which must be linearizable.
+//
+// Half of the keys take the few values that Maelstrom writes. The other half get unique values, so that each read shows
+// which write it saw. In a hunt, a key may also be "frozen" after some writes: clients then only read it. The next
+// write would hide a wrong value, but on a frozen key that value stays until a read reaches the node that holds it.
 import { linearizable } from "../../checker/index.js";
 import type { Random } from "../../common/index.js";
-import { fieldOf, type JsonValue } from "../../history/index.js";
+import { fieldOf, type JsonValue, type Outcome } from "../../history/index.js";
 import { once, wholeNumber, type Task, type TaskSource } from "../../workloads/index.js";
 import { calls } from "../cluster/calls.js";
 import { programWorkload } from "./load.js";
 
 /** Maelstrom writes only the values from 0 to this one. */
 const largestRepeated = 4;
-/** Repeated values need a search, which grows with each indeterminate write. So a new key takes over. */
-const retireAfter = { writes: 60, unknown: 10 };
+/**
+ * A key with repeated values is replaced after this many writes, or this many indeterminate ones. Its check needs a
+ * search, which grows with each of them.
+ */
+const retireAfter = { writes: 60, indeterminate: 10 };
 
-/** The next write hides a wrong value. Without one, it stays until the node that holds it answers a read. */
 export const freezeAfter = wholeNumber(
   "freeze_after",
   0,
   [0, retireAfter.writes],
   "number of writes after which a key is only read, and a new key takes its writes; 0: never",
 );
+/** Clients keep reading this many frozen keys. A further one takes the place of a random one. */
 const maxFrozen = 24;
+/** The share of reads that go to a frozen key, if there is one. */
 const frozenReadShare = 0.7;
+/** The chance that a cas expects the latest value. */
+const expectLatestShare = 0.7;
 
 interface Register {
   readonly key: number;
-  /** Its values repeat, as in Maelstrom. Otherwise each is written once, so a read names its write. */
+  /** Whether the values of this key repeat. Otherwise each is written once. */
   readonly repeats: boolean;
   /** The value that a client has last seen or written. */
   latest: number;
+  /** The number of puts and cas that have ended. */
   writes: number;
-  unknown: number;
+  /** How many of those were indeterminate. */
+  indeterminate: number;
 }
 
-function registers(random: Random, count: number, writesUntilFrozen: number): TaskSource {
-  let keys = 0;
-  let values = largestRepeated;
-  const fresh = (repeats: boolean): Register => ({ key: keys++, repeats, latest: 0, writes: 0, unknown: 0 });
-  const inUse = Array.from({ length: count }, (_, place) => fresh(place % 2 === 0));
+/** Creates the tasks for `count` keys at a time. With a `writesUntilFrozen` of 0, no key is frozen. */
+function registerTasks(random: Random, count: number, writesUntilFrozen: number): TaskSource {
+  let keyCount = 0;
+  let lastUniqueValue = largestRepeated;
+
+  const newRegister = (repeats: boolean): Register => {
+    const key = keyCount;
+    keyCount += 1;
+    return { key, repeats, latest: 0, writes: 0, indeterminate: 0 };
+  };
+  const inUse = Array.from({ length: count }, (_, index) => newRegister(index % 2 === 0));
   const frozen: Register[] = [];
+
+  /** Counts a write to a key in use, and replaces the key if it retires or freezes. */
+  const countWrite = (register: Register, name: string, outcome: Outcome): void => {
+    register.writes += 1;
+    register.indeterminate += Number(outcome === "info");
+
+    const isAtLimit = register.writes >= retireAfter.writes || register.indeterminate >= retireAfter.indeterminate;
+    const retires = register.repeats && isAtLimit;
+    const freezes = writesUntilFrozen > 0 && register.writes >= writesUntilFrozen && outcome === "ok" && name === "put";
+    if (retires || freezes) inUse[inUse.indexOf(register)] = newRegister(register.repeats);
+    if (!freezes) return;
+
+    if (frozen.length < maxFrozen) frozen.push(register);
+    else frozen[random.integer(0, maxFrozen - 1)] = register;
+  };
+
+  /** `written` is the value that the request tries to write, or null for a read. */
   const task = (name: string, register: Register, input: JsonValue, written: number | null): Task => ({
     ...once(name, input, register.key),
     after: ({ outcome, output }) => {
       const value = written ?? output;
       if (outcome === "ok" && typeof value === "number" && fieldOf(output, "status") !== "mismatch")
         register.latest = value;
-      if (written === null || !inUse.includes(register)) return null;
-      register.writes += 1;
-      register.unknown += Number(outcome === "info");
-      const isSpent =
-        register.repeats && (register.writes >= retireAfter.writes || register.unknown >= retireAfter.unknown);
-      const freezes =
-        writesUntilFrozen > 0 && register.writes >= writesUntilFrozen && outcome === "ok" && name === "put";
-      if (isSpent || freezes) inUse[inUse.indexOf(register)] = fresh(register.repeats);
-      if (freezes) frozen[frozen.length < maxFrozen ? frozen.length : random.integer(0, maxFrozen - 1)] = register;
+      if (written !== null && inUse.includes(register)) countWrite(register, name, outcome);
       return null;
     },
   });
+
+  const drawValue = ({ repeats }: Register): number => {
+    if (repeats) return random.integer(0, largestRepeated);
+    lastUniqueValue += 1;
+    return lastUniqueValue;
+  };
+
   return {
     read(key) {
       if (frozen.length > 0 && random.chance(frozenReadShare)) return task("get", random.pick(frozen), null, null);
-      return task("get", inUse.find((one) => one.key === key) ?? random.pick(inUse), null, null);
+      return task("get", inUse.find((register) => register.key === key) ?? random.pick(inUse), null, null);
     },
     write() {
       const register = random.pick(inUse);
-      const value = register.repeats ? random.integer(0, largestRepeated) : (values += 1);
+      const value = drawValue(register);
       if (random.chance(0.5)) return task("put", register, value, value);
-      const other = random.integer(0, register.repeats ? largestRepeated : value - 1);
-      return task("cas", register, { expected: random.chance(0.7) ? register.latest : other, new: value }, value);
+
+      const anyValue = random.integer(0, register.repeats ? largestRepeated : value - 1);
+      const expected = random.chance(expectLatestShare) ? register.latest : anyValue;
+      return task("cas", register, { expected, new: value }, value);
     },
   };
 }
@@ -82,7 +118,7 @@ export const linKv = programWorkload(
     options: [freezeAfter],
   },
   ({ options, numberOption }) => ({
-    source: (random) => registers(random, options.keys, numberOption(freezeAfter.name)),
+    source: (random) => registerTasks(random, options.keys, numberOption(freezeAfter.name)),
     readShare: numberOption(freezeAfter.name) === 0 ? 0.4 : 0.55,
   }),
 );

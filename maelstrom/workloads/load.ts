@@ -1,4 +1,6 @@
-// What Maelstrom's workloads share. Their keys and values are those that its programs expect.
+// The common frame of Maelstrom's workloads, and a few small generators for their final reads. These workloads are
+// separate from those in workloads/ because programs expect Maelstrom's keys and values, such as integers as keys. Each
+// is a load of tasks (workloads/task-load.ts), together with the calls that turn its operations into messages.
 import type { Effect } from "../../checker/index.js";
 import type { ClientRequest } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
@@ -21,27 +23,29 @@ import {
 import { explained } from "../checkers/checkers.js";
 import type { Calls } from "../cluster/calls.js";
 
+/** What a workload creates for one run. */
 export interface ProgramLoad {
   readonly source: (random: Random) => TaskSource;
+  /** The share of tasks that only read. */
   readonly readShare: number;
-  /** The load ends with a few of these requests, all through the first node. */
+  /** If set, the load ends with a few of these requests, all through the first node. */
   readonly endsWith?: ClientRequest;
-  /** Default: none. */
+  /** By default there are no final reads. */
   readonly finalReads?: WorkloadRun["finalReads"];
 }
 
 export interface ProgramWorkload extends Workload {
-  /** Turns each of its functions into a message. */
+  /** Turns each function of the workload into a message. */
   readonly calls: Calls;
-  /** How long a client waits. Default: Maelstrom's 5,000. */
+  /** How long a client waits for a reply. Default: 5,000, as in Maelstrom. */
   readonly timeoutMs: number;
-  /** Each node is told its neighbours after `init`. */
+  /** Whether each node is told its neighbours after `init`. */
   readonly needsTopology: boolean;
-  /** Its nodes get time to converge after the load, and must then show all that they acknowledged. */
+  /** Whether the nodes get time to converge after the load, and must then show all that was acknowledged. */
   readonly converges: boolean;
 }
 
-interface About
+interface Specification
   extends
     Pick<ProgramWorkload, "name" | "description" | "checker" | "calls">,
     Partial<Pick<ProgramWorkload, "timeoutMs" | "needsTopology" | "converges" | "dependsOnAnswers">>,
@@ -49,14 +53,18 @@ interface About
   readonly options?: readonly OptionDeclaration[];
   /** What counts as the effect of each function that no other workload has. */
   readonly effects?: Readonly<Record<string, Effect>>;
-  /** Requests start in pairs, because a fast program would never see two at once. */
+  /** If true, requests start in pairs, because a fast program would otherwise never see two at once. */
   readonly overlaps?: boolean;
 }
 
-/** The checkers of these models require their own evidence, so a few answers are enough. */
+/**
+ * The number of operations that a run must complete: a tenth of the planned ones, but from 2 to 20. The checkers of
+ * these workloads require their own evidence, so a few answers are enough.
+ */
 export const minCompleted = ({ ratePerS, timeLimitMs }: Pick<WorkloadOptions, "ratePerS" | "timeLimitMs">): number =>
   Math.max(2, Math.min(20, Math.floor((ratePerS * timeLimitMs) / 10_000)));
 
+/** Builds a workload for programs. `createLoad` is called once for each run. */
 export function programWorkload(
   {
     options = [],
@@ -66,40 +74,53 @@ export function programWorkload(
     timeoutMs = 5_000,
     needsTopology = false,
     converges = false,
-    ...about
-  }: About,
-  begin: (loadContext: LoadContext) => ProgramLoad,
+    ...fixedTraits
+  }: Specification,
+  createLoad: (context: LoadContext) => ProgramLoad,
 ): ProgramWorkload {
-  const requirements = (asked: WorkloadOptions) => ({ completedOperations: minCompleted(asked), operationsPerNode: 0 });
   const table = [...options, ...shapeOptions, { ...burstOption, default: overlaps ? 2 : 1 }];
-  const signatures = new Map(Object.entries(effects).map(([name, effect]) => [name, { effect }]));
-  const head = { ...about, functions: Object.keys(calls), signatures, checker: explained(about.checker), requirements };
-  const workload = generatedWorkload(head, table, (loadContext) => {
-    const { source, readShare, endsWith, finalReads: last = () => finalReads([], [], 0) } = begin(loadContext);
-    const allWrite = { ...loadContext, options: { ...loadContext.options, allThreadsWrite: true } };
-    const load = new TaskLoad(source, allWrite, about.name, readShare, loadContext.numberOption("burst"));
+  const traits = {
+    ...fixedTraits,
+    functions: Object.keys(calls),
+    signatures: new Map(Object.entries(effects).map(([name, effect]) => [name, { effect }])),
+    checker: explained(fixedTraits.checker),
+    requirements: (planned: WorkloadOptions) => ({ completedOperations: minCompleted(planned), operationsPerNode: 0 }),
+  };
+
+  const workload = generatedWorkload(traits, table, (context) => {
+    const programLoad = createLoad(context);
+    const { source, readShare, endsWith } = programLoad;
+    const withoutReadOnlyThreads = { ...context, options: { ...context.options, allThreadsWrite: true } };
+    const load = new TaskLoad(source, withoutReadOnlyThreads, traits.name, readShare, context.numberOption("burst"));
     return {
-      load: endsWith === undefined ? load : endingWith(endsWith, load, loadContext.options),
+      load: endsWith === undefined ? load : endingWith(endsWith, load, context.options),
       keys: () => [],
-      finalReads: last,
+      finalReads: programLoad.finalReads ?? (() => finalReads([], [], 0)),
     };
   });
   return { ...workload, calls, timeoutMs, needsTopology, converges, hasOwnFinalReads: true };
 }
 
-/** With more, a node that polls seq-kv now and then would stay behind much more often than in Maelstrom. */
+/**
+ * About how many requests `endingWith` replaces. With more, a node that polls seq-kv now and then would stay behind
+ * much more often than in Maelstrom.
+ */
 const lastRequests = 4;
 
 /**
- * Only the last writes can be missing from an old view, and Maelstrom's load ends with some by chance.
- * They belong to the load, because a request after the heal could make up for a lost message.
+ * Replaces the last few operations of a load with this request, sent through the first node. A node with a slightly old
+ * view lacks only the last writes, and Maelstrom's load ends with some writes by chance. The requests belong to the
+ * load, because one that came after the faults could make up for a lost message.
  */
 function endingWith(request: ClientRequest, load: Generator, options: WorkloadOptions): Generator {
   const { timeLimitMs, ratePerS, nodes } = options;
-  const fromMs = timeLimitMs - Math.min(timeLimitMs / 10, (lastRequests * 1000) / Math.min(ratePerS, 1000));
+  const lengthMs = Math.min(timeLimitMs / 10, (lastRequests * 1000) / Math.min(ratePerS, 1000));
+  const fromMs = timeLimitMs - lengthMs;
+
   return {
     next(context) {
       if (context.nowMs < fromMs) return load.next(context);
+
       const freeThreads = context.freeThreads.filter((thread) => thread % nodes.length === 0);
       const step = load.next({ ...context, freeThreads });
       return step.type === "operation" ? { ...step, operation: { ...step.operation, ...request } } : step;
@@ -109,7 +130,7 @@ function endingWith(request: ClientRequest, load: Generator, options: WorkloadOp
   };
 }
 
-/** Maelstrom's `--max-writes-per-key`. Public commands give millions, so that no key is ever replaced. */
+/** Maelstrom's `--max-writes-per-key`. Published commands give millions, so that no key is ever replaced. */
 export const retireAfter = wholeNumber(
   "retire_after",
   32,
@@ -117,7 +138,7 @@ export const retireAfter = wholeNumber(
   "number of writes after which a new key replaces a key",
 );
 
-/** Runs generators one after another. Each must be done only when its operations have ended. */
+/** Runs generators one after another. Each must say that it is done only when its operations have ended. */
 export function inTurn(...generators: Generator[]): Generator {
   return {
     next(context) {
@@ -131,7 +152,7 @@ export function inTurn(...generators: Generator[]): Generator {
   };
 }
 
-/** Each thread sends the request at its place, once. All start at the same time. */
+/** Sends all requests at the same time, each once, from the thread with the same index. */
 export function atOnce(requests: readonly ClientRequest[]): Generator {
   let sent = 0;
   let ended = 0;
@@ -139,9 +160,14 @@ export function atOnce(requests: readonly ClientRequest[]): Generator {
     next({ nowMs }) {
       const request = requests[sent];
       if (request === undefined) return ended < sent ? { type: "wait", untilMs: null } : { type: "done" };
-      return { type: "operation", operation: { ...request, thread: sent++, intendedMs: nowMs, phase: "quiet" } };
+
+      const thread = sent;
+      sent += 1;
+      return { type: "operation", operation: { ...request, thread, intendedMs: nowMs, phase: "quiet" } };
     },
-    update: () => void (ended += 1),
+    update() {
+      ended += 1;
+    },
   };
 }
 
@@ -151,14 +177,22 @@ const waitUntil = (untilMs: number): Generator => ({
 });
 
 /**
- * Gives the nodes `pauseMs` to converge, and then lets each client read, as Maelstrom does. A read may
- * refresh the view of its node. So the pause has none, and each node's first read comes alone.
+ * The final reads of a workload that converges. Gives the nodes `pauseMs` to converge, and then lets each client read,
+ * as Maelstrom does. A read may refresh the view of its node. So there is none during the pause, and each node gets a
+ * single read before the other clients follow.
  */
-export const readsAfterPause =
-  ({ nodes, concurrency, operationTimeoutMs }: WorkloadOptions): WorkloadRun["finalReads"] =>
-  (pauseMs) => {
+export function readsAfterPause({
+  nodes,
+  concurrency,
+  operationTimeoutMs,
+}: WorkloadOptions): WorkloadRun["finalReads"] {
+  return (pauseMs) => {
     const boundMs = pauseMs + operationTimeoutMs;
+    const firstReads = finalReads([getOf(null)], nodes, boundMs);
+
+    // `finalReads` reads once for each name in its list. With a name for each thread, each remaining thread reads once.
     const threads = Array.from({ length: concurrency }, (_, thread) => String(thread));
-    const others = finalReads([getOf(null)], threads, boundMs, new Set(threads.slice(0, nodes.length)));
-    return inTurn(waitUntil(pauseMs), finalReads([getOf(null)], nodes, boundMs), others);
+    const otherReads = finalReads([getOf(null)], threads, boundMs, new Set(threads.slice(0, nodes.length)));
+    return inTurn(waitUntil(pauseMs), firstReads, otherReads);
   };
+}

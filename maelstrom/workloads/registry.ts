@@ -1,5 +1,7 @@
-// Maelstrom's workloads, for programs on standard input and output. Source: doc/workloads.md in
-// https://github.com/jepsen-io/maelstrom. `maelstrom/cluster/calls.ts` turns their functions into messages.
+// Lists Maelstrom's workloads, and defines the simple ones: echo, unique ids, sets and counters.
+// `maelstrom/cluster/calls.ts` turns their functions into messages.
+//
+// Source: doc/workloads.md in https://github.com/jepsen-io/maelstrom.
 import { anyAnswer } from "../../checker/index.js";
 import type { Random } from "../../common/index.js";
 import { once, type Task } from "../../workloads/index.js";
@@ -7,15 +9,18 @@ import { programCheckers } from "../checkers/checkers.js";
 import { calls } from "../cluster/calls.js";
 import { kafka } from "./kafka.js";
 import { linKv } from "./lin-kv.js";
-import { programWorkload, readsAfterPause, type ProgramWorkload } from "./load.js";
+import { programWorkload, readsAfterPause, type ProgramLoad, type ProgramWorkload } from "./load.js";
 import { listAppend, rwRegister } from "./transactions.js";
 
-/** A load of one kind of request. `count` numbers them. */
-const only = (task: (count: number) => Task) => () => {
+/** A load with only one kind of request. `createTask` gets the number of each, from 1. */
+function uniformLoad(createTask: (count: number) => Task): ProgramLoad {
   let count = 0;
-  const write = (): Task => task((count += 1));
+  const write = (): Task => {
+    count += 1;
+    return createTask(count);
+  };
   return { source: () => ({ read: write, write }), readShare: 0 };
-};
+}
 
 const echo = programWorkload(
   {
@@ -28,7 +33,7 @@ const echo = programWorkload(
     notTested: { "lost-writes": "An echo stores nothing." },
   },
   // The texts repeat, as in Maelstrom.
-  only((count) => once("echo", `Please echo ${count % 128}`)),
+  () => uniformLoad((count) => once("echo", `Please echo ${count % 128}`)),
 );
 
 const uniqueIds = programWorkload(
@@ -40,17 +45,19 @@ const uniqueIds = programWorkload(
     reads: [],
     overlaps: true,
   },
-  only(() => once("generate")),
+  () => uniformLoad(() => once("generate")),
 );
 
-const eventual = { "stale-reads": "The nodes must agree only in the end, so a stale read is no violation." };
+const missesStaleReads = { "stale-reads": "The nodes must agree only in the end, so a stale read is no violation." };
 
-/** Each read returns the whole set. Beyond this size reads become rarer, or the history would not fit. */
+/** Each read returns the whole set. Beyond this size reads become rarer, or the history would not fit in memory. */
 const fullyReadElements = 2_000;
-/** Of the elements of a set. Most are added once, because a second addition can make up for a lost one. */
+/**
+ * One of this many elements is added twice. Most are added once, because a second addition can make up for a lost one.
+ */
 const addedTwiceEvery = 8;
 
-const setOf = (name: string, add: "add" | "broadcast", description: string) =>
+const setWorkload = (name: string, add: "add" | "broadcast", description: string) =>
   programWorkload(
     {
       name,
@@ -58,26 +65,31 @@ const setOf = (name: string, add: "add" | "broadcast", description: string) =>
       checker: programCheckers.eventualSet,
       converges: true,
       effects: { [add]: anyAnswer },
-      notTested: eventual,
+      notTested: missesStaleReads,
       ...(add === "add" ? { calls: calls.set } : { calls: calls.broadcast, needsTopology: true }),
     },
     ({ options }) => {
-      let elements = 0;
-      let repeats = false;
+      let elementCount = 0;
+      let isRepeat = false;
       const write = (): Task => {
-        // The challenges promise that the messages of a broadcast differ.
-        repeats = !repeats && add === "add" && elements % addedTwiceEvery === 2;
-        return once(add, repeats ? elements - 1 : elements++);
+        // Only `g-set` repeats elements. The exercises promise that the messages of a broadcast differ.
+        isRepeat = !isRepeat && add === "add" && elementCount % addedTwiceEvery === 2;
+        if (!isRepeat) elementCount += 1;
+        return once(add, elementCount - 1);
       };
+
       const source = (random: Random) => ({
         write,
-        read: () => (random.unit() < (fullyReadElements / elements) ** 2 ? once("get") : write()),
+        read(): Task {
+          const readChance = (fullyReadElements / elementCount) ** 2;
+          return random.unit() < readChance ? once("get") : write();
+        },
       });
       return { source, readShare: 0.5, finalReads: readsAfterPause(options) };
     },
   );
 
-const counterFrom = (min: number, name: string, description: string) =>
+const counterWorkload = (minAmount: number, name: string, description: string) =>
   programWorkload(
     {
       name,
@@ -86,25 +98,25 @@ const counterFrom = (min: number, name: string, description: string) =>
       calls: calls.counter,
       effects: { add: anyAnswer },
       converges: true,
-      notTested: eventual,
+      notTested: missesStaleReads,
     },
     ({ options }) => ({
-      source: (random) => ({ read: () => once("get"), write: () => once("add", random.integer(min, 4)) }),
+      source: (random) => ({ read: () => once("get"), write: () => once("add", random.integer(minAmount, 4)) }),
       readShare: 0.5,
       endsWith: once("add", 1).first,
       finalReads: readsAfterPause(options),
     }),
   );
 
-/** By Maelstrom's names. `unique-ids` differs from the workload of that name for other systems. */
+/** The workloads by Maelstrom's names. `unique-ids` is not the same as the workload of that name for other systems. */
 export const programWorkloads: ReadonlyMap<string, ProgramWorkload> = new Map(
   [
     echo,
     uniqueIds,
-    setOf("broadcast", "broadcast", "Clients give messages to single nodes, and all nodes must get them."),
-    setOf("g-set", "add", "Clients add elements to a set, which all nodes must hold in the end."),
-    counterFrom(0, "g-counter", "Clients add to a counter, whose total all nodes must know in the end."),
-    counterFrom(-5, "pn-counter", "Like `g-counter`, but clients also subtract."),
+    setWorkload("broadcast", "broadcast", "Clients give messages to single nodes, and all nodes must get them."),
+    setWorkload("g-set", "add", "Clients add elements to a set, which all nodes must hold in the end."),
+    counterWorkload(0, "g-counter", "Clients add to a counter, whose total all nodes must know in the end."),
+    counterWorkload(-5, "pn-counter", "Like `g-counter`, but clients also subtract."),
     kafka,
     linKv,
     listAppend,

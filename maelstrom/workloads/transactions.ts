@@ -1,4 +1,6 @@
-// Transactions over lists or registers, with whole numbers as keys.
+// Maelstrom's workloads `txn-list-append` and `txn-rw-register`. They draw the same transactions as the general
+// workloads in workloads/transactions.ts, but with whole numbers as keys. They also add a few fixed transactions that
+// provoke anomalies which a short, slow load would rarely show by chance.
 import { isolation } from "../../checker/index.js";
 import type { Random } from "../../common/index.js";
 import type { TransactionModel } from "../../history/index.js";
@@ -6,11 +8,14 @@ import { limitsOfTransactions, stepOptions, Transactions, type LoadContext, type
 import { calls } from "../cluster/calls.js";
 import { atOnce, inTurn, programWorkload, retireAfter, type ProgramLoad } from "./load.js";
 
-/** Each read returns a whole list, so the history grows with the square of this length. */
+/** The most elements in a list. Each read returns a whole list, so the history grows with the square of its length. */
 const longestList = 1_000;
-/** Only two transactions that each overwrite what the other wrote show a cycle of writes to registers. */
+/**
+ * The share of "crossing" transactions among the writes to registers. Each writes one of two keys, and then reads and
+ * overwrites the other. Only two transactions that each overwrite what the other wrote show a cycle of writes.
+ */
 const crossingShare = 0.15;
-/** In a shorter load, it may happen that no two transactions meet. */
+/** In a load with fewer writing transactions, it may happen that no two of them meet on a key. */
 const fewTransactions = 100;
 
 function loadOf(action: "append" | "w", loadContext: LoadContext): ProgramLoad {
@@ -19,41 +24,54 @@ function loadOf(action: "append" | "w", loadContext: LoadContext): ProgramLoad {
     action === "append" && name === retireAfter.name
       ? Math.min(longestList, loadContext.numberOption(name))
       : loadContext.numberOption(name);
+
   const transactions = new Transactions(action, { ...loadContext, numberOption }, (key) => Number(key.slice(1)));
-  const allows = (steps: number): boolean => numberOption("min_steps") <= steps && steps <= numberOption("max_steps");
-  const crossing = (place: number): Task =>
+  const allowsLength = (steps: number): boolean =>
+    numberOption("min_steps") <= steps && steps <= numberOption("max_steps");
+  const crossingTransaction = (keyIndex: number): Task =>
     transactions.scripted([
-      ["write", place],
-      ["read", 1 - place],
-      ["write", 1 - place],
+      ["write", keyIndex],
+      ["read", 1 - keyIndex],
+      ["write", 1 - keyIndex],
     ]);
+
   let writes = 0;
   const source = (random: Random) => {
     const base = transactions.source(random);
     const write = (): Task => {
       writes += 1;
-      return action === "w" && allows(3) && random.chance(crossingShare) ? crossing(writes % 2) : base.write();
+      return action === "w" && allowsLength(3) && random.chance(crossingShare)
+        ? crossingTransaction(writes % 2)
+        : base.write();
     };
     return { ...base, write };
   };
-  const threads = Math.min(options.concurrency, Math.max(2, options.nodes.length));
-  const each = (...actions: readonly ("read" | "write")[]) =>
-    atOnce(Array.from({ length: threads }, () => transactions.scripted(actions.map((one) => [one, 0])).first));
+
+  const threadCount = Math.min(options.concurrency, Math.max(2, options.nodes.length));
+  /** Sends a transaction with these steps on the first key through all nodes at once. */
+  const throughAllNodes = (...actions: readonly ("read" | "write")[]) => {
+    const steps = actions.map((stepAction) => [stepAction, 0] as const);
+    return atOnce(Array.from({ length: threadCount }, () => transactions.scripted(steps).first));
+  };
+
   return {
     source,
     readShare: numberOption("read_only_share"),
-    // So a short load ends with updates of one key through all nodes at once, and then with reads of it.
-    finalReads: () => (writes < fewTransactions && allows(2) ? inTurn(each("read", "write"), each("read")) : inTurn()),
+    finalReads() {
+      if (writes >= fewTransactions || !allowsLength(2)) return inTurn();
+      // A short load ends with concurrent updates of one key, and then with reads of it.
+      return inTurn(throughAllNodes("read", "write"), throughAllNodes("read"));
+    },
   };
 }
 
-const transactionsOver = (model: TransactionModel, action: "append" | "w", description: string) =>
+const transactionWorkload = (model: TransactionModel, action: "append" | "w", description: string) =>
   programWorkload(
     {
       name: `txn-${model}`,
       description,
       checker: isolation("planned", model),
-      // Few loads of a program end with reads.
+      // Most of these loads end without final reads, so a lost write need not show.
       ...limitsOfTransactions(model, false),
       calls: calls[model],
       options: stepOptions.map((option) => (option.name === retireAfter.name ? retireAfter : option)),
@@ -62,5 +80,5 @@ const transactionsOver = (model: TransactionModel, action: "append" | "w", descr
     (loadContext) => loadOf(action, loadContext),
   );
 
-export const listAppend = transactionsOver("list-append", "append", "Transactions read lists and append to them.");
-export const rwRegister = transactionsOver("rw-register", "w", "Transactions read and write registers.");
+export const listAppend = transactionWorkload("list-append", "append", "Transactions read lists and append to them.");
+export const rwRegister = transactionWorkload("rw-register", "w", "Transactions read and write registers.");

@@ -93,7 +93,9 @@ export class Anomalies {
     this.#addPair("send order", log, [earlier, later], message);
   }
 
-  /** A poll shows another value at the offset of an acknowledged send. Counts only if the poll began after that send. */
+  /**
+   * A poll shows another value at the offset of an acknowledged send. Counts only if the poll began after that send.
+   */
   reportReplaced(log: Log, sent: Observation, polled: Observation): void {
     if (this.#found.has("replaced")) return;
     const isConcurrent = (this.at(sent.operationIndex).returnNs ?? Infinity) >= this.at(polled.operationIndex).callNs;

@@ -86,7 +86,10 @@ function judgeAnyPoll(phase: FinalPhase): readonly UnknownReason[] {
   return [{ code: "not-settled", message }];
 }
 
-/** Applies the rule of Minos' runs: each node's final polls must show each message that was acknowledged or polled before. */
+/**
+ * Applies the rule of Minos' runs: each node's final polls must show each message that was acknowledged or polled
+ * before.
+ */
 function judgeEachNode(phase: FinalPhase, run: Recorded): readonly UnknownReason[] {
   const { nodes = [], clientsRoute, onlyLeaderServes } = run;
   // If the client cannot choose the node that answers, all polls count together. Null stands for any node.
@@ -138,7 +141,9 @@ function firstUncovered(ranges: readonly PolledRange[], records: readonly LogRec
   });
 }
 
-/** Reports a record as lost if the last poll that began at or before it was empty, `patienceNs` or more after `sinceNs`. */
+/**
+ * Reports a record as lost if the last poll that began at or before it was empty, `patienceNs` or more after `sinceNs`.
+ */
 function judgeUnseen(logs: Logs, record: LogRecord, ranges: readonly PolledRange[], sinceNs: number): void {
   const latest = ranges.findLast(({ from }) => from <= record.offset);
   // If that poll returned messages, the consumer may only be slow.

@@ -8,7 +8,9 @@ import type { JsonValue } from "../../history/index.js";
 import type { Log } from "./log.js";
 import type { Logs } from "./logs.js";
 
-/** Because of the message `value` in `log`, the operation with the index `from` commits before that with the index `to`. */
+/**
+ * Because of the message `value` in `log`, the operation with the index `from` commits before that with the index `to`.
+ */
 export interface Dependency {
   readonly from: number;
   readonly to: number;

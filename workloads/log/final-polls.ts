@@ -1,8 +1,8 @@
 // The final reads of the workload `log`, which read each log from its start through each node.
 //
-// An empty poll may be stale, so it does not prove that the log ends there. Each log therefore gets a last message, with
-// an offset at least as high as any that is known. A node that has lost the tail of a log can show that message only by
-// skipping or replacing the lost ones, and the checker sees both.
+// An empty poll may be stale, so it does not prove that the log ends there. Each log therefore gets a last message,
+// with an offset at least as high as any that is known. A node that has lost the tail of a log can show that message
+// only by skipping or replacing the lost ones, and the checker sees both.
 import type { ClientRequest, JsonValue } from "../../cluster/index.js";
 import { finalRead, retryAfterMs } from "../final-reads.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../generator.js";
@@ -31,7 +31,9 @@ interface Reader {
   from: number;
   /** The earliest time of the next request. Infinity while a request is open. */
   dueMs: number;
-  /** Whether the last request was a send. A reader sends and polls in turn, so a log that refuses sends is still read. */
+  /**
+   * Whether the last request was a send. A reader sends and polls in turn, so a log that refuses sends is still read.
+   */
   hasJustSent: boolean;
 }
 

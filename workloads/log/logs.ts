@@ -40,7 +40,9 @@ export class Logs {
   lastSendNs = -Infinity;
   /** Whether any transaction belongs to a consumer group. */
   hasConsumerGroup = false;
-  /** The dependencies from each send to the transactions that polled its message, and began before the send returned. */
+  /**
+   * The dependencies from each send to the transactions that polled its message, and began before the send returned.
+   */
   readonly overlapping: Dependency[] = [];
   /** Why the history cannot be judged, or null if it can. */
   problem: string | null = null;
@@ -165,8 +167,8 @@ export class Logs {
   }
 
   /**
-   * Finds the send of a value. Operations are read in the order of their calls, and a poll may show a send that was called
-   * after it. So this reads further calls if it must, up to `untilNs`, the return of the poll.
+   * Finds the send of a value. Operations are read in the order of their calls, and a poll may show a send that was
+   * called after it. So this reads further calls if it must, up to `untilNs`, the return of the poll.
    */
   #sendOf(log: Log, value: JsonValue, untilNs: number): Send | undefined {
     for (;;) {
@@ -245,8 +247,8 @@ export class Logs {
   }
 
   /**
-   * Compares an observation with all earlier ones, and returns the record at its offset. `position` is where that record
-   * is or belongs in `log.records`. Returns null if no client had sent the value by `untilNs`.
+   * Compares an observation with all earlier ones, and returns the record at its offset. `position` is where that
+   * record is or belongs in `log.records`. Returns null if no client had sent the value by `untilNs`.
    */
   #observe(log: Log, position: number, observation: Observation, untilNs: number): LogRecord | null {
     const { offset, value, operationIndex } = observation;

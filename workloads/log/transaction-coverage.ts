@@ -15,8 +15,8 @@ import { answerOf, sendsOf } from "./operations.js";
 import { lacksSeeks, type Remarks } from "./transactions.js";
 
 /**
- * Kafka's polls are also empty while a log has no leader, and while a transaction with a lower offset is open. If either
- * may be the case, the final polls must wait this long, which is twice the default time-out of a transaction.
+ * Kafka's polls are also empty while a log has no leader, and while a transaction with a lower offset is open. If
+ * either may be the case, the final polls must wait this long, which is twice the default time-out of a transaction.
  */
 const longPatienceNs = 120e9;
 
@@ -101,8 +101,8 @@ interface EndOfTest {
 
 /**
  * Final polls go on until they have found all messages, or until the test gives up. So an empty poll at their end is a
- * final read, and a message beyond it is lost. But if Kafka may have another reason for an empty poll, the consumer must
- * have waited for a while. Otherwise the result is unknown.
+ * final read, and a message beyond it is lost. But if Kafka may have another reason for an empty poll, the consumer
+ * must have waited for a while. Otherwise the result is unknown.
  */
 export function judgeFinalPolls(logs: Logs, run: Recorded): Remarks {
   const end = endOfTest(logs, run);

@@ -1,6 +1,6 @@
-// Some workloads have two forms. The cas form builds its objects, such as sets, out of get, put and cas. The native form
-// calls a system's own functions for them, such as `set-add`. The option `form` chooses, and by default the functions
-// of the client decide.
+// Some workloads have two forms. The cas form builds its objects, such as sets, out of get, put and cas. The native
+// form calls a system's own functions for them, such as `set-add`. The option `form` chooses, and by default the
+// functions of the client decide.
 import { composed, resultOf, resultsOf, type Checker } from "../../checker/index.js";
 import { oneOf } from "../options.js";
 import type { Workload, WorkloadOptions } from "../workload.js";

@@ -66,7 +66,9 @@ export const nativeMutex = nativeForm({
   writer({ numberOption, options, random }) {
     /** By lock: the token of its last holder, if that one has stalled. */
     const stalledTokens = new Map<string, number>();
-    /** The leases that are kept alive. Any thread renews them, as a holder turns to another node if its own is silent. */
+    /**
+     * The leases that are kept alive. Any thread renews them, as a holder turns to another node if its own is silent.
+     */
     const renewedLeases = new Map<string, { readonly token: number; readonly untilMs: number }>();
     const canRenew = options.functions?.includes("lease-renew") === true;
     let holderCount = 0;

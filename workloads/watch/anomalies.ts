@@ -36,7 +36,9 @@ export interface MissedEvent extends OfWatcher {
   readonly missed: Observation;
 }
 
-/** A watcher received a revision that it had already passed, one before its start, or an entry that it does not watch. */
+/**
+ * A watcher received a revision that it had already passed, one before its start, or an entry that it does not watch.
+ */
 interface UnexpectedEvent extends OfWatcher {
   readonly kind: "watch goes back" | "early event" | "unwatched event";
   readonly received: Received;
@@ -59,7 +61,9 @@ interface Conflict {
   readonly second: Observation;
 }
 
-/** A write got the revision of `second`, which is not above that of `first`, although that was known before its call. */
+/**
+ * A write got the revision of `second`, which is not above that of `first`, although that was known before its call.
+ */
 interface FallingRevision {
   readonly kind: "revision falls";
   readonly first: Observation;

@@ -47,7 +47,9 @@ const pairOf = (first: Test, second: Test) => (value: unknown) =>
 const isPlainObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-/** Whether a value is an object whose fields pass their tests. A further field might change the meaning, so it fails. */
+/**
+ * Whether a value is an object whose fields pass their tests. A further field might change the meaning, so it fails.
+ */
 function hasFields(value: unknown, fields: Fields): boolean {
   if (!isPlainObject(value)) return false;
   for (const name in value) if (!Object.hasOwn(fields, name)) return false;

@@ -65,8 +65,9 @@ export class ChangeLog {
   }
 
   /**
-   * Checks, at the end of the history, the deletes that only events have shown. A delete has no value that identifies its
-   * call. So each of them needs an indeterminate call of its own that asked to delete the entry, and began early enough.
+   * Checks, at the end of the history, the deletes that only events have shown. A delete has no value that identifies
+   * its call. So each of them needs an indeterminate call of its own that asked to delete the entry, and began early
+   * enough.
    */
   finish(): void {
     // Reversed so that `pop` gives the earliest call.
@@ -214,8 +215,8 @@ export class ChangeLog {
   }
 
   /**
-   * Lets a watcher whose position is not known go on at the revision that it shows. But a watcher that was opened without
-   * a start must get each write that began after it was open.
+   * Lets a watcher whose position is not known go on at the revision that it shows. But a watcher that was opened
+   * without a start must get each write that began after it was open.
    */
   #resume(watcher: Watcher, revision: number): void {
     const openNs = watcher.opened.returnNs ?? Infinity;
@@ -256,8 +257,8 @@ export class ChangeLog {
   }
 
   /**
-   * Records what an event, or the answer to a write (`isAnswer`), says about a revision. `write` is null for the event of
-   * a delete, whose call cannot be identified.
+   * Records what an event, or the answer to a write (`isAnswer`), says about a revision. `write` is null for the event
+   * of a delete, whose call cannot be identified.
    */
   #recordChange(seen: Observation, timeNs: number, write: Write | null, isAnswer: boolean): Anomaly | null {
     const { changes } = this;
@@ -327,8 +328,8 @@ export class ChangeLog {
   }
 
   /**
-   * The index in `changes` of the first change at or above a revision. If revisions have no holes, the distance from the
-   * newest revision gives the index without a search.
+   * The index in `changes` of the first change at or above a revision. If revisions have no holes, the distance from
+   * the newest revision gives the index without a search.
    */
   #positionOf(revision: number): number {
     const { changes } = this;
@@ -342,7 +343,9 @@ export class ChangeLog {
   }
 }
 
-/** Whether a write that got a revision has certainly changed each of its entries. A transaction's delete may not have. */
+/**
+ * Whether a write that got a revision has certainly changed each of its entries. A transaction's delete may not have.
+ */
 const changesAllEntries = ({ changes }: Write): boolean =>
   changes.length === 1 || changes.every(([, value]) => value !== null);
 

@@ -10,7 +10,9 @@ export interface Entry {
   seen: Observation;
   /** Whether any watcher has received an event for this change. */
   isDelivered: boolean;
-  /** The different things that events have said about the entry before this change, and the operations that got them. */
+  /**
+   * The different things that events have said about the entry before this change, and the operations that got them.
+   */
   claims: readonly { readonly claim: EntryBefore; readonly operationIndex: number }[];
 }
 
@@ -60,7 +62,9 @@ export interface Watcher {
   progress: Progress | null;
   /** The lowest revision that the watcher has yet to cover. */
   nextRevision: number;
-  /** The watcher has covered all revisions from this one to before `nextRevision`. Infinity until its start is known. */
+  /**
+   * The watcher has covered all revisions from this one to before `nextRevision`. Infinity until its start is known.
+   */
   unbrokenFrom: number;
   /** If true, the next event may have any later revision, because an answer was lost or told of a compaction. */
   isBroken: boolean;

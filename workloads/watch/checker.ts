@@ -1,6 +1,6 @@
-// Judges watches, as etcd has them. Each change of a key gets a rising revision, and a watcher receives an event for each
-// change. The promises are that events are ordered, unique, complete and atomic, that progress notifications are true,
-// and that all clients see the same revisions.
+// Judges watches, as etcd has them. Each change of a key gets a rising revision, and a watcher receives an event for
+// each change. The promises are that events are ordered, unique, complete and atomic, that progress notifications are
+// true, and that all clients see the same revisions.
 //
 // change-log.ts finds the answers that contradict each other, and previous-state.ts checks what events say about the
 // state before their change. This file feeds both, and decides whether the watchers saw enough for a valid result.
@@ -142,7 +142,8 @@ function unknownReasonOf(key: JsonValue, changeLog: ChangeLog, run: Recorded): U
   if (!underLoad.some(({ entries }) => entries.some((entry) => entry.isDelivered)))
     return unknownReason("no-observation", `no watcher received an acknowledged change${ofKey}`, "vacuous");
 
-  // The final watchers of a run replay all recent changes. In other histories, watchers need only get what they asked for.
+  // The final watchers of a run replay all recent changes. In other histories, watchers need only get what they asked
+  // for.
   const replayedFrom = Math.max(oldest, (changes.at(-1)?.revision ?? 0) - reach.final);
   const isRequired = (change: Change): boolean =>
     isRunOfMinos || change.entries.length === 0 || watchers.some((watcher) => waitsFor(watcher, change));
@@ -192,7 +193,10 @@ function check(run: Recorded): Result {
 /** The state of the check for each history that is still growing, so that each answer is read only once. */
 const growing = new WeakMap<object, HistoryReader>();
 
-/** Checks histories of changes to entries, and of their watchers (docs/models.md). It reports the first violation of each key. */
+/**
+ * Checks histories of changes to entries, and of their watchers (docs/models.md). It reports the first violation of
+ * each key.
+ */
 export const orderedWatches = withModel("watch", {
   name: "watch",
   question: "whether events are ordered, unique and complete, and all nodes give the same rising revisions",

@@ -1,5 +1,5 @@
-// In the workload `watch`, a key is a directory of named entries. A `Directory` holds what the load knows of one key. It
-// chooses the next change to its entries, and the revision at which a new watcher starts.
+// In the workload `watch`, a key is a directory of named entries. A `Directory` holds what the load knows of one key.
+// It chooses the next change to its entries, and the revision at which a new watcher starts.
 import type { ClientReply, ClientRequest, EntryInput } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 
@@ -84,7 +84,8 @@ export class Directory {
     if (outcome === "ok" && Number.isSafeInteger(output)) this.newest = Math.max(this.newest, Number(output));
     if (outcome !== "fail") return;
 
-    // A failed change does not count. Otherwise each outage would replace the entries, and leave the old ones undeleted.
+    // A failed change does not count. Otherwise each outage would replace the entries, and leave the old ones
+    // undeleted.
     const entry = this.#entries.find(({ name }) => name === (input as EntryInput).name);
     if (entry !== undefined) entry.changes -= 1;
   }

@@ -72,7 +72,9 @@ class Describer {
     };
   }
 
-  /** Describes an event that no write explains. `failedWrite` is the index of a refused write with its value, if any. */
+  /**
+   * Describes an event that no write explains. `failedWrite` is the index of a refused write with its value, if any.
+   */
   #describeUnexplainedEvent(event: Observation, failedWrite: number | null): Description {
     let reason = "no client had asked for that put";
     if (failedWrite !== null) reason = "that put was refused";

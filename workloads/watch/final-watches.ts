@@ -1,4 +1,5 @@
-// The final reads of the workload `watch`. A missing event shows only when a later one arrives, so the run ends like this:
+// The final reads of the workload `watch`. A missing event shows only when a later one arrives, so the run ends like
+// this:
 //
 // - Each node takes one more put. Its revision is too low if the node has lost a write, and its event shows whether a
 //   watcher has missed the ones before.
@@ -24,7 +25,9 @@ function* catchUp(thread: number, watchers: Watchers): Steps {
   while (watchers.byThread.has(thread) && watcher.nextRevision <= newest) yield eventsOf(watcher);
 }
 
-/** Puts a new entry into each directory, and then opens watchers until one has replayed the changes without an error. */
+/**
+ * Puts a new entry into each directory, and then opens watchers until one has replayed the changes without an error.
+ */
 function* replay(thread: number, watchers: Watchers, directories: readonly Directory[]): Steps {
   for (const directory of directories) {
     let isWritten = false;
@@ -48,7 +51,9 @@ interface ThreadState {
   dueMs: number;
 }
 
-/** Creates the generator of the final reads. It ends after `boundMs` at the latest, and skips the nodes in `without`. */
+/**
+ * Creates the generator of the final reads. It ends after `boundMs` at the latest, and skips the nodes in `without`.
+ */
 export function finalWatches(
   { nodes, concurrency }: WorkloadOptions,
   { directories, watchers }: { readonly directories: readonly Directory[]; readonly watchers: Watchers },

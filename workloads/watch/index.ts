@@ -1,5 +1,6 @@
-// The workload `watch` tests streams of changes, such as the watches of etcd. Each key is a directory of entries. Writers
-// put and delete entries, and get a revision for each change. Watchers must receive every change, once and in order.
+// The workload `watch` tests streams of changes, such as the watches of etcd. Each key is a directory of entries.
+// Writers put and delete entries, and get a revision for each change. Watchers must receive every change, once and in
+// order.
 //
 // This file declares the functions and the options. load.ts and final-watches.ts generate the operations, checker.ts
 // judges them, and docs/models.md says what a client must answer.

@@ -27,8 +27,8 @@ export class WatchLoad implements Generator {
   readonly #ended: { readonly watcher: OpenWatcher; readonly node: number }[] = [];
   #openWrites = 0;
   /**
-   * While a fault asks for a pause of all writes: the writes that are still to be sent before it, one at a time. The last
-   * is a delete, whose revision no entry keeps, so the system must remember it in another way. Otherwise null.
+   * While a fault asks for a pause of all writes: the writes that are still to be sent before it, one at a time. The
+   * last is a delete, whose revision no entry keeps, so the system must remember it in another way. Otherwise null.
    */
   #lastWrites: ClientRequest[] | null = null;
 
@@ -64,7 +64,8 @@ export class WatchLoad implements Generator {
     );
     if (step.type !== "wait" || freeThreads.length === context.freeThreads.length) return step;
 
-    // Some free threads were held back, and an arrival may be waiting for one of them. So the run loop must ask again soon.
+    // Some free threads were held back, and an arrival may be waiting for one of them. So the run loop must ask again
+    // soon.
     const untilMs = step.untilMs !== null && step.untilMs > nowMs ? step.untilMs : Infinity;
     return { type: "wait", untilMs: Math.min(untilMs, nowMs + askEveryMs) };
   }

@@ -1,39 +1,48 @@
-// A module as an `import` sees it.
+// Modules as an `import` sees them. As in the language's specification, loading has two phases. Linking connects each
+// imported name with the export behind it, without running any code. Evaluation then runs each module once, after the
+// modules that it needs. es-module.ts explains how the code of an ES module is rewritten for this.
 import { types } from "node:util";
 import type { Binding, ModuleSource } from "./es-module.js";
 
-export abstract class Linked {
+export abstract class LinkedModule {
   #namespace: object | undefined;
 
-  /** Runs it once. It returns a promise only while it, or a module that it needs, is at an `await`. */
+  /**
+   * Runs the module once. Returns a promise only while the module, or one that it needs, waits at a top-level `await`.
+   */
   abstract evaluate(): Promise<unknown> | undefined;
-  /** `seen` ends a circle of `export *`. */
-  abstract names(seen: Set<Linked>): string[];
+  /** The names of all exports. `seen` has the modules that were already asked, and so ends a cycle of `export *`. */
+  abstract names(seen: Set<LinkedModule>): string[];
+  /** The current value of an export. */
   abstract get(name: string): unknown;
 
+  /** The object that `import * as` gives. */
   get namespace(): object {
     if (this.#namespace !== undefined) return this.#namespace;
+
     const namespace = Object.create(null, { [Symbol.toStringTag]: { value: "Module" } }) as object;
     for (const name of new Set(this.names(new Set()).sort()))
       Object.defineProperty(namespace, name, { enumerable: true, get: () => this.get(name) });
-    return (this.#namespace = namespace);
+    this.#namespace = namespace;
+    return namespace;
   }
 }
 
-/** CommonJS, JSON or a module of Node.js. */
-export class Required extends Linked {
+/** A module that `require` loads: CommonJS, JSON or a module of Node.js. */
+export class RequiredModule extends LinkedModule {
   #exports: Record<string, unknown> | undefined;
 
   constructor(
     private readonly require: () => unknown,
-    /** It may have been an ES module before its translation. */
+    /** Whether the file is TypeScript, which may have been an ES module before it was translated to CommonJS. */
     private readonly isTranslated: boolean,
   ) {
     super();
   }
 
   get #loaded(): Record<string, unknown> {
-    return (this.#exports ??= this.require() as Record<string, unknown>);
+    this.#exports ??= this.require() as Record<string, unknown>;
+    return this.#exports;
   }
 
   evaluate(): undefined {
@@ -48,33 +57,51 @@ export class Required extends Linked {
 
   get(name: string): unknown {
     const exports = this.#loaded;
-    return name !== "default" || (this.isTranslated && exports["__esModule"] === true) ? exports[name] : exports;
+    if (name !== "default") return exports[name];
+
+    const wasEsModule = this.isTranslated && exports["__esModule"] === true;
+    return wasEsModule ? exports[name] : exports;
   }
 }
 
+/** The generator that a rewritten module returns. */
 type Steps = Generator | AsyncGenerator;
 
-export class EsModule extends Linked {
+export class EsModule extends LinkedModule {
+  /** By the name of each export. */
   readonly #getters = new Map<string, () => unknown>();
-  #needed: readonly Linked[] = [];
-  #stars: readonly Linked[] = [];
+  /** The modules that must run before this one. */
+  #needed: readonly LinkedModule[] = [];
+  /** The modules of `export * from`. */
+  #stars: readonly LinkedModule[] = [];
+  /** Set from the linking until the evaluation begins. */
   #steps: Steps | undefined;
+  /** Set while the evaluation waits at an `await`. */
   #waiting: Promise<unknown> | undefined;
+  /** What the evaluation threw. Each later import throws it again. */
   #failure: { readonly error: unknown } | undefined;
 
-  /** `start` calls the module's function with these members in its hook. */
-  link(source: ModuleSource, find: (name: string) => Linked, start: (members: object) => Steps): void {
+  /**
+   * `find` returns the module for a name in an import. `start` calls this module's function, with `members` on its
+   * hook.
+   */
+  link(source: ModuleSource, find: (name: string) => LinkedModule, start: (members: object) => Steps): void {
     this.#needed = source.requests.map(find);
     this.#stars = source.stars.map(find);
+
     const getterOf = ({ from, name }: Binding): (() => unknown) => {
       const module = find(from);
       return name === null ? () => module.namespace : () => module.get(name);
     };
+
     const scope = Object.create(null) as object;
-    for (const one of source.imports) Object.defineProperty(scope, one.as, { get: getterOf(one) });
-    for (const one of source.reexports) this.#getters.set(one.as, getterOf(one));
-    const take = (own: [string, () => unknown][]): void => own.forEach(([name, get]) => this.#getters.set(name, get));
-    this.#steps = start({ scope, export: take });
+    for (const binding of source.imports) Object.defineProperty(scope, binding.as, { get: getterOf(binding) });
+    for (const binding of source.reexports) this.#getters.set(binding.as, getterOf(binding));
+
+    const addExports = (getters: [string, () => unknown][]): void =>
+      getters.forEach(([name, get]) => this.#getters.set(name, get));
+    this.#steps = start({ scope, export: addExports });
+    // The first step only calls `export`.
     void this.#steps.next();
   }
 
@@ -83,10 +110,15 @@ export class EsModule extends Linked {
     const steps = this.#steps;
     if (steps === undefined) return this.#waiting;
     this.#steps = undefined;
+
     try {
       const waits = this.#needed.flatMap((module) => module.evaluate() ?? []);
       const result: unknown = waits.length === 0 ? steps.next() : Promise.all(waits).then((): unknown => steps.next());
-      if (types.isPromise(result)) this.#waiting = result.then(() => (this.#waiting = undefined));
+      if (types.isPromise(result)) {
+        this.#waiting = result.then(() => {
+          this.#waiting = undefined;
+        });
+      }
       return this.#waiting;
     } catch (error) {
       this.#failure = { error };
@@ -94,7 +126,7 @@ export class EsModule extends Linked {
     }
   }
 
-  names(seen: Set<Linked>): string[] {
+  names(seen: Set<LinkedModule>): string[] {
     if (seen.has(this)) return [];
     seen.add(this);
     const starred = this.#stars.flatMap((module) => module.names(seen));

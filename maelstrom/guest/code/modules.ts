@@ -1,4 +1,6 @@
-// The modules of one incarnation: `require`, `import` and their caches.
+// The module system of one incarnation of a simulated program: `require`, `import` and their caches. Each incarnation
+// runs all modules anew, in its own realm, so that no state survives a kill or is shared between nodes. The files are
+// found and translated only once, by `GuestProgram`.
 import { isBuiltin } from "node:module";
 import { dirname, isAbsolute, resolve as resolvePath } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -7,11 +9,12 @@ import { refuse } from "../incarnation/not-simulated.js";
 import type { Realm } from "../incarnation/realm.js";
 import { running } from "../incarnation/turn.js";
 import { hook } from "./es-module.js";
-import { EsModule, Required, type Linked } from "./linked.js";
+import { EsModule, RequiredModule, type LinkedModule } from "./linked.js";
 import type { GuestProgram } from "./program.js";
 import type { Request } from "./resolve.js";
 import { isTypeScript, parameters, type Source } from "./source.js";
 
+/** The object that a CommonJS file knows as `module`. */
 interface CommonModule {
   readonly id: string;
   readonly filename: string;
@@ -24,24 +27,37 @@ interface CommonModule {
   loaded: boolean;
 }
 
-/** These teach Node.js what a guest can do anyway. */
+/**
+ * These modules teach Node.js to run TypeScript or to use source maps. A guest can do both, so they load as empty
+ * objects.
+ */
 const needlessHooks = /^((ts-node|source-map-support|tsconfig-paths)\/register|tsx\/(cjs|esm)$)/;
+/** The imports of Deno and Bun, and others that name no file. */
+const foreignScheme = /^(https?|npm|jsr|bun|data):/;
+
 const isFileless = (name: string): boolean => isBuiltin(name) || needlessHooks.test(name);
 
-/** Modules come from the real disk. A program that loads its saved state as one would seem to have lost it. */
+/**
+ * Ends the incarnation as "not simulated" if it loads a file that it has written. Modules come from the real disk, so a
+ * program that loads its saved state with `require` would seem to have lost it.
+ */
 function assertNotWritten({ name, from }: Request): void {
-  const given = name.startsWith("file:") ? fileURLToPath(name) : name;
-  if (!given.startsWith(".") && !isAbsolute(given)) return;
-  const path = resolvePath(dirname(from), given);
-  const written = [path, `${path}.js`, `${path}.json`].find((one) => running().files.disk.hasWritten(one));
+  const specifier = name.startsWith("file:") ? fileURLToPath(name) : name;
+  if (!specifier.startsWith(".") && !isAbsolute(specifier)) return;
+
+  const path = resolvePath(dirname(from), specifier);
+  const written = [path, `${path}.js`, `${path}.json`].find((candidate) => running().files.disk.hasWritten(candidate));
   if (written === undefined) return;
+
   running().files.disk.filesRead.add(written);
   refuse(`it loads ${written} as a module, which it has written`);
 }
 
 export class Modules {
+  /** The cache of `require`, by file. */
   readonly #required: Record<string, CommonModule> = Object.create(null);
-  readonly #linked = new Map<string, Linked>();
+  /** The cache of `import`, by file. */
+  readonly #linked = new Map<string, LinkedModule>();
 
   constructor(
     private readonly program: GuestProgram,
@@ -52,13 +68,16 @@ export class Modules {
     const { file } = this.program;
     const { process } = running();
     if (this.program.sourceOf(file).format !== "module") return void this.#require(file, null);
+
     process.isLoading = true;
     void this.#import(file, file)
       .catch((error: unknown) => process.uncaught(error, "unhandledRejection"))
-      .then(() => (process.isLoading = false));
+      .then(() => {
+        process.isLoading = false;
+      });
   }
 
-  /** The `require` of a file. */
+  /** Creates the function `require` for a file. */
   requireFrom(from: string): unknown {
     const resolve = (name: string): string => this.#resolve({ name, from, by: "require" });
     const require = (name: string): unknown => this.#require(resolve(name), from);
@@ -69,11 +88,13 @@ export class Modules {
   #resolve(request: Request): string {
     const { name, from, by } = request;
     if (isFileless(name)) return name;
-    if (/^(https?|npm|jsr|bun|data):/.test(name)) refuse(`it imports ${name}`);
+    if (foreignScheme.test(name)) refuse(`it imports ${name}`);
     assertNotWritten(request);
+
     const file = this.program.resolve(request);
     if (file?.endsWith(".node") === true) refuse(`it loads the native addon ${file}`);
     if (file !== null) return file;
+
     const error = new this.realm.global.Error(`Cannot find module '${name}' from ${from}`);
     throw Object.assign(error, { code: by === "import" ? "ERR_MODULE_NOT_FOUND" : "MODULE_NOT_FOUND" });
   }
@@ -82,13 +103,17 @@ export class Modules {
     if (isFileless(file)) return isBuiltin(file) ? running().builtin(file.replace("node:", "")) : {};
     const known = this.#required[file];
     if (known !== undefined) return known.exports;
+
     const source = this.program.sourceOf(file);
-    const module = (this.#required[file] = this.#newModule(file, from));
+    const module = this.#newModule(file, from);
+    // The module is cached before it runs, so that a cycle of `require` finds its exports so far.
+    this.#required[file] = module;
     if (file === this.program.file) Object.assign(running().process.object, { mainModule: module });
+
     try {
       if (source.format === "json") module.exports = this.realm.global.JSON.parse(source.body);
       else if (source.format === "module") module.exports = this.#requireEsModule(file);
-      else this.#call(source, module, {});
+      else this.#runCode(source, module, {});
     } catch (error) {
       delete this.#required[file];
       throw error;
@@ -104,9 +129,11 @@ export class Modules {
     return { id, filename, path: dirname(filename), parent, paths: [], children: [], exports, loaded: false };
   }
 
+  /** Follows the rules that Node.js has for `require` of an ES module. */
   #requireEsModule(file: string): unknown {
     const module = this.#link(file);
     if (module.evaluate() !== undefined) refuse(`it requires ${file}, which has an await at its top level`);
+
     const { namespace } = module;
     if ("module.exports" in namespace) return namespace["module.exports"];
     if (!("default" in namespace)) return namespace;
@@ -121,20 +148,24 @@ export class Modules {
     return module.namespace;
   }
 
-  #link(file: string): Linked {
+  #link(file: string): LinkedModule {
     const known = this.#linked.get(file);
     if (known !== undefined) return known;
+
     const source = isFileless(file) ? null : this.program.sourceOf(file);
     if (source?.format !== "module") {
-      const required = new Required(() => this.#require(file, null), isTypeScript(file));
+      const required = new RequiredModule(() => this.#require(file, null), isTypeScript(file));
       this.#linked.set(file, required);
       return required;
     }
+
     const module = new EsModule();
     this.#linked.set(file, module);
-    const find = (name: string): Linked => this.#link(this.#resolve({ name, from: file, by: "import" }));
-    const start = (members: object): Generator =>
-      (this.#call(source, this.#newModule(file, null), { ...members, meta: this.#metaOf(file) }) as () => Generator)();
+    const find = (name: string): LinkedModule => this.#link(this.#resolve({ name, from: file, by: "import" }));
+    const start = (members: object): Generator => {
+      const createSteps = this.#runCode(source, this.#newModule(file, null), { ...members, meta: this.#metaOf(file) });
+      return (createSteps as () => Generator)();
+    };
     try {
       module.link(source, find, start);
     } catch (error) {
@@ -144,25 +175,30 @@ export class Modules {
     return module;
   }
 
+  /** The object that a file knows as `import.meta`. */
   #metaOf(from: string): object {
     const url = pathToFileURL(from).href;
     const resolve = (name: string): string => {
       if (isBuiltin(name)) return name.replace(/^(node:)?/, "node:");
-      return (/^[./]/.test(name) ? new URL(name, url) : pathToFileURL(this.#resolve({ name, from, by: "import" })))
-        .href;
+      const isPath = /^[./]/.test(name);
+      const resolved = isPath ? new URL(name, url) : pathToFileURL(this.#resolve({ name, from, by: "import" }));
+      return resolved.href;
     };
     return { url, filename: from, dirname: dirname(from), main: from === this.program.file, resolve };
   }
 
-  #call(source: Source, module: CommonModule, members: object): unknown {
+  /** Compiles a file into a function, once for each realm, and calls it. The hook (es-module.ts) gets the `members`. */
+  #runCode(source: Source, module: CommonModule, members: object): unknown {
     const { filename, path, exports } = module;
     const { compiled, global } = this.realm;
     const isModule = source.format === "module";
     // Runners of TypeScript let a file mix both kinds of modules.
     const names = isModule && !isTypeScript(filename) ? [hook] : parameters;
     const options = { filename, parsingContext: global, columnOffset: isModule ? -source.prefixLength : 0 };
+
     const run = compiled.get(source) ?? compileFunction(source.body, names, options);
     compiled.set(source, run);
+
     const importLater = (name: unknown): Promise<unknown> =>
       new global.Promise((resolve) => running().loop.request(0, () => resolve(this.#import(String(name), filename))));
     module.require = this.requireFrom(filename);

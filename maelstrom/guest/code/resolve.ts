@@ -1,4 +1,6 @@
-// Finds the file that a `require` or an `import` means.
+// Finds the file that a `require` or an `import` means. Neither of the two available resolvers is enough by itself.
+// That of Node.js is fast, but follows only the rules of `require`. That of esbuild also knows the rules of `import`
+// and of TypeScript. So the one that fits the request is asked first, and the other if it fails.
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, isAbsolute, resolve } from "node:path";
@@ -7,7 +9,9 @@ import { orElse } from "../../../common/index.js";
 import { isTypeScript } from "./source.js";
 import { esbuild } from "./tools.js";
 
+/** A request to load a module. */
 export interface Request {
+  /** The name as the code has it, such as "./raft.js" or "lodash". */
   readonly name: string;
   /** The file that asks. */
   readonly from: string;
@@ -16,12 +20,15 @@ export interface Request {
 
 const endings = [".js", ".cjs", ".mjs", ".ts", ".cts", ".mts", ".tsx", ".json", ".node"];
 
-function byNode({ name, from }: Request): string {
+function resolveWithNode({ name, from }: Request): string {
   return createRequire(from).resolve(name.startsWith("file:") ? fileURLToPath(name) : name);
 }
 
-/** Without a flag, Node.js resolves no `import` for another file. It also lacks the rules of TypeScript. */
-function byEsbuild({ name, from, by }: Request): string | undefined {
+/**
+ * Lets esbuild bundle a file that has only this request, with all modules taken as empty, and looks at what it
+ * imported.
+ */
+function resolveWithEsbuild({ name, from, by }: Request): string | undefined {
   const { metafile } = esbuild().buildSync({
     stdin: { contents: `${by}(${JSON.stringify(name)})`, resolveDir: dirname(from) },
     absWorkingDir: dirname(from),
@@ -38,30 +45,36 @@ function byEsbuild({ name, from, by }: Request): string | undefined {
   return found && resolve(dirname(from), found.path);
 }
 
-/** Null if there is no such file. */
+/** Returns the absolute path of the module, or null if there is no such file. */
 export function resolveFile(request: Request): string | null {
   const { name, from, by } = request;
   const isPath = /^(\.|file:)/.test(name) || isAbsolute(name);
-  const ways = isTypeScript(from) || (by === "import" && !isPath) ? [byEsbuild, byNode] : [byNode, byEsbuild];
-  for (const way of ways) {
-    // If one way fails, the other may know the file.
-    const file = orElse(undefined, () => way(request));
+  const needsEsbuild = isTypeScript(from) || (by === "import" && !isPath);
+  const resolvers = needsEsbuild ? [resolveWithEsbuild, resolveWithNode] : [resolveWithNode, resolveWithEsbuild];
+
+  for (const resolver of resolvers) {
+    const file = orElse(undefined, () => resolver(request));
     if (file !== undefined) return file;
   }
   return null;
 }
 
-/** These files, and all that they import by relative paths. It only reads the text, so it misses computed names. */
+const scriptEnding = /\.[cm]?[jt]sx?$/;
+/** A quoted name that begins with a dot, after `from`, `import` or `require`. */
+const relativeImport = /\b(?:from|import|require)[\s(]*["'](\.[^"'\n]*)["']/g;
+
+/**
+ * Returns the files, and all that they import by relative paths. This only reads the text, so it misses computed names.
+ */
 export function withImports(files: readonly string[]): readonly string[] {
-  const all = new Set(files);
-  for (const from of all) {
-    if (!/\.[cm]?[jt]sx?$/.test(from) || !existsSync(from) || !statSync(from).isFile()) continue;
-    for (const [, name = ""] of readFileSync(from, "utf8").matchAll(
-      /\b(?:from|import|require)[\s(]*["'](\.[^"'\n]*)["']/g,
-    )) {
+  const reached = new Set(files);
+  for (const from of reached) {
+    if (!scriptEnding.test(from) || !existsSync(from) || !statSync(from).isFile()) continue;
+
+    for (const [, name = ""] of readFileSync(from, "utf8").matchAll(relativeImport)) {
       const file = resolveFile({ name, from, by: "require" });
-      if (file !== null) all.add(file);
+      if (file !== null) reached.add(file);
     }
   }
-  return [...all];
+  return [...reached];
 }

@@ -1,21 +1,22 @@
-// In real time, tsx runs TypeScript. It translates with esbuild, as a guest does.
+// Builds the command that runs a TypeScript program as a real process. The command uses tsx, which translates with
+// esbuild. A simulated program is translated with esbuild too, so the same code runs on both clocks.
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 
 /** The nearest file of this name beside or above `path`. */
-export function nearest(name: string, path: string): string | undefined {
+export function findUpwards(name: string, path: string): string | undefined {
   const folder = dirname(path);
   if (folder === path) return undefined;
-  return existsSync(join(folder, name)) ? join(folder, name) : nearest(name, folder);
+  return existsSync(join(folder, name)) ? join(folder, name) : findUpwards(name, folder);
 }
 
-/** The arguments of a command that stand before the absolute path of its file. */
+/** Returns the start of the command that runs a TypeScript file. The caller adds the file's absolute path. */
 export function typeScriptRunner(file: string): [string, ...string[]] {
   const tsx = pathToFileURL(createRequire(import.meta.url).resolve("tsx")).href;
-  // tsx would look for this file in the node's working folder.
-  const config = JSON.stringify({ TSX_TSCONFIG_PATH: nearest("tsconfig.json", file) });
+  // By itself, tsx would look for tsconfig.json in the node's working folder.
+  const config = JSON.stringify({ TSX_TSCONFIG_PATH: findUpwards("tsconfig.json", file) });
   const code = `Object.assign(process.env,${config});await import(${JSON.stringify(tsx)})`;
   return [process.execPath, `--import=data:text/javascript,${encodeURIComponent(code)}`];
 }

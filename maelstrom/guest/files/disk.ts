@@ -1,4 +1,5 @@
-// The files of one node, in memory. They outlive a kill. Real files show through, and never change.
+// The simulated disk of one node. The files that the program writes live in memory, and outlive a kill. The program can
+// also read the machine's real files, such as its own code, but it never changes them.
 //
 // A power cut leaves each file as it was at its last sync. It leaves the names as they were at the last
 // sync of any file or folder, as a file system with one journal does. POSIX promises less, but
@@ -10,8 +11,10 @@ import { type NodeName } from "../../../cluster/index.js";
 import { refuse } from "../incarnation/not-simulated.js";
 import { Content } from "./content.js";
 
+/** What a path names. */
 export type Entry = Content | "folder";
 
+/** The nodes' folders seem to be below this path, which is never looked up on the real disk. */
 const root = resolve("/minos-nodes");
 const firstPid = 1000;
 
@@ -23,20 +26,24 @@ export class GuestDisk {
   readonly home: string;
   /** How often the program has written to a file. */
   writes = 0;
-  /** The absolute paths that the program has tried to read, or asked for. A listed folder ends with a separator. */
+  /**
+   * The absolute paths that the program has tried to read, or has asked about. A listed folder ends with a separator.
+   */
   readonly sought = new Set<string>();
   /** The absolute paths of the files from which the program has read some bytes. */
   readonly filesRead = new Set<string>();
-  /** By absolute path. */
+  /** The simulated files and folders, by absolute path. */
   readonly #entries = new Map<string, Entry>();
-  /** What each name that has changed meant at the last sync. */
+  /** For each path that has changed since the last sync: what it named then. A power cut restores these. */
   readonly #syncedEntries = new Map<string, Entry | undefined>();
   readonly #realFilesRead = new Set<string>();
   #starts = 0;
 
   constructor(
     private readonly node: NodeName,
+    /** The disks of all nodes in the run, including this one. */
     private readonly all: readonly GuestDisk[],
+    /** The process id of every incarnation, for a copy of a disk. */
     private readonly fixedPid?: number,
   ) {
     this.home = join(root, node, "data");
@@ -49,12 +56,17 @@ export class GuestDisk {
     return [...this.#entries].some(([path, entry]) => entry !== "folder" && isSought(path));
   }
 
-  /** A disk outside of the run, with the same files or with none. Its incarnations get the pid of the present one. */
+  /**
+   * Creates a disk outside of the run, with the same files or with none. A program on it gets the pid that this one has
+   * now.
+   */
   copy({ isEmpty }: { readonly isEmpty: boolean }): GuestDisk {
     const all: GuestDisk[] = [];
     const copy = new GuestDisk(this.node, all, this.#pid);
     all.push(copy);
-    for (const [path, entry] of isEmpty ? [] : this.#entries) {
+    if (isEmpty) return copy;
+
+    for (const [path, entry] of this.#entries) {
       const content = new Content();
       if (entry !== "folder") content.write(entry.bytes, 0);
       copy.set(path, entry === "folder" ? entry : content);
@@ -66,13 +78,16 @@ export class GuestDisk {
     return this.fixedPid ?? firstPid + this.#starts * this.all.length + this.all.indexOf(this);
   }
 
-  /** No two incarnations of a run have the same, because programs make ids of it. */
+  /** The process id for a new incarnation. No two in a run get the same, because programs make unique ids from it. */
   nextPid(): number {
     this.#starts += 1;
     return this.#pid;
   }
 
-  /** Drops all that is not synced. A journal that has just committed keeps names and truncations. Kill the guest first. */
+  /**
+   * Drops all that is not synced. With `hasCommitted`, the file system's journal has just committed, so names and
+   * truncations are kept. Kill the guest first.
+   */
   powerCut({ hasCommitted = false } = {}): void {
     if (hasCommitted) this.syncNames();
     for (const [path, entry] of this.#syncedEntries) this.set(path, entry);
@@ -88,27 +103,30 @@ export class GuestDisk {
     return files;
   }
 
+  /** Makes all creations, renames and removals so far survive a power cut. */
   syncNames(): void {
     this.#syncedEntries.clear();
   }
 
-  /** What a program finds that reads this path. */
+  /** What a program finds if it reads this path: a simulated entry, or else a copy of the real one. */
   read(path: string): Entry | undefined {
-    const isShared = (other: GuestDisk): boolean => other !== this && other.#entries.get(path) instanceof Content;
+    const isShared = (disk: GuestDisk): boolean => disk !== this && disk.#entries.get(path) instanceof Content;
     if (!path.startsWith(this.home) && this.all.some(isShared)) refuse(`its nodes share the file ${path}`);
-    const own = this.#entries.get(path);
-    const stats = own === undefined ? realStats(path) : undefined;
-    if (stats === undefined) return own;
+
+    const simulated = this.#entries.get(path);
+    const stats = simulated === undefined ? realStats(path) : undefined;
+    if (stats === undefined) return simulated;
     if (stats.isDirectory()) return "folder";
     if (!stats.isFile() || /^\/(proc|sys)\//.test(path)) refuse(`it reads ${path}`);
+
     this.#realFilesRead.add(path);
     const content = new Content();
     content.write(readFileSync(path), 0);
     return content;
   }
 
-  /** What a program finds that changes this path. A real file does not count, because it stems from another run. */
-  own(path: string): Entry | undefined {
+  /** What a program finds if it changes this path. A real file does not count, because it stems from another run. */
+  findForChange(path: string): Entry | undefined {
     if (this.#realFilesRead.has(path)) refuse(`it reads and changes ${path}, which is left from before the run`);
     return this.#entries.get(path) ?? (realStats(path)?.isDirectory() === true ? "folder" : undefined);
   }
@@ -117,27 +135,30 @@ export class GuestDisk {
     return this.#entries.get(path) instanceof Content;
   }
 
-  /** Without an entry, it removes the name. */
+  /** Lets a path name this entry. With undefined, removes the path. */
   set(path: string, entry: Entry | undefined): void {
     if (!this.#syncedEntries.has(path)) this.#syncedEntries.set(path, this.#entries.get(path));
     if (entry === undefined) this.#entries.delete(path);
     else this.#entries.set(path, entry);
   }
 
-  /** The program's own entries at and below a path. */
+  /** The simulated entries at and below a path. */
   tree(path: string): (readonly [path: string, entry: Entry])[] {
-    return [...this.#entries].filter(([one]) => one === path || one.startsWith(path + sep));
+    return [...this.#entries].filter(([entryPath]) => entryPath === path || entryPath.startsWith(path + sep));
   }
 
   /** The sorted names in a folder. */
   list(folder: string): string[] {
-    const own = this.all.flatMap((disk) => disk.tree(folder)).filter(([path]) => dirname(path) === folder);
+    const simulated = this.all.flatMap((disk) => disk.tree(folder)).filter(([path]) => dirname(path) === folder);
     const real = realStats(folder) === undefined ? [] : readdirSync(folder);
-    return [...new Set([...own.map(([path]) => basename(path)), ...real])].sort();
+    return [...new Set([...simulated.map(([path]) => basename(path)), ...real])].sort();
   }
 }
 
-/** The disks of one run. They know each other, to notice nodes that talk through a file. */
+/**
+ * Creates the disks of one run. Each knows the others, to notice nodes that talk through a file, which is not
+ * simulated.
+ */
 export function createDisks(nodes: readonly NodeName[]): Map<NodeName, GuestDisk> {
   const all: GuestDisk[] = [];
   const disks = new Map(nodes.map((node) => [node, new GuestDisk(node, all)]));

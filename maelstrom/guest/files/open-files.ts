@@ -1,4 +1,9 @@
-// The system calls of one incarnation on its disk, with the errors of Linux.
+// The file system calls of one incarnation: its file descriptors and its working folder, on top of the node's disk
+// (disk.ts). Calls fail with the errors of Linux. The module `fs` of a simulated program is built on these calls
+// (node/fs-sync.ts).
+//
+// Each call that changes the disk, or closes a written file, is a "step". A kill can be aimed just before a step, so it
+// can fall between the truncation and the write of one `writeFileSync`.
 import { constants } from "node:fs";
 import { dirname, resolve, sep } from "node:path";
 import { getSystemErrorMap } from "node:util";
@@ -16,21 +21,22 @@ const deviceAt = new Map(devices.map((device) => [`/dev/${device}`, device]));
 interface OpenFile {
   readonly target: Entry | Device;
   readonly flags: number;
-  /** The absolute path by which it was opened. */
+  /** The absolute path by which the file was opened. The standard streams have none. */
   readonly path?: string;
   position: number;
 }
 
-/** A call, with its paths as the program gave them. */
+/** Names a system call in an error, with its paths as the program gave them. */
 type Call = readonly [syscall: string, path?: string, dest?: string];
 
 const maxFileBytes = 256 * 2 ** 20;
 const systemErrors = new Map([...getSystemErrorMap()].map(([errno, [code, text]]) => [code, { errno, text }]));
 
+/** Throws the error that Node.js throws for a failed system call, such as "ENOENT". */
 export function fail(code: string, [syscall, path, dest]: Call): never {
   const { errno, text } = systemErrors.get(code) ?? {};
-  const where = (path === undefined ? "" : ` '${path}'`) + (dest === undefined ? "" : ` -> '${dest}'`);
-  const error = new (running().realm.global.Error)(`${code}: ${text}, ${syscall}${where}`);
+  const paths = (path === undefined ? "" : ` '${path}'`) + (dest === undefined ? "" : ` -> '${dest}'`);
+  const error = new (running().realm.global.Error)(`${code}: ${text}, ${syscall}${paths}`);
   throw Object.assign(error, { errno, code, syscall }, path !== undefined && { path }, dest !== undefined && { dest });
 }
 
@@ -40,44 +46,51 @@ export class OpenFiles {
   workingFolder: string;
   /** By file descriptor. */
   readonly #open: (OpenFile | null)[] = devices.map((target) => ({ target, flags: O_RDWR, position: 0 }));
-  /** Is called before each system call that changes the disk or closes a file. It may end the incarnation. */
+  /** Is called before each step. It may end the incarnation. */
   onStep: (() => void) | null = null;
-  readonly #absolute = new Map<string, string>();
+  /** A cache for `absolute`, which is valid for the current working folder. */
+  readonly #absolutePaths = new Map<string, string>();
 
   constructor(readonly disk: GuestDisk) {
     this.workingFolder = disk.home;
   }
 
   absolute(path: string): string {
-    let absolute = this.#absolute.get(path);
-    if (absolute === undefined) this.#absolute.set(path, (absolute = resolve(this.workingFolder, path)));
+    let absolute = this.#absolutePaths.get(path);
+    if (absolute === undefined) {
+      absolute = resolve(this.workingFolder, path);
+      this.#absolutePaths.set(path, absolute);
+    }
     return absolute;
   }
 
   changeFolder(path: string): void {
     if (this.existing(path, "chdir") !== "folder") fail("ENOTDIR", ["chdir", path]);
     this.workingFolder = this.absolute(path);
-    this.#absolute.clear();
+    this.#absolutePaths.clear();
   }
 
   find(path: string): Entry | undefined {
     return path === "" ? undefined : this.disk.read(this.absolute(path));
   }
 
-  /** Notes that the program asks for a file, as one does that recovers from it. Returns the path. */
-  seek(path: string): string {
+  /** Notes that the program asks for a file, as one does that recovers its state from it. Returns the path. */
+  noteSought(path: string): string {
     this.disk.sought.add(this.absolute(path));
     return path;
   }
 
+  /** Like `find`, but fails with ENOENT if there is no such entry. */
   existing(path: string, syscall: string): Entry {
-    return this.find(path) ?? this.#missing(path, [syscall, path]);
+    return this.find(path) ?? this.#failAsMissing(path, [syscall, path]);
   }
 
   open(path: string, flags: number): number {
-    if (!(flags & O_WRONLY)) this.seek(path);
-    const target = deviceAt.get(path) ?? (canWrite(flags) ? this.#writable(path, flags) : this.existing(path, "open"));
+    if (!(flags & O_WRONLY)) this.noteSought(path);
+    const target =
+      deviceAt.get(path) ?? (canWrite(flags) ? this.#openForWriting(path, flags) : this.existing(path, "open"));
     if (flags & O_DIRECTORY && target !== "folder") fail("ENOTDIR", ["open", path]);
+
     const free = this.#open.indexOf(null);
     const fd = free < 0 ? this.#open.length : free;
     this.#open[fd] = { target, flags, path: this.absolute(path), position: 0 };
@@ -86,7 +99,7 @@ export class OpenFiles {
 
   close(fd: number): void {
     const { target, flags } = this.#fileOf(fd, "close");
-    if (target instanceof Content && canWrite(flags)) this.#step();
+    if (target instanceof Content && canWrite(flags)) this.#beginStep();
     this.#open[fd] = null;
   }
 
@@ -95,13 +108,16 @@ export class OpenFiles {
     return target instanceof Content || target === "folder" ? target : refuse(`it uses fs.fstat on ${target}`);
   }
 
-  /** Returns a view, which the next change spoils. Without a position, it uses and moves that of the file. */
+  /**
+   * Reads bytes without copying them, so the next change may alter them. Without a position, uses and moves the file's.
+   */
   read(fd: number, length: number, position: number | null): Buffer {
     const file = this.#fileOf(fd, "read");
     const { target } = file;
     if (target === "stdin") refuse("it reads standard input with node:fs");
     if (target === "folder") fail("EISDIR", ["read"]);
     if (file.flags & O_WRONLY) fail("EBADF", ["read"]);
+
     const from = position ?? file.position;
     const bytes = target instanceof Content ? target.bytes.subarray(from, from + length) : Buffer.alloc(0);
     if (position === null) file.position += bytes.length;
@@ -115,9 +131,10 @@ export class OpenFiles {
     if (!canWrite(flags)) fail("EBADF", ["write"]);
     if (target === "stdout" || target === "stderr") running().process[target].writeBytes(bytes);
     if (!(target instanceof Content)) return bytes.length;
-    this.#step();
+
+    this.#beginStep();
     const from = flags & O_APPEND ? target.size : (position ?? file.position);
-    changing(target, from + bytes.length).write(bytes, from);
+    prepareChange(target, from + bytes.length).write(bytes, from);
     this.disk.writes += 1;
     if (position === null) file.position = from + bytes.length;
     if (flags & (O_SYNC | O_DSYNC)) this.sync(fd);
@@ -127,13 +144,13 @@ export class OpenFiles {
   truncate(fd: number, size: number): void {
     const { target, flags } = this.#fileOf(fd, "ftruncate");
     if (!(target instanceof Content) || !canWrite(flags)) fail("EINVAL", ["ftruncate"]);
-    this.#step();
-    changing(target, size).resize(Math.max(size, 0));
+    this.#beginStep();
+    prepareChange(target, size).resize(Math.max(size, 0));
   }
 
   sync(fd: number): void {
     const { target } = this.#fileOf(fd, "fsync");
-    this.#step();
+    this.#beginStep();
     if (target instanceof Content) target.sync();
     else if (target !== "folder") fail("EINVAL", ["fsync"]);
     this.disk.syncNames();
@@ -146,24 +163,24 @@ export class OpenFiles {
   }
 
   makeFolder(path: string): void {
-    this.#step();
+    this.#beginStep();
     this.#create(path, "folder", ["mkdir", path]);
   }
 
   link(from: string, to: string): void {
     const call = ["link", from, to] as const;
-    const entry = this.#own(from) ?? this.#missing(from, call);
-    this.#step();
+    const entry = this.#findForChange(from) ?? this.#failAsMissing(from, call);
+    this.#beginStep();
     this.#create(to, entry === "folder" ? fail("EPERM", call) : entry, call);
   }
 
-  /** Removes a file, or a folder with all that it holds, name by name and the longest first. */
+  /** Removes a file, or a folder with all that it holds. Each name is one step, and the longest go first. */
   remove(path: string): void {
-    if (this.#own(path) === undefined) return;
-    const paths = this.disk.tree(this.absolute(path)).map(([one]) => one);
-    for (const one of paths.toSorted((left, right) => right.length - left.length)) {
-      this.#step();
-      this.disk.set(one, undefined);
+    if (this.#findForChange(path) === undefined) return;
+    const paths = this.disk.tree(this.absolute(path)).map(([entryPath]) => entryPath);
+    for (const entryPath of paths.toSorted((left, right) => right.length - left.length)) {
+      this.#beginStep();
+      this.disk.set(entryPath, undefined);
     }
     this.#assertGone(path);
   }
@@ -171,17 +188,20 @@ export class OpenFiles {
   rename(from: string, to: string): void {
     const call = ["rename", from, to] as const;
     for (const path of [from, to]) this.#checkParent(path, call);
+
     const source = this.absolute(from);
     const target = this.absolute(to);
-    const entry = this.#own(from) ?? this.#missing(from, call);
-    const replaced = this.#own(to);
+    const entry = this.#findForChange(from) ?? this.#failAsMissing(from, call);
+    const replaced = this.#findForChange(to);
     if (source === target) return;
+
     if (source.startsWith(target + sep)) fail("ENOTEMPTY", call);
     if (target.startsWith(source + sep)) fail("EINVAL", call);
     if (entry === "folder" && replaced instanceof Content) fail("ENOTDIR", call);
     if (entry !== "folder" && replaced === "folder") fail("EISDIR", call);
     if (replaced === "folder" && this.disk.list(target).length > 0) fail("ENOTEMPTY", call);
-    this.#step();
+
+    this.#beginStep();
     for (const [path, moved] of this.disk.tree(source)) {
       this.disk.set(target + path.slice(source.length), moved);
       this.disk.set(path, undefined);
@@ -189,33 +209,40 @@ export class OpenFiles {
     this.#assertGone(from);
   }
 
+  /** A real folder is still there after its simulated removal. The program would notice, so that is not simulated. */
   #assertGone(path: string): void {
-    if (this.#own(path) !== undefined) refuse(`it removes ${path}, which exists outside of the run`);
+    if (this.#findForChange(path) !== undefined) refuse(`it removes ${path}, which exists outside of the run`);
   }
 
-  #step(): void {
+  #beginStep(): void {
     running().loop.enterKernel();
     this.onStep?.();
   }
 
-  #writable(path: string, flags: number): Content {
+  #openForWriting(path: string, flags: number): Content {
     const call = ["open", path] as const;
-    this.#step();
+    this.#beginStep();
+    // With these flags the program depends on a real file that may be there. Reading it lets the disk refuse the
+    // change.
     if (flags & (O_RDWR | O_EXCL)) this.find(path);
-    let entry = this.#own(path);
-    if (flags & O_CREAT && (entry === undefined || flags & O_EXCL)) this.#create(path, (entry = new Content()), call);
-    if (entry === undefined) this.#missing(path, call);
+
+    let entry = this.#findForChange(path);
+    if (flags & O_CREAT && (entry === undefined || flags & O_EXCL)) {
+      entry = new Content();
+      this.#create(path, entry, call);
+    }
+    if (entry === undefined) this.#failAsMissing(path, call);
     if (entry === "folder") fail("EISDIR", call);
-    if (flags & O_TRUNC) changing(entry, 0).resize(0);
+    if (flags & O_TRUNC) prepareChange(entry, 0).resize(0);
     return entry;
   }
 
-  #own(path: string): Entry | undefined {
-    return this.disk.own(this.absolute(path));
+  #findForChange(path: string): Entry | undefined {
+    return this.disk.findForChange(this.absolute(path));
   }
 
   #create(path: string, entry: Entry, call: Call): void {
-    if (this.#own(path) !== undefined) fail("EEXIST", call);
+    if (this.#findForChange(path) !== undefined) fail("EEXIST", call);
     this.#checkParent(path, call);
     this.disk.set(this.absolute(path), entry);
   }
@@ -223,10 +250,10 @@ export class OpenFiles {
   #checkParent(path: string, call: Call): void {
     const parent = dirname(this.absolute(path));
     if (parent === this.absolute(path)) return;
-    if ((this.find(parent) ?? this.#missing(parent, call)) !== "folder") fail("ENOTDIR", call);
+    if ((this.find(parent) ?? this.#failAsMissing(parent, call)) !== "folder") fail("ENOTDIR", call);
   }
 
-  #missing(path: string, call: Call): never {
+  #failAsMissing(path: string, call: Call): never {
     this.#checkParent(path, call);
     return fail("ENOENT", call);
   }
@@ -236,7 +263,8 @@ export class OpenFiles {
   }
 }
 
-function changing(content: Content, size: number): Content {
+/** Checks that a file may get this size, and notes the time of its change. Returns the file. */
+function prepareChange(content: Content, size: number): Content {
   if (size > maxFileBytes) refuse(`it writes a file of more than ${maxFileBytes / 2 ** 20} MiB`);
   content.changedNs = running().loop.nowNs;
   return content;

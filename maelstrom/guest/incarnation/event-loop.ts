@@ -1,70 +1,98 @@
-// The event loop of one incarnation: its time, what it waits for, its pauses and its end.
+// The event loop of one incarnation. It plans the guest's timers, immediates and requests as events on the simulation's
+// clock, and gives each a turn (turn.ts) when it is due. While the guest is paused or busy, due tasks are held back.
+//
+// Computing takes no virtual time. But a program that waits in a loop for `Date.now()` to change would then never end.
+// So each reading of a clock moves the guest's own time a little ahead of the simulation's. A guest that is far ahead
+// counts as busy: it gets no further task, and its output is not passed on, until the simulation has caught up.
 import type { Random } from "../../../common/index.js";
 import { drain } from "./turn.js";
 
-/** Events of equal time must happen in the order in which they were planned, and never inside of a promise. */
+/**
+ * The simulation's clock. Events of equal time must happen in the order in which they were planned, and never inside of
+ * a promise's callback.
+ */
 export interface GuestClock<Planned = unknown> {
   readonly nowNs: number;
   at(timeNs: number, run: () => void): Planned;
   cancel(planned: Planned): void;
 }
 
+/** How an incarnation has ended. */
 export type GuestEnd =
   | { readonly type: "exit"; readonly code: number }
   | { readonly type: "signal"; readonly signal: NodeJS.Signals }
   /** `reason` is a clause, such as "it uses net.connect". */
   | { readonly type: "not-simulated"; readonly reason: string };
 
-/** A callback that waits for its turn. `run` is null if it was cancelled. */
+/** A callback that waits for its turn. */
 export interface Task {
   readonly dueNs: number;
+  /** Null after the task was cancelled. */
   run: (() => void) | null;
+  /** The task's event on the clock, if it has one. */
   planned: unknown;
 }
 
+/** What the loop needs of its incarnation. */
 interface Owner {
+  /** Runs a callback as a turn of the guest. */
   turn(run: () => void): void;
-  /** No timer or request keeps the process alive. */
+  /** Is called when no timer or request keeps the process alive. */
   onIdle(): void;
-  /** No code of the guest will run again. */
+  /** Is called when no code of the guest will run again. */
   onOver(): void;
   onEnd(end: GuestEnd): void;
 }
 
-/** A reading of the clock and the code around it take this long. So a loop that waits for a time ends. */
+/** A reading of the clock and the code around it take this long. */
 const readClockNs = { min: 1_000, max: 2_000 };
 /** Node.js needs at least this long until it runs a program's first line. */
 const startNs = { min: 20_000_000, max: 40_000_000 };
-/** A system call, with the way to it through Node.js. */
+/** A system call takes this long, including the way to it through Node.js. */
 const systemCallNs = 10_000;
-/** A guest whose time is further ahead than this is busy: the world must catch up before it hears of the guest. */
+/** A guest whose own time is further ahead of the clock than this is busy. */
 const maxAheadNs = 20_000;
-/** Each round of an unbroken chain of immediates takes longer, or a program that polls would nearly stop the clock. */
+/**
+ * The time between two rounds of immediates. It grows with each round of an unbroken chain, or a program that polls
+ * with `setImmediate` would nearly stop the clock.
+ */
 const roundNs = { first: 2_000, growth: 50, max: 1_000_000 };
 
 export class EventLoop {
+  /** When the incarnation was started. */
   readonly bornNs: number;
-  /** Timers fire this much too late. It is the same for all timers of an incarnation, so they keep their order. */
+  /**
+   * Timers fire this much too late. The delay is the same for all timers of an incarnation, so they keep their order.
+   */
   readonly lateNs: number;
   /** How many timers and requests keep the process alive. */
   references = 0;
-  timersMade = 0;
   isOver = false;
+  #timerCount = 0;
   #isKilled = false;
   #isPaused = false;
   #isInTurn = false;
+
+  /** The guest's own time as of its last reading of a clock. */
   #ownNs = 0;
   /** When a real process would have done the same work. Only a program that reads a clock has to wait for that. */
   #workedUntilNs = 0;
+  /** When a real process would have reached its first line. */
   readonly #startedNs: number;
   readonly #jitter: Random;
   #busyUntilNs = 0;
+  /** The due time of the last task that ran. */
   #lastDueNs = -1;
+  /** When the last request to the thread pool ends. */
   #requestsEndNs = 0;
-  #rounds = 0;
+
+  /** The tasks that became due while the guest was paused or busy. */
   #held: Task[] = [];
   #immediates: Task[] = [];
+  /** The task that runs the waiting immediates, unless another task comes first. */
   #round: Task | null = null;
+  /** The number of rounds in the current chain of immediates. */
+  #rounds = 0;
 
   constructor(
     private readonly clock: GuestClock,
@@ -78,17 +106,27 @@ export class EventLoop {
     this.#workedUntilNs = this.bornNs + this.lateNs;
   }
 
+  /** Returns an id that no other timer of this incarnation has. */
+  nextTimerId(): number {
+    this.#timerCount += 1;
+    return this.#timerCount;
+  }
+
+  /** The guest's own time. Unlike a reading of the clock, asking for it takes no time. */
   get nowNs(): number {
     return Math.max(this.#ownNs, this.clock.nowNs);
   }
 
-  /** The time for a program that asks. It grows with each call. */
+  /** Reads the clock for the program. Each call returns a later time. */
   readClockNs(): number {
     const tookNs = this.#jitter.integer(readClockNs.min, readClockNs.max);
-    return (this.#ownNs = Math.max(this.nowNs, this.#workedUntilNs) + tookNs);
+    this.#ownNs = Math.max(this.nowNs, this.#workedUntilNs) + tookNs;
+    return this.#ownNs;
   }
 
-  /** The same for a clock that outlives the process, and so shows how long a restart takes. */
+  /**
+   * Like `readClockNs`, for a clock that outlives the process. Such a clock also shows how long the start has taken.
+   */
   readMachineClockNs(): number {
     this.#workedUntilNs = Math.max(this.#workedUntilNs, this.#startedNs);
     return this.readClockNs();
@@ -100,26 +138,31 @@ export class EventLoop {
   }
 
   /** Gives `run` a turn at once, or as soon as the guest is neither paused nor busy. */
-  now(run: () => void): void {
-    this.#offer({ dueNs: this.clock.nowNs, run, planned: undefined });
+  runNow(run: () => void): void {
+    this.#runOrHold({ dueNs: this.clock.nowNs, run, planned: undefined });
   }
 
+  /** Plans a task for a time. */
   at(dueNs: number, run: () => void): Task {
     const task: Task = { dueNs, run, planned: undefined };
-    task.planned = this.clock.at(dueNs, () => this.#offer(task));
+    task.planned = this.clock.at(dueNs, () => this.#runOrHold(task));
     return task;
   }
 
+  /** Plans a task as `setImmediate` does. */
   immediately(run: () => void): Task {
     const task = { dueNs: this.nowNs, run, planned: undefined };
     this.#immediates.push(task);
     const afterNs = Math.min(roundNs.first + roundNs.growth * this.#rounds, roundNs.max);
-    // Each task begins with the waiting immediates, so an empty one is enough.
+    // The waiting immediates run before a task does, so a task that does nothing is enough to trigger them.
     this.#round ??= this.at(this.nowNs + afterNs, () => undefined);
     return task;
   }
 
-  /** Work of the thread pool, which takes about `meanNs`. Requests end in the order of their calls. */
+  /**
+   * Plans the callback of work in the thread pool, which takes about `meanNs`. Requests end in the order of their
+   * calls.
+   */
   request(meanNs: number, run: () => void): void {
     this.references += 1;
     const endNs = this.nowNs + Math.ceil(meanNs * (0.5 + this.random.unit()));
@@ -135,11 +178,14 @@ export class EventLoop {
     if (task.planned !== undefined) this.clock.cancel(task.planned);
   }
 
-  /** Passes something to the world, when that has reached the guest's own time. */
-  tell<Value>(listener: (value: Value) => void, value: Value): void {
+  /** Passes output to a listener outside of the guest. If the guest is busy, waits until the clock has caught up. */
+  emitOutput<Value>(listener: (value: Value) => void, value: Value): void {
     if (this.isOver) return;
-    if (this.#ownNs - this.clock.nowNs <= maxAheadNs) listener(value);
-    else this.clock.at(this.#ownNs, () => void (this.#isKilled || listener(value)));
+    if (this.#ownNs - this.clock.nowNs <= maxAheadNs) return listener(value);
+
+    this.clock.at(this.#ownNs, () => {
+      if (!this.#isKilled) listener(value);
+    });
   }
 
   pause(): void {
@@ -150,7 +196,7 @@ export class EventLoop {
     this.#isPaused = false;
     // Processes that are resumed together do not wake up in the same nanosecond.
     this.#workedUntilNs = Math.max(this.#workedUntilNs, this.clock.nowNs + this.lateNs);
-    this.clock.at(this.clock.nowNs, () => this.#release());
+    this.clock.at(this.clock.nowNs, () => this.#runHeld());
   }
 
   kill(): void {
@@ -158,10 +204,14 @@ export class EventLoop {
     this.#stop();
   }
 
+  /** Ends the incarnation, and tells the owner in an event of its own. */
   end(end: GuestEnd): void {
     if (this.isOver) return;
-    const isDue = (): boolean => !this.#isKilled || end.type === "not-simulated";
-    this.clock.at(this.nowNs, () => void (isDue() && this.owner.onEnd(end)));
+
+    this.clock.at(this.nowNs, () => {
+      // A kill before this event hides an exit, but a gap in the simulation must be reported in any case.
+      if (!this.#isKilled || end.type === "not-simulated") this.owner.onEnd(end);
+    });
     this.#stop();
   }
 
@@ -182,34 +232,37 @@ export class EventLoop {
     return this.#isPaused || this.clock.nowNs < this.#busyUntilNs;
   }
 
-  #offer(task: Task): void {
+  #runOrHold(task: Task): void {
+    // The ticks and promises of Minos must be done before a turn begins.
     drain();
     if (this.isOver) return;
     if (this.#mustWait || this.#held.length > 0) this.#held.push(task);
-    else this.#perform(task);
+    else this.#runTask(task);
   }
 
-  #release(): void {
+  #runHeld(): void {
     drain();
     const held = this.#held;
     let done = 0;
     for (const task of held) {
       if (this.#mustWait) break;
-      this.#perform(task);
+      this.#runTask(task);
       done += 1;
     }
     held.splice(0, done);
   }
 
-  #perform(task: Task): void {
+  #runTask(task: Task): void {
     // Tasks of equal time share a phase of Node.js's loop. Immediates run between two phases.
     if (this.#round !== null && (task.dueNs !== this.#lastDueNs || task === this.#round)) this.#runRound(this.#round);
+
     this.#lastDueNs = task.dueNs;
     this.turn(task.run);
     if (this.references === 0 && !this.isOver) this.owner.onIdle();
+
     if (this.#ownNs - this.clock.nowNs <= maxAheadNs) return;
     this.#busyUntilNs = this.#ownNs + 1;
-    this.clock.at(this.#busyUntilNs, () => this.#release());
+    this.clock.at(this.#busyUntilNs, () => this.#runHeld());
   }
 
   #runRound(round: Task): void {
@@ -221,7 +274,7 @@ export class EventLoop {
     this.#rounds = this.#immediates.length > 0 ? this.#rounds + 1 : 0;
   }
 
-  /** One more turn of the present task. */
+  /** Runs a callback of the guest as one turn, within the present task. */
   turn(run: (() => void) | null): void {
     if (run === null || this.isOver) return;
     this.#isInTurn = true;

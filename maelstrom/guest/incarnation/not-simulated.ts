@@ -1,35 +1,48 @@
-// A program may import anything. Its incarnation ends as "not simulated" only when it calls what is missing.
+// Only a part of Node.js is simulated. A program that needs more, such as a socket, cannot be judged in virtual time.
+// Its incarnation then ends as "not simulated", which makes the verdict unknown and never accuses the program.
+//
+// Libraries often import modules that they do not use. So a program may import anything, and gets stand-ins for the
+// missing functions. Only a call of one ends the incarnation.
 import { running } from "./turn.js";
 
-/** A command cannot run in virtual time. The message is a clause, such as "it is no JavaScript". */
+/** Thrown for a command that cannot run in virtual time. The message is a clause, such as "it is no JavaScript". */
 export class NotSimulated extends Error {
   override readonly name = "NotSimulated";
 }
 
-/** Ends the running incarnation. A program cannot undo this with `catch`. */
+/** Ends the running incarnation as "not simulated". A program cannot undo this with `catch`. */
 export const refuse = (reason: string): never => running().loop.abort({ type: "not-simulated", reason });
 
-/** Stands for a function or a class. */
+/** Creates a stand-in for a function or a class, which refuses when it is called. */
 export const refusing = (name: string) =>
   function (): never {
     return refuse(`it uses ${name}`);
   };
 
-/** A copy of `real` with the members of `own`. Each other function refuses, unless its name matches `harmless`. */
-export function partly(name: string, real: object, own: object = {}, harmless?: RegExp): Record<string, unknown> {
+/**
+ * Creates a partly simulated module: a copy of `real` with the members of `simulated`. Each other function refuses,
+ * unless its name matches `harmless`. That also holds for the functions of a nested object, such as `dns.promises`.
+ */
+export function partlySimulated(
+  name: string,
+  real: object,
+  simulated: object = {},
+  harmless?: RegExp,
+): Record<string, unknown> {
   const copy = (object: object, path: string, depth: number): Record<string, unknown> => {
     const members = Object.keys(object).map((key) => {
       const value: unknown = Reflect.get(object, key);
       if (harmless?.test(key) === true) return [key, value];
       if (typeof value === "function") return [key, refusing(`${path}.${key}`)];
+
       const isNested = depth > 0 && typeof value === "object" && value !== null && !Array.isArray(value);
       return [key, isNested ? copy(value, `${path}.${key}`, depth - 1) : value];
     });
     return Object.fromEntries(members);
   };
-  return { ...copy(real, name, 1), ...own };
+  return { ...copy(real, name, 1), ...simulated };
 }
 
-/** Stands for an object whose every member is missing. */
+/** Creates a stand-in for an object, each member of which is a function that refuses. */
 export const refusingObject = (name: string): object =>
   new Proxy({}, { get: (_, key) => (typeof key === "string" ? refusing(`${name}.${key}`) : undefined) });

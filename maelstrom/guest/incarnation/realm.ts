@@ -1,6 +1,8 @@
-// A global object with its own `Object`, `Array` and so on. Each incarnation has one for itself. A new one is
-// costly, and V8 optimizes a program again in each. So the next incarnation gets it, unless the program has
-// changed one of the language's own objects.
+// A realm is a global object with its own `Object`, `Array` and so on. Each incarnation runs in a realm of its own, so
+// that nodes share no globals with each other or with Minos, whose realm is called the host's.
+//
+// A new realm is costly, and V8 must optimize a program again in each. So a later incarnation gets the realm of an
+// ended one, unless the program has changed one of the language's own objects, such as `Array.prototype`.
 import { types } from "node:util";
 import vm from "node:vm";
 
@@ -9,7 +11,7 @@ export type Global = typeof globalThis & Record<PropertyKey, unknown>;
 const errors = ["Error", "TypeError", "RangeError", "SyntaxError", "ReferenceError", "URIError", "AggregateError"];
 const values = ["Object", "Function", "Array", "Promise", "Map", "Set", "Date", "RegExp", "ArrayBuffer", "DataView"];
 const typedArrays = Object.getOwnPropertyNames(globalThis).filter((name) => /^[A-Z]\w+\d\w*Array$/.test(name));
-/** The modules of Node.js make instances of these in the realm of Minos. */
+/** The real modules of Node.js create instances of these classes in the host's realm, and hand them to the guest. */
 const sharedClasses = [...errors, ...values, ...typedArrays];
 
 const isInstance = Function.prototype[Symbol.hasInstance];
@@ -17,54 +19,65 @@ const isObject = (value: unknown): value is Record<PropertyKey, unknown> => Obje
 const hostClasses = new Map(sharedClasses.map((name) => [name, Reflect.get(globalThis, name) as ObjectConstructor]));
 
 /** Returns a test of whether the object still has its present members. */
-function watch(object: Record<PropertyKey, unknown>): () => boolean {
-  const all = Reflect.ownKeys(object);
-  const keys = all.filter((key) => Object.getOwnPropertyDescriptor(object, key)?.writable);
+function createUnchangedTest(object: Record<PropertyKey, unknown>): () => boolean {
+  const allKeys = Reflect.ownKeys(object);
+  const keys = allKeys.filter((key) => Object.getOwnPropertyDescriptor(object, key)?.writable);
   const before = keys.map((key) => object[key]);
   return () =>
     Object.isExtensible(object) &&
-    Reflect.ownKeys(object).length === all.length &&
-    keys.every((key, at) => object[key] === before[at]);
+    Reflect.ownKeys(object).length === allKeys.length &&
+    keys.every((key, index) => object[key] === before[index]);
 }
 
 export class Realm {
   readonly global = vm.createContext(vm.constants.DONT_CONTEXTIFY) as Global;
   /** The functions of the modules that were compiled here, by their source. */
   readonly compiled = new WeakMap<object, Function>();
+  /** For the prototype of each shared class in the host's realm: its counterpart here. */
   readonly #prototypes = new Map<unknown, object>();
+  /** The globals that a new realm has. */
   readonly #globalKeys: ReadonlySet<PropertyKey>;
-  readonly #tests: (() => boolean)[];
+  readonly #unchangedTests: (() => boolean)[];
 
-  /** `installGlobals` adds the globals that all incarnations share. `getters` gives those that are made on demand. */
+  /**
+   * `installGlobals` adds the globals that all incarnations share. `getters` has those that are looked up on each use.
+   */
   constructor(installGlobals: (global: Global) => void, getters: Readonly<Record<string, () => unknown>>) {
     const { global } = this;
-    const ownNames = Object.getOwnPropertyNames(global).filter((name) => /^[A-Z]/.test(name));
+    const builtInNames = Object.getOwnPropertyNames(global).filter((name) => /^[A-Z]/.test(name));
     installGlobals(global);
     for (const [name, get] of Object.entries(getters)) this.#defineGetter(name, get);
-    for (const [name, hostClass] of hostClasses) this.#join(global[name] as ObjectConstructor, hostClass);
+
+    for (const [name, hostClass] of hostClasses) this.#shareInstances(global[name] as ObjectConstructor, hostClass);
     // The base class of typed arrays has no global name. Serializers such as msgpackr recognize a Buffer by it.
-    this.#join(Object.getPrototypeOf(global.Uint8Array), Object.getPrototypeOf(Uint8Array));
-    // `emit("error")` and `assert` ask the other way round.
+    this.#shareInstances(Object.getPrototypeOf(global.Uint8Array), Object.getPrototypeOf(Uint8Array));
+    // `emit("error")` and `assert` ask whether a guest's error is an instance of the host's `Error`.
     Object.setPrototypeOf(global.Error.prototype, Error.prototype);
-    const own = ownNames.map((name) => global[name]).filter(isObject);
-    this.#tests = [global, ...own, ...own.map((one) => one["prototype"]).filter(isObject)].map(watch);
+
+    const builtIns = builtInNames.map((name) => global[name]).filter(isObject);
+    this.#unchangedTests = [
+      global,
+      ...builtIns,
+      ...builtIns.map((builtIn) => builtIn["prototype"]).filter(isObject),
+    ].map(createUnchangedTest);
     this.#globalKeys = new Set(Reflect.ownKeys(global));
     const hasGetter = ([name, get]: [string, unknown]) => Object.getOwnPropertyDescriptor(global, name)?.get === get;
-    this.#tests.push(() => Object.entries(getters).every(hasGetter));
+    this.#unchangedTests.push(() => Object.entries(getters).every(hasGetter));
   }
 
   /** Removes the globals that an incarnation has made. Returns whether the realm is then as good as new. */
   reset(): boolean {
     const { global } = this;
     for (const key of Reflect.ownKeys(global)) if (!this.#globalKeys.has(key)) Reflect.deleteProperty(global, key);
-    return this.#tests.every((isUnchanged) => isUnchanged());
+    return this.#unchangedTests.every((isUnchanged) => isUnchanged());
   }
 
-  /** Gives fresh data of Minos's realm the prototypes of this one, which a strict comparison requires. */
+  /** Gives fresh data from the host's realm the prototypes of this one, deeply. A strict comparison requires that. */
   adopt<Value>(value: Value): Value {
     const prototype = isObject(value) ? this.#prototypes.get(Object.getPrototypeOf(value)) : undefined;
     if (prototype === undefined) return value;
     Object.setPrototypeOf(value, prototype);
+
     if (types.isMap(value)) for (const key of value.keys()) this.adopt(key);
     if (ArrayBuffer.isView(value)) return value;
     const parts = types.isMap(value) || types.isSet(value) ? value.values() : Object.values(value as object);
@@ -77,12 +90,12 @@ export class Realm {
     Object.defineProperty(this.global, name, { get, set, configurable: true });
   }
 
-  /** Makes `instanceof` true for the instances of both classes. */
-  #join(own: ObjectConstructor, hostClass: ObjectConstructor): void {
-    this.#prototypes.set(hostClass.prototype, own.prototype);
-    Object.defineProperty(own, Symbol.hasInstance, {
+  /** Makes `instanceof` with the guest's class true for the instances of the host's class too. */
+  #shareInstances(guestClass: ObjectConstructor, hostClass: ObjectConstructor): void {
+    this.#prototypes.set(hostClass.prototype, guestClass.prototype);
+    Object.defineProperty(guestClass, Symbol.hasInstance, {
       value(this: Function, value: unknown) {
-        return isInstance.call(this, value) || (this === own && value instanceof hostClass);
+        return isInstance.call(this, value) || (this === guestClass && value instanceof hostClass);
       },
     });
   }

@@ -1,6 +1,9 @@
-// A turn is one callback of a guest, with all ticks and promises that follow from it. Guests use the
-// real queues of Node.js for these, so the order is that of Node.js. They also use its real streams,
-// which call the real `process`. So a few of its members belong to the guest during a turn.
+// Switches between Minos, the host, and its guests, which all share one thread. A "turn" is one callback of a guest,
+// together with all ticks and promises that follow from it. Turns never overlap.
+//
+// Guests use the real queues of Node.js for ticks and promises, so the order is exactly that of Node.js. They also use
+// its real streams, which call members of the real `process`, such as `nextTick`. So those members are swapped for the
+// guest's during a turn, and swapped back afterwards.
 import { turns } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import type { Modules } from "../code/modules.js";
@@ -18,9 +21,9 @@ export interface Incarnation {
   readonly process: GuestProcess;
   readonly files: OpenFiles;
   readonly modules: Modules;
-  /** Only the program draws from it. */
+  /** The random numbers of the program itself, as for `Math.random`. */
   readonly random: Random;
-  /** The waiting timers that the program has turned into numbers. */
+  /** The waiting timers that the program has converted to their ids, so that `clearTimeout` can take a number. */
   readonly numberedTimers: Map<number, Timeout>;
   /** This incarnation's copy of a module of Node.js, by its name without `node:`. */
   builtin(name: string): object;
@@ -28,15 +31,19 @@ export interface Incarnation {
 
 export type Callback = (...values: unknown[]) => unknown;
 
-const host = process as unknown as Record<"nextTick" | "emit" | "cwd", unknown> & { _tickCallback(): void };
+/** The real `process`, with the members that a turn replaces. */
+const host = process as unknown as { nextTick: unknown; emit: unknown; cwd: unknown; _tickCallback(): void };
 const hostNextTick = process.nextTick;
 
-/** Runs all waiting ticks and promises of this thread. Inside of a promise's reaction, it runs no promises. */
+/** Runs all waiting ticks and promises of this thread. Inside of a promise's callback, it cannot run promises. */
 export const drain: () => void = host._tickCallback;
 
 let current: Incarnation | null = null;
 
-/** The incarnation whose turn it is. All guests share the simulated functions of Node.js, and those ask this. */
+/**
+ * The incarnation whose turn it is. All guests share the simulated functions of Node.js, which find their guest this
+ * way.
+ */
 export function running(): Incarnation {
   if (current === null) throw new Error("a simulated program runs outside of its turn");
   return current;
@@ -64,15 +71,16 @@ export function nextTick(callback: unknown, ...values: unknown[]): void {
 }
 
 function emit(event: string, ...values: unknown[]): boolean {
-  guarded(() => running().process.hear(event, values));
+  guarded(() => running().process.receiveHostEvent(event, values));
   return true;
 }
 
 export const cwd = (): string => running().files.workingFolder;
 
-/** The members that are not in place: the guests' between turns, and the host's during a turn. */
+/** The members that are swapped out: those for guests between turns, and the host's during a turn. */
 let inactive = { nextTick: nextTick as unknown, emit: emit as unknown, cwd: cwd as unknown, stack: guestStack };
 
+/** Begins a turn of this incarnation, or ends the current turn with null. */
 function switchTo(incarnation: Incarnation | null): void {
   const next = inactive;
   inactive = { nextTick: host.nextTick, emit: host.emit, cwd: host.cwd, stack: Error.prepareStackTrace };
@@ -80,12 +88,13 @@ function switchTo(incarnation: Incarnation | null): void {
   host.emit = next.emit;
   host.cwd = next.cwd;
   Error.prepareStackTrace = next.stack;
+
   current = incarnation;
   if (incarnation === null) turns.end();
   else turns.begin();
 }
 
-/** No tick or promise of Minos may be waiting, or it would run as the guest's. */
+/** Runs one turn. No tick or promise of Minos may be waiting, or it would run as the guest's. */
 export function takeTurn(incarnation: Incarnation, callback: Callback): void {
   if (current !== null) throw new Error("the turn of a simulated program begins inside of another");
   switchTo(incarnation);

@@ -1,28 +1,31 @@
-// Which modules of Node.js a guest gets as they are, and which are simulated. Each function of any
-// other module ends the incarnation as "not simulated".
+// Decides what a guest gets when it loads a module of Node.js. A module that depends on neither time nor the outside
+// world, such as `path`, is the real one. Others, such as `fs`, are simulated in whole or in part. In all remaining
+// modules, each function ends the incarnation as "not simulated" (incarnation/not-simulated.ts).
 import { fileURLToPath } from "node:url";
 import { parseArgs, type ParseArgsConfig } from "node:util";
 import { deserialize } from "node:v8";
 import { callbackCalls, promiseCalls } from "./fs-async.js";
 import { syncCalls } from "./fs-sync.js";
-import { partly, refuse, refusing } from "../incarnation/not-simulated.js";
+import { partlySimulated, refuse, refusing } from "../incarnation/not-simulated.js";
 import { asHost, running } from "../incarnation/turn.js";
 import { createPerformance, machineNs } from "./clocks.js";
 import { cryptoModule } from "./crypto.js";
 import { createConsole } from "./stdio.js";
 import { timerPromises, timers } from "./timers.js";
 
-/** These know neither time nor the world outside. */
-const passed =
+/** The modules that depend on neither time nor the outside world. */
+const realModules =
   /^(assert|buffer|constants|events|path|punycode|querystring|readline|stream|string_decoder|url)\b|^util\//;
 
-/** Merely loading these changes the real process, or fails in a thread. */
+/** Merely loading one of these modules changes the real process, or fails in a worker thread. */
 const unloadable = /^(domain|repl|trace_events)$/;
 
-const real = (name: string): object => process.getBuiltinModule(`node:${name}`) ?? {};
-const part = (name: string, own?: object, harmless?: RegExp): object => partly(name, real(name), own, harmless);
+const loadReal = (name: string): object => process.getBuiltinModule(`node:${name}`) ?? {};
+const partOf = (name: string, members?: object, harmless?: RegExp): object =>
+  partlySimulated(name, loadReal(name), members, harmless);
 
 const processor = { model: "virtual", speed: 1000, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } };
+/** What the module `os` says about the machine. */
 const machine = {
   hostname: () => "localhost",
   uptime: () => machineNs() / 1e9,
@@ -37,7 +40,7 @@ const machine = {
 const createRequire = (from: string | URL): unknown =>
   running().modules.requireFrom(String(from).startsWith("file:") ? fileURLToPath(from) : String(from));
 
-/** Loggers and caches open channels for tools. A real channel would join all nodes. */
+/** A stand-in for the diagnostics channels that loggers and caches open. A real channel would connect all nodes. */
 const silentChannel = (): object => ({
   hasSubscribers: false,
   publish: () => undefined,
@@ -46,38 +49,47 @@ const silentChannel = (): object => ({
   ),
 });
 
-/** A thread makes each of these once. An incarnation gets a copy, because programs replace members. */
+/** Creates each simulated module. The last argument of `partOf` matches the real functions that are harmless. */
 const simulated: Readonly<Record<string, () => object>> = {
-  timers: () => part("timers", { ...timers, promises: timerPromises }),
+  timers: () => partOf("timers", { ...timers, promises: timerPromises }),
   "timers/promises": () => timerPromises,
   crypto: cryptoModule,
-  fs: () => part("fs", { ...syncCalls, ...callbackCalls }, /^(Stats|Dirent)$/),
-  "fs/promises": () => part("fs/promises", promiseCalls),
-  os: () => part("os", machine, /^(arch|endianness|homedir|machine|platform|release|tmpdir|type|userInfo|version)$/),
-  module: () => part("module", { createRequire }, /^isBuiltin$/),
-  diagnostics_channel: () => part("diagnostics_channel", { channel: silentChannel, tracingChannel: silentChannel }),
-  tty: () => part("tty", { isatty: () => false }),
-  net: () => part("net", {}, /^isIP/),
-  zlib: () => part("zlib", {}, /Sync$|^crc32$/),
-  v8: () => part("v8", { deserialize: (bytes: Buffer) => running().realm.adopt(deserialize(bytes)) }, /^serialize$/),
-  worker_threads: () => part("worker_threads", { isMainThread: true, threadId: 0, parentPort: null, workerData: null }),
+  fs: () => partOf("fs", { ...syncCalls, ...callbackCalls }, /^(Stats|Dirent)$/),
+  "fs/promises": () => partOf("fs/promises", promiseCalls),
+  os: () => partOf("os", machine, /^(arch|endianness|homedir|machine|platform|release|tmpdir|type|userInfo|version)$/),
+  module: () => partOf("module", { createRequire }, /^isBuiltin$/),
+  diagnostics_channel: () => partOf("diagnostics_channel", { channel: silentChannel, tracingChannel: silentChannel }),
+  tty: () => partOf("tty", { isatty: () => false }),
+  net: () => partOf("net", {}, /^isIP/),
+  zlib: () => partOf("zlib", {}, /Sync$|^crc32$/),
+  v8: () => partOf("v8", { deserialize: (bytes: Buffer) => running().realm.adopt(deserialize(bytes)) }, /^serialize$/),
+  worker_threads: () =>
+    partOf("worker_threads", { isMainThread: true, threadId: 0, parentPort: null, workerData: null }),
   util: () => ({
-    ...real("util"),
+    ...loadReal("util"),
     log: refusing("util.log"),
     parseArgs: (config?: ParseArgsConfig) => parseArgs({ args: running().process.object.argv.slice(2), ...config }),
   }),
 };
 
-const originals: Record<string, object> = {};
+/** The modules that this thread has created, by name. */
+const templates: Record<string, object> = {};
 
-/** Makes a module for the running incarnation. `name` has no `node:`. */
+/** Creates a module for the running incarnation. `name` is without the prefix `node:`. */
 export function createBuiltin(name: string): object {
   if (name === "process") return running().process.object;
   if (name === "console") return createConsole();
   if (unloadable.test(name)) refuse(`it uses node:${name}`);
-  if (passed.test(name)) return (originals[name] ??= asHost(() => real(name)));
-  const original = (originals[name] ??= asHost(simulated[name] ?? (() => part(name))));
-  if (name === "perf_hooks") return { ...original, performance: createPerformance() };
-  if (name === "fs") return { ...original, promises: running().builtin("fs/promises") };
-  return { ...original };
+
+  if (realModules.test(name)) {
+    templates[name] ??= asHost(() => loadReal(name));
+    return templates[name];
+  }
+
+  // Each incarnation gets a copy, because programs replace the members of modules.
+  templates[name] ??= asHost(simulated[name] ?? (() => partOf(name)));
+  const template = templates[name];
+  if (name === "perf_hooks") return { ...template, performance: createPerformance() };
+  if (name === "fs") return { ...template, promises: running().builtin("fs/promises") };
+  return { ...template };
 }

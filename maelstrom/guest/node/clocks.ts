@@ -1,21 +1,28 @@
-// Each way in which a program can ask for the time.
+// The virtual versions of every clock that a program can read: `Date`, `performance.now`, `process.hrtime`, and the
+// date formats of `Intl`. All of them ask the event loop of the running incarnation for the time.
 import { refusing, refusingObject } from "../incarnation/not-simulated.js";
 import type { Global } from "../incarnation/realm.js";
 import { running } from "../incarnation/turn.js";
 
-/** The date at which each run begins. It lies ahead, because programs subtract recent dates from it. */
+/**
+ * The date at which each run begins. It lies in the future, because programs subtract recent dates from the present.
+ */
 const epochMs = Date.UTC(2030, 0, 1);
-/** The machine has been up for this long by then. */
+/** The uptime of the simulated machine at the start of a run. */
 const bootNs = 1e12;
 
+/** Converts a time of the simulation to milliseconds since 1970. */
 export const unixMsOf = (timeNs: number): number => epochMs + timeNs / 1e6;
 const unixMs = (): number => Math.floor(unixMsOf(running().loop.readMachineClockNs()));
+/** Reads the machine's monotonic clock. */
 export const machineNs = (): number => bootNs + running().loop.readMachineClockNs();
 
-/** Processes that are started together do not begin in the same nanosecond. */
+/**
+ * The start of the process. The offset keeps processes that are started together from beginning in the same nanosecond.
+ */
 const originNs = (): number => running().loop.bornNs + running().loop.lateNs;
 
-/** Since the start of the process. */
+/** Reads the time since the start of the process. */
 export function uptimeMs(): number {
   return (running().loop.readClockNs() - originNs()) / 1e6;
 }
@@ -36,7 +43,7 @@ export const createPerformance = (): object => ({
   ...missingOfPerformance,
   now: uptimeMs,
   get timeOrigin() {
-    // With this, `now` becomes a clock of the machine.
+    // With the origin, a program can turn `now` into a clock of the machine, so the time of the start must have passed.
     running().loop.readMachineClockNs();
     return unixMsOf(originNs());
   },
@@ -45,16 +52,18 @@ export const createPerformance = (): object => ({
 function replaceDate(global: Global): void {
   const RealDate = global.Date;
   function VirtualDate(...parts: unknown[]): unknown {
+    // Without `new`, `Date()` returns the present time as a string.
     if (new.target === undefined) return new RealDate(unixMs()).toString();
-    const made: Function = new.target === VirtualDate ? RealDate : new.target;
-    return Reflect.construct(RealDate, parts.length === 0 ? [unixMs()] : parts, made);
+    const dateClass: Function = new.target === VirtualDate ? RealDate : new.target;
+    return Reflect.construct(RealDate, parts.length === 0 ? [unixMs()] : parts, dateClass);
   }
+
   RealDate.now = unixMs;
   RealDate.prototype.constructor = VirtualDate;
   Object.assign(global, { Date: Object.defineProperties(VirtualDate, Object.getOwnPropertyDescriptors(RealDate)) });
 }
 
-/** Without a date, these format the present one. */
+/** Without an argument, `format` and `formatToParts` use the real present time, so they need a virtual default. */
 function replaceFormats({ prototype }: Intl.DateTimeFormatConstructor): void {
   const formatOf = Object.getOwnPropertyDescriptor(prototype, "format")?.get;
   const { formatToParts } = prototype;

@@ -1,4 +1,5 @@
-// The synchronous functions of `fs`: they read the many forms of arguments, and make system calls.
+// The synchronous functions of the simulated `fs`. Each accepts the many forms of arguments that Node.js allows, and
+// turns them into system calls on the incarnation's open files (files/open-files.ts).
 import { constants, Dirent, Stats, type PathLike } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -12,58 +13,76 @@ import { unixMsOf } from "./clocks.js";
 
 const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_SYNC } = constants;
 
-type Switch = "flush" | "recursive" | "force" | "withFileTypes" | "throwIfNoEntry" | "bigint";
-interface Options extends Partial<Record<Switch, boolean>> {
+/** The options of all functions together, as the documentation of Node.js names them. */
+interface Options {
   readonly encoding?: BufferEncoding | null;
   readonly flag?: string | number;
   readonly signal?: AbortSignal;
+  readonly flush?: boolean;
+  readonly recursive?: boolean;
+  readonly force?: boolean;
+  readonly withFileTypes?: boolean;
+  readonly throwIfNoEntry?: boolean;
+  readonly bigint?: boolean;
 }
-export type GivenOptions = Options | BufferEncoding | null | undefined;
+
+/** What a program may pass as options. A string stands for the encoding. */
+export type OptionsArgument = Options | BufferEncoding | null | undefined;
+/** A path, or a file descriptor. */
 export type File = PathLike | number;
 
-export const optionsOf = (given: GivenOptions): Options =>
-  typeof given === "string" ? { encoding: given } : (given ?? {});
+export const optionsOf = (optionsArgument: OptionsArgument): Options =>
+  typeof optionsArgument === "string" ? { encoding: optionsArgument } : (optionsArgument ?? {});
 
 function files(): OpenFiles {
   const incarnation = running();
-  // A `finally` runs after `process.exit` only here, so it must change no file.
+  // A simulated `process.exit` throws, so unlike a real one it lets `finally` blocks run. They must change no file.
   if (incarnation.loop.isOver) throw new Error("the process has ended");
   return incarnation.files;
 }
 
-function invalid(name: string, value: unknown, code = "ERR_INVALID_ARG_TYPE"): never {
+function throwInvalidArgument(name: string, value: unknown, code = "ERR_INVALID_ARG_TYPE"): never {
   throw Object.assign(new TypeError(`The "${name}" argument is invalid. Received ${inspect(value)}`), { code });
 }
 
 function pathOf(path: unknown): string {
   if (typeof path === "string" || Buffer.isBuffer(path)) return path.toString();
-  return path instanceof URL ? fileURLToPath(path) : invalid("path", path);
+  return path instanceof URL ? fileURLToPath(path) : throwInvalidArgument("path", path);
 }
 
 export function bytesOf(data: unknown, encoding?: BufferEncoding | null): Buffer {
   if (typeof data === "string") return Buffer.from(data, encoding ?? "utf8");
-  return ArrayBuffer.isView(data) ? Buffer.from(data.buffer, data.byteOffset, data.byteLength) : invalid("data", data);
+  return ArrayBuffer.isView(data)
+    ? Buffer.from(data.buffer, data.byteOffset, data.byteLength)
+    : throwInvalidArgument("data", data);
 }
 
-const flagsByName = new Map(
-  Object.entries({
-    r: O_RDONLY,
-    "rs sr": O_SYNC,
-    w: O_WRONLY | O_CREAT | O_TRUNC,
-    "wx xw": O_WRONLY | O_CREAT | O_TRUNC | O_EXCL,
-    a: O_WRONLY | O_CREAT | O_APPEND,
-    "ax xa": O_WRONLY | O_CREAT | O_APPEND | O_EXCL,
-    "as sa": O_WRONLY | O_CREAT | O_APPEND | O_SYNC,
-  }).flatMap(([names, flags]) =>
-    names.split(" ").flatMap((name) => [[name, flags] as const, [`${name}+`, (flags & ~O_WRONLY) | O_RDWR] as const]),
-  ),
-);
+/** The flags of `open` for each of their names. Names with the same meaning share a row. */
+const flagRows = {
+  r: O_RDONLY,
+  "rs sr": O_SYNC,
+  w: O_WRONLY | O_CREAT | O_TRUNC,
+  "wx xw": O_WRONLY | O_CREAT | O_TRUNC | O_EXCL,
+  a: O_WRONLY | O_CREAT | O_APPEND,
+  "ax xa": O_WRONLY | O_CREAT | O_APPEND | O_EXCL,
+  "as sa": O_WRONLY | O_CREAT | O_APPEND | O_SYNC,
+};
 
-function openSync(path: PathLike, given?: string | number | null): number {
-  const flags = typeof given === "number" ? given : flagsByName.get(given ?? "r");
-  return files().open(pathOf(path), flags ?? invalid("flags", given, "ERR_INVALID_ARG_VALUE"));
+const flagsByName = new Map<string, number>();
+for (const [names, flags] of Object.entries(flagRows)) {
+  for (const name of names.split(" ")) {
+    flagsByName.set(name, flags);
+    // A plus sign opens the file for both reading and writing.
+    flagsByName.set(`${name}+`, (flags & ~O_WRONLY) | O_RDWR);
+  }
 }
 
+function openSync(path: PathLike, flag?: string | number | null): number {
+  const flags = typeof flag === "number" ? flag : flagsByName.get(flag ?? "r");
+  return files().open(pathOf(path), flags ?? throwInvalidArgument("flags", flag, "ERR_INVALID_ARG_VALUE"));
+}
+
+/** Calls `use` with a descriptor of the file. A path is opened for that, and closed afterwards. */
 function withFile<Result>(file: File, flag: string | number, use: (fd: number) => Result): Result {
   if (typeof file === "number") return use(file);
   const fd = openSync(file, flag);
@@ -74,29 +93,35 @@ function withFile<Result>(file: File, flag: string | number, use: (fd: number) =
   }
 }
 
-const positionOf = (given: unknown): number | null =>
-  (typeof given === "number" || typeof given === "bigint") && given >= 0 ? Number(given) : null;
+/** The position of a read or a write. Null stands for the current position of the file. */
+const positionOf = (position: unknown): number | null =>
+  (typeof position === "number" || typeof position === "bigint") && position >= 0 ? Number(position) : null;
 
-/** Reads `offset, length, position`, which may also come as one object. */
+/**
+ * Interprets the arguments `offset, length, position`, which may also come as one object. Returns that part of the
+ * buffer.
+ */
 function rangeOf(view: unknown, rest: readonly unknown[]): readonly [bytes: Buffer, position: number | null] {
   const isNamed = typeof rest[0] === "object" && rest[0] !== null;
   const named = isNamed ? rest[0] : { offset: rest[0], length: rest[1], position: rest[2] };
   const { offset, length, position } = named as Record<string, unknown>;
+
   const bytes = bytesOf(view).subarray(Number(offset ?? 0));
-  if (Number(length) > bytes.length) invalid("length", length, "ERR_OUT_OF_RANGE");
+  if (Number(length) > bytes.length) throwInvalidArgument("length", length, "ERR_OUT_OF_RANGE");
   return [typeof length === "number" ? bytes.subarray(0, length) : bytes, positionOf(position)];
 }
 
-function readFileSync(file: File, given?: GivenOptions): Buffer | string {
-  const { flag = "r", encoding } = optionsOf(given);
+function readFileSync(file: File, optionsArgument?: OptionsArgument): Buffer | string {
+  const { flag = "r", encoding } = optionsOf(optionsArgument);
   const bytes = withFile(file, flag, (fd) => files().read(fd, Infinity, null));
   return encoding ? bytes.toString(encoding) : Buffer.from(bytes);
 }
 
-const writing =
+/** Creates `writeFileSync` or `appendFileSync`. */
+const createWriteFile =
   (defaultFlag: string) =>
-  (file: File, data: unknown, given?: GivenOptions): void => {
-    const { flag = defaultFlag, encoding, flush } = optionsOf(given);
+  (file: File, data: unknown, optionsArgument?: OptionsArgument): void => {
+    const { flag = defaultFlag, encoding, flush } = optionsOf(optionsArgument);
     const bytes = bytesOf(data, encoding);
     withFile(file, flag, (fd) => {
       files().write(fd, bytes, null);
@@ -104,35 +129,38 @@ const writing =
     });
   };
 
-function statsOf(entry: Entry, given: GivenOptions): Stats {
-  if (optionsOf(given).bigint === true) refuse("it uses fs.stat with bigint");
+function statsOf(entry: Entry, optionsArgument: OptionsArgument): Stats {
+  if (optionsOf(optionsArgument).bigint === true) refuse("it uses fs.stat with bigint");
+
   const { size, changedNs } = entry === "folder" ? { size: 4096, changedNs: 0 } : entry;
   const mode = entry === "folder" ? constants.S_IFDIR | 0o755 : constants.S_IFREG | 0o644;
   const stats = { dev: 1, mode, nlink: 1, uid: 0, gid: 0, rdev: 0, blksize: 4096, ino: 0, size };
+
   const timeMs = Math.floor(unixMsOf(changedNs));
   for (const name of ["atime", "mtime", "ctime", "birthtime"])
     Object.assign(stats, { [`${name}Ms`]: timeMs, [name]: new (running().realm.global.Date)(timeMs) });
   return Object.setPrototypeOf({ ...stats, blocks: Math.ceil(size / 512) }, Stats.prototype);
 }
 
-const statting = (syscall: string) => (file: PathLike, given?: GivenOptions) => {
-  const path = files().seek(pathOf(file));
-  if (optionsOf(given).throwIfNoEntry === false && files().find(path) === undefined) return undefined;
-  return statsOf(files().existing(path, syscall), given);
+const createStat = (syscall: string) => (file: PathLike, optionsArgument?: OptionsArgument) => {
+  const path = files().noteSought(pathOf(file));
+  if (optionsOf(optionsArgument).throwIfNoEntry === false && files().find(path) === undefined) return undefined;
+  return statsOf(files().existing(path, syscall), optionsArgument);
 };
 
-/** Returns the first folder that it made. */
+/** Creates a folder and its missing parents. Returns the first folder that it created, if any. */
 function makeFolders(path: string): string | undefined {
   if (files().find(path) === "folder") return undefined;
-  const isOrphan = dirname(path) !== path && files().find(dirname(path)) === undefined;
-  const first = isOrphan ? makeFolders(dirname(path)) : path;
+  const lacksParent = dirname(path) !== path && files().find(dirname(path)) === undefined;
+  const first = lacksParent ? makeFolders(dirname(path)) : path;
   files().makeFolder(path);
   return first;
 }
 
-function readdirSync(path: PathLike, given?: GivenOptions): unknown[] {
-  const { withFileTypes, recursive } = optionsOf(given);
+function readdirSync(path: PathLike, optionsArgument?: OptionsArgument): unknown[] {
+  const { withFileTypes, recursive } = optionsOf(optionsArgument);
   if (recursive === true) refuse("it uses fs.readdir with recursive");
+
   const folder = pathOf(path);
   const entryOf = (name: string): unknown => {
     const type = files().find(join(folder, name)) === "folder" ? "UV_DIRENT_DIR" : "UV_DIRENT_FILE";
@@ -142,8 +170,8 @@ function readdirSync(path: PathLike, given?: GivenOptions): unknown[] {
   return running().realm.adopt(withFileTypes === true ? names.map(entryOf) : names);
 }
 
-function rmSync(given: PathLike, { force, recursive }: Options = {}): void {
-  const path = pathOf(given);
+function rmSync(pathLike: PathLike, { force, recursive }: Options = {}): void {
+  const path = pathOf(pathLike);
   const entry = force === true ? files().find(path) : files().existing(path, "lstat");
   if (entry === "folder" && recursive !== true)
     throw Object.assign(new Error(`Path is a directory: ${path}`), { code: "ERR_FS_EISDIR", syscall: "rm", path });
@@ -162,11 +190,11 @@ export const syncCalls = {
   readdirSync,
   realpathSync,
   rmSync,
-  writeFileSync: writing("w"),
-  appendFileSync: writing("a"),
-  statSync: statting("stat"),
-  lstatSync: statting("lstat"),
-  fstatSync: (fd: number, given?: GivenOptions) => statsOf(files().entryOf(fd), given),
+  writeFileSync: createWriteFile("w"),
+  appendFileSync: createWriteFile("a"),
+  statSync: createStat("stat"),
+  lstatSync: createStat("lstat"),
+  fstatSync: (fd: number, optionsArgument?: OptionsArgument) => statsOf(files().entryOf(fd), optionsArgument),
   closeSync: (fd: number) => files().close(fd),
   fsyncSync: (fd: number) => files().sync(fd),
   fdatasyncSync: (fd: number) => files().sync(fd),
@@ -174,12 +202,12 @@ export const syncCalls = {
   truncateSync: (file: File, size = 0) => withFile(file, "r+", (fd) => files().truncate(fd, size)),
   renameSync: (from: PathLike, to: PathLike) => files().rename(pathOf(from), pathOf(to)),
   linkSync: (from: PathLike, to: PathLike) => files().link(pathOf(from), pathOf(to)),
-  accessSync: (path: PathLike) => void files().existing(files().seek(pathOf(path)), "access"),
-  // Files have no rights here.
+  accessSync: (path: PathLike) => void files().existing(files().noteSought(pathOf(path)), "access"),
+  // Simulated files have no permissions or owners, so these only check that the file exists.
   chmodSync: (path: PathLike) => void files().existing(pathOf(path), "chmod"),
   chownSync: (path: PathLike) => void files().existing(pathOf(path), "chown"),
-  mkdirSync: (path: PathLike, given?: GivenOptions) =>
-    optionsOf(given).recursive === true ? makeFolders(pathOf(path)) : files().makeFolder(pathOf(path)),
+  mkdirSync: (path: PathLike, optionsArgument?: OptionsArgument) =>
+    optionsOf(optionsArgument).recursive === true ? makeFolders(pathOf(path)) : files().makeFolder(pathOf(path)),
   writevSync: (fd: number, views: readonly unknown[], position?: unknown) =>
     files().write(fd, Buffer.concat(views.map((view) => bytesOf(view))), positionOf(position)),
   writeSync: (fd: number, data: unknown, ...rest: unknown[]) =>
@@ -187,20 +215,21 @@ export const syncCalls = {
       ? files().write(fd, bytesOf(data, rest[1] as BufferEncoding), positionOf(rest[0]))
       : files().write(fd, ...rangeOf(data, rest)),
   readSync(fd: number, view: unknown, ...rest: unknown[]): number {
-    const [room, position] = rangeOf(view, rest);
-    return files().read(fd, room.length, position).copy(room);
+    const [target, position] = rangeOf(view, rest);
+    return files().read(fd, target.length, position).copy(target);
   },
-  existsSync: (path: PathLike): boolean => orElse(false, () => files().find(files().seek(pathOf(path))) !== undefined),
+  existsSync: (path: PathLike): boolean =>
+    orElse(false, () => files().find(files().noteSought(pathOf(path))) !== undefined),
   copyFileSync(from: PathLike, to: PathLike, mode = 0): void {
-    writing(mode & constants.COPYFILE_EXCL ? "wx" : "w")(to, readFileSync(from));
+    createWriteFile(mode & constants.COPYFILE_EXCL ? "wx" : "w")(to, readFileSync(from));
   },
-  unlinkSync(given: PathLike): void {
-    const path = pathOf(given);
+  unlinkSync(pathLike: PathLike): void {
+    const path = pathOf(pathLike);
     if (files().existing(path, "unlink") === "folder") fail("EISDIR", ["unlink", path]);
     files().remove(path);
   },
-  rmdirSync(given: PathLike, { recursive }: Options = {}): void {
-    const path = pathOf(given);
+  rmdirSync(pathLike: PathLike, { recursive }: Options = {}): void {
+    const path = pathOf(pathLike);
     if (files().list(path, "rmdir").length > 0 && recursive !== true) fail("ENOTEMPTY", ["rmdir", path]);
     files().remove(path);
   },

@@ -1,4 +1,6 @@
-// The globals that Node.js adds to the language.
+// Fills a new realm with the globals that Node.js adds to the language, such as `setTimeout`, `process` and `URL`. As
+// with modules (builtins.ts), each is the real one, a simulated one, or a stand-in that ends the incarnation as "not
+// simulated".
 import { refusing } from "../incarnation/not-simulated.js";
 import { Realm, type Global } from "../incarnation/realm.js";
 import { asHost, checkCallback, guarded, running } from "../incarnation/turn.js";
@@ -6,15 +8,20 @@ import { replaceClocks, uptimeMs } from "./clocks.js";
 import { mathRandom, webCrypto } from "./crypto.js";
 import { timers } from "./timers.js";
 
-const present = (names: string): string[] => names.split(/\s+/).filter((name) => name in globalThis);
+/** The names in a list that this version of Node.js has as globals. */
+const existingGlobals = (names: string): string[] => names.split(/\s+/).filter((name) => name in globalThis);
 
-/** These know neither time nor the world outside. Node.js loads many of them on demand. */
-const passed = present(`URL URLSearchParams URLPattern TextEncoder TextDecoder AbortController EventTarget DOMException
+/** The globals that depend on neither time nor the outside world. Node.js loads many of them on demand. */
+const realGlobals =
+  existingGlobals(`URL URLSearchParams URLPattern TextEncoder TextDecoder AbortController EventTarget DOMException
   atob btoa Headers navigator ReadableStream WritableStream TransformStream TextEncoderStream TextDecoderStream
   ReadableStreamDefaultReader ByteLengthQueuingStrategy CountQueuingStrategy`);
-const missing = present(`fetch Request Response FormData WebSocket EventSource Blob File MessageChannel MessagePort
+/** The globals that are not simulated. */
+const refusedGlobals =
+  existingGlobals(`fetch Request Response FormData WebSocket EventSource Blob File MessageChannel MessagePort
   MessageEvent BroadcastChannel CompressionStream DecompressionStream PerformanceObserver`);
 
+/** Replaces `AbortSignal.timeout`, which would use a real timer. */
 function timeoutSignal(delayMs: number): AbortSignal {
   const controller = new AbortController();
   const abort = () => controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"));
@@ -22,13 +29,13 @@ function timeoutSignal(delayMs: number): AbortSignal {
   return controller.signal;
 }
 
-const stamped = (eventClass: Function): Function =>
+const withVirtualTimeStamp = (eventClass: Function): Function =>
   new Proxy(eventClass, {
-    construct: (real, values, made) =>
-      Object.defineProperty(Reflect.construct(real, values, made) as object, "timeStamp", { value: uptimeMs() }),
+    construct: (real, values, newTarget) =>
+      Object.defineProperty(Reflect.construct(real, values, newTarget) as object, "timeStamp", { value: uptimeMs() }),
   });
 
-/** The collector runs at real times, so for a guest it never takes anything. */
+/** The garbage collector runs at unpredictable times, so for a guest it seems never to collect anything. */
 const withoutCollector = () => ({
   WeakRef: class {
     readonly deref: () => unknown;
@@ -44,16 +51,20 @@ const withoutCollector = () => ({
 
 function installGlobals(global: Global): void {
   replaceClocks(global);
-  // Each emitter calls its listeners with `apply`. With one for each realm, V8 compiles `emit` again without end.
+  // Each emitter calls its listeners with `apply`. With a different one in each realm, V8 would recompile `emit`
+  // without end.
   global.Function.prototype.apply = Function.prototype.apply;
   global.Math.random = mathRandom;
   // Node.js 20 adds these only to its own realm.
   for (const name of ["dispose", "asyncDispose"] as const) Reflect.set(global.Symbol, name, Symbol[name]);
+
   for (const name of ["wait", "waitAsync"]) Reflect.set(global.Atomics, name, refusing(`Atomics.${name}`));
   for (const name of ["compile", "instantiate"])
     Reflect.set(global["WebAssembly"] ?? {}, name, refusing(`WebAssembly.${name}`));
-  for (const name of missing) global[name] = refusing(name);
-  for (const name of present("Event CustomEvent")) global[name] = stamped(Reflect.get(globalThis, name));
+  for (const name of refusedGlobals) global[name] = refusing(name);
+  for (const name of existingGlobals("Event CustomEvent"))
+    global[name] = withVirtualTimeStamp(Reflect.get(globalThis, name));
+
   Object.assign(global, timers, withoutCollector(), {
     global,
     Buffer,
@@ -69,13 +80,17 @@ function installGlobals(global: Global): void {
   });
 }
 
-function onDemand(name: string): () => unknown {
+function lazyHostGlobal(name: string): () => unknown {
   let value: unknown;
-  return () => (value ??= asHost((): unknown => Reflect.get(globalThis, name)));
+  return () => {
+    value ??= asHost((): unknown => Reflect.get(globalThis, name));
+    return value;
+  };
 }
 
+/** The globals that are looked up on each use, because they load on demand or belong to the running incarnation. */
 const getters = {
-  ...Object.fromEntries(passed.map((name) => [name, onDemand(name)])),
+  ...Object.fromEntries(realGlobals.map((name) => [name, lazyHostGlobal(name)])),
   process: () => running().process.object,
   console: () => running().builtin("console"),
   performance: () => (running().builtin("perf_hooks") as { performance: unknown }).performance,

@@ -1,4 +1,6 @@
-// A guest's `process`, and the ways in which it ends.
+// The `process` object of a guest, and the ways in which an incarnation ends by itself: by `process.exit`, by an
+// uncaught error, by a signal, or because it has nothing left to wait for. Each follows the events and the exit codes
+// of Node.js.
 import { EventEmitter } from "node:events";
 import { isBuiltin } from "node:module";
 import { inspect, types } from "node:util";
@@ -9,10 +11,11 @@ import { cwd, nextTick, running } from "../incarnation/turn.js";
 import { hrtime, uptimeMs } from "./clocks.js";
 import { Input, Output } from "./stdio.js";
 
-/** Those of Node.js. */
+/** The exit codes that Node.js uses for these cases. */
 const exitCodes = { uncaught: 1, handlerFailed: 7, unsettledAwait: 13 };
 
-const passed =
+/** The members of the real `process` that a guest gets as they are. */
+const realMembers =
   /^(arch|platform|versions?|release|config|features|execPath|emitWarning|allowedNodeEnvironmentFlags|gete?[ug]id)$/;
 const memory = { rss: 50e6, heapTotal: 10e6, heapUsed: 5e6, external: 1e6, arrayBuffers: 1e4 };
 
@@ -21,10 +24,12 @@ class Process extends EventEmitter {
   exitCode: number | string | undefined;
 }
 
+// All other functions refuse, unless they are simulated below. `send` and `disconnect` are left out, because programs
+// test for them to learn whether they have a parent.
 for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(process))) {
-  const isOfParent = name === "send" || name === "disconnect";
-  if (passed.test(name)) Reflect.set(Process.prototype, name, Reflect.get(process, name));
-  else if (typeof value === "function" && !isOfParent && !(name in EventEmitter.prototype))
+  const isIpcMember = name === "send" || name === "disconnect";
+  if (realMembers.test(name)) Reflect.set(Process.prototype, name, Reflect.get(process, name));
+  else if (typeof value === "function" && !isIpcMember && !(name in EventEmitter.prototype))
     Reflect.set(Process.prototype, name, refusing(`process.${name}`));
 }
 
@@ -52,9 +57,9 @@ export class GuestProcess {
   readonly stdin = new Input();
   readonly stdout: Output;
   readonly stderr: Output;
-  /** What the program sees. */
+  /** The object that the program sees as `process`. */
   readonly object: EventEmitter & { exitCode: number | string | undefined; argv: string[] };
-  /** The main module is at an `await`. */
+  /** True while the main module is an ES module that has not finished, as at a top-level `await`. */
   isLoading = false;
   #isExiting = false;
 
@@ -65,10 +70,11 @@ export class GuestProcess {
     const { program, disk, onOutput, onError } = options;
     this.stdout = new Output(1, (text) => {
       loop.enterKernel();
-      loop.tell(onOutput, text);
+      loop.emitOutput(onOutput, text);
     });
-    // Standard error takes no time, so that a case still replays exactly after a user has added a log line.
-    this.stderr = new Output(2, (text) => loop.tell(onError, text));
+    // Writing to standard error takes no time, so that a run still replays exactly after a user has added a log line.
+    this.stderr = new Output(2, (text) => loop.emitOutput(onError, text));
+
     this.object = Object.assign(new Process(), {
       stdin: this.stdin,
       stdout: this.stdout,
@@ -91,7 +97,7 @@ export class GuestProcess {
     return this.loop.abort({ type: "exit", code: Number(object.exitCode ?? 0) & 0xff });
   }
 
-  /** Node.js exits when it has nothing left to wait for. */
+  /** Exits as Node.js does when it has nothing left to wait for. A listener of `beforeExit` may start new work. */
   exitIfIdle(): void {
     const { loop, object, stdin } = this;
     if (stdin.isAwaited) return;
@@ -102,19 +108,24 @@ export class GuestProcess {
 
   signal(signal: NodeJS.Signals): void {
     const { loop, object } = this;
-    loop.at(loop.nowNs, () => object.emit(signal, signal) || loop.end({ type: "signal", signal }));
+    loop.at(loop.nowNs, () => {
+      const isHandled = object.emit(signal, signal);
+      if (!isHandled) loop.end({ type: "signal", signal });
+    });
   }
 
   /** Takes an event that Node.js sends to the real process during this guest's turn. */
-  hear(event: string, values: readonly unknown[]): void {
+  receiveHostEvent(event: string, values: readonly unknown[]): void {
     const [first] = values;
-    // These come once in a thread, so a run with them would not repeat.
+    // Node.js sends these events only once in a thread, so a run that saw them could not be repeated.
     if (event === "worker" || (event === "warning" && /^(Deprecation|Experimental)/.test(String(first)))) return;
+
     if (event === "warning") this.#report(`(node) ${String(first)}`);
-    if (!this.object.emit(event, ...values) && event === "unhandledRejection") this.uncaught(asError(first), event);
+    const isHandled = this.object.emit(event, ...values);
+    if (!isHandled && event === "unhandledRejection") this.uncaught(asError(first), event);
   }
 
-  /** Never throws. */
+  /** Handles an error that the program did not catch: by its listeners, or else by an exit. Never throws. */
   uncaught(error: unknown, origin: NodeJS.UncaughtExceptionOrigin): void {
     const { loop, object } = this;
     if (loop.isOver) return;
@@ -124,18 +135,20 @@ export class GuestProcess {
       if (!this.#isExiting && object.emit("uncaughtException", error, origin)) return;
       this.#report(inspect(error));
       this.exit(exitCodes.uncaught);
-    } catch (second) {
-      if (!loop.isOver) this.#report(inspect(second, { customInspect: false }));
+    } catch (handlerError) {
+      if (!loop.isOver) this.#report(inspect(handlerError, { customInspect: false }));
       loop.end({ type: "exit", code: exitCodes.handlerFailed });
     }
   }
 
   #report(text: string): void {
-    this.loop.tell(this.options.onError, `${text}\n`);
+    this.loop.emitOutput(this.options.onError, `${text}\n`);
   }
 }
 
-/** Ends the incarnation as "not simulated" if the error comes from what a guest lacks. */
+/**
+ * Ends the incarnation as "not simulated" if the error comes from a gap in the simulation, and not from the program.
+ */
 function assertNoMissingFeature({ message, code, operator }: Error & { code?: unknown; operator?: unknown }): void {
   const name = /^(\w+) is not defined$/.exec(message)?.[1] ?? "";
   if (name === "Deno" || name === "Bun" || Object.hasOwn(globalThis, name)) refuse(`it needs ${name}`);
@@ -144,6 +157,7 @@ function assertNoMissingFeature({ message, code, operator }: Error & { code?: un
     refuse("it compares the prototype of an object that Node.js has made");
 }
 
+/** The error that Node.js throws for an unhandled rejection with this reason. */
 function asError(reason: unknown): unknown {
   if (typeof reason === "object" && reason !== null && Object.hasOwn(reason, "stack")) return reason;
   const error = new Error(`a promise was rejected with ${inspect(reason)}, and has no handler`);

@@ -1,4 +1,6 @@
-// Standard input and output as pipes, and the console on top of them.
+// A guest's `process.stdin`, `process.stdout` and `process.stderr`, which behave as pipes, and its `console`. They are
+// real streams of Node.js. Every message of a run passes through them, so both directions have a fast path for the
+// common case.
 import { Console } from "node:console";
 import { Readable, Writable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
@@ -8,15 +10,19 @@ import { uptimeMs } from "./clocks.js";
 export class Input extends Readable {
   readonly fd = 0;
   #hasRef = true;
+  /** Caches whether the only listener of "data" is that of `readline`. */
   #reader = { listener: undefined as unknown, isReadline: false };
 
-  /** Whether it keeps the process alive. */
+  /** Whether the program waits for input, which keeps its process alive. */
   get isAwaited(): boolean {
     const isRead = this.readableFlowing === true || this.listenerCount("readable") > 0;
     return isRead && this.#hasRef && !this.destroyed;
   }
 
-  /** Most programs read with `readline`, which would only decode the bytes again. So it gets the text itself. */
+  /**
+   * Takes new input. Most programs read with `readline`, which would only decode the bytes again, so it gets the text
+   * itself.
+   */
   arrive(text: string): void {
     const isFlowing = this.readableFlowing === true && this.readableLength === 0 && !this.destroyed;
     if (isFlowing && this.#feedsOnlyReadline()) this.emit("data", text);
@@ -26,7 +32,8 @@ export class Input extends Readable {
   #feedsOnlyReadline(): boolean {
     const listeners = this.listeners("data");
     const listener = listeners.length === 1 ? listeners[0] : undefined;
-    // If Node.js renames this symbol, programs only get slower.
+    // The listener of `readline` is known by a symbol in its source code. If Node.js renames that, programs only get
+    // slower.
     if (listener !== this.#reader.listener)
       this.#reader = { listener, isReadline: String(listener).includes("[kNormalWrite]") };
     return this.#reader.isReadline && (this.readableEncoding ?? "utf8") === "utf8";
@@ -45,7 +52,7 @@ export class Input extends Readable {
   }
 }
 
-/** A write never has to wait, as with a reader that keeps up. */
+/** Standard output or standard error. A write never has to wait, as with a reader that keeps up. */
 export class Output extends Writable {
   /** Programs call this private member of Node.js, so that no output is lost at their exit. */
   readonly _handle = { setBlocking: () => 0 };
@@ -68,9 +75,10 @@ export class Output extends Writable {
     return this;
   }
 
-  /** A character may be split between two calls. */
+  /** Writes bytes. The decoder keeps the start of a character that is split between two calls. */
   writeBytes(bytes: Buffer): void {
-    this.#send((this.#decoder ??= new StringDecoder()).write(bytes));
+    this.#decoder ??= new StringDecoder();
+    this.#send(this.#decoder.write(bytes));
   }
 
   override _write(bytes: Buffer, _: unknown, done: () => void): void {
@@ -85,14 +93,16 @@ export class Output extends Writable {
     return true;
   }
 
-  /** `pipe` and `pipeline` never close the real standard output, but they do not know this one. */
+  /**
+   * `pipe` and `pipeline` never close the real standard output. They do close this stream, so it opens itself again.
+   */
   override end(...values: unknown[]): this {
     this.once("close", () => (this as unknown as { _undestroy(): void })._undestroy());
     return super.end(...(values as []));
   }
 }
 
-/** A console whose stopwatches are virtual. */
+/** A console whose `time`, `timeLog` and `timeEnd` use the virtual clock. */
 function VirtualConsole(...values: unknown[]): Console {
   const console = Reflect.construct(Console, values) as Console;
   const beganMs = new Map<string, number>();

@@ -1,11 +1,17 @@
-// The modules `timers` and `timers/promises`.
+// The simulated modules `timers` and `timers/promises`, which also supply the globals such as `setTimeout`. A timer is
+// a task on the event loop of the running incarnation. The objects behave as those of Node.js do, with `ref`, `unref`
+// and `refresh`.
 import { promisify } from "node:util";
 import type { Task } from "../incarnation/event-loop.js";
 import { checkCallback, running, type Callback } from "../incarnation/turn.js";
 
+/** As in Node.js, a longer delay counts as 1 ms. */
 const maxDelayMs = 2 ** 31 - 1;
 
-/** Keeps the process alive while its task waits, unless the program calls `unref`. */
+/**
+ * The base of timers and immediates. A handle keeps the process alive while its task waits, unless the program calls
+ * `unref`.
+ */
 abstract class Handle {
   readonly #loop = running().loop;
   #task: Task | null = null;
@@ -18,11 +24,11 @@ abstract class Handle {
   }
 
   ref(): this {
-    return this.#change(this.#task, true);
+    return this.#update(this.#task, true);
   }
 
   unref(): this {
-    return this.#change(this.#task, false);
+    return this.#update(this.#task, false);
   }
 
   close(): this {
@@ -38,13 +44,16 @@ abstract class Handle {
     return this.#task !== null;
   }
 
+  /** Cancels the task that waits, if any, and waits for this one instead. */
   protected waitFor(task: Task | null): this {
     if (this.#task !== null) this.#loop.cancel(this.#task);
-    return this.#change(task, this.#hasRef);
+    return this.#update(task, this.#hasRef);
   }
 
-  #change(task: Task | null, hasRef: boolean): this {
-    this.#loop.references += Number(task !== null && hasRef) - Number(this.#task !== null && this.#hasRef);
+  #update(task: Task | null, hasRef: boolean): this {
+    const wasReferenced = this.#task !== null && this.#hasRef;
+    const isReferenced = task !== null && hasRef;
+    this.#loop.references += Number(isReferenced) - Number(wasReferenced);
     this.#task = task;
     this.#hasRef = hasRef;
     return this;
@@ -52,10 +61,11 @@ abstract class Handle {
 }
 
 export class Timeout extends Handle {
-  readonly #id = (running().loop.timersMade += 1);
+  readonly #id = running().loop.nextTimerId();
   readonly #call: () => void;
   readonly #repeats: boolean;
   #isCleared = false;
+  /** The delay in milliseconds, under the private name that it has in Node.js. */
   readonly _idleTimeout: number;
 
   constructor(callback: unknown, delay: unknown, values: readonly unknown[], repeats: boolean) {
@@ -128,9 +138,11 @@ export const abortError = (signal: AbortSignal | undefined): Error =>
     code: "ABORT_ERR",
   });
 
+/** Returns a promise for `value` that resolves when the handle from `start` fires, and rejects if the signal aborts. */
 function wait(start: (done: Callback) => Handle, value: unknown, { signal, ref }: WaitOptions = {}): Promise<unknown> {
   return new (running().realm.global.Promise)((resolve, reject) => {
     if (signal?.aborted === true) return reject(abortError(signal));
+
     const abort = (): void => {
       handle.close();
       reject(abortError(signal));
@@ -146,16 +158,17 @@ function wait(start: (done: Callback) => Handle, value: unknown, { signal, ref }
 
 const sleep = (delay: unknown, value?: unknown, options?: WaitOptions) =>
   wait((done) => new Timeout(done, delay, [], false), value, options);
-const giveWay = (value?: unknown, options?: WaitOptions) => wait((done) => new Immediate(done, []), value, options);
+const immediatePromise = (value?: unknown, options?: WaitOptions) =>
+  wait((done) => new Immediate(done, []), value, options);
 
-async function* repeat(delay: unknown, value?: unknown, options?: WaitOptions): AsyncGenerator {
-  let pending = 0;
+async function* intervalIterator(delay: unknown, value?: unknown, options?: WaitOptions): AsyncGenerator {
+  let pendingTicks = 0;
   let wake: Callback | undefined;
-  const count = (): void => {
-    pending += 1;
+  const onTick = (): void => {
+    pendingTicks += 1;
     wake?.();
   };
-  const interval = new Timeout(count, delay, [], true);
+  const interval = new Timeout(onTick, delay, [], true);
   const listen = (done: Callback): Handle => {
     wake = done;
     return interval;
@@ -163,7 +176,7 @@ async function* repeat(delay: unknown, value?: unknown, options?: WaitOptions): 
   try {
     for (;;) {
       await wait(listen, undefined, options);
-      for (; pending > 0; pending -= 1) yield value;
+      for (; pendingTicks > 0; pendingTicks -= 1) yield value;
     }
   } finally {
     interval.close();
@@ -172,9 +185,12 @@ async function* repeat(delay: unknown, value?: unknown, options?: WaitOptions): 
 
 export const timerPromises = {
   setTimeout: sleep,
-  setImmediate: giveWay,
-  setInterval: repeat,
-  scheduler: { wait: (delay: unknown, options?: WaitOptions) => sleep(delay, undefined, options), yield: giveWay },
+  setImmediate: immediatePromise,
+  setInterval: intervalIterator,
+  scheduler: {
+    wait: (delay: unknown, options?: WaitOptions) => sleep(delay, undefined, options),
+    yield: immediatePromise,
+  },
 };
 
 export const timers = {
@@ -183,7 +199,9 @@ export const timers = {
   setImmediate: (callback: unknown, ...values: unknown[]): object => new Immediate(callback, values),
   clearTimeout,
   clearInterval: clearTimeout,
-  clearImmediate: (immediate: unknown) => void (immediate instanceof Immediate && immediate.close()),
+  clearImmediate: (immediate: unknown): void => {
+    if (immediate instanceof Immediate) immediate.close();
+  },
 };
 Object.assign(timers.setTimeout, { [promisify.custom]: sleep });
-Object.assign(timers.setImmediate, { [promisify.custom]: giveWay });
+Object.assign(timers.setImmediate, { [promisify.custom]: immediatePromise });

@@ -1,0 +1,61 @@
+// Measures how efficient a program is: its messages per operation, and its latency. Exercises with Maelstrom set goals
+// for these figures. This check finds no violations, but warns if the counts suggest that the run tested less than it
+// seems.
+import { resultOf, type CheckerResult } from "../../checker/index.js";
+import {
+  runnerEvents,
+  toArray,
+  transactionModels,
+  type HistoryEvent,
+  type RunnerDetails,
+} from "../../history/index.js";
+import { latencyOf, type ProgramRun } from "./common.js";
+
+/** A slow program may stay below `--rate`, but its verdict must not seem to cover that rate. */
+function unsentWarnings(events: readonly HistoryEvent[], sent: number): readonly string[] {
+  const [dropped] = runnerEvents(events, "dropped-arrivals");
+  const unsent = dropped?.detail.count ?? 0;
+  return unsent > sent
+    ? [`The run stayed far below its --rate: ${unsent} requests were not sent, because all clients waited for answers.`]
+    : [];
+}
+
+/** This many messages for each operation count as a flood. */
+const floodPerOperation = 1_000;
+const floodWarning = "The nodes flood each other, which delays everything. Do they pass on what they already know?";
+
+/** The numbers of messages that the cluster recorded. Null unless the history is that of a program. */
+export const messageCountsIn = (events: readonly HistoryEvent[]): RunnerDetails["message-counts"] | null =>
+  runnerEvents(events, "message-counts")[0]?.detail ?? null;
+
+/** Messages to and from services count too, as in Maelstrom. Those of clients do not. */
+export function measureMessages(
+  { events, operations, others = toArray(events), nodes = [], model }: ProgramRun & { readonly model: string },
+  leftOutLinkFaults = false,
+): CheckerResult {
+  const counts = messageCountsIn(others);
+  const sent = counts?.sent ?? null;
+  const dropped = counts?.dropped ?? null;
+  const perOperation =
+    sent === null || operations.length === 0 ? 0 : Math.round((100 * sent) / operations.length) / 100;
+
+  const warnings: string[] = [];
+  if (leftOutLinkFaults)
+    warnings.push("No fault of the network ran, although --nemesis asks for one: a single node has no link.");
+  if (perOperation >= floodPerOperation) warnings.push(floodWarning);
+  // Only transactions need this warning. In the other workloads that share state, silent nodes fail a check.
+  if (sent === 0 && nodes.length > 1 && transactionModels.some((name) => name === model))
+    warnings.push(
+      "The nodes sent no message, so none knows the writes of another. A weak isolation level allows that.",
+    );
+  warnings.push(...unsentWarnings(others, operations.length));
+
+  const latenciesNs = toArray(operations)
+    .filter(({ outcome }) => outcome === "ok")
+    .map(({ callNs, returnNs }) => (returnNs ?? callNs) - callNs);
+  const figures =
+    latenciesNs.length === 0
+      ? []
+      : [{ name: "messages per operation", value: perOperation }, ...latencyOf("latency", latenciesNs)];
+  return { ...resultOf("messages", [], { sent, dropped }), warnings, figures };
+}
