@@ -99,13 +99,12 @@ test("a delete that found nothing does not replace the write of its process", as
   expect((await check(history, "kv", { consistency: "read-your-writes" })).valid).toBe("unknown");
 });
 
-test("a model of the other kind is refused, and --isolation names its successor", async () => {
+test("a model of the other kind is refused", async () => {
   expect((await checked(edn("0 w 1", "1 r 1"), "--consistency", "serializable")).code).toBe(2);
   const transactions = ["invoke", "ok"].map(
     (type) => `{:type :${type}, :process 0, :f :txn, :value [[:append 1 1]]}\n`,
   );
   expect((await checked(transactions.join(""), "--consistency", "regular")).out).toContain('level "regular"');
-  expect(await checked("", "--isolation=causal")).toMatchObject({ code: 254, err: /is now --consistency/ });
 });
 
 test("the library takes the same option", async () => {

@@ -4,7 +4,7 @@
 // prints through the `Terminal` of its `Session`, and sets the exit code there. Any error that it throws is printed
 // here and becomes one of the documented exit codes. process.ts handles what belongs to the process, such as signals.
 import { Command, CommanderError } from "commander";
-import { packageInfo, UsageError } from "../common/index.js";
+import { packageInfo } from "../common/index.js";
 import { exitCodes, moduleErrorOf, type ExitCode } from "../run/index.js";
 import { printError } from "./print-error.js";
 import { createTerminal, jsonHelp, type CommandTerminal } from "./terminal.js";
@@ -41,7 +41,6 @@ export async function runCli(
   const session: Session = { terminal, exitCode: exitCodes.valid };
 
   try {
-    if (args.some((arg) => /^--isolation(?:=|$)/.test(arg))) throw new UsageError("--isolation is now --consistency");
     const program = programOf(commands, session);
 
     // `minos help typo` is parsed as `minos typo`, because only then does commander suggest a correction.

@@ -24,7 +24,7 @@ test.each([
   [{ valid: false, violations: ["odd"] }, "violations that are not a list"],
   [{ valid: false, violations: [{ ...violations[0], operations: [99] }] }, "a violation whose operations"],
   [{ valid: "unknown", unknown: [{ code: "odd", message: "odd" }] }, "reasons that are not a list"],
-  [{ valid: true, message: 7 }, "a sentence or warnings"],
+  [{ valid: true, message: 7 }, "a message or warnings"],
   [{ valid: true, figures: [{ name: "speed" }] }, "figures that are not a list"],
 ])("a checker that returns %j makes the verdict unknown", (result, message) => {
   const { valid, summary } = judged(simple, { checker: saying(result) });

@@ -79,14 +79,14 @@ function nonsenseIn(result: Result | null, count: number): string | null {
   const { valid, violations = [], unknown = [], message = "none", warnings = [], figures = [] } = result ?? {};
   if (valid !== true && valid !== false && valid !== "unknown") return 'no { valid: true, false or "unknown" }';
   if (!isListOf(violations, (one) => isText(one?.class) && isText(one?.message)))
-    return "violations that are not a list of { class, sentence }";
+    return "violations that are not a list of { class, message }";
   const isIndex = (index: number | null): boolean =>
     Number.isInteger(index) && Number(index) >= 0 && Number(index) < count;
   if (!violations.every(({ operations = [] }) => isListOf(operations, isIndex)))
     return "a violation whose operations are not a list of the `index` of operations";
   if (!isListOf(unknown, (one) => unknownCodes.some((code) => code === one?.code) && isText(one?.message)))
-    return 'reasons that are not a list of { code: "vacuous", sentence }';
-  if (!isText(message) || !isListOf(warnings, isText)) return "a sentence or warnings that are not text";
+    return 'reasons that are not a list of { code: "vacuous", message }';
+  if (!isText(message) || !isListOf(warnings, isText)) return "a message or warnings that are not text";
   if (!isListOf(figures, (one) => isText(one?.name) && Number.isFinite(one?.value)))
     return "figures that are not a list of { name, value }";
   if (result?.table !== undefined && !isTable(result.table)) return "a table that is not { title, columns, rows }";
