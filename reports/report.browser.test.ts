@@ -62,6 +62,13 @@ describeInBrowser("the report in a browser", ({ open, openText, text, viewer, cl
     await expect.poll(async () => [...new Set(await keys.allInnerTexts())]).toEqual(['"k3"']);
   });
 
+  test("the table of leaders says from when and for how long each leader led", async () => {
+    const page = await open({ outcome: "valid", loadSeconds: 12 });
+    const rows = await page.locator("#leaders tbody tr").allInnerTexts();
+    expect(rows.length).toBeGreaterThan(1);
+    for (const row of rows) expect(row).toMatch(/\d s\s+[\d.]+ (ms|s)\s+\d\s+n\d/);
+  });
+
   test("each fault shows its four times and opens its evidence", async () => {
     const page = await open({ outcome: "valid", loadSeconds: 12 });
     const row = page.locator("#faults tbody tr").first();

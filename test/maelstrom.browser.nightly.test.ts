@@ -18,5 +18,6 @@ describeInBrowser("the report of a program", (suite) => {
     expect(causalTrace).toMatch(/asks n\d: “broadcast [^]*does not arrive \(discarded by a cut\)[^]*read_ok/);
     expect(await page.locator("#messages .lane text").allTextContents()).toEqual(expect.arrayContaining(["n0", "n1"]));
     expect(await page.locator(".facts").innerText()).toContain("messages per operation");
+    expect(await page.locator("nav.sections").innerText()).not.toContain("Leaders");
   });
 });

@@ -22,6 +22,7 @@ import { Nodes } from "./nodes/nodes.js";
 import { Performance } from "./performance/performance.js";
 import { Faults } from "./sections/faults.js";
 import { Keys } from "./sections/keys.js";
+import { Leaders } from "./sections/leaders.js";
 import { Environment } from "./sections/run.js";
 import { Strength } from "./sections/strength.js";
 import { Top, VerdictSign } from "./sections/top.js";
@@ -76,6 +77,7 @@ function partsOf(run: Run): readonly Part[] {
       ? []
       : [["strength", "Test strength", Strength] as const]),
     ...ofRuns(["nodes", "Nodes", Nodes]),
+    ...(hasStatus(run) ? ofRuns(["leaders", "Leaders", Leaders]) : []),
     ...ofRuns(["environment", "Run", Environment]),
   ];
 }

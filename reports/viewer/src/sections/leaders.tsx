@@ -1,0 +1,47 @@
+// The section "Leaders": a table that says which node led which group, from when, and for how long.
+import { useMemo } from "preact/hooks";
+import { jumpToTimeline } from "../around.js";
+import { duration, seconds } from "../format.js";
+import { leaderTerms } from "../leader-terms.js";
+import { PlainButton, Section, Table } from "../parts.js";
+import type { Viewed } from "../view.js";
+
+/** A click on the start of a term shows this much time before and after it in the timeline. */
+const marginNs = 1e9;
+
+export function Leaders({ run, viewModel }: Viewed) {
+  const { groups } = run.payload;
+  const terms = useMemo(() => leaderTerms(groups, run.endNs), [run]);
+
+  const showInTimeline = (timeNs: number): void => {
+    viewModel.show(timeNs - marginNs, timeNs + marginNs);
+    jumpToTimeline();
+  };
+  const about =
+    groups.length === 0
+      ? "no status samples in this run"
+      : "sampled from each node's status; two at once are not yet an error";
+
+  return (
+    <Section id="leaders" title="Leaders" about={about}>
+      {terms.length > 0 && (
+        <Table
+          kind="fit"
+          rows={terms}
+          first={{ rows: 10, what: "change" }}
+          columns={[
+            {
+              name: "from",
+              cssClass: "number",
+              of: ({ fromNs }) => <PlainButton onClick={() => showInTimeline(fromNs)}>{seconds(fromNs)}</PlainButton>,
+            },
+            { name: "for", cssClass: "number", of: ({ fromNs, toNs }) => duration(toNs - fromNs) },
+            { name: "group", of: ({ group }) => group },
+            { name: "node", cssClass: "value", of: ({ node }) => node },
+            { name: "ballot", cssClass: "value", of: ({ ballot }) => ballot },
+          ]}
+        />
+      )}
+    </Section>
+  );
+}
