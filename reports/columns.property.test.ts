@@ -40,6 +40,7 @@ const step = fc.record({
   error: fc.option(fc.string({ maxLength: 30 }), { nil: undefined }),
   lagUs: fc.option(fc.nat(1_000_000), { nil: undefined }),
   attempts: fc.option(fc.nat(9), { nil: undefined }),
+  systemIndex: fc.option(fc.nat(2 ** 40), { nil: undefined }),
   phase: fc.constantFrom("load", "final-read", undefined),
 });
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
@@ -73,6 +74,7 @@ function eventsOf(steps: readonly Step[]): readonly HistoryEvent[] {
       ...common,
       ...(own.error === undefined ? {} : { error: own.error }),
       ...(own.attempts === undefined ? {} : { attempts: own.attempts }),
+      ...(own.systemIndex === undefined ? {} : { systemIndex: own.systemIndex }),
     });
   }
   return events.toSorted((a, b) => a.time - b.time);
@@ -113,6 +115,7 @@ test("every field of every operation survives the columns", () => {
           outcome: outcomes[operations.outcome[row] ?? -1],
           phase: operations.phases[operations.phase[row] ?? -1],
           attempts: operations.attempts[row],
+          systemIndex: operations.systemIndex[row],
           input: operations.input(row),
           output: operations.output(row),
           error: operations.error(row),
@@ -127,6 +130,7 @@ test("every field of every operation survives the columns", () => {
           outcome: end === null ? "open" : end.type,
           phase: call.phase,
           attempts: end?.attempts ?? -1,
+          systemIndex: end?.systemIndex ?? Number.NaN,
           input: cut(JSON.stringify(call.input)),
           output: end === null || end.type === "info" ? null : cut(JSON.stringify(end.output)),
           error: end?.error === undefined ? null : JSON.stringify(end.error),

@@ -37,6 +37,7 @@ export const numberColumns = [
   "endAfterEnd",
   "newThread",
   "lag",
+  "systemIndex",
   "fresh",
   "errorFresh",
 ] as const;
@@ -120,6 +121,8 @@ export function emptyColumns(count: number) {
     endPlace: new Uint32Array(count),
     /** -1 if not recorded. */
     attempts: new Int32Array(count).fill(-1),
+    /** The position in the system's own log, or NaN if it was not recorded. */
+    systemIndex: new Float64Array(count).fill(Number.NaN),
   };
 }
 

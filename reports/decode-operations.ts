@@ -111,6 +111,8 @@ class OperationsDecoder {
     this.values.readRow(bytes.output, this.output, row, key);
     this.errors.readRow(bytes.error, this.error, row, key);
     columns.attempts[row] = bytes.attempts.unsigned() - 1;
+    const systemIndex = numbers.systemIndex.read() - 1;
+    if (systemIndex >= 0) columns.systemIndex[row] = systemIndex;
   }
 }
 

@@ -146,6 +146,7 @@ export class OperationsEncoder {
     this.#values.write(bytes.output, end.type === "info" ? null : jsonText(end.output), key);
     this.#errors.write(bytes.error, jsonText(end.error), key);
     bytes.attempts.unsigned(end.attempts === undefined ? 0 : natural(end.attempts) + 1);
+    numbers.systemIndex.write(end.systemIndex === undefined ? 0 : natural(end.systemIndex) + 1);
     return open.operation;
   }
 

@@ -7,7 +7,7 @@ import type { Dictionaries } from "./columns.js";
 import type { NodeSeries } from "./nodes.js";
 import type { Diagram } from "./trace/diagram.js";
 
-export const payloadVersion = 4;
+export const payloadVersion = 5;
 /** Id of the script element that carries the payload. */
 export const payloadElement = "minos-data";
 

@@ -69,6 +69,14 @@ describeInBrowser("the report in a browser", ({ open, openText, text, viewer, cl
     for (const row of rows) expect(row).toMatch(/\d s\s+[\d.]+ (ms|s)\s+\d\s+n\d/);
   });
 
+  test("the details of an operation show its index in the system's own log", async () => {
+    const run = sampleRun({ outcome: "valid", loadSeconds: 12 });
+    const events = [...run.events].map((event) => (event.type === "ok" ? { ...event, systemIndex: 4711 } : event));
+    const page = await open({ ...run, events });
+    await page.evaluate("location.hash = '#timeline?op=0'");
+    await expect.poll(async () => await page.locator(".details dl").innerText()).toMatch(/system's index\s+4711/);
+  });
+
   test("each fault shows its four times and opens its evidence", async () => {
     const page = await open({ outcome: "valid", loadSeconds: 12 });
     const row = page.locator("#faults tbody tr").first();

@@ -48,6 +48,7 @@ export function Tooltip({ run, under, width }: { readonly run: Run; readonly und
 export function Details({ run, viewModel, operation }: Viewed & { readonly operation: number }) {
   const { operations } = run;
   const { callNs, endNs, outcome, key, process, node } = operationOf(run, operation);
+  const systemIndex = operations.systemIndex[operation] ?? Number.NaN;
   const lagUs = operations.lagUs[operation] ?? 0;
   const attempts = operations.attempts[operation] ?? -1;
   const { asked, answered } = describe(run, operation);
@@ -65,6 +66,7 @@ export function Details({ run, viewModel, operation }: Viewed & { readonly opera
     ["late by", lagUs === 0 ? null : duration(lagUs * 1000)],
     ["attempts", attempts < 0 ? null : String(attempts)],
     ["phase", operations.phases[operations.phase[operation] ?? -1] ?? null],
+    ["system's index", Number.isNaN(systemIndex) ? null : String(systemIndex)],
     ["error", operations.error(operation)],
     ["number", `${operation}`],
   ];

@@ -51,6 +51,7 @@ function eventsOf(run: Run, row: number, untilNs: number): readonly (readonly [n
   if (endNs === null || endNs > untilNs) return [[callPlace, callNs, call]];
   const error = operations.error(row);
   const attempts = operations.attempts[row] ?? -1;
+  const systemIndex = operations.systemIndex[row] ?? Number.NaN;
   const end = {
     type: outcomes[outcome],
     time: endNs,
@@ -59,6 +60,7 @@ function eventsOf(run: Run, row: number, untilNs: number): readonly (readonly [n
     // A long error may be cut. That is harmless, because no checker judges it.
     ...(error === null ? {} : { error: error.startsWith('"') && error.endsWith('"') ? valueOf(error) : error }),
     ...(attempts < 0 ? {} : { attempts }),
+    ...(Number.isNaN(systemIndex) ? {} : { systemIndex }),
   } as HistoryEvent;
   return [
     [callPlace, callNs, call],
