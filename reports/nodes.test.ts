@@ -65,3 +65,20 @@ test("a node that reports no decided entries is not shown as silent, and nothing
     memory: null,
   });
 });
+
+test("a node's state at a moment is its latest sample, and its lag is relative to its group", () => {
+  const samples = [sample(n1, 0, 5), sample(n1, 100, 9), sample(n2, 50, 5), sample(n2, 150, 6), sample(n2, 250, null)];
+  const nodes = readSeries(gatherNodes(samples));
+  const statesAt = (ms: number) =>
+    nodes.map((node) => ({ decided: valueAt(node, "decided", ms * 1e6), behind: valueAt(node, "behind", ms * 1e6) }));
+
+  expect(statesAt(60)).toEqual([
+    { decided: 5, behind: 0 },
+    { decided: 5, behind: 0 },
+  ]);
+  expect(statesAt(160)).toEqual([
+    { decided: 9, behind: 0 },
+    { decided: 6, behind: 3 },
+  ]);
+  expect(statesAt(300)[1]).toEqual({ decided: null, behind: null });
+});
