@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import type { HistoryEvent } from "../history/index.js";
 import { fillViewer } from "./build.js";
-import { decodeOperations } from "./decode-operations.js";
+import { decodeOperations } from "./encoding/decode-operations.js";
 import { payloadOf } from "./testing/payload-of.js";
 import { sampleRun } from "./testing/sample-run.js";
 
@@ -98,8 +98,8 @@ test("empty, truncated and malformed histories each get a report", () => {
 
 test("a file appears whole: no partial file stays behind", async () => {
   directory = mkdtempSync(join(tmpdir(), "minos-report-"));
-  const { writeFileWhole } = await import("./build.js");
-  writeFileWhole(join(directory, "deep", "report.html"), "text");
+  const { writeFileAtomically } = await import("./build.js");
+  writeFileAtomically(join(directory, "deep", "report.html"), "text");
   expect(readFileSync(join(directory, "deep", "report.html"), "utf8")).toBe("text");
   expect(readdirSync(join(directory, "deep"))).toEqual(["report.html"]);
 });

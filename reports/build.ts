@@ -1,28 +1,31 @@
-// Puts a run's data into the prebuilt viewer. The data is deflated and encoded in base 64, so no
-// value, key, error or log line can end its script element.
+// Builds the HTML report of a run. The viewer (`viewer/`) is a complete page that is built ahead of time and has no
+// data. A report is that page plus one script element with the run's data, the payload. The payload is encoded in
+// base 64, so no value, key, error or log line can end the element and become markup.
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { writeAtomically } from "../common/index.js";
 import { masked } from "../history/index.js";
 import { encodePayload, type StreamedReport } from "./encode-payload.js";
-import { escapeHtml } from "./html.js";
+import { escapeHtml, markup } from "./html.js";
 import { payloadElement } from "./payload.js";
 import { nameOf, verdictNames } from "./verdict-labels.js";
 
 export type { ReportInput, StreamedReport } from "./encode-payload.js";
 
-/** The viewer's path, relative to the built code and to the sources. */
-const viewerPlaces = ["../reports/viewer.html", "../dist/reports/viewer.html"];
+/** Where the viewer lies when this file runs from the built package, and when it runs from the sources. */
+const viewerPaths = ["../reports/viewer.html", "../dist/reports/viewer.html"];
 
+/** The viewer's HTML, once it has been read. */
 let viewerText: string | null = null;
 
-function viewer(): string {
+function readViewer(): string {
   if (viewerText !== null) return viewerText;
-  const places = viewerPlaces.map((place) => fileURLToPath(new URL(place, import.meta.url)));
-  const found = places.find((place) => existsSync(place));
+
+  const paths = viewerPaths.map((path) => fileURLToPath(new URL(path, import.meta.url)));
+  const found = paths.find((path) => existsSync(path));
   if (found === undefined)
-    throw new Error(`the report's viewer is not built: no ${places.join(" and no ")}. Run "npm run build:viewer".`);
+    throw new Error(`the report's viewer is not built: no ${paths.join(" and no ")}. Run "npm run build:viewer".`);
   viewerText = readFileSync(found, "utf8");
   return viewerText;
 }
@@ -36,33 +39,36 @@ function headline(input: StreamedReport): string {
 }
 
 /** Builds the report from the viewer's HTML. The result needs no network. */
-export function fillViewer(shell: string, input: StreamedReport): string {
-  const end = shell.lastIndexOf("</body>");
-  const title = /<title>[^<]*<\/title>/.exec(shell);
-  if (end === -1 || title === null) throw new Error("the report's viewer has no title or no end of its body");
+export function fillViewer(viewerHtml: string, input: StreamedReport): string {
+  const bodyEnd = viewerHtml.lastIndexOf("</body>");
+  const title = /<title>[^<]*<\/title>/.exec(viewerHtml);
+  if (bodyEnd === -1 || title === null) throw new Error("the report's viewer has no title or no end of its body");
+
   const data = Buffer.from(encodePayload(input)).toString("base64");
-  const line = escapeHtml(`${headline(input)} · ${input.plan.name} · Minos`);
-  const noscript = `<noscript><p><strong>${escapeHtml(headline(input))}</strong>: ${escapeHtml(masked(input.verdict.summary))}</p><p>${escapeHtml(masked(input.rerun))}</p></noscript>`;
+  const windowTitle = escapeHtml(`${headline(input)} · ${input.plan.name} · Minos`);
+  const heading = markup`<p><strong>${headline(input)}</strong>: ${masked(input.verdict.summary)}</p>`;
+  const noscript = markup`<noscript>${heading}<p>${masked(input.rerun)}</p></noscript>`.text;
+
   return [
-    shell.slice(0, title.index),
-    `<title>${line}</title>`,
-    shell.slice(title.index + title[0].length, end),
+    viewerHtml.slice(0, title.index),
+    `<title>${windowTitle}</title>`,
+    viewerHtml.slice(title.index + title[0].length, bodyEnd),
     noscript,
     `\n<script type="application/octet-stream" id="${payloadElement}">${data}</script>\n`,
-    shell.slice(end),
+    viewerHtml.slice(bodyEnd),
   ].join("");
 }
 
 /** Like `writeAtomically`, but it also makes the folder. */
-export function writeFileWhole(path: string, content: string | Uint8Array): void {
+export function writeFileAtomically(path: string, content: string | Uint8Array): void {
   mkdirSync(dirname(path), { recursive: true });
   writeAtomically(path, content);
 }
 
 /** The report of a run as HTML. Throws if the viewer is not built. */
-export const reportPage = (input: StreamedReport): string => fillViewer(viewer(), input);
+export const reportPage = (input: StreamedReport): string => fillViewer(readViewer(), input);
 
 /** Writes the report of a run atomically. Throws if the viewer is not built. */
 export function writeReport(path: string, input: StreamedReport): void {
-  writeFileWhole(path, reportPage(input));
+  writeFileAtomically(path, reportPage(input));
 }

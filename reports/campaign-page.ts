@@ -1,4 +1,6 @@
-// The page of a campaign or a hunt: its runs, their verdicts and their coverage. It has no script.
+// The summary page of a campaign or a hunt. Its centre is a matrix with a row for each workload and a column for each
+// nemesis, in which every run is a small coloured mark that links to its report. Lists of the violations, of the runs
+// that were not valid, and of the machines follow. The page has no script, and loads nothing.
 import type { Violation } from "../checker/index.js";
 import { plural } from "../common/index.js";
 import { maskedValue } from "../history/index.js";
@@ -9,7 +11,7 @@ import { extremes, fingerprints, mark, scores, seedMark, type CanaryRow } from "
 export type RunState = keyof typeof stateStyles;
 
 export interface CampaignPageRun {
-  /** Place in the campaign, from 1. */
+  /** The number of the run in the campaign, from 1. */
   readonly run: number;
   readonly title: string;
   /** The run's row and column in the matrix. */
@@ -17,23 +19,26 @@ export interface CampaignPageRun {
   readonly column: string;
   readonly state: RunState;
   readonly seed: number | null;
-  /** The mutant; null: none. */
+  /** The settings with which the system ran, such as a mutant, or null if it had none. */
   readonly settings: string | null;
   readonly violations: readonly Pick<Violation, "fingerprint" | "class" | "message" | "known">[];
   /** The share of operations that were not answered; null without operations. */
   readonly unknownShare: number | null;
-  /** Why, in a sentence; empty for a valid run. */
+  /** A sentence that says why the run is not valid. It is empty for a valid run. */
   readonly detail: string;
   /** The command that makes the run again, if it has no report. */
   readonly again?: string;
+  /** How often the run was started. */
   readonly attempts: number;
+  /** The number of operations that were answered, or null if that is unknown. */
   readonly answered: number | null;
+  /** The number of faults, or null if that is unknown. */
   readonly faults: number | null;
   readonly durationMs: number;
   /** The link to its report, relative to the page; null without a report. */
   readonly link: string | null;
   readonly machine: MachineLoad | null;
-  /** An earlier attempt, for which its machine was too busy. */
+  /** An earlier attempt that was starved: its machine was too busy for a verdict, so the run was repeated. */
   readonly starvedBefore: Pick<CampaignPageRun, "detail" | "durationMs" | "link" | "machine"> | null;
 }
 
@@ -47,7 +52,7 @@ export interface MachineLoad {
   readonly load_average: number;
 }
 
-/** How many runs of one place in the matrix have each state. */
+/** How many runs of one cell of the matrix have each state. */
 interface Combination extends Pick<CampaignPageRun, "row" | "column"> {
   readonly counts: Readonly<Partial<Record<RunState, number>>>;
 }
@@ -60,59 +65,62 @@ export interface CampaignPage {
   /** The result in one sentence. */
   readonly headline: string;
   readonly runs: readonly CampaignPageRun[];
-  /** Set if there were so many runs that `runs` has only those that are not valid. */
+  /** The number of all runs. It is set only if there were too many to list, and `runs` has a selection. */
   readonly allRuns?: number;
-  /** With `allRuns`, these take the place of the matrix. */
+  /** If `allRuns` is set, a table of these counts replaces the matrix. */
   readonly combinations?: readonly Combination[];
   /** The lines about coverage and the bound on the violation rate, as a terminal shows them. */
   readonly lines: readonly string[];
-  /** Null if the campaign had no canary. */
+  /** The results of the canaries: runs in which Minos falsifies answers to show that the test can fail. */
   readonly canary: readonly CanaryRow[] | null;
   /** The campaign may still be under way, so the page reloads itself. */
   readonly live?: boolean;
 }
 
 /** All states, the worst first. */
-const badness: readonly RunState[] = ["violation", "crash", "bad usage", "unknown", "not run", "valid"];
+const statesWorstFirst: readonly RunState[] = ["violation", "crash", "bad usage", "unknown", "not run", "valid"];
 
-export function campaignPage(given: CampaignPage): string {
-  const page = maskedValue(given);
+export function campaignPage(unmasked: CampaignPage): string {
+  const page = maskedValue(unmasked);
   const { name, valid, headline, runs, lines, canary, allRuns, combinations = [], live = false } = page;
   const verdict = page.heading ?? verdictTitles[`${valid}`];
   const items = lines.map((line) => markup`<li>${line}</li>`);
   const confidence = section("Coverage and confidence", markup`<ul class="lines">${items}</ul>`);
-  const top = {
+
+  const header = {
     title: `${verdict} · ${name}`,
     kind: stateStyles[verdictNames[`${valid}`]].kind,
     heading: verdict,
     live,
-    headline: markup`<strong>${name}</strong> · ${headline}${combinations.length === 0 && onlyVariants(runs)}`,
+    headline: markup`<strong>${name}</strong> · ${headline}${combinations.length === 0 && noteOnVariants(runs)}`,
   };
+
   if (allRuns !== undefined) {
-    const lists = [fingerprints(runs, allRuns), notValid(runs, allRuns)];
-    return htmlPage({ ...top, main: [counted(combinations), confidence, scores([], canary), lists] });
+    const lists = [fingerprints(runs, allRuns), notValidSection(runs, allRuns)];
+    return htmlPage({ ...header, main: [countsSection(combinations), confidence, scores([], canary), lists] });
   }
+
   return htmlPage({
-    ...top,
+    ...header,
     main: [
       section(`${name}: ${plural(runs.length, "run")}, workload by nemesis`, [matrix(runs), legend]),
       fingerprints(runs),
-      notValid(runs),
-      repeated(runs),
+      notValidSection(runs),
+      repeatedRunsSection(runs),
       scores(runs, canary),
       extremes(runs),
       confidence,
-      section("Every run", everyRun(runs)),
+      section("Every run", runsTable(runs)),
       section("Machines and times", machinesAndTimes(runs)),
     ],
   });
 }
 
 /** A note for the headline if only runs with settings of their own, such as a mutant, have violations. */
-function onlyVariants(runs: readonly CampaignPageRun[]): string {
-  const wrong = runs.filter(({ state }) => state === "violation");
-  if (wrong.length === 0 || wrong.some(({ settings }) => settings === null)) return "";
-  return ` Only runs with ${[...new Set(wrong.map(({ settings }) => settings))].join(" or ")} have violations.`;
+function noteOnVariants(runs: readonly CampaignPageRun[]): string {
+  const violating = runs.filter(({ state }) => state === "violation");
+  if (violating.length === 0 || violating.some(({ settings }) => settings === null)) return "";
+  return ` Only runs with ${[...new Set(violating.map(({ settings }) => settings))].join(" or ")} have violations.`;
 }
 
 const distinct = (texts: readonly string[]): readonly string[] => [...new Set(texts)];
@@ -121,13 +129,15 @@ function matrix(runs: readonly CampaignPageRun[]): Html {
   const columns = distinct(runs.map(({ column }) => column));
   const rows = distinct(runs.map(({ row }) => row)).map((row) => {
     const cells = columns.map((column) => {
-      const here = runs.filter((run) => run.row === row && run.column === column);
-      if (here.length === 0) return markup`<td></td>`;
-      const worst = worstOf(here);
-      return markup`<td class="cell ${stateStyles[worst].kind}"><strong>${stateStyles[worst].sign} ${cellLabel(here)}</strong><div class="marks">${here.map(seedMark)}</div></td>`;
+      const cellRuns = runs.filter((run) => run.row === row && run.column === column);
+      if (cellRuns.length === 0) return markup`<td></td>`;
+      const { kind, sign } = stateStyles[worstOf(cellRuns)];
+      const marks = markup`<div class="marks">${cellRuns.map(seedMark)}</div>`;
+      return markup`<td class="cell ${kind}"><strong>${sign} ${cellLabel(cellRuns)}</strong>${marks}</td>`;
     });
     return markup`<tr><th scope="row">${row}</th>${cells}</tr>`;
   });
+
   const heads = ["workload", ...columns].map((name) => markup`<th scope="col">${name}</th>`);
   return wide(
     "Verdicts by workload and nemesis",
@@ -135,8 +145,8 @@ function matrix(runs: readonly CampaignPageRun[]): Html {
   );
 }
 
-function counted(combinations: readonly Combination[]): Content {
-  const states = badness.filter((state) => combinations.some(({ counts }) => state in counts));
+function countsSection(combinations: readonly Combination[]): Content {
+  const states = statesWorstFirst.filter((state) => combinations.some(({ counts }) => state in counts));
   const rows = combinations.map(({ row, column, counts }) => [
     row,
     column,
@@ -149,10 +159,10 @@ function counted(combinations: readonly Combination[]): Content {
 }
 
 function worstOf(runs: readonly CampaignPageRun[]): RunState {
-  return badness.find((state) => runs.some((run) => run.state === state)) ?? "valid";
+  return statesWorstFirst.find((state) => runs.some((run) => run.state === state)) ?? "valid";
 }
 
-/** `valid`, `2 of 5 violation`. */
+/** The label of a cell of the matrix, such as `valid` or `2 of 5 violation`. */
 function cellLabel(runs: readonly CampaignPageRun[]): string {
   const worst = worstOf(runs);
   const count = runs.filter(({ state }) => state === worst).length;
@@ -163,18 +173,22 @@ const legend = markup`<p class="muted">${(["valid", "violation", "unknown", "cra
   (state) => markup`${stateSign(state)} ${state} &nbsp; `,
 )}A cell has the colour of its worst run; a mark is a run, with its seed, and leads to its report.</p>`;
 
-const again = (run: CampaignPageRun): Content => run.again !== undefined && markup`<br><code>${run.again}</code>`;
+const rerunCommand = (run: CampaignPageRun): Content =>
+  run.again !== undefined && markup`<br><code>${run.again}</code>`;
 
-function notValid(runs: readonly CampaignPageRun[], all = runs.length): Content {
-  const others = runs.filter(({ state }) => state !== "valid");
-  if (others.length === 0) return null;
-  const items = others
-    .toSorted((one, other) => badness.indexOf(one.state) - badness.indexOf(other.state) || one.run - other.run)
-    .map((run) => markup`<li>${mark(run)} <span><strong>${run.title}</strong> ${run.detail}${again(run)}</span></li>`);
-  return section(`Not valid: ${others.length} of ${all}`, markup`<ul class="runs">${items}</ul>`);
+function notValidSection(runs: readonly CampaignPageRun[], runCount = runs.length): Content {
+  const notValid = runs.filter(({ state }) => state !== "valid");
+  if (notValid.length === 0) return null;
+  const items = notValid
+    .toSorted((a, b) => statesWorstFirst.indexOf(a.state) - statesWorstFirst.indexOf(b.state) || a.run - b.run)
+    .map(
+      (run) =>
+        markup`<li>${mark(run)} <span><strong>${run.title}</strong> ${run.detail}${rerunCommand(run)}</span></li>`,
+    );
+  return section(`Not valid: ${notValid.length} of ${runCount}`, markup`<ul class="runs">${items}</ul>`);
 }
 
-function everyRun(runs: readonly CampaignPageRun[]): Html {
+function runsTable(runs: readonly CampaignPageRun[]): Html {
   return table(
     ["run", "verdict", "what", "answered", "faults"],
     runs.map((run) => [String(run.run), mark(run), run.title, run.answered, run.faults]),
@@ -182,17 +196,19 @@ function everyRun(runs: readonly CampaignPageRun[]): Html {
 }
 
 /** Shows both results of each run that was starved and then repeated. */
-function repeated(runs: readonly CampaignPageRun[]): Content {
+function repeatedRunsSection(runs: readonly CampaignPageRun[]): Content {
   const result = (run: CampaignPageRun): Html => {
     const { machine, state } = run;
     const load = machine === null ? "" : ` on ${machine.name}, load ${machine.load_average}`;
     return markup`${mark(run)} ${state}${load}`;
   };
-  const rows = runs.flatMap((run) =>
-    run.starvedBefore === null
-      ? []
-      : [[String(run.run), run.title, result({ ...run, ...run.starvedBefore, state: "unknown" }), result(run)]],
-  );
+
+  const rows: Content[][] = [];
+  for (const run of runs) {
+    if (run.starvedBefore === null) continue;
+    const firstAttempt = result({ ...run, ...run.starvedBefore, state: "unknown" });
+    rows.push([String(run.run), run.title, firstAttempt, result(run)]);
+  }
   return rows.length > 0 && section("Starved, and repeated", table(["run", "what", "first", "then"], rows));
 }
 

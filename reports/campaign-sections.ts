@@ -5,19 +5,22 @@ import { plural } from "../common/index.js";
 import { stateStyles, markup, section, stateSign, table, type Content, type Html } from "./html.js";
 import type { CampaignPageRun, RunState } from "./campaign-page.js";
 
+/** The result of one canary: a run in which Minos falsifies some answers, to show that the checkers notice. */
 export interface CanaryRow {
   readonly canary: string;
   readonly outcome: "caught" | "missed" | "not injected" | "not finished" | "not applicable";
   readonly detail: string;
 }
 
+/** A small coloured sign for a run. It links to the run's report, if there is one. */
 export function mark({ run, title, state, detail, link }: CampaignPageRun, seed = ""): Html {
-  const label = `run ${run}, ${title}: ${state}${detail === "" ? "" : `. ${detail}`}`;
-  const inside = markup`class="mark ${stateStyles[state].kind}" title="${label}" aria-label="${label}"`;
+  const reason = detail === "" ? "" : `. ${detail}`;
+  const label = `run ${run}, ${title}: ${state}${reason}`;
+  const attributes = markup`class="mark ${stateStyles[state].kind}" title="${label}" aria-label="${label}"`;
   const text = markup`${stateStyles[state].sign}${seed !== "" && markup`<small>${seed}</small>`}`;
   return link === null
-    ? markup`<span role="img" ${inside}>${text}</span>`
-    : markup`<a ${inside} href="${link}">${text}</a>`;
+    ? markup`<span role="img" ${attributes}>${text}</span>`
+    : markup`<a ${attributes} href="${link}">${text}</a>`;
 }
 
 /** Longer seeds do not fit into a mark. */
@@ -28,37 +31,41 @@ export function seedMark(run: CampaignPageRun): Html {
   return mark(run, digits.length > maxSeedDigits ? "" : digits);
 }
 
-const rowsShown = 5;
-const listed = 30;
+const maxExtremeRuns = 5;
+const maxListed = 30;
 
 const marks = (runs: readonly CampaignPageRun[]): Html =>
-  markup`<div class="marks">${runs.slice(0, listed).map(seedMark)}</div>`;
+  markup`<div class="marks">${runs.slice(0, maxListed).map(seedMark)}</div>`;
 
-/** Groups violations by fingerprint. One fingerprint usually means one bug. */
+/** Groups violations by known bug, or else by fingerprint: a short text that violations of one kind share. */
 export function fingerprints(runs: readonly CampaignPageRun[], allRuns = runs.length): Content {
-  const seen = runs.flatMap((run) => run.violations.map((violation) => ({ ...violation, run })));
-  const groups = [...groupBy(seen, (one) => one.known?.title ?? one.fingerprint)].map(([fingerprint, all]) => ({
-    fingerprint,
-    name: all[0]?.class ?? "",
-    message: all[0]?.message ?? "",
-    runs: [...new Set(all.map(({ run }) => run))],
-  }));
+  const violations = runs.flatMap((run) => run.violations.map((violation) => ({ ...violation, run })));
+  const groups = [...groupBy(violations, (violation) => violation.known?.title ?? violation.fingerprint)].map(
+    ([fingerprint, alike]) => ({
+      fingerprint,
+      name: alike[0]?.class ?? "",
+      message: alike[0]?.message ?? "",
+      runs: [...new Set(alike.map(({ run }) => run))],
+    }),
+  );
   if (groups.length === 0) return null;
-  const all = groups.toSorted((one, other) => other.runs.length - one.runs.length);
-  const rows = all
-    .slice(0, listed)
+
+  const sorted = groups.toSorted((one, other) => other.runs.length - one.runs.length);
+  const rows = sorted
+    .slice(0, maxListed)
     .map((group) => [
       markup`<strong>${group.name}</strong><br><span class="muted">${group.fingerprint}</span>`,
       `${group.runs.length} of ${allRuns}`,
       marks(group.runs),
       group.message,
     ]);
-  return section(`Violations of ${plural(all.length, "kind")}`, [
+  return section(`Violations of ${plural(sorted.length, "kind")}`, [
     table(["kind", "runs", "where", "first of them"], rows),
-    all.length > listed && markup`<p class="muted">and ${all.length - listed} more</p>`,
+    sorted.length > maxListed && markup`<p class="muted">and ${sorted.length - maxListed} more</p>`,
   ]);
 }
 
+/** An outcome borrows the sign and the colour of a run's state. A missed canary is as bad as a violation. */
 const canaryStates: Readonly<Record<CanaryRow["outcome"], RunState>> = {
   caught: "valid",
   missed: "violation",
@@ -72,40 +79,48 @@ export function scores(runs: readonly CampaignPageRun[], canary: readonly Canary
   const varied = runs.filter(({ settings }) => settings !== null);
   const variants = groupBy(varied, ({ settings }) => settings ?? "");
   const parts: Html[] = [];
+
   if (variants.size > 0) {
-    const rows = [...variants].map(([settings, own]) => {
-      const ran = own.filter(({ state }) => state !== "not run");
+    const rows = [...variants].map(([settings, variantRuns]) => {
+      const ran = variantRuns.filter(({ state }) => state !== "not run");
       const detected = ran.filter(({ state }) => state === "violation");
+      const score = detected.length === 0 ? markup`<span class="unsure">missed in all</span>` : "detected";
       return [
         markup`<strong>${settings}</strong>`,
-        markup`${detected.length === 0 ? markup`<span class="unsure">missed in all</span>` : "detected"}: ${detected.length} of ${ran.length}`,
-        marks(own),
+        markup`${score}: ${detected.length} of ${ran.length}`,
+        marks(variantRuns),
       ];
     });
     parts.push(markup`<h3>Settings</h3>${table(["settings", "score", "runs"], rows)}`);
   }
+
   if (canary !== null) {
     const caught = canary.filter(({ outcome }) => outcome === "caught").length;
-    const of = canary.filter(({ outcome }) => outcome !== "not applicable").length;
+    const applicable = canary.filter(({ outcome }) => outcome !== "not applicable").length;
     const rows = canary.map(({ canary: name, outcome, detail }) => [
       markup`${stateSign(canaryStates[outcome])} ${outcome}`,
       markup`<strong>${name}</strong>`,
       detail,
     ]);
-    parts.push(markup`<h3>Canaries: ${caught} of ${of} caught</h3>${table(["outcome", "canary", "how"], rows)}`);
+    parts.push(
+      markup`<h3>Canaries: ${caught} of ${applicable} caught</h3>${table(["outcome", "canary", "how"], rows)}`,
+    );
   }
+
   return parts.length > 0 && section("Settings and canaries", parts);
 }
 
+/** Lists the slowest runs, and those with the largest share of unanswered operations. */
 export function extremes(runs: readonly CampaignPageRun[]): Content {
   const ran = runs.filter(({ state }) => state !== "not run");
   if (ran.length < 2) return null;
+
   const topRuns = (title: string, unit: string, figureOf: (run: CampaignPageRun) => number): Content => {
-    const first = ran
+    const highest = ran
       .filter((run) => figureOf(run) > 0)
       .toSorted((one, other) => figureOf(other) - figureOf(one))
-      .slice(0, rowsShown);
-    const rows = first.map((run) => [mark(run), run.title, figureOf(run)]);
+      .slice(0, maxExtremeRuns);
+    const rows = highest.map((run) => [mark(run), run.title, figureOf(run)]);
     return rows.length > 0 && markup`<div><h3>${title}</h3>${table(["verdict", "run", unit], rows)}</div>`;
   };
   const slowest = topRuns("Slowest", "seconds", ({ durationMs }) => durationMs / 1000);

@@ -1,14 +1,15 @@
-// Encodes the data of a report in one pass over the events. Client events become columns, the
-// others become records. Millions of events can come from a generator and are never all in memory.
+// Encodes the payload of a report (`payload.ts`) in one pass over the events. Calls and ends become compressed columns.
+// Faults, phases and other events become small JSON records. The events may come from a generator, so that millions of
+// them are never in memory at once.
 import { maskedValue, type HistoryEvent, type JsonValue, type Sequence } from "../history/index.js";
 import { keepsBound, describeMeasure, type Verdict } from "../checker/index.js";
 import type { TraceDocument } from "../cluster/index.js";
-import { ByteWriter } from "./bytes.js";
-import { pairs } from "./columns.js";
+import { ByteWriter } from "./encoding/bytes.js";
+import { pairEvents, type OperationEvents } from "./encoding/columns.js";
 import { gatherFaults, gatherGroups, gatherMarks, gatherPhases } from "./gather.js";
-import { writeLinearization, type KeyPlaces } from "./linearizations.js";
+import { writeLinearization, type KeyPositions } from "./encoding/linearizations.js";
 import { gatherNodes, sinceLoad, type ReportStatusSample } from "./nodes.js";
-import { EventPacker, PackedHistory } from "./pack-events.js";
+import { EventPacker, PackedHistory, type PackedEvents } from "./encoding/pack-events.js";
 import { payloadVersion, type ExactTimes, type LogExcerpt, type ReportSubject } from "./payload.js";
 import type { Payload, PayloadVerdict, RecordedFile, ReportPlan } from "./payload.js";
 import { drawTrace } from "./trace/diagram.js";
@@ -17,14 +18,14 @@ import { drawTrace } from "./trace/diagram.js";
 export interface ReportInput<Events = Sequence<HistoryEvent>> {
   readonly plan: ReportPlan | RecordedFile;
   readonly subject?: ReportSubject | undefined;
-  /** environment.json: anything that JSON can carry. */
+  /** The content of the run's `environment.json`: versions, hashes and options. */
   readonly environment: unknown;
   readonly events: Events;
   readonly verdict: Verdict;
-  /** Answers of the nodes' admin ports: who led which group, and who was silent. */
+  /** The statuses that Minos polled from the nodes. They tell who led which group, and who gave no answer. */
   readonly status?: readonly ReportStatusSample[];
   readonly logs?: readonly LogExcerpt[];
-  /** What happened inside, where the run was simulated. */
+  /** The messages and state changes of the nodes. Only simulated runs and Maelstrom programs have a trace. */
   readonly trace?: TraceDocument;
   /** The command line that repeats this run. */
   readonly rerun: string;
@@ -33,56 +34,80 @@ export interface ReportInput<Events = Sequence<HistoryEvent>> {
 /** A report's input whose events are iterated only once, or are packed already. */
 export type StreamedReport = Omit<ReportInput, "events"> & { readonly events: Iterable<HistoryEvent> | PackedHistory };
 
-/** Sections of the payload. The columns of the operations follow them. */
+// The indices of the first two sections of the payload. The columns of the operations follow them.
 const jsonSection = 0;
 const linearizationsSection = 1;
 
+interface PackedRun extends PackedEvents {
+  /** The exact times of the operations that a violation names. */
+  readonly exact: readonly ExactTimes[];
+  /** All operations if the run has a trace, because its diagram needs them. Otherwise the list is empty. */
+  readonly operations: readonly OperationEvents[];
+}
+
 /** Packs the operations into columns and collects the other facts that the page needs. */
-function packEvents({ events, verdict, trace }: StreamedReport) {
-  const named = new Set(verdict.violations.flatMap(({ operations, writes = [] }) => [...operations, ...writes]));
-  if (events instanceof PackedHistory) return { ...events.end(), exact: events.timesOf(named), operations: [] };
+function packEvents({ events, verdict, trace }: StreamedReport): PackedRun {
+  const violationOperations = new Set(
+    verdict.violations.flatMap(({ operations, writes = [] }) => [...operations, ...writes]),
+  );
+  if (events instanceof PackedHistory)
+    return { ...events.end(), exact: events.timesOf(violationOperations), operations: [] };
+
   const packer = new EventPacker();
   const exact = new Map<number, ExactTimes>();
-  const drawn: HistoryEvent[] = [];
+  const tracedEvents: HistoryEvent[] = [];
   for (const event of events) {
     const operation = packer.add(event);
     if (operation === null || event.type === "header") continue;
-    if (trace !== undefined) drawn.push(event);
-    if (!named.has(operation)) continue;
+    if (trace !== undefined) tracedEvents.push(event);
+    if (!violationOperations.has(operation)) continue;
+
     const before = exact.get(operation);
     if (before === undefined) exact.set(operation, { operation, callNs: event.time, endNs: null });
     else exact.set(operation, { ...before, endNs: event.time });
   }
+
   return {
     ...packer.end(),
-    exact: [...named].flatMap((operation) => exact.get(operation) ?? []),
-    operations: pairs(drawn),
+    exact: [...violationOperations].flatMap((operation) => exact.get(operation) ?? []),
+    operations: pairEvents(tracedEvents),
   };
 }
 
-/** Moves the linearizations from the JSON into one section, ordered by checker and key. */
-function splitVerdict(verdict: Verdict, places: KeyPlaces): { verdict: PayloadVerdict; linearizations: Uint8Array } {
+/**
+ * Takes the linearizations out of the verdict, because they are too large for JSON, and encodes them in the order of
+ * checkers and keys. Also adds a description to each measure of test strength, which the page cannot look up.
+ */
+function splitVerdict(
+  verdict: Verdict,
+  positions: KeyPositions,
+): { verdict: PayloadVerdict; linearizations: Uint8Array } {
   const writer = new ByteWriter();
   const checkers = verdict.checkers.map((checker) => ({
     ...checker,
     keys: (checker.keys ?? []).map((key) => {
-      writeLinearization(writer, key.linearization, places);
+      writeLinearization(writer, key.linearization, positions);
       return { ...key, linearization: null };
     }),
   }));
-  const strength = verdict.strength.map((one) => ({ ...one, ...describeMeasure(one), enough: keepsBound(one) }));
+  const strength = verdict.strength.map((measure) => ({
+    ...measure,
+    ...describeMeasure(measure),
+    enough: keepsBound(measure),
+  }));
   return { verdict: { ...verdict, checkers, strength }, linearizations: writer.take() };
 }
 
 /** The payload in packed sections: JSON, linearizations, then the columns of the operations. */
 export function encodePayload(input: StreamedReport): Uint8Array {
-  const { packer, dictionaries, others, exact, places, endNs, operations } = packEvents(input);
-  const { verdict, linearizations } = splitVerdict(input.verdict, places);
-  const header = others.find((event) => event.type === "header");
+  const { packer, dictionaries, otherEvents, exact, positions, endNs, operations } = packEvents(input);
+  const { verdict, linearizations } = splitVerdict(input.verdict, positions);
+  const header = otherEvents.find((event) => event.type === "header");
   const { plan, trace } = input;
-  const faults = gatherFaults(others);
+  const faults = gatherFaults(otherEvents);
   const samples = sinceLoad(input.status ?? []);
   const groups = gatherGroups(samples);
+
   const payload: Payload = {
     version: payloadVersion,
     plan,
@@ -99,17 +124,18 @@ export function encodePayload(input: StreamedReport): Uint8Array {
       build: header?.build ?? plan.build,
     },
     endNs,
-    phases: gatherPhases(others, endNs),
+    phases: gatherPhases(otherEvents, endNs),
     faults,
     groups,
     nodes: gatherNodes(samples),
-    marks: gatherMarks(others),
+    marks: gatherMarks(otherEvents),
     exact,
     logs: input.logs ?? [],
     diagram:
       trace === undefined ? null : drawTrace({ trace, violations: verdict.violations, operations, faults, groups }),
     operations: dictionaries,
   };
+
   packer.add(jsonSection, new TextEncoder().encode(JSON.stringify(maskedValue(payload))));
   packer.add(linearizationsSection, linearizations);
   return packer.join();

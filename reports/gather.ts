@@ -1,5 +1,5 @@
-// Turns events and samples into the records that the page draws: faults, phases, leaders and marks
-// on the time axis. Pure.
+// Turns events and status samples into the records that a report draws on its time axis: one record for each fault and
+// each phase, the marks (small events such as the exit of a node), and the role of each node over time.
 import {
   filter,
   type FaultEvent,
@@ -13,8 +13,8 @@ import type { ReportStatusSample } from "./nodes.js";
 import { byName } from "./order.js";
 import type { FaultRecord, GroupRecord, LeaderRecord, MarkRecord, PhaseRecord } from "./payload.js";
 
-const marksLimit = 2000;
-const recordsLimit = 20_000;
+const maxMarks = 2000;
+const maxRoleRecords = 20_000;
 
 /** The time of the latest event. */
 export function endOf(events: Iterable<HistoryEvent>): TimeNs {
@@ -23,6 +23,7 @@ export function endOf(events: Iterable<HistoryEvent>): TimeNs {
   return end;
 }
 
+/** Sums up the events of one fault. The stage `void` means that the fault was skipped. */
 function stateOf(events: readonly FaultEvent[]): FaultRecord["state"] {
   const stages = new Set(events.map((event) => event.stage));
   if (stages.has("void")) return "skipped";
@@ -30,15 +31,17 @@ function stateOf(events: readonly FaultEvent[]): FaultRecord["state"] {
   return stages.has("confirmed-off") ? "confirmed" : "still on";
 }
 
+/** One record for each fault, in the order in which the faults were requested. */
 export function gatherFaults(events: Iterable<HistoryEvent>): readonly FaultRecord[] {
-  const ofFaults = filter(events, (event) => event.type === "fault") as Iterable<FaultEvent>;
-  const records = [...groupBy(ofFaults, ({ fault }) => fault)].map(([fault, own]): FaultRecord => {
-    const time = (stage: FaultEvent["stage"]): TimeNs | null =>
-      own.find((event) => event.stage === stage)?.time ?? null;
-    const { kind = "", spec = null } = own.at(-1) ?? {};
-    // Histories of other tools do not describe their faults.
-    const words = own.findLast((event) => event.words !== undefined)?.words;
+  const faultEvents = filter(events, (event) => event.type === "fault") as Iterable<FaultEvent>;
+  const records = [...groupBy(faultEvents, ({ fault }) => fault)].map(([fault, stages]): FaultRecord => {
+    const timeOfStage = (stage: FaultEvent["stage"]): TimeNs | null =>
+      stages.find((event) => event.stage === stage)?.time ?? null;
+    const { kind = "", spec = null } = stages.at(-1) ?? {};
+    // Minos describes each of its faults in `words`. The histories of other tools have only the kind.
+    const words = stages.findLast((event) => event.words !== undefined)?.words;
     const { title = kind, begins = kind, ends = `The ${kind} ends` } = words ?? {};
+
     return {
       fault,
       kind,
@@ -46,32 +49,35 @@ export function gatherFaults(events: Iterable<HistoryEvent>): readonly FaultReco
       begins,
       ends,
       spec,
-      targets: [...new Set(own.flatMap((event) => event.targets))],
-      requestedNs: time("requested") ?? own[0]?.time ?? 0,
-      confirmedOnNs: time("confirmed-on"),
-      healRequestedNs: time("heal-requested"),
-      confirmedOffNs: time("confirmed-off"),
-      state: stateOf(own),
-      evidence: own.map((event) => ({ stage: event.stage, timeNs: event.time, evidence: event.evidence })),
+      targets: [...new Set(stages.flatMap((event) => event.targets))],
+      requestedNs: timeOfStage("requested") ?? stages[0]?.time ?? 0,
+      confirmedOnNs: timeOfStage("confirmed-on"),
+      healRequestedNs: timeOfStage("heal-requested"),
+      confirmedOffNs: timeOfStage("confirmed-off"),
+      state: stateOf(stages),
+      evidence: stages.map((event) => ({ stage: event.stage, timeNs: event.time, evidence: event.evidence })),
     };
   });
   return records.sort((a, b) => a.requestedNs - b.requestedNs || a.fault - b.fault);
 }
 
+/** Each phase lasts until the next one begins. The phase `end` only marks the end of the run. */
 export function gatherPhases(events: readonly HistoryEvent[], endNs: TimeNs): readonly PhaseRecord[] {
   const starts = events.filter((event) => event.type === "phase");
-  return starts.flatMap((start, index) =>
-    start.phase === "end" ? [] : [{ phase: start.phase, fromNs: start.time, toNs: starts[index + 1]?.time ?? endNs }],
-  );
+  return starts
+    .map(({ phase, time }, index) => ({ phase, fromNs: time, toNs: starts[index + 1]?.time ?? endNs }))
+    .filter(({ phase }) => phase !== "end");
 }
 
+/** One mark for each event of a node or the runner, except for expected assertions and broken connections. */
 export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecord[] {
   const marks: MarkRecord[] = [];
   for (const event of events) {
     if (event.type !== "node" && event.type !== "runner") continue;
     if ((event.what === "assertion" && event.expected) || event.what === "broken-connection") continue;
-    if (marks.length === marksLimit) {
-      const detail = `more than ${marksLimit} marks: the rest are in history.jsonl`;
+
+    if (marks.length === maxMarks) {
+      const detail = `more than ${maxMarks} marks: the rest are in history.jsonl`;
       marks.push({ timeNs: event.time, node: null, what: "note", expected: true, detail });
       break;
     }
@@ -101,27 +107,30 @@ function markOf(event: NodeEvent | RunnerEvent): MarkRecord {
 /** The role of each node in each group over time. Only changes are kept. */
 export function gatherGroups(samples: readonly ReportStatusSample[]): readonly GroupRecord[] {
   const groups = new Map<number, Map<string, LeaderRecord[]>>();
-  const groupsOf = new Map<string, Set<number>>();
-  const add = (group: number, node: string, record: LeaderRecord): void => {
+  const groupsOfNode = new Map<string, Set<number>>();
+  const addIfChanged = (group: number, node: string, record: LeaderRecord): void => {
     const lanes = getOrCreate(groups, group, () => new Map<string, LeaderRecord[]>());
     const records = getOrCreate(lanes, node, () => []);
     const last = records.at(-1);
-    const same = last?.role === record.role && last.leader === record.leader && last.ballot === record.ballot;
-    if (!same && records.length < recordsLimit) records.push(record);
+    const isUnchanged = last?.role === record.role && last.leader === record.leader && last.ballot === record.ballot;
+    if (!isUnchanged && records.length < maxRoleRecords) records.push(record);
   };
+
   for (const { time_ns: timeNs, node, status } of samples.toSorted((a, b) => a.time_ns - b.time_ns)) {
     if (status === null) {
-      for (const group of groupsOf.get(node) ?? [])
-        add(group, node, { timeNs, role: "silent", leader: null, ballot: "" });
+      for (const group of groupsOfNode.get(node) ?? [])
+        addIfChanged(group, node, { timeNs, role: "silent", leader: null, ballot: "" });
       continue;
     }
+
     for (const { group, leader = null, ballot = "", members } of status.groups) {
-      // A removed node keeps its lane, or that would show its last role for ever.
-      if (!members.includes(node) && groupsOf.get(node)?.has(group) !== true) continue;
-      getOrCreate(groupsOf, node, () => new Set<number>()).add(group);
-      add(group, node, { timeNs, role: leader === node ? "leader" : "follower", leader, ballot });
+      // A node that has left the group still gets records. Otherwise the page would show its last role for ever.
+      if (!members.includes(node) && groupsOfNode.get(node)?.has(group) !== true) continue;
+      getOrCreate(groupsOfNode, node, () => new Set<number>()).add(group);
+      addIfChanged(group, node, { timeNs, role: leader === node ? "leader" : "follower", leader, ballot });
     }
   }
+
   return [...groups]
     .toSorted(([a], [b]) => a - b)
     .map(([group, lanes]) => ({

@@ -1,6 +1,8 @@
-// HTML templates that escape every value that is not already `Html`.
+// The building blocks of the static pages about many runs. These pages show text from the system under test, which
+// must never become markup. So they are written with the template tag `markup`, which escapes every inserted value
+// unless it is the result of another `markup`.
 
-/** Text that is HTML. */
+/** Text that is already HTML, and so is inserted without escaping. */
 export class Html {
   constructor(readonly text: string) {}
 }
@@ -23,6 +25,7 @@ function textOf(content: Content): string {
   return typeof content === "object" ? content.map(textOf).join("") : escapeHtml(String(content));
 }
 
+/** A template tag that escapes its values: markup`<b>${"a < b"}</b>` gives `<b>a &lt; b</b>`. */
 export function markup(parts: TemplateStringsArray, ...contents: readonly Content[]): Html {
   return new Html(String.raw({ raw: parts }, ...contents.map(textOf)));
 }
@@ -30,7 +33,7 @@ export function markup(parts: TemplateStringsArray, ...contents: readonly Conten
 export const section = (title: string, body: Content): Html =>
   markup`<section>${title !== "" && markup`<h2>${title}</h2>`}${body}</section>`;
 
-/** The CSS class and the sign of each state of a run. */
+/** The CSS class (`kind`) and the sign of each state of a run. */
 export const stateStyles = {
   valid: { kind: "good", sign: "✓" },
   violation: { kind: "bad", sign: "✗" },
@@ -52,29 +55,32 @@ function cell(content: Content): Html {
 
 /** A table that scrolls sideways if it is too wide. */
 export function table(heads: readonly string[], rows: readonly (readonly Content[])[]): Html {
-  const head = heads.map((name, at) =>
-    rows.some((row) => typeof row[at] === "number")
+  const headCells = heads.map((name, column) =>
+    rows.some((row) => typeof row[column] === "number")
       ? markup`<th scope="col" class="number">${name}</th>`
       : markup`<th scope="col">${name}</th>`,
   );
+  const bodyRows = rows.map((row) => markup`<tr>${row.map(cell)}</tr>`);
   return wide(
     heads.filter(Boolean).join(", "),
-    markup`<table><thead><tr>${head}</tr></thead><tbody>${rows.map((row) => markup`<tr>${row.map(cell)}</tr>`)}</tbody></table>`,
+    markup`<table><thead><tr>${headCells}</tr></thead><tbody>${bodyRows}</tbody></table>`,
   );
 }
 
+/** Wraps content in a region that scrolls sideways. `label` names the region for screen readers. */
 export const wide = (label: string, body: Html): Html =>
   markup`<div class="wide" tabindex="0" role="region" aria-label="${label}">${body}</div>`;
 
 export interface HtmlPage {
   readonly title: string;
-  /** `good`, `bad`, `unsure` or `none`. */
+  /** The CSS class that colours the header: `good`, `bad`, `unsure` or `none`. */
   readonly kind: string;
   readonly heading: string;
+  /** The sentence below the heading. */
   readonly headline: Content;
   readonly main: Content;
   readonly links?: readonly (readonly [path: string, title: string])[];
-  /** The page reloads itself. */
+  /** Whether the page reloads itself every ten seconds. */
   readonly live?: boolean;
 }
 

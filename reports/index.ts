@@ -16,4 +16,4 @@ export { traceText } from "./trace/text.js";
 export { figuresOf, isolationOf, meaningOf, stillHolding, verdictNames, systemOfPlan } from "./verdict-labels.js";
 export { reportOfHistory } from "./recorded-history.js";
 export type { LogExcerpt, ReportPlan, ReportSubject } from "./payload.js";
-export { PackedHistory } from "./pack-events.js";
+export { PackedHistory } from "./encoding/pack-events.js";

@@ -1,4 +1,6 @@
-// A violation as Markdown for an issue. Its reader knows the system, but has never seen Minos.
+// Writes a violation as Markdown for the issue tracker of the system under test (`minos report --issue`). The reader
+// knows that system but has never seen Minos, so the text explains each fault and each term that it uses. The facts
+// come from the same functions as those on the report's first screen.
 import type { Violation } from "../checker/index.js";
 import { masked } from "../history/index.js";
 import type { ReportInput } from "./encode-payload.js";
@@ -8,88 +10,131 @@ import { kindsOf, nameOf } from "./verdict-labels.js";
 import { faultsAround, outageOf, planPhrases, promiseOf, spanOf, versionsOf } from "./viewer/src/facts.js";
 import { faultsDuring, targetText, type Span } from "./viewer/src/faults.js";
 import { letter, seconds } from "./viewer/src/format.js";
-import { badgeOf, coreOf, describe, operationOf, whoOf, type Run } from "./viewer/src/load.js";
+import { describeOperation } from "./viewer/src/describe-operation.js";
+import { badgeOf, coreOf, operationOf, describeClient, type Run } from "./viewer/src/run.js";
 
-type Kinds = ReadonlyMap<string, { readonly description: string }>;
-type LogAt = (node: string, atNs: number) => LogExcerpt | null;
+/** The description of each kind of fault, by its name. */
+type FaultKinds = ReadonlyMap<string, { readonly description: string }>;
+/** Reads the part of a node's log around a moment. */
+type LogReader = (node: string, atNs: number) => LogExcerpt | null;
 
+/** The issue lists at most this many operations, faults and dependencies. */
 const maxListed = 12;
-/** GitHub takes 65,536 characters for an issue. */
+/** GitHub allows 65,536 characters in an issue, and logs may take about half of them. */
 const maxLogCharacters = 30_000;
 
-/** What only users of Minos need in the description of a fault: sentences about its options, links and markup. */
-const forUsers = /(?<=\.) [^.]*`[a-z][^.]*\.|(?<=\.) \w+ \[.*| \(\[.*?\)\)|[`[]|\]\(.*?\)/g;
+const maxLogLineCharacters = 400;
+/** A log excerpt continues for this many lines after the moment of interest. */
+const logLinesAfter = 10;
+
+/** The parts of a fault's description that only users of Minos need. */
+const minosOnlyText = new RegExp(
+  [
+    /(?<=\.) [^.]*`[a-z][^.]*\./, // a later sentence that names an option
+    /(?<=\.) \w+ \[.*/, // a closing reference, such as "See [the docs]…"
+    / \(\[.*?\)\)/, // a link in parentheses
+    /[`[]|\]\(.*?\)/, // the remaining markup of code and links
+  ]
+    .map(({ source }) => source)
+    .join("|"),
+  "g",
+);
+/** Characters that would begin markup or a link, or mention a user. */
+const markdownSyntax = /[\\`*<|]|\](?=\()|(?<!\w)@/g;
+/** Everything but the first and the last 200 characters. */
+const middleOfLongText = /(?<=^.{200}).+(?=.{200})/s;
 
 /** The text of a system must not become markup, or mention a user. */
-const plain = (text = ""): string => oneLine(text).replaceAll(/[\\`*<|]|\](?=\()|(?<!\w)@/g, "\\$&");
+const escapeMarkdown = (text = ""): string => oneLine(text).replaceAll(markdownSyntax, "\\$&");
+/** Masks secrets, and replaces line breaks and other control characters by spaces. */
 const oneLine = (text: string): string => masked(text).replaceAll(/\p{Cc}+/gu, " ");
+/** A heading with its paragraphs, or nothing if all of them are empty. */
 const section = (title: string, parts: readonly string[]) => (parts.some(Boolean) ? [`## ${title}`, ...parts] : []);
+
 export const markdownList = (items: readonly string[], isNumbered = false): string =>
-  items.map((item, at) => `${isNumbered ? `${at + 1}.` : "-"} ${plain(item)}`).join("\n");
+  items.map((item, index) => `${isNumbered ? `${index + 1}.` : "-"} ${escapeMarkdown(item)}`).join("\n");
 
 /** The paragraphs about the first violation, if any. `kinds` describes faults, and `logAt` reads more of a node's log. */
-export function issueParagraphs(input: ReportInput, kinds: Kinds, logAt?: LogAt): readonly string[] {
+export function issueParagraphs(input: ReportInput, kinds: FaultKinds, logAt?: LogReader): readonly string[] {
   const run = runOfReport(input);
   const { verdict, logs } = run.payload;
   const [violation] = verdict.violations;
   if (violation === undefined) return [];
+
   const { documented, known } = violation;
   const outage = outageOf(run, violation);
   const rows = outage === null ? coreOf(violation).slice(-maxListed) : violation.operations.slice(0, 5);
   const operations = rows.map((row) => operationOf(run, row));
   const callsNs = operations.map(({ callNs }) => callNs);
   const { toNs } = spanOf(run, violation);
-  // The excerpt of a busy node begins after the first operations.
-  const earlier = operations.flatMap(({ node, callNs, endNs }) => {
-    const late = logs.find((log) => log.node === node && (log.timesNs?.[0] ?? 0) > callNs);
-    const log = late && logAt?.(late.node, endNs ?? callNs);
-    return log ? logOf(log, endNs ?? callNs, maxLogCharacters / 3 / rows.length) : [];
+
+  // The report's excerpt of a busy node's log may begin after an operation was called. Then more of the log is read.
+  const earlierLogs = operations.flatMap(({ node, callNs, endNs }) => {
+    const lateExcerpt = logs.find((log) => log.node === node && (log.timesNs?.[0] ?? 0) > callNs);
+    const log = lateExcerpt && logAt?.(lateExcerpt.node, endNs ?? callNs);
+    return log ? formatLog(log, endNs ?? callNs, maxLogCharacters / 3 / rows.length) : [];
   });
-  const around = faultsAround(run, violation);
-  const faults = [...new Set(around.map(({ fault }) => fault.record.kind))].join(" and ");
+  const finalLogs = logs.map((log) => formatLog(log, toNs, maxLogCharacters / logs.length));
+
+  const nearbyFaults = faultsAround(run, violation);
+  const faultKinds = [...new Set(nearbyFaults.map(({ fault }) => fault.record.kind))].join(" and ");
+  const titleSuffix = faultKinds === "" ? "" : ` (faults: ${escapeMarkdown(faultKinds)})`;
+  const context = [outage, ...nearbyFaults].flatMap((fact) => fact?.message ?? []).join(" ");
+  const findings = kindsOf(verdict).join(", ");
+
   return [
-    `# Violation: ${plain(nameOf(violation))}${faults && ` (faults: ${plain(faults)})`}`,
-    plain(`Minos, a fault-injection tester, found: ${kindsOf(verdict).join(", ")}. ${promiseOf(run, violation)}`),
-    plain(violation.message),
-    plain([outage, ...around].flatMap((one) => one?.message ?? []).join(" ")),
-    plain(documented && `The system documents this: ${documented.message} ${documented.source}`),
-    plain(known && `Known bug: ${known.title} ${known.link}`),
+    `# Violation: ${escapeMarkdown(nameOf(violation))}${titleSuffix}`,
+    escapeMarkdown(`Minos, a fault-injection tester, found: ${findings}. ${promiseOf(run, violation)}`),
+    escapeMarkdown(violation.message),
+    escapeMarkdown(context),
+    escapeMarkdown(documented && `The system documents this: ${documented.message} ${documented.source}`),
+    escapeMarkdown(known && `Known bug: ${known.title} ${known.link}`),
     ...section("Set-up", [markdownList([...planPhrases(run.payload), ...versionsOf(run)])]),
-    ...section("Faults", faultsOf(run, [toNs, outage?.fromNs ?? [], callsNs].flat(), kinds)),
-    ...section("Operations", rows.length === 0 ? [] : operationsOf(run, violation, rows)),
-    ...section("Logs", [...earlier, ...logs.map((log) => logOf(log, toNs, maxLogCharacters / logs.length))]),
+    ...section("Faults", describeFaults(run, [toNs, outage?.fromNs ?? [], callsNs].flat(), kinds)),
+    ...section("Operations", rows.length === 0 ? [] : describeOperations(run, violation, rows)),
+    ...section("Logs", [...earlierLogs, ...finalLogs]),
   ].filter(Boolean);
 }
 
 /** The faults that came closest to these moments, and what each kind does. */
-function faultsOf(run: Run, momentsNs: readonly number[], kinds: Kinds): readonly string[] {
+function describeFaults(run: Run, momentsNs: readonly number[], kinds: FaultKinds): readonly string[] {
   const distance = ({ fromNs, toNs }: Span) => Math.min(...momentsNs.map((ns) => Math.max(0, fromNs - ns, ns - toNs)));
-  const all = faultsDuring(run.faults, -Infinity, Math.max(...momentsNs));
+  const earlierFaults = faultsDuring(run.faults, -Infinity, Math.max(...momentsNs));
   // A recorded history may not tell its faults.
-  if (all.length === 0) return isRecorded(run.payload.plan) ? [] : ["No fault was injected before the violation."];
-  const closest = all.toSorted((one, other) => distance(one) - distance(other)).slice(0, maxListed);
-  const shown = all.filter((fault) => closest.includes(fault));
+  if (earlierFaults.length === 0)
+    return isRecorded(run.payload.plan) ? [] : ["No fault was injected before the violation."];
+
+  const closest = earlierFaults.toSorted((one, other) => distance(one) - distance(other)).slice(0, maxListed);
+  const shown = earlierFaults.filter((fault) => closest.includes(fault));
   const steps = shown.map(({ fromNs, toNs, record: { title, begins, ends, state, targets } }) => {
     const end = state === "confirmed" ? `By ${seconds(toNs)}: ${ends}.` : `It was ${state}.`;
-    const what = begins === title ? `${title} (${targetText(targets)})` : begins;
-    return `At ${seconds(fromNs)}: ${what}${what.includes(title) ? "" : ` [${title}]`}. ${end}`;
+    const action = begins === title ? `${title} (${targetText(targets)})` : begins;
+    const titleNote = action.includes(title) ? "" : ` [${title}]`;
+    return `At ${seconds(fromNs)}: ${action}${titleNote}. ${end}`;
   });
+
   const used = [...kinds].filter(([kind]) => shown.some(({ record }) => record.kind === kind));
-  const meanings = used.map(([kind, { description }]) => `${kind}: ${description.replaceAll(forUsers, "")}`);
-  const lead = `Faults until the violation: ${all.length}.${all.length > maxListed ? " These came closest to it." : ""}`;
+  const meanings = used.map(([kind, { description }]) => `${kind}: ${description.replaceAll(minosOnlyText, "")}`);
+  const selectionNote = earlierFaults.length > maxListed ? " These came closest to it." : "";
+  const lead = `Faults until the violation: ${earlierFaults.length}.${selectionNote}`;
   return [`${lead} Times count from the start of the load.`, markdownList(steps, true), markdownList(meanings)];
 }
 
-function operationsOf(run: Run, violation: Violation, rows: readonly number[]): readonly string[] {
-  const lines = rows.map((row, place) => {
-    const one = operationOf(run, row);
-    const { asked, answered } = describe(run, row);
+/** A table of the operations in `rows`, how to read it, and the dependencies between transactions. */
+function describeOperations(run: Run, violation: Violation, rows: readonly number[]): readonly string[] {
+  const lines = rows.map((row, index) => {
+    const operation = operationOf(run, row);
+    const { asked, answered } = describeOperation(run, row);
     const error = run.operations.error(row);
-    const times = [one.callNs, one.endNs].map((ns) => (ns === null ? "never" : seconds(ns, 4)));
-    const answer = `${answered}${error === null ? "" : `: ${error}`}${row === violation.culprit ? " (wrong)" : ""}`;
-    const cells = [badgeOf(run, place + 1), ...times, whoOf(one), one.key, asked, answer];
-    return `| ${cells.map((cell) => plain(masked(cell).replace(/(?<=^.{200}).+(?=.{200})/s, "…"))).join(" | ")} |`;
+    const times = [operation.callNs, operation.endNs].map((ns) => (ns === null ? "never" : seconds(ns, 4)));
+    const errorNote = error === null ? "" : `: ${error}`;
+    const culpritNote = row === violation.culprit ? " (wrong)" : "";
+    const answer = `${answered}${errorNote}${culpritNote}`;
+    const cells = [badgeOf(run, index + 1), ...times, describeClient(operation), operation.key, asked, answer];
+    const shortened = cells.map((cell) => escapeMarkdown(masked(cell).replace(middleOfLongText, "…")));
+    return `| ${shortened.join(" | ")} |`;
   });
+
   const edges = violation.counterexample?.edges.slice(0, maxListed) ?? [];
   return [
     ["| | called | ended | client | key | request | answer |", `|${" --- |".repeat(7)}`, ...lines].join("\n"),
@@ -99,11 +144,13 @@ function operationsOf(run: Run, violation: Violation, rows: readonly number[]): 
   ];
 }
 
-/** As many lines as fit, up to a few after the moment `atNs`. */
-function logOf({ node, lines, timesNs = [] }: LogExcerpt, atNs: number, maxCharacters: number): string {
+/** A collapsed block with the last lines that fit into `maxCharacters`. It ends a few lines after `atNs`. */
+function formatLog({ node, lines, timesNs = [] }: LogExcerpt, atNs: number, maxCharacters: number): string {
   const times = timesNs.map((ns) => seconds(ns));
-  const timed = lines.map((line, at) => `\n    ${times[at] ?? ""} ${oneLine(line).slice(0, 400)}`);
-  const shown = timed.filter((_, at) => (timesNs[at - 10] ?? -Infinity) <= atNs).join("");
+  const timed = lines.map(
+    (line, index) => `\n    ${times[index] ?? ""} ${oneLine(line).slice(0, maxLogLineCharacters)}`,
+  );
+  const shown = timed.filter((_, index) => (timesNs[index - logLinesAfter] ?? -Infinity) <= atNs).join("");
   const text = shown.slice(shown.indexOf("\n", shown.length - maxCharacters));
-  return `<details><summary>The log of ${plain(node)} until about ${seconds(atNs)}</summary>\n${text}\n\n</details>`;
+  return `<details><summary>The log of ${escapeMarkdown(node)} until about ${seconds(atNs)}</summary>\n${text}\n\n</details>`;
 }

@@ -1,4 +1,6 @@
-// Turns status samples into a time series for each node, downsampled to a fixed size. Pure.
+// During a run, Minos polls the status of each node several times a second. This file turns those samples into one
+// time series for each node. A long run is downsampled to about 400 points, but keeps every period in which a node
+// was "silent", that is, did not answer the poll.
 import { ReasonTally, type CountedReason } from "../history/index.js";
 import { groupBy } from "../checker/index.js";
 import type { StatusSample } from "../cluster/index.js";
@@ -8,34 +10,40 @@ import { byName } from "./order.js";
 export type ReportStatusSample = Pick<StatusSample, "time_ns" | "node" | "status"> &
   Partial<Pick<StatusSample, "error" | "cpu_time_ms" | "resident_bytes">>;
 
-/** A node's samples as columns. Times are whole milliseconds since the previous sample. */
+/** The samples of one node. Each list but `silentAt` and `silences` has one entry for each sample. */
 export interface NodeSeries {
   readonly node: string;
+  /** The replication group in which the node was last a member, or null if that is unknown. */
   readonly group: number | null;
+  /** The whole milliseconds since the previous sample. */
   readonly stepsMs: readonly number[];
   /** Indices of the samples that the node did not answer. */
   readonly silentAt: readonly number[];
-  /** Why it did not answer, counted over all samples. */
+  /** Why the node did not answer, counted before downsampling. */
   readonly silences: readonly CountedReason[];
-  /** Decided entries. An item, or the whole column, is null if the system did not report it. */
+  /** How many log entries the node had decided (committed). An item, or the whole list, is null if not reported. */
   readonly decided: readonly (number | null)[] | null;
   /** Percent of one processor since the previous sample; null if not measured. */
   readonly cpuPercent: readonly (number | null)[] | null;
   readonly memoryMb: readonly (number | null)[] | null;
 }
 
-const pointsWanted = 400;
+const targetSampleCount = 400;
 
-/** Drops the samples from before the load, because their clock had another origin. */
+/**
+ * Drops the samples from before the load began. The run's clock starts again from zero at that moment, so a node's
+ * earlier samples are recognised by the step back in time that follows them.
+ */
 export function sinceLoad<Sample extends Pick<StatusSample, "time_ns" | "node">>(
   samples: readonly Sample[],
 ): readonly Sample[] {
   const byNode = new Map<string, Sample[]>();
   for (const sample of samples) {
-    const own = byNode.get(sample.node);
-    const last = own?.at(-1);
-    if (own === undefined || (last !== undefined && last.time_ns > sample.time_ns)) byNode.set(sample.node, [sample]);
-    else own.push(sample);
+    const nodeSamples = byNode.get(sample.node);
+    const last = nodeSamples?.at(-1);
+    if (nodeSamples === undefined || (last !== undefined && last.time_ns > sample.time_ns))
+      byNode.set(sample.node, [sample]);
+    else nodeSamples.push(sample);
   }
   return [...byNode.values()].flat();
 }
@@ -43,7 +51,7 @@ export function sinceLoad<Sample extends Pick<StatusSample, "time_ns" | "node">>
 export function gatherNodes(samples: readonly ReportStatusSample[]): readonly NodeSeries[] {
   return [...groupBy(samples, ({ node }) => node)]
     .toSorted(([one], [other]) => byName(one, other))
-    .map(([node, own]) => ({ ...seriesOf(node, thinned(own)), silences: silencesOf(own) }));
+    .map(([node, nodeSamples]) => ({ ...seriesOf(node, downsample(nodeSamples)), silences: silencesOf(nodeSamples) }));
 }
 
 const ownGroup = ({ node, status }: ReportStatusSample) =>
@@ -56,31 +64,36 @@ function silencesOf(samples: readonly ReportStatusSample[]): NodeSeries["silence
 }
 
 /** Keeps every nth sample, and those at which a node falls silent or answers again. */
-function thinned(samples: readonly ReportStatusSample[]): readonly ReportStatusSample[] {
-  const step = Math.ceil(samples.length / pointsWanted);
-  return samples.filter((sample, at) => {
-    const before = samples[at - 1];
-    return at % step === 0 || at === samples.length - 1 || (before?.status === null) !== (sample.status === null);
+function downsample(samples: readonly ReportStatusSample[]): readonly ReportStatusSample[] {
+  const step = Math.ceil(samples.length / targetSampleCount);
+  return samples.filter((sample, index) => {
+    const wasSilent = samples[index - 1]?.status === null;
+    const isSilent = sample.status === null;
+    return index % step === 0 || index === samples.length - 1 || wasSilent !== isSilent;
   });
 }
 
 function seriesOf(node: string, samples: readonly ReportStatusSample[]): Omit<NodeSeries, "silences"> {
   const last = samples.findLast(({ status }) => status !== null);
   const hasCpuTime = samples.some(({ cpu_time_ms: cpu }) => typeof cpu === "number");
-  const weighed = samples.some(({ resident_bytes: bytes }) => typeof bytes === "number");
+  const hasMemory = samples.some(({ resident_bytes: bytes }) => typeof bytes === "number");
   const decided = samples.map((sample) => ownGroup(sample)?.decidedIndex ?? null);
   const timesMs = samples.map(({ time_ns: timeNs }) => Math.round(timeNs / 1e6));
+
   return {
     node,
     group: last === undefined ? null : (ownGroup(last)?.group ?? null),
-    stepsMs: timesMs.map((ms, at) => ms - (timesMs[at - 1] ?? 0)),
-    silentAt: samples.flatMap(({ status }, at) => (status === null ? [at] : [])),
+    stepsMs: timesMs.map((ms, index) => ms - (timesMs[index - 1] ?? 0)),
+    silentAt: [...samples.keys()].filter((index) => samples[index]?.status === null),
     decided: decided.every((value) => value === null) ? null : decided,
-    cpuPercent: hasCpuTime ? samples.map((sample, at) => cpuShare(samples[at - 1], sample)) : null,
-    memoryMb: weighed
-      ? samples.map(({ resident_bytes: bytes }) => (typeof bytes === "number" ? Math.round(bytes / 1e5) / 10 : null))
-      : null,
+    cpuPercent: hasCpuTime ? samples.map((sample, index) => cpuShare(samples[index - 1], sample)) : null,
+    memoryMb: hasMemory ? samples.map(memoryMbOf) : null,
   };
+}
+
+/** The resident memory, rounded to a tenth of a megabyte. */
+function memoryMbOf({ resident_bytes: bytes }: ReportStatusSample): number | null {
+  return typeof bytes === "number" ? Math.round(bytes / 1e5) / 10 : null;
 }
 
 /** Percent of a processor between two samples; null across a restart, which resets the counter. */
@@ -88,6 +101,7 @@ function cpuShare(before: ReportStatusSample | undefined, sample: ReportStatusSa
   const from = before?.cpu_time_ms;
   const to = sample.cpu_time_ms;
   if (before === undefined || typeof from !== "number" || typeof to !== "number" || to < from) return null;
+
   const ms = (sample.time_ns - before.time_ns) / 1e6;
   return ms <= 0 ? null : Math.round(((to - from) / ms) * 1000) / 10;
 }

@@ -1,9 +1,10 @@
-// All the data that the page gets: a small JSON document and the large columns of operations. Each
-// section is deflated; then they are joined and encoded in base 64.
+// The types of the payload, which is all the data that a report carries about its run. `Payload` is the JSON part.
+// The operations and linearizations are too large for JSON, and travel beside it in binary sections (`encoding/`).
+// `encode-payload.ts` writes the payload, and the viewer reads it in the browser.
 import type { JsonValue, NodeEvent, Reading, RunnerEvent, TimeNs } from "../history/index.js";
 import type { Measure, MeasureDescription, Verdict } from "../checker/index.js";
 import type { Plan } from "../cluster/index.js";
-import type { Dictionaries } from "./columns.js";
+import type { Dictionaries } from "./encoding/columns.js";
 import type { NodeSeries } from "./nodes.js";
 import type { Diagram } from "./trace/diagram.js";
 
@@ -14,15 +15,18 @@ export const payloadElement = "minos-data";
 /** The part of a plan that the report needs. */
 export type ReportPlan = Omit<Plan, "version" | "requirements" | "checker">;
 
-/** What the source of the system says about it. */
+/** What the report must know about the system under test beyond the plan. `plan/sources/` provides it. */
 export interface ReportSubject {
   /** The name of the system, if the plan's own is not enough. */
   readonly title?: string | undefined;
-  /** False: the report has only the messages and the logs of the nodes, and neither leaders nor disks. */
+  /** False if Minos cannot see inside the nodes, as with Maelstrom programs. The report then omits leaders and disks. */
   readonly hasStatus?: boolean | undefined;
 }
 
-/** How the page's nanoseconds stand for the times of a history: `time = origin + ns / scale`. */
+/**
+ * The page counts nanoseconds from zero, but a history from another tool may count lines, or begin at any time.
+ * This clock converts the page's nanoseconds back to the history's times: `time = origin + ns / scale`.
+ */
 export interface PageClock {
   /** The history's unit: nanoseconds, line numbers or event numbers. */
   readonly unit: Reading["clock"];
@@ -32,6 +36,7 @@ export interface PageClock {
 
 /** Replaces the plan for a history that was read from a file. */
 export interface RecordedFile {
+  /** Stands where a plan names its backend. */
   readonly on: "file";
   readonly name: string;
   readonly build: null;
@@ -44,25 +49,30 @@ export function isRecorded(plan: ReportPlan | RecordedFile): plan is RecordedFil
   return "assumed" in plan;
 }
 
-/** The clock of a run, which the page uses unchanged. */
+/** The clock of a run by Minos, whose times need no conversion. */
 export const runClock: PageClock = { unit: "times", scale: 1, origin: 0 };
 export const pageClock = (plan: ReportPlan | RecordedFile): PageClock => (isRecorded(plan) ? plan.clock : runClock);
 
 /** One fault with its events. A time is null if the fault never reached that stage. */
 export interface FaultRecord {
+  /** The number of the fault within its run. */
   readonly fault: number;
   readonly kind: string;
-  /** `partition isolate-leader, stall`, `kill`, `latency 40 ± 15 ms`. */
+  /** A short name, such as `kill` or `latency 40 ± 15 ms`. */
   readonly title: string;
-  /** Its start and its end, for the description of a violation. */
+  /** A clause that tells what happened when the fault began. */
   readonly begins: string;
+  /** A clause that tells what happened when the fault ended. */
   readonly ends: string;
+  /** The fault as it was planned. The page only displays it. */
   readonly spec: JsonValue;
+  /** Nodes, such as `n1`, or directed links, such as `n2>n1`. */
   readonly targets: readonly string[];
   readonly requestedNs: TimeNs;
   readonly confirmedOnNs: TimeNs | null;
   readonly healRequestedNs: TimeNs | null;
   readonly confirmedOffNs: TimeNs | null;
+  /** `confirmed`: Minos saw the fault begin and end at its target. `still on`: it saw only the beginning. */
   readonly state: "confirmed" | "still on" | "unconfirmed" | "skipped";
   readonly evidence: readonly { readonly stage: string; readonly timeNs: TimeNs; readonly evidence: JsonValue }[];
 }
@@ -83,17 +93,19 @@ export interface LeaderRecord {
   readonly ballot: string;
 }
 
+/** The roles of one node over time, which the timeline draws as one lane. */
 export interface NodeLane {
   readonly node: string;
   readonly records: readonly LeaderRecord[];
 }
 
+/** A group is a set of nodes that hold copies of the same keys, and elect one leader. */
 export interface GroupRecord {
   readonly group: number;
   readonly nodes: readonly NodeLane[];
 }
 
-/** A start, an exit, a panic, a change of leader, or trouble of Minos itself. */
+/** A small event that the timeline shows as a sign: a start, an exit, a change of leader, or a problem of Minos. */
 export type MarkRecord = MarkOf<NodeEvent | RunnerEvent>;
 
 type MarkOf<Event> = Event extends NodeEvent | RunnerEvent
@@ -121,9 +133,10 @@ export interface LogExcerpt {
   readonly timesNs?: readonly TimeNs[];
 }
 
-/** A measure with its description, and whether its value keeps its bound. */
+/** A measure of test strength with its description. `enough` says whether it meets its requirement. */
 export type PayloadMeasure = Measure & MeasureDescription & { readonly enough: boolean };
-/** Its linearizations are null, because they are stored in a separate section. */
+
+/** The verdict in the JSON part. The keys' linearizations are null here, because a binary section holds them. */
 export interface PayloadVerdict extends Verdict {
   readonly strength: readonly PayloadMeasure[];
 }
@@ -134,7 +147,9 @@ export interface Payload {
   readonly subject?: ReportSubject | undefined;
   readonly environment: JsonValue;
   readonly verdict: PayloadVerdict;
+  /** The command line that repeats the run. */
   readonly rerun: string;
+  /** Facts from the header of the history. */
   readonly run: {
     readonly id: string;
     readonly startedAt: string;
@@ -152,7 +167,7 @@ export interface Payload {
   readonly marks: readonly MarkRecord[];
   readonly exact: readonly ExactTimes[];
   readonly logs: readonly LogExcerpt[];
-  /** Simulated runs only. */
+  /** The data for the diagram of messages, or null if the run has no trace. */
   readonly diagram: Diagram | null;
   readonly operations: Dictionaries;
 }

@@ -4,11 +4,11 @@ import { expect, test } from "vitest";
 import { judge, linearizable, type Verdict } from "../checker/index.js";
 import { readHistory, type HistoryDocument } from "../history/index.js";
 import { encodePayload } from "./encode-payload.js";
-import { unpackSections } from "./pack-sections.js";
+import { unpackSections } from "./encoding/pack-sections.js";
 import { reportOfHistory } from "./recorded-history.js";
 import { drawPicture } from "./picture/picture.js";
 import { seconds, duration, timeTicks } from "./viewer/src/format.js";
-import { runOf } from "./viewer/src/load.js";
+import { decodeRun } from "./viewer/src/run.js";
 import { historyFile } from "./viewer/src/timeline/history-file.js";
 
 const steps = [
@@ -59,7 +59,7 @@ test.each([
     rerun: "minos check some.edn",
   });
   const picture = drawPicture(input).svg;
-  const run = runOf(unpackSections(encodePayload(input)));
+  const run = decodeRun(unpackSections(encodePayload(input)));
   const [violation] = run.payload.verdict.violations;
   expect(seconds(violation?.timeNs ?? 0)).toBe(certain);
   expect(picture).toContain(certain.replace(".000 s", ".0000 s"));

@@ -19,19 +19,22 @@ export interface RecordedHistory {
   readonly name: string;
   /** The assumptions behind the verdict, a few words each. */
   readonly assumed: readonly string[];
+  /** What the file's times count: nanoseconds, lines or events. */
   readonly clock: Reading["clock"];
   readonly events: Sequence<HistoryEvent>;
-  /** Null if no model judged it. */
+  /** The model against which the history was checked, or null if there was none. */
   readonly model: string | null;
+  /** The model's initial value. */
   readonly initial: JsonValue;
+  /** Whether operations carry keys that are judged independently. */
   readonly keyed: boolean;
   readonly verdict: Verdict;
-  /** The command that judges it again. */
+  /** The command that checks the file again. */
   readonly rerun: string;
 }
 
-/** Nanoseconds on the page for one step of the file. The page resolves only microseconds. */
-const perStep = 1e6;
+/** The page resolves only microseconds. So one line, or one tick of a very short history, becomes a millisecond. */
+const nsPerStep = 1e6;
 
 function clockOf(unit: Reading["clock"], events: Sequence<HistoryEvent>): PageClock {
   let first: TimeNs = Infinity;
@@ -41,17 +44,22 @@ function clockOf(unit: Reading["clock"], events: Sequence<HistoryEvent>): PageCl
     first = Math.min(first, event.time);
     last = Math.max(last, event.time);
   }
+
   const length = Math.max(0, last - first);
-  const isShort = unit !== "times" || length < perStep;
-  // A page's times are whole microseconds.
-  const start = isShort ? first - 1 : first - (first % 1000);
-  return { unit, scale: isShort ? perStep : 1, origin: first > length && first < Infinity ? start : 0 };
+  const needsScaling = unit !== "times" || length < nsPerStep;
+  // If more time lies before the history than within it, as with Unix times, the page begins at its first event.
+  const needsShift = first > length && first < Infinity;
+  // A shift by whole microseconds keeps the rounding of the page's times.
+  const start = needsScaling ? first - 1 : first - (first % 1000);
+  return { unit, scale: needsScaling ? nsPerStep : 1, origin: needsShift ? start : 0 };
 }
 
+/** Makes the input of a report. The events are converted while they are read, and not copied. */
 export function reportOfHistory(history: RecordedHistory): ReportInput {
   const { name, assumed, events, model, initial, keyed, verdict, rerun } = history;
   const clock = clockOf(history.clock, events);
-  const onPage = (time: TimeNs): TimeNs => Math.round((time - clock.origin) * clock.scale);
+  const toPageNs = (time: TimeNs): TimeNs => Math.round((time - clock.origin) * clock.scale);
+
   const header: HeaderEvent = {
     type: "header",
     format: "minos-history",
@@ -67,20 +75,22 @@ export function reportOfHistory(history: RecordedHistory): ReportInput {
     keyed,
   };
   const plan: RecordedFile = { on: "file", name, build: null, assumed, clock };
-  const skipped = events.at(0)?.type === "header" ? 1 : 0;
-  const eventAt = (place: number): HistoryEvent | undefined => {
-    const event = place === 0 ? header : events.at(place - 1 + skipped);
-    return event === undefined || event.type === "header" ? event : { ...event, time: onPage(event.time) };
+
+  const replacedHeaders = events.at(0)?.type === "header" ? 1 : 0;
+  const eventAt = (index: number): HistoryEvent | undefined => {
+    const event = index === 0 ? header : events.at(index - 1 + replacedHeaders);
+    return event === undefined || event.type === "header" ? event : { ...event, time: toPageNs(event.time) };
   };
+
   return {
     plan,
     environment: null,
-    events: sequenceOf(() => 1 + events.length - skipped, eventAt),
+    events: sequenceOf(() => 1 + events.length - replacedHeaders, eventAt),
     verdict: {
       ...verdict,
       violations: verdict.violations.map((violation) => ({
         ...violation,
-        timeNs: violation.timeNs === null ? null : onPage(violation.timeNs),
+        timeNs: violation.timeNs === null ? null : toPageNs(violation.timeNs),
       })),
     },
     rerun,

@@ -1,38 +1,42 @@
-// The pages of `minos serve`: all runs, one run, campaigns and violations. Pure. They
-// use only forms and links.
+// The pages of `minos serve`, which browses a results folder: the list of runs, one run, the campaigns, and the
+// violations. Each function turns data into HTML; `campaign/browse/` reads the folder and serves the pages.
+// The pages have no scripts, so filtering and paging work through forms and links.
 import { htmlPage, stateStyles, markup, section, table, type Content, type Html } from "./html.js";
 import { verdictNames } from "./verdict-labels.js";
 
-type Valid = boolean | "unknown" | "damaged" | null;
+/** A verdict, or `damaged` if a file of the run cannot be read, or null if there is no verdict yet. */
+type ListedVerdict = boolean | "unknown" | "damaged" | null;
 
-/** If the plan is damaged, its fields are empty or null. */
+/** One run in the list. If its plan is damaged, the fields that come from the plan are empty or null. */
 export interface ListedRun {
-  /** Its path in the results folder, with `/`: `register/20261122T194530.123Z`. */
+  /** The run's path in the results folder, such as `register/20261122T194530.123Z`. */
   readonly id: string;
   /** Milliseconds since 1970; null if the folder's name is not a time. */
   readonly startedMs: number | null;
-  /** Null: it has no verdict. It is under way, or ended before it was judged. */
-  readonly valid: Valid;
+  /** Null if the run is under way, or ended before it was judged. */
+  readonly valid: ListedVerdict;
   /** The verdict in a sentence, or which file is damaged. */
   readonly summary: string;
   readonly workload: string;
   readonly nemesis: string;
+  /** The backend on which the nodes ran. */
   readonly on: string;
   readonly settings: string | null;
   readonly canary: string | null;
   readonly seed: number | null;
   readonly faults: number | null;
+  /** The number of operations that were answered. */
   readonly answered: number | null;
-  /** The path of its campaign in the results folder. */
+  /** The path of the run's campaign in the results folder. */
   readonly campaign: string | null;
 }
 
 export const filterNames = ["verdict", "workload", "nemesis", "on", "settings", "seed", "campaign", "text"] as const;
 /** Filters of the list. An empty string matches every run. */
 export type RunFilter = Readonly<Record<(typeof filterNames)[number], string>>;
-const runsAPage = 100;
+const runsPerPage = 100;
 
-function styleOf(valid: Valid) {
+function styleOf(valid: ListedVerdict) {
   if (valid === null) return { label: "no verdict", ...stateStyles["not run"] };
   if (valid === "damaged") return { label: valid, ...stateStyles["bad usage"] };
   const label = verdictNames[`${valid}`];
@@ -40,7 +44,7 @@ function styleOf(valid: Valid) {
 }
 
 /** A run's value for each filter. */
-const answers: Readonly<Record<Exclude<keyof RunFilter, "text">, (run: ListedRun) => string>> = {
+const filterValues: Readonly<Record<Exclude<keyof RunFilter, "text">, (run: ListedRun) => string>> = {
   verdict: ({ valid }) => styleOf(valid).label,
   workload: ({ workload }) => workload,
   nemesis: ({ nemesis }) => nemesis,
@@ -55,34 +59,37 @@ export function filterRuns<Run extends ListedRun>(runs: readonly Run[], filter: 
   const text = filter.text.toLowerCase();
   return runs.filter(
     (run) =>
-      filterNames.every((name) => name === "text" || filter[name] === "" || filter[name] === answers[name](run)) &&
+      filterNames.every((name) => name === "text" || filter[name] === "" || filter[name] === filterValues[name](run)) &&
       `${run.id} ${titleOf(run)} ${run.summary}`.toLowerCase().includes(text),
   );
 }
 
+/** The list of runs with its filters. `page` counts from 1. */
 export function runsPage(runs: readonly ListedRun[], filter: RunFilter, page: number): string {
   const shown = filterRuns(runs, filter);
-  const pages = Math.max(1, Math.ceil(shown.length / runsAPage));
-  const at = Math.min(Math.max(1, page), pages);
-  const part = shown.slice((at - 1) * runsAPage, at * runsAPage);
+  const pages = Math.max(1, Math.ceil(shown.length / runsPerPage));
+  const currentPage = Math.min(Math.max(1, page), pages);
+  const pageRuns = shown.slice((currentPage - 1) * runsPerPage, currentPage * runsPerPage);
+
   const damaged = runs.some(({ valid }) => valid === "damaged") ? ["damaged"] : [];
   const tally = ["valid", "violation", "unknown", "no verdict", ...damaged].map(
     (label) => `${shown.filter((run) => styleOf(run.valid).label === label).length} ${label}`,
   );
-  const rows = part.map((run) => [
+
+  const rows = pageRuns.map((run) => [
     mark(run),
-    when(run.startedMs),
+    formatDate(run.startedMs),
     titleOf(run),
     run.answered,
     run.faults,
     markup`<div class="summary" title="${run.summary}">${describeRun(run)}</div>`,
   ]);
-  const none = runs.length === 0 ? "The results folder holds no run yet." : "No run matches these filters.";
+  const emptyMessage = runs.length === 0 ? "The results folder holds no run yet." : "No run matches these filters.";
   const heads = ["", "began (UTC)", "what", "answered", "faults", "in a sentence"];
-  const list = [table(heads, rows), markup`<p>${pager(filter, at, pages)}</p>`];
-  return shell("Runs", `${shown.length} of ${runs.length} runs: ${tally.join(", ")}`, [
+  const list = [table(heads, rows), markup`<p>${pager(filter, currentPage, pages)}</p>`];
+  return pageWithNavigation("Runs", `${shown.length} of ${runs.length} runs: ${tally.join(", ")}`, [
     markup`<section><form class="filter" method="get" action="/">${filterFields(runs, filter)}<button>Filter</button> <a href="/">all</a></form></section>`,
-    markup`<section>${rows.length === 0 ? markup`<p class="muted">${none}</p>` : list}</section>`,
+    markup`<section>${rows.length === 0 ? markup`<p class="muted">${emptyMessage}</p>` : list}</section>`,
   ]);
 }
 
@@ -95,21 +102,23 @@ function filterFields(runs: readonly ListedRun[], filter: RunFilter): Content {
   return filterNames.map((name) => {
     if (name === "seed" || name === "text")
       return markup`<label>${name} <input name="${name}" type="search" size="12" value="${filter[name]}"></label> `;
-    const options = [...new Set(["", ...runs.map(answers[name])])]
-      .toSorted()
-      .map(
-        (value) =>
-          markup`<option value="${value}"${value === filter[name] ? " selected" : ""}>${value === "" ? "any" : value}</option>`,
-      );
+
+    const values = [...new Set(["", ...runs.map(filterValues[name])])].toSorted();
+    const options = values.map((value) => {
+      const selected = value === filter[name] ? " selected" : "";
+      return markup`<option value="${value}"${selected}>${value === "" ? "any" : value}</option>`;
+    });
     return markup`<label>${name} <select name="${name}">${options}</select></label> `;
   });
 }
 
-function pager(filter: RunFilter, at: number, pages: number): Content {
+function pager(filter: RunFilter, currentPage: number, pages: number): Content {
   if (pages === 1) return null;
   const link = (page: number, label: string): Html =>
     markup`<a href="/?${new URLSearchParams({ ...filter, page: String(page) }).toString()}">${label}</a>`;
-  return markup`<span class="muted">page ${at} of ${pages}</span> ${at > 1 && link(at - 1, "newer")} ${at < pages && link(at + 1, "older")}`;
+  const newer = currentPage > 1 && link(currentPage - 1, "newer");
+  const older = currentPage < pages && link(currentPage + 1, "older");
+  return markup`<span class="muted">page ${currentPage} of ${pages}</span> ${newer} ${older}`;
 }
 
 export interface RunPage {
@@ -129,8 +138,9 @@ export function runPage({ run, again, violations, unknown, warnings, files, hasM
   const list = (title: string, items: readonly string[]): Content =>
     items.length > 0 && section(title, markup`<ul>${items.map((item) => markup`<li>${item}</li>`)}</ul>`);
   const rows = files.map(({ path, bytes }) => [markup`<a href="${fileLink(run.id, path)}">${path}</a>`, bytes]);
-  const broken = violations.map((one) => `${one.class}: ${one.message}`);
+  const broken = violations.map((violation) => `${violation.class}: ${violation.message}`);
   const reasons = unknown.map(({ message }) => message);
+
   const main = [
     section("", [
       markup`<p class="links">`,
@@ -149,19 +159,20 @@ export function runPage({ run, again, violations, unknown, warnings, files, hasM
     ]),
   ];
   const headline = run.summary === "" ? "It is under way, or ended before it was judged." : run.summary;
-  return shell(`${label}: ${titleOf(run)}`, headline, main, kind);
+  return pageWithNavigation(`${label}: ${titleOf(run)}`, headline, main, kind);
 }
 
 export interface ListedCampaign {
   readonly id: string;
   readonly name: string;
   readonly startedMs: number | null;
-  readonly valid: Valid;
+  readonly valid: ListedVerdict;
   readonly runs: number;
+  /** Whether the campaign's `summary.html` exists. */
   readonly hasPage: boolean;
   /** The results so far, in a sentence. */
   readonly message?: string;
-  /** Runs or seeds with a result, and all that are asked for. */
+  /** How many runs or seeds have a result (`done`), and how many were asked for (`of`). */
   readonly progress?: { readonly done: number; readonly of: number };
   /** Which file is damaged. */
   readonly damage?: string;
@@ -172,7 +183,7 @@ export function campaignsPage(campaigns: readonly ListedCampaign[]): string {
     const { label, sign, kind } = styleOf(valid);
     return [
       markup`<span class="mark ${kind}" role="img" aria-label="${label}">${sign}</span>`,
-      when(startedMs),
+      formatDate(startedMs),
       name,
       progress !== undefined &&
         markup`<progress aria-label="progress" value="${progress.done}" max="${progress.of}"></progress> ${progress.done} of ${progress.of}`,
@@ -183,19 +194,23 @@ export function campaignsPage(campaigns: readonly ListedCampaign[]): string {
         : hasPage && markup`<a href="${fileLink(id, "summary.html")}">summary</a>`,
     ];
   });
-  const none = markup`<p class="muted">None yet: minos campaign makes one.</p>`;
-  const all = table(["", "began (UTC)", "name", "progress", "results", "runs", ""], rows);
+
+  const emptyMessage = markup`<p class="muted">None yet: minos campaign makes one.</p>`;
+  const campaignTable = table(["", "began (UTC)", "name", "progress", "results", "runs", ""], rows);
   const title = "Campaigns and hunts";
   const headline = `${campaigns.length} in this results folder`;
-  const main = section("", rows.length === 0 ? none : all);
+  const main = section("", rows.length === 0 ? emptyMessage : campaignTable);
   return htmlPage({ title, kind: "none", heading: title, headline, main, links, live: true });
 }
 
+/** All violations in the results folder that share a fingerprint, and so probably a cause. */
 export interface ListedViolation {
   readonly fingerprint: string;
+  /** The system that showed the violation. */
   readonly subject: string;
   readonly state: string;
   readonly count: number;
+  /** When the violation was first and last seen, as text. */
   readonly first: string;
   readonly last: string;
   readonly message: string;
@@ -203,7 +218,7 @@ export interface ListedViolation {
   readonly cheapest: string;
 }
 
-/** `leftOut` counts the runs that are damaged or have no verdict. */
+/** The page of violations. `leftOut` counts the runs that are damaged or have no verdict. */
 export function violationsPage(groups: readonly ListedViolation[], leftOut = 0): string {
   const rows = groups.map(({ fingerprint, subject, state, count, first, last, message, cheapest }) => [
     markup`<strong>${state}</strong>`,
@@ -212,15 +227,20 @@ export function violationsPage(groups: readonly ListedViolation[], leftOut = 0):
     markup`${first}<br>${last}`,
     markup`<div class="summary"><a href="/runs/${pathOf(cheapest)}">${message}</a></div>`,
   ]);
-  const none = markup`<p class="muted">No judged run in this results folder shows one.</p>`;
-  const all = table(["", "fingerprint", "times", "first, last", "the cheapest run that shows it"], rows);
+
+  const emptyMessage = markup`<p class="muted">No judged run in this results folder shows one.</p>`;
+  const violationTable = table(["", "fingerprint", "times", "first, last", "the cheapest run that shows it"], rows);
   const headline =
     groups.length === 0 ? "none in this results folder" : `${groups.length} different ones, by fingerprint`;
-  const more = leftOut === 0 ? "" : `; runs left out as damaged or without a verdict: ${leftOut}`;
-  return shell("Violations", headline + more, section("", rows.length === 0 ? none : all));
+  const leftOutNote = leftOut === 0 ? "" : `; runs left out as damaged or without a verdict: ${leftOut}`;
+  return pageWithNavigation(
+    "Violations",
+    headline + leftOutNote,
+    section("", rows.length === 0 ? emptyMessage : violationTable),
+  );
 }
 
-export const messagePage = (title: string, message: string): string => shell(title, message, null);
+export const messagePage = (title: string, message: string): string => pageWithNavigation(title, message, null);
 
 function titleOf({ workload, nemesis, on, settings, canary, seed, id }: ListedRun): string {
   const labels = [workload, nemesis, on, settings, canary !== null && `canary ${canary}`];
@@ -232,7 +252,7 @@ function mark(run: ListedRun): Html {
   return markup`<a class="mark ${kind}" href="/runs/${pathOf(run.id)}" aria-label="${label}: ${run.id}" title="${label}">${sign}</a>`;
 }
 
-const when = (ms: number | null): string =>
+const formatDate = (ms: number | null): string =>
   ms === null ? "" : new Date(ms).toISOString().slice(0, 19).replace("T", " ");
 const pathOf = (id: string): string => id.split("/").map(encodeURIComponent).join("/");
 const fileLink = (id: string, path: string): string => `/files/${pathOf(id)}/${pathOf(path)}`;
@@ -244,6 +264,6 @@ const links = [
   ["/violations", "Violations"],
 ] as const;
 
-function shell(title: string, headline: string, main: Content, kind = "none"): string {
+function pageWithNavigation(title: string, headline: string, main: Content, kind = "none"): string {
   return htmlPage({ title, kind, heading: title, headline, main, links });
 }

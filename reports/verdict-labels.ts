@@ -1,4 +1,4 @@
-// The names, signs and headline sentences of verdicts.
+// The words and signs for verdicts. The report, the pictures and the terminal share them, so that all say the same.
 import type { CheckerResult, UnknownReason, Verdict, Violation } from "../checker/index.js";
 import type { ReportPlan } from "./payload.js";
 
@@ -24,27 +24,47 @@ export function isolationOf({ checkers }: Pick<Verdict, "checkers">): CheckerRes
 }
 
 /** The common name of a violation: "write skew" rather than "G2-item". */
-export const nameOf = (one: Violation): string => one.counterexample?.name ?? one.name ?? one.class;
+export const nameOf = (violation: Violation): string =>
+  violation.counterexample?.name ?? violation.name ?? violation.class;
 
 /** The headline of a verdict without a violation. */
-export function meaningOf({ valid, unknown, counts, checkers, summary, strength }: Verdict): string {
-  const [first] = unknown;
-  if (first?.cause === "client-broke-contract" && valid === "unknown")
+export function meaningOf(verdict: Verdict): string {
+  const { valid, unknown, summary } = verdict;
+  if (valid === true) return describeValid(verdict);
+
+  const [reason] = unknown;
+  if (reason?.cause === "client-broke-contract" && valid === "unknown")
     return "The client broke its contract: the run says nothing about the system.";
-  if (first?.cause === "answered-while-down" && valid === "unknown")
+  if (reason?.cause === "answered-while-down" && valid === "unknown")
     return "The clients do not talk to these nodes: the run says nothing about them.";
-  if (valid !== true) return first === undefined ? summary : meanings[first.code];
+  return reason === undefined ? summary : meanings[reason.code];
+}
+
+/** Says what a valid run has shown, such as "900 operations on 4 keys under 2 faults are consistent." */
+function describeValid({ counts, checkers, strength }: Verdict): string {
   const keys = Math.max(0, ...checkers.map((checker) => checker.keys?.length ?? 0));
-  const on = keys === 0 ? "" : ` on ${keys} ${keys === 1 ? "key" : "keys"}`;
+  const onKeys = countPhrase("on", keys, "key");
   const faults = strength.find(({ id }) => id === "confirmed_faults")?.value ?? 0;
-  const under = faults === 0 ? "" : ` under ${faults} ${faults === 1 ? "fault" : "faults"}`;
-  const own = checkers.flatMap(({ message }) => message ?? []);
+  const underFaults = countPhrase("under", faults, "fault");
+
+  // A checker sets `proved` only if it has shown less than linearizability.
+  const isFullCheck = checkers.every(({ proved }) => proved === undefined);
+  const result = isFullCheck ? "are consistent" : "pass a check that is weaker than linearizability";
   const level = isolationOf({ checkers })?.level;
-  const isWhole = checkers.every(({ proved }) => proved === undefined);
-  const holds = isWhole ? "are consistent" : "pass a check that is weaker than linearizability";
   const claim =
-    level === undefined ? `operations${on}${under} ${holds}` : `transactions${under} satisfy the level ${level}`;
-  return [`${counts.operations} ${claim}.`, ...own].join(" ");
+    level === undefined
+      ? `operations${onKeys}${underFaults} ${result}`
+      : `transactions${underFaults} satisfy the level ${level}`;
+
+  const checkerMessages = checkers.flatMap(({ message }) => message ?? []);
+  return [`${counts.operations} ${claim}.`, ...checkerMessages].join(" ");
+}
+
+/** A phrase such as " on 4 keys", with its leading space. A count of 0 gives the empty string. */
+function countPhrase(preposition: string, count: number, noun: string): string {
+  if (count === 0) return "";
+  const ending = count === 1 ? "" : "s";
+  return ` ${preposition} ${count} ${noun}${ending}`;
 }
 
 /** A sentence about the weaker models that a violated history satisfies, if they were checked. */
@@ -53,10 +73,10 @@ export const stillHolding = ({ checkers }: Pick<Verdict, "checkers">): readonly 
     models === undefined ? [] : `Weaker models that are shown to hold on each key: ${models.join(", ") || "none"}.`,
   );
 
-/** The figures of all checkers. */
+/** The numbers that checkers want shown beside the verdict, such as messages per operation. */
 export const figuresOf = ({ checkers }: Verdict) => checkers.flatMap(({ figures = [] }) => figures);
 
-/** The verdicts' signs, 48 units wide: a tick, a cross and a question mark, each on a shape. */
+/** The SVG paths of the verdicts' signs, 48 units wide: a tick, a cross and a question mark, each on a shape. */
 export const signPaths = {
   true: { shape: "M2 24 a22 22 0 1 0 44 0 a22 22 0 1 0 -44 0 z", mark: "M14 25 l7 7 l14 -15" },
   false: { shape: "M15 2 h18 l13 13 v18 l-13 13 h-18 l-13 -13 v-18 z", mark: "M16 16 l16 16 M32 16 l-16 16" },
@@ -65,6 +85,7 @@ export const signPaths = {
 
 /** The name of a verdict in a heading. */
 export const verdictTitles = { true: "Valid", false: "Violation", unknown: "Unknown" } as const;
+/** The name of a verdict in running text and in CSS classes. */
 export const verdictNames = { true: "valid", false: "violation", unknown: "unknown" } as const;
 
 /** The distinct names of the violations, or else the reason codes of an unknown verdict. */
@@ -76,7 +97,10 @@ export function kindsOf({ valid, violations, unknown }: Verdict): readonly strin
 /** What was tested, such as `etcd 3.5.9 (reads=serializable)`. `client` is the command of the user's own client. */
 export function systemOfPlan(plan: ReportPlan, client?: string): string {
   const { system, system_version: version, upgrade_to: upgrade, settings } = plan;
-  const steps = upgrade?.split(",").map((step) => `→ ${step}`) ?? [];
-  const through = client === undefined ? [] : `with the client "${client}"`;
-  return [system, version ?? [], steps, settings === undefined ? [] : `(${settings})`, through].flat().join(" ");
+  const words = [system];
+  if (version != null) words.push(version);
+  for (const step of upgrade?.split(",") ?? []) words.push(`→ ${step}`);
+  if (settings !== undefined) words.push(`(${settings})`);
+  if (client !== undefined) words.push(`with the client "${client}"`);
+  return words.join(" ");
 }

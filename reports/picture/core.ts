@@ -1,20 +1,22 @@
-// Draws the page's picture of a violation's operations, below a line that explains it.
+// The part of an exported picture that shows the core of a violation: the few operations that contradict each other.
+// It reuses the drawing of the report's section "Why", and adds a heading that explains the arrows.
 import { asWritten } from "../../history/index.js";
 import type { ReportInput } from "../build.js";
 import { encodePayload } from "../encode-payload.js";
-import { unpackSections } from "../pack-sections.js";
+import { unpackSections } from "../encoding/pack-sections.js";
 import { coreOperations } from "../viewer/src/core.js";
 import { coreHeight, coreShapes } from "../viewer/src/core-drawing.js";
-import { runOf, type Run } from "../viewer/src/load.js";
+import { decodeRun, type Run } from "../viewer/src/run.js";
 import { colours, fitted, svgOf, text } from "./shapes.js";
 
-/** More would be unreadable. The report shows them all. */
+/** More operations would make the picture unreadable. The report shows them all. */
 const operationsShown = 9;
 const headingHeight = 20;
 
-/** The run as the viewer holds it. */
-export const runOfReport = (input: ReportInput): Run => runOf(unpackSections(encodePayload(input)));
+/** Encodes a report's input and decodes it again, so that Node.js can call the viewer's functions on it. */
+export const runOfReport = (input: ReportInput): Run => decodeRun(unpackSections(encodePayload(input)));
 
+/** One horizontal part of a picture: its SVG elements, and the height that they take. */
 export interface Drawn {
   readonly svg: string;
   readonly height: number;
@@ -24,18 +26,22 @@ export interface Drawn {
 export function drawCore(input: ReportInput, top: number, width: number): Drawn | null {
   const [violation] = input.verdict.violations;
   if (violation === undefined || violation.operations.length === 0) return null;
+
   const run = runOfReport(input);
-  const all = coreOperations(run, violation);
-  // The last operations are the impossible ones.
-  const core = all.slice(-operationsShown);
+  const wholeCore = coreOperations(run, violation);
+  // The core is in order of call, and the impossible answer is usually among the last.
+  const core = wholeCore.slice(-operationsShown);
   if (core.length === 0) return null;
-  const some = all.length > core.length ? `the last ${core.length} of ${all.length} operations` : "operations";
+
+  const subject =
+    wholeCore.length > core.length ? `the last ${core.length} of ${wholeCore.length} operations` : "operations";
   const key = violation.key === null ? "" : ` on key ${asWritten(violation.key)}`;
-  const legend = `${some}${key} that no single order explains; solid arrow: ended before; dashed arrow: was read by`;
+  const legend = `${subject}${key} that no single order explains; solid arrow: ended before; dashed arrow: was read by`;
   const size = 12;
   const heading = fitted(`${legend.slice(0, 1).toUpperCase()}${legend.slice(1)}`, width - 80, { size });
-  const wrong = violation.culprit ?? violation.operations.at(-1);
-  const drawing = svgOf(coreShapes(run, core, wrong, width - 80), top + headingHeight);
+
+  const culprit = violation.culprit ?? violation.operations.at(-1);
+  const drawing = svgOf(coreShapes(run, core, culprit, width - 80), top + headingHeight);
   return {
     svg: text(40, top + 10, heading, { size, fill: colours.muted }) + drawing,
     height: headingHeight + coreHeight(run, core),

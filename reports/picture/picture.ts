@@ -2,17 +2,17 @@
 // verdict, the counterexample, the whole run with its faults, and the command that repeats it.
 import { maskedValue } from "../../history/index.js";
 import type { ReportInput } from "../build.js";
-import { pairs, type Pair } from "../columns.js";
+import { pairEvents, type OperationEvents } from "../encoding/columns.js";
 import { endOf, gatherFaults } from "../gather.js";
 import { isRecorded, pageClock } from "../payload.js";
 import { planPhrases } from "../viewer/src/facts.js";
 import { isConfirmed } from "../viewer/src/faults.js";
-import { count, duration, plural, printTimesOf } from "../viewer/src/format.js";
+import { count, duration, plural, setPageClock } from "../viewer/src/format.js";
 import { sideBySideHeight, sideBySideShapes } from "../viewer/src/side-by-side.js";
 import { isolationOf, kindsOf, meaningOf, signPaths, verdictTitles } from "../verdict-labels.js";
 import type { Counterexample, Verdict } from "../../checker/index.js";
 import { drawCycle } from "../viewer/src/transactions/drawing.js";
-import { boxesAtFirst, conclusionOf, layOutCycle } from "../viewer/src/transactions/layout.js";
+import { initialBoxCount, conclusionOf, layOutCycle } from "../viewer/src/transactions/layout.js";
 import { levelName, levelSets } from "../viewer/src/transactions/levels.js";
 import { drawCore, type Drawn } from "./core.js";
 import { drawDensity } from "./density.js";
@@ -27,18 +27,18 @@ export interface Picture {
 const width = 1200;
 const reasonsShown = 3;
 
-const inks = { true: "good", false: "bad", unknown: "unsure" } as const;
+const verdictInks = { true: "good", false: "bad", unknown: "unsure" } as const;
 
 /** The run's operations, faults and length in one line. */
 function factsOf(input: ReportInput): string {
   const { counts } = input.verdict;
   const faults = gatherFaults(input.events);
   const confirmed = faults.filter(isConfirmed).length;
-  const broken =
+  const faultSummary =
     faults.length === 0 ? "nothing was broken" : `${confirmed} of ${plural(faults.length, "fault")} confirmed`;
   return [
     `${count(counts.operations)} operations: ${count(counts.ok)} ok, ${count(counts.fail)} fail, ${count(counts.info)} info`,
-    ...(isRecorded(input.plan) ? [] : [broken]),
+    ...(isRecorded(input.plan) ? [] : [faultSummary]),
     duration(Math.max(endOf(input.events), 1)),
   ].join(" · ");
 }
@@ -47,21 +47,23 @@ function factsOf(input: ReportInput): string {
 function messagesOf({ verdict }: ReportInput): readonly string[] {
   const [first] = verdict.violations;
   if (first !== undefined) {
-    const more = verdict.violations.length - 1;
-    return [first.message, ...(more > 0 ? [`This is the first of ${plural(more + 1, "violation")}.`] : [])];
+    const total = verdict.violations.length;
+    return total > 1 ? [first.message, `This is the first of ${plural(total, "violation")}.`] : [first.message];
   }
+
   const reasons = verdict.unknown.map(({ code, message }) => `${code}: ${message}`);
   const shown = reasons.slice(0, reasonsShown);
   const rest = reasons.length - shown.length;
   return [meaningOf(verdict), ...shown, ...(rest > 0 ? [`and ${plural(rest, "more reason")}`] : [])];
 }
 
+/** Draws a run as SVG, with its secrets masked. */
 export function drawPicture(input: ReportInput): Picture {
-  printTimesOf(pageClock(input.plan));
+  setPageClock(pageClock(input.plan));
   try {
     return draw(maskedValue(input, ["events", "status", "trace"]));
   } finally {
-    printTimesOf();
+    setPageClock();
   }
 }
 
@@ -70,23 +72,26 @@ function draw(input: ReportInput): Picture {
   const verdictTitle = verdictTitles[`${verdict.valid}`];
   const kinds = kindsOf(verdict);
   const title = kinds.length === 0 ? verdictTitle : `${verdictTitle}: ${kinds.slice(0, 3).join(", ")}`;
-  const head = drawHead(input, title);
-  const operations = pairs(input.events);
+  const header = drawHeader(input, title);
+  const operations = pairEvents(input.events);
   const endNs = endOf(input.events);
   const [violation] = verdict.violations;
+
   const parts: string[] = [];
-  let y = head.height + 20;
-  const add = (drawn: Drawn | null): void => {
+  let y = header.height + 20;
+  const append = (drawn: Drawn | null): void => {
     if (drawn === null) return;
     parts.push(drawn.svg);
     y += drawn.height + 18;
   };
+
   const sequences = violation?.sideBySide;
   if (sequences !== undefined)
-    add({ svg: svgOf(sideBySideShapes(sequences, width - 80), y), height: sideBySideHeight(sequences) });
+    append({ svg: svgOf(sideBySideShapes(sequences, width - 80), y), height: sideBySideHeight(sequences) });
   const example = violation?.counterexample;
-  add(example === undefined ? drawCore(input, y, width) : drawAnomaly(example, operations, y, width));
-  add(drawLevels(verdict, y, width));
+  append(example === undefined ? drawCore(input, y, width) : drawAnomaly(example, operations, y, width));
+  append(drawLevels(verdict, y, width));
+
   if (operations.length === 0)
     parts.push(text(40, y + 20, "No operation was recorded.", { size: 15, fill: colours.muted }));
   else parts.push(text(40, y + 4, legend, { size: 12, fill: colours.muted }));
@@ -95,16 +100,17 @@ function draw(input: ReportInput): Picture {
   const density = drawDensity({ operations, faults, endNs, causeNs: violation?.timeNs ?? null }, y, width);
   parts.push(density.svg);
   y += density.height + 16;
-  const foot = drawFoot(input, y);
-  const height = Math.ceil(y + foot.height);
+
+  const footer = drawFooter(input, y);
+  const height = Math.ceil(y + footer.height);
   const label = safeText(`${title}. ${verdict.violations[0]?.message ?? verdict.summary}`);
   const svg = [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img" aria-label="${label}" font-family="${sans}">`,
     `<title>${safeText(`${title} · ${plan.name} · Minos`)}</title><desc>${label}</desc>`,
     box(0, 0, width, height, `fill="${colours.panel}"`),
-    head.svg,
+    header.svg,
     ...parts,
-    foot.svg,
+    footer.svg,
     `<path d="M0.5,0.5 H${width - 0.5} V${height - 0.5} H0.5 Z" fill="none" stroke="${colours.line}"/>`,
     "</svg>\n",
   ].join("\n");
@@ -113,16 +119,17 @@ function draw(input: ReportInput): Picture {
 
 const legend = "answered (blue), fail or info (brown), by node and time; faults above";
 
-function drawHead(input: ReportInput, title: string): Drawn {
-  const ink = inks[`${input.verdict.valid}`];
+function drawHeader(input: ReportInput, title: string): Drawn {
+  const ink = verdictInks[`${input.verdict.valid}`];
   const sign = signPaths[`${input.verdict.valid}`];
   const size = 18;
-  const lines = messagesOf(input).flatMap((message, place) =>
-    wrapped(message, width - 160, { size }, place === 0 ? 4 : 2),
+  const lines = messagesOf(input).flatMap((message, index) =>
+    wrapped(message, width - 160, { size }, index === 0 ? 4 : 2),
   );
+
   const height = 92 + lines.length * 25 + 40;
   const origin = `Minos · ${fitted(input.plan.name, 240, { size: 14 })}`;
-  const sentences = lines.map((line, place) => text(112, 92 + place * 25, line, { size }));
+  const sentences = lines.map((line, index) => text(112, 92 + index * 25, line, { size }));
   const svg = [
     box(0, 0, width, height, `fill="${colours[`${ink}-soft`]}"`),
     box(0, 0, 8, height, `fill="${colours[ink]}"`),
@@ -135,21 +142,26 @@ function drawHead(input: ReportInput, title: string): Drawn {
   return { svg, height };
 }
 
-function drawFoot(input: ReportInput, top: number): Drawn {
+function drawFooter(input: ReportInput, top: number): Drawn {
   const size = 13;
   const lines = wrapped(input.rerun, width - 80 - 90, { size, mono: true }, 3);
   const svg = [
     `<path d="M40,${number(top)} H${width - 40}" stroke="${colours.line}"/>`,
     text(40, top + 24, fitted(planPhrases(input).join(" · "), width - 80, { size: 14 }), { size: 14 }),
     text(40, top + 50, "rerun:", { size: 14, fill: colours.muted }),
-    ...lines.map((line, place) => text(100, top + 50 + place * 19, line, { size, mono: true })),
+    ...lines.map((line, index) => text(100, top + 50 + index * 19, line, { size, mono: true })),
   ].join("\n");
   return { svg, height: 50 + lines.length * 19 + 8 };
 }
 
-// Draws the page's picture of an anomaly of transactions, and the isolation levels below it.
-function drawAnomaly(example: Counterexample, operations: readonly Pair[], top: number, width: number): Drawn {
-  const layout = layOutCycle(example, width - 80, boxesAtFirst);
+/** Draws a cycle of transactions as the report does, with the conclusion below it. */
+function drawAnomaly(
+  example: Counterexample,
+  operations: readonly OperationEvents[],
+  top: number,
+  width: number,
+): Drawn {
+  const layout = layOutCycle(example, width - 80, initialBoxCount);
   const shapes = drawCycle(layout, (operation) => {
     const { call, end } = operations[operation] ?? {};
     return { node: call?.node ?? null, callNs: call?.time ?? 0, endNs: end?.time ?? null };
@@ -160,7 +172,7 @@ function drawAnomaly(example: Counterexample, operations: readonly Pair[], top: 
   return { svg: svgOf(shapes, top) + conclusion, height };
 }
 
-/** Null if the verdict is not about isolation. */
+/** Lists the isolation levels that fail and that hold. Returns null if the verdict is not about transactions. */
 function drawLevels(verdict: Verdict, top: number, width: number): Drawn | null {
   const { level, levels } = isolationOf(verdict) ?? {};
   if (level === undefined) return null;

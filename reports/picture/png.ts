@@ -5,14 +5,14 @@ import { accessSync, constants, existsSync, mkdtempSync, readFileSync, rmSync, w
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { writeFileWhole } from "../build.js";
+import { writeFileAtomically } from "../build.js";
 import type { Picture } from "./picture.js";
 
-const names = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
+const browserNames = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
 const timeoutMs = 60_000;
-const complaintCharacters = 400;
+const maxErrorCharacters = 400;
 
-function isProgram(path: string): boolean {
+function isExecutable(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);
     return true;
@@ -23,13 +23,14 @@ function isProgram(path: string): boolean {
 
 /** The path in MINOS_CHROMIUM, else the first Chromium or Chrome on PATH, else null. */
 export function findChromium(): string | null {
-  const named = process.env["MINOS_CHROMIUM"];
-  if (named !== undefined && named !== "") return isProgram(named) ? named : null;
+  const configured = process.env["MINOS_CHROMIUM"];
+  if (configured !== undefined && configured !== "") return isExecutable(configured) ? configured : null;
+
   const folders = (process.env["PATH"] ?? "").split(delimiter).filter((folder) => folder !== "");
-  return folders.flatMap((folder) => names.map((name) => join(folder, name))).find(isProgram) ?? null;
+  return folders.flatMap((folder) => browserNames.map((name) => join(folder, name))).find(isExecutable) ?? null;
 }
 
-/** There is no browser, or it drew nothing. */
+/** Thrown if no browser is installed, or if the browser wrote no picture. */
 export class NoPictureError extends Error {
   override readonly name = "NoPictureError";
 }
@@ -41,12 +42,14 @@ export async function writePng(path: string, drawn: Picture, temporary = tmpdir(
     throw new NoPictureError(
       "a PNG needs Chromium or Chrome: there is none on PATH and none named by MINOS_CHROMIUM; --svg needs no browser",
     );
+
   const directory = mkdtempSync(join(temporary, "minos-picture-"));
   try {
     const page = join(directory, "picture.svg");
     const picture = join(directory, "picture.png");
     writeFileSync(page, drawn.svg);
-    const complaint = await run(chromium, [
+
+    const failure = await runProgram(chromium, [
       "--headless",
       "--disable-gpu",
       "--no-first-run",
@@ -55,28 +58,29 @@ export async function writePng(path: string, drawn: Picture, temporary = tmpdir(
       "--disable-sync",
       "--disable-dev-shm-usage",
       "--hide-scrollbars",
-      // Chromium refuses to run as root with a sandbox. It opens only our own, escaped file.
+      // Chromium refuses to run as root with a sandbox. Going without is safe, as it opens only the escaped SVG file.
       ...(process.getuid?.() === 0 ? ["--no-sandbox"] : []),
       `--user-data-dir=${join(directory, "profile")}`,
       `--window-size=${drawn.width},${drawn.height}`,
       `--screenshot=${picture}`,
       pathToFileURL(page).href,
     ]);
-    if (complaint !== null || !existsSync(picture))
-      throw new NoPictureError(`${chromium} drew no picture: ${complaint ?? "it ended without one"}`);
-    writeFileWhole(path, readFileSync(picture));
+
+    if (failure !== null || !existsSync(picture))
+      throw new NoPictureError(`${chromium} drew no picture: ${failure ?? "it ended without one"}`);
+    writeFileAtomically(path, readFileSync(picture));
   } finally {
     rmSync(directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });
   }
 }
 
 /** Runs a program. Resolves to null on success, otherwise to its last error output. */
-function run(program: string, args: readonly string[]): Promise<string | null> {
+function runProgram(program: string, args: readonly string[]): Promise<string | null> {
   return new Promise((resolve) => {
-    execFile(program, args, { timeout: timeoutMs, killSignal: "SIGKILL" }, (error, _output, said) => {
+    execFile(program, args, { timeout: timeoutMs, killSignal: "SIGKILL" }, (error, _output, stderr) => {
       if (error === null) resolve(null);
       else if (error.killed === true) resolve(`no picture within ${timeoutMs / 1000} s`);
-      else resolve(said.slice(-complaintCharacters).trim() || `exit code ${error.code ?? "none"}`);
+      else resolve(stderr.slice(-maxErrorCharacters).trim() || `exit code ${error.code ?? "none"}`);
     });
   });
 }

@@ -1,5 +1,8 @@
-// The shapes of a picture as SVG, with all text escaped. Text cannot be measured here, so widths
-// are generous estimates.
+// The basic shapes of pictures, as SVG with all text escaped. There are two kinds of helper. `text` and `box` return
+// markup at once, for parts that only exported pictures have. A `Shape` is data, for drawings that the report shows
+// too: `svgOf` renders it for a file, and the viewer renders it in the colours of its theme.
+//
+// Without a browser, text cannot be measured, so all widths of text are generous estimates.
 import { escapeHtml } from "../html.js";
 
 /** The light colours of the page, by their names in its style sheet. */
@@ -24,6 +27,7 @@ export const colours = {
   "fault-text": "#33270a",
   "fault-tint-strong": "#f6f0de",
 } as const;
+/** The name of a colour. */
 export type Ink = keyof typeof colours;
 
 /** An SVG element of a drawing that the page shows too. Whoever renders it escapes its text. */
@@ -35,8 +39,8 @@ export interface Shape {
   readonly text?: string;
 }
 
-export function textShape(x: number, y: number, text: string, fill: Ink, more: Shape["attributes"] = {}): Shape {
-  return { tag: "text", attributes: { x, y, "font-size": 13, ...more }, fill, text };
+export function textShape(x: number, y: number, text: string, fill: Ink, attributes: Shape["attributes"] = {}): Shape {
+  return { tag: "text", attributes: { x, y, "font-size": 13, ...attributes }, fill, text };
 }
 
 /** A shape's attributes with its colours. */
@@ -65,6 +69,7 @@ export const mono = "ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans
 /** Escapes a text, and replaces characters that XML forbids. One NUL would make the picture unreadable. */
 export const safeText = (text: string): string => escapeHtml(text.replaceAll(/[\p{Cc}\p{Cs}\uFFFE\uFFFF]/gu, "\uFFFD"));
 
+/** A coordinate as text, rounded to a tenth of a pixel. */
 export const number = (value: number): string => String(Math.round(value * 10) / 10);
 
 export interface TextStyle {
@@ -77,26 +82,35 @@ export interface TextStyle {
 
 export function text(x: number, y: number, value: string, style: TextStyle): string {
   const { size, fill = colours.text, bold = false, anchor = "start" } = style;
-  const rest = `${bold ? ' font-weight="700"' : ""}${anchor === "start" ? "" : ` text-anchor="${anchor}"`}`;
+  const weight = bold ? ' font-weight="700"' : "";
+  const alignment = anchor === "start" ? "" : ` text-anchor="${anchor}"`;
   const family = style.mono === true ? ` font-family="${mono}"` : "";
-  return `<text x="${number(x)}" y="${number(y)}" font-size="${size}" fill="${fill}"${rest}${family}>${safeText(value)}</text>`;
+  const attributes = `font-size="${size}" fill="${fill}"${weight}${alignment}${family}`;
+  return `<text x="${number(x)}" y="${number(y)}" ${attributes}>${safeText(value)}</text>`;
 }
 
 export function box(x: number, y: number, width: number, height: number, attributes: string): string {
-  return `<rect x="${number(x)}" y="${number(y)}" width="${number(Math.max(width, 0))}" height="${number(Math.max(height, 0))}" ${attributes}/>`;
+  const size = `width="${number(Math.max(width, 0))}" height="${number(Math.max(height, 0))}"`;
+  return `<rect x="${number(x)}" y="${number(y)}" ${size} ${attributes}/>`;
 }
 
-function widthOf(letter: string): number {
-  if (/[ijlI.,:;'|!()[\] ]/.test(letter)) return 0.36;
-  if (/[mwMW@%→]/.test(letter)) return 0.95;
+const narrowLetter = /[ijlI.,:;'|!()[\] ]/;
+const wideLetter = /[mwMW@%→]/;
+/** Chinese, Japanese and Korean characters begin at this code, and are as wide as they are high. */
+const firstCjkCode = 0x2e80;
+
+/** The width of a letter as a share of the font's size. */
+function emWidthOf(letter: string): number {
+  if (narrowLetter.test(letter)) return 0.36;
+  if (wideLetter.test(letter)) return 0.95;
   if (/[A-Z]/.test(letter)) return 0.71;
-  return letter.charCodeAt(0) > 0x2e80 ? 1.05 : 0.6;
+  return letter.charCodeAt(0) > firstCjkCode ? 1.05 : 0.6;
 }
 
 /** Estimates the width of a text in the widest common font. */
-export function textWidth(value: string, { size, mono: fixed = false }: TextStyle): number {
-  if (fixed) return Array.from(value).length * size * 0.61;
-  return Array.from(value).reduce((sum, letter) => sum + widthOf(letter), 0) * size;
+export function textWidth(value: string, { size, mono: isMonospaced = false }: TextStyle): number {
+  if (isMonospaced) return Array.from(value).length * size * 0.61;
+  return Array.from(value).reduce((sum, letter) => sum + emWidthOf(letter), 0) * size;
 }
 
 /** No line holds more characters, so the rest is not measured. */
@@ -106,6 +120,7 @@ const maxLetters = 400;
 export function fitted(value: string, width: number, style: TextStyle): string {
   const letters = Array.from(value.slice(0, maxLetters));
   if (value.length <= maxLetters && textWidth(value, style) <= width) return value;
+
   let kept = "";
   for (const letter of letters) {
     if (textWidth(`${kept}${letter}…`, style) > width) break;
@@ -114,11 +129,11 @@ export function fitted(value: string, width: number, style: TextStyle): string {
   return `${kept.trimEnd()}…`;
 }
 
-/** Wraps a text at spaces into at most `max` lines. */
-export function wrapped(value: string, width: number, style: TextStyle, max: number): readonly string[] {
+/** Wraps a text at spaces. If it needs more than `maxLines`, the last line ends with an ellipsis. */
+export function wrapped(value: string, width: number, style: TextStyle, maxLines: number): readonly string[] {
   const lines: string[] = [];
   let line = "";
-  for (const word of value.slice(0, max * maxLetters).split(/\s+/)) {
+  for (const word of value.slice(0, maxLines * maxLetters).split(/\s+/)) {
     const longer = line === "" ? word : `${line} ${word}`;
     if (line === "" || textWidth(longer, style) <= width) line = longer;
     else {
@@ -127,7 +142,8 @@ export function wrapped(value: string, width: number, style: TextStyle, max: num
     }
   }
   if (line !== "") lines.push(line);
-  const kept = lines.slice(0, max);
-  if (lines.length > max) kept[max - 1] = `${kept[max - 1] ?? ""} …`;
-  return kept.map((one) => fitted(one, width, style));
+
+  const kept = lines.slice(0, maxLines);
+  if (lines.length > maxLines) kept[maxLines - 1] = `${kept[maxLines - 1] ?? ""} …`;
+  return kept.map((keptLine) => fitted(keptLine, width, style));
 }

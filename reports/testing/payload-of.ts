@@ -1,5 +1,5 @@
 // Reads the data back out of a report.
-import { unpackSections } from "../pack-sections.js";
+import { unpackSections } from "../encoding/pack-sections.js";
 import type { Payload } from "../payload.js";
 
 export function payloadOf(html: string): { readonly payload: Payload; readonly sections: readonly Uint8Array[] } {

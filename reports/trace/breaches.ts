@@ -1,183 +1,203 @@
-// Finds where a traced run broke the rules of consensus, and describes the steps that led there.
-// The rules hold for any leader-based log with ballots (see `cluster/trace.ts`). This file knows
-// nothing about mutants.
+// Finds the breaches of a trace: the moments at which a node broke a rule of consensus. A checker sees only the symptom
+// of a bug, such as a stale read. The trace of a simulated run has every message and disk write, so it also shows the
+// cause. This file replays the trace, and checks these rules, which hold for any leader-based log with ballots:
+//
+// - A follower appends no command from a leader whose ballot is below the one that it has promised.
+// - A leader decides (commits) an entry only when a majority has it on disk.
+// - All nodes decide the same command for each entry.
+// - A client gets its answer only when a majority has its command on disk, or from a read that is up to date.
+// - The log of a new leader holds every write that was acknowledged to a client.
+//
+// Each breach comes with sentences for the steps that led to it. `cluster/trace.ts` defines the events.
 import { addTo } from "../../checker/index.js";
 import type { TracedCommand, TracedMessage, TraceEvent } from "../../cluster/index.js";
-import { compareBallots, Replicas, sameCommand, type Asking, type Replica } from "./replicas.js";
-import { Complaints } from "./complaints.js";
+import { BreachList } from "./breach-list.js";
+import { compareBallots, Replicas, sameCommand, type ClientConnection, type Replica } from "./replicas.js";
+import { InvariantBreaches } from "./invariant-breaches.js";
 import { Quorums, type Membership } from "./quorums.js";
-import { step, quoted, onDisk, mayHold, type Breach, type Of, type Rule, type Step } from "./steps.js";
+import { step, quoted, onDisk, mayHold, type Breach, type TraceEventOf, type Step } from "./steps.js";
 
-type SendEvent = Of<"send">;
+type SendEvent = TraceEventOf<"send">;
 
-/** Breaches kept for each rule. Those that involve the violation's requests are always kept. */
-const maxEach = 3;
+// A long trace has very many messages, and only the latest ones can explain a breach.
+const maxDeliveriesPerNode = 200;
+const maxClaimsPerLink = 50;
 
+/** The arrival of a message with commands, and the ballot that the receiver had promised at that moment. */
+interface Delivery {
+  readonly event: TraceEventOf<"receive">;
+  readonly promised: string;
+}
+
+/** All breaches in order of time. Those that involve one of the violation's `requests` are never left out. */
 export function findBreaches(
   events: readonly TraceEvent[],
   groups: Membership,
   requests: ReadonlySet<string> = new Set(),
 ): readonly Breach[] {
-  const search = new Search(new Quorums(groups, events), requests);
-  const complaints = new Complaints();
+  const breaches = new BreachList(requests);
+  const search = new BreachSearch(new Quorums(groups, events), breaches);
+  const invariants = new InvariantBreaches();
   for (const event of events) {
     search.take(event);
-    complaints.take(event);
+    invariants.take(event);
   }
   search.finish();
-  return [...search.found, ...complaints.found].toSorted((a, b) => a.timeNs - b.timeNs);
+  return [...breaches.found, ...invariants.found].toSorted((a, b) => a.timeNs - b.timeNs);
 }
 
-interface Decided {
+/** A command that a node decided or acknowledged, and when it did so. */
+interface CommandAtNode {
   readonly command: TracedCommand;
   readonly node: string;
   readonly timeNs: number;
 }
 
-class Search {
-  readonly found: Breach[] = [];
+class BreachSearch {
   readonly #replicas = new Replicas();
+  /** The send event of each message, by its id. */
   readonly #sends = new Map<number, SendEvent>();
-  readonly #arrived = new Map<number, number>();
-  /** By node: the messages that brought it a command, with its promise at their arrival. */
-  readonly #brought = new Map<string, { readonly event: Of<"receive">; readonly promised: string }[]>();
-  /** When a node first had this promise. */
-  readonly #promises = new Map<string, number>();
-  /** By group and place. */
-  readonly #decided = new Map<string, Decided>();
-  readonly #checked = new Map<string, number>();
-  readonly #acknowledged: Decided[] = [];
-  readonly #answered = new Set<string>();
-  /** By sender and receiver: the latest messages that reported accepted entries. */
-  readonly #claimed = new Map<string, SendEvent[]>();
-  readonly #waiting = new Map<string, (() => void)[]>();
+  /** The arrival time of each message, by its id. */
+  readonly #arrivalNs = new Map<number, number>();
+  readonly #deliveriesByNode = new Map<string, Delivery[]>();
+  /** When a node first promised a ballot, by "node ballot". */
+  readonly #promisedAtNs = new Map<string, number>();
+  /** The first decision of each log entry, by "group/index". */
+  readonly #decided = new Map<string, CommandAtNode>();
+  /** How many entries each node had decided in its previous state. */
+  readonly #decidedLength = new Map<string, number>();
+  /** The terms whose leader's log has been checked, as "node ballot". */
+  readonly #checkedTerms = new Set<string>();
+  /** The writes that clients got an answer for. */
+  readonly #acknowledged: CommandAtNode[] = [];
+  /** The requests whose first answer has been checked. */
+  readonly #checkedAnswers = new Set<string>();
+  /** The latest messages in which a node said how many entries it had accepted, by "sender receiver". */
+  readonly #acceptClaims = new Map<string, SendEvent[]>();
+  /** The checks that wait for a node's next write; see `#deferUntilWritten`. */
+  readonly #deferredChecks = new Map<string, (() => void)[]>();
 
   constructor(
     private readonly quorums: Quorums,
-    private readonly requests: ReadonlySet<string>,
+    private readonly breaches: BreachList,
   ) {}
 
+  /** Processes the next event of the trace. */
   take(event: TraceEvent): void {
-    if (event.what === "write") this.#obeyed(event);
+    if (event.what === "write") this.#checkAppend(event);
     this.#replicas.follow(event);
     this.quorums.follow(event);
-    if (event.node !== null && (event.what === "write" || event.what === "send")) this.#settle(event);
+    if (event.node !== null && (event.what === "write" || event.what === "send")) this.#runDeferredChecks(event);
+
     switch (event.what) {
       case "send":
         this.#sends.set(event.id, event);
-        if (event.message.accepted !== undefined) this.#claim(event);
-        if (event.message.kind === "RoutedReply") this.#answers(event, event.message.commands ?? [], [event.id]);
-        if (event.message.ballot !== undefined) this.#leads(event);
+        if (event.message.accepted !== undefined) this.#recordAcceptClaim(event);
+        if (event.message.kind === "RoutedReply") this.#checkAnswers(event, event.message.commands ?? [], [event.id]);
+        if (event.message.ballot !== undefined) this.#checkNewLeader(event);
         return;
       case "receive":
-        this.#arrived.set(event.id, event.time_ns);
-        this.#bring(event);
+        this.#arrivalNs.set(event.id, event.time_ns);
+        this.#recordDelivery(event);
         return;
       case "answer":
-        this.#answers(event, [event.command], [], event);
+        this.#checkAnswers(event, [event.command], [], event);
         return;
       case "state": {
         const promise = `${event.node} ${event.state.promised}`;
-        if (!this.#promises.has(promise)) this.#promises.set(promise, event.time_ns);
-        this.#decides(event);
+        if (!this.#promisedAtNs.has(promise)) this.#promisedAtNs.set(promise, event.time_ns);
+        this.#checkDecision(event);
         return;
       }
       default:
     }
   }
 
+  /** Runs the checks that still wait at the end of the trace. */
   finish(): void {
-    for (const actions of this.#waiting.values()) for (const action of actions.splice(0)) action();
+    for (const actions of this.#deferredChecks.values()) for (const action of actions.splice(0)) action();
   }
 
   /**
-   * Defers an action until the node's log is up to date in the trace.
-   * Changes appear when the node writes: at the end of its turn, or after a pending fsync.
+   * Defers a check until the trace shows the node's current log. A node changes its log in memory first. The trace
+   * shows the change only when the node writes it, which is at the end of its turn, or after a pending fsync.
    */
-  #whenWritten(node: string, action: () => void): void {
-    addTo(this.#waiting, node, action);
+  #deferUntilWritten(node: string, action: () => void): void {
+    addTo(this.#deferredChecks, node, action);
   }
 
-  #settle({ node, what }: TraceEvent): void {
+  #runDeferredChecks({ node, what }: TraceEvent): void {
     if (node === null || (what === "send" && this.#replicas.of(node).pending !== null)) return;
-    for (const action of this.#waiting.get(node)?.splice(0) ?? []) action();
+    for (const action of this.#deferredChecks.get(node)?.splice(0) ?? []) action();
   }
 
   #members(node: string): readonly string[] {
     return this.quorums.membersOf(node) ?? this.#replicas.all.map((replica) => replica.node);
   }
 
+  /** The trace does not say who was a member when. So after a change of members, one disk must count as enough. */
   #majority(node: string): number {
     return this.quorums.haveChanged ? 1 : Math.floor(this.#members(node).length / 2) + 1;
   }
 
-  #add(
-    rule: Rule,
-    at: { readonly time_ns: number; readonly node: string | null; readonly decides?: number },
-    commands: readonly TracedCommand[],
-    before: readonly Step[],
-    text: string,
-    messages: readonly number[] = [],
-  ): void {
-    const isAsked = commands.some(({ request }) => request !== null && this.requests.has(request));
-    if (!isAsked && this.found.filter((breach) => breach.rule === rule).length >= maxEach) return;
-    const { time_ns: timeNs, node, decides } = at;
-    const about = decides === undefined ? {} : { decides };
-    const breach: Step = { timeNs, node, kind: "wrong", text, messages, ...about };
-    const steps = [...before.toSorted((a, b) => a.timeNs - b.timeNs), breach];
-    this.found.push({ rule, timeNs, node, commands, steps });
-  }
-
-  #bring(event: Of<"receive">): void {
+  #recordDelivery(event: TraceEventOf<"receive">): void {
     const message = this.#sends.get(event.id)?.message;
     if (event.node === null || message?.ballot === undefined || (message.count ?? 0) === 0) return;
     const promised = this.#replicas.of(event.node).state?.promised ?? "none";
-    const brought = this.#brought.get(event.node) ?? [];
+    const brought = this.#deliveriesByNode.get(event.node) ?? [];
     brought.push({ event, promised });
-    this.#brought.set(event.node, brought.slice(-200));
+    this.#deliveriesByNode.set(event.node, brought.slice(-maxDeliveriesPerNode));
   }
 
   /** Detects a follower that appends a command sent only under ballots below its promise. */
-  #obeyed(event: Of<"write">): void {
+  #checkAppend(event: TraceEventOf<"write">): void {
     if (event.node === null) return;
     const replica = this.#replicas.of(event.node);
     if (replica.state?.role === "leader") return;
+
     for (const change of event.changes) {
       if (change.type !== "append") continue;
       for (const command of change.commands.filter(({ id }) => id !== null)) {
-        const ways = this.#deliveries(event.node, command);
-        const last = ways.at(-1);
-        const late = ways.every(
+        const deliveries = this.#deliveriesOf(event.node, command);
+        const last = deliveries.at(-1);
+        const isAlwaysStale = deliveries.every(
           ({ event: { id }, promised }) => compareBallots(this.#message(id)?.ballot ?? "none", promised) < 0,
         );
-        if (last === undefined || !late) continue;
-        this.#reportObeyed(event.node, command, last.event, last.promised);
+        if (last === undefined || !isAlwaysStale) continue;
+        this.#reportDeposedLeader(event.node, command, last.event, last.promised);
       }
     }
   }
 
   /** The messages that brought this command to a node. */
-  #deliveries(node: string, command: TracedCommand) {
-    return (this.#brought.get(node) ?? []).filter(({ event: { id } }) =>
-      this.#message(id)?.commands?.some((one) => sameCommand(one, command)),
+  #deliveriesOf(node: string, command: TracedCommand): readonly Delivery[] {
+    return (this.#deliveriesByNode.get(node) ?? []).filter(({ event: { id } }) =>
+      this.#message(id)?.commands?.some((carried) => sameCommand(carried, command)),
     );
   }
 
-  #reportObeyed(node: string, command: TracedCommand, by: Of<"receive">, promised: string): void {
-    const send = this.#sends.get(by.id);
+  #reportDeposedLeader(node: string, command: TracedCommand, arrival: TraceEventOf<"receive">, promised: string): void {
+    const send = this.#sends.get(arrival.id);
     if (send === undefined) return;
     const ballot = send.message.ballot ?? "none";
-    const how = send.fate === "held by a cut" ? "; the cut holds it back" : "";
-    const sent = `${send.node}, leader of ballot ${ballot}, sends ${quoted(command)} to ${node}${how}.`;
-    const steps = [step(send.time_ns, send.node, sent, [by.id]), ...this.#promiseStep(node, promised)];
+    const fateNote = send.fate === "held by a cut" ? "; the cut holds it back" : "";
+    const sent = `${send.node}, leader of ballot ${ballot}, sends ${quoted(command)} to ${node}${fateNote}.`;
+    const steps = [step(send.time_ns, send.node, sent, [arrival.id]), ...this.#promiseStep(node, promised)];
     const text =
-      `${node} takes ${quoted(command)} from ${by.from}, whose ballot ${ballot} is over: ` +
+      `${node} takes ${quoted(command)} from ${arrival.from}, whose ballot ${ballot} is over: ` +
       `${node} has promised ${promised} and should have ignored it.`;
-    this.#add("obeyed a deposed leader", by, [command], steps, text, [by.id]);
+    this.breaches.add({
+      rule: "obeyed a deposed leader",
+      event: arrival,
+      commands: [command],
+      text,
+      earlierSteps: steps,
+      messages: [arrival.id],
+    });
   }
 
   #promiseStep(node: string, ballot: string): readonly Step[] {
-    const timeNs = this.#promises.get(`${node} ${ballot}`);
+    const timeNs = this.#promisedAtNs.get(`${node} ${ballot}`);
     if (timeNs === undefined) return [];
     const text = `${node} promises ballot ${ballot}: from now on it must ignore every smaller ballot.`;
     return [step(timeNs, node, text)];
@@ -188,141 +208,175 @@ class Search {
   }
 
   /** Checks that a newly decided entry is on a quorum's disks, and that all nodes agree on it. */
-  #decides({ node, time_ns: timeNs, state }: Of<"state">): void {
+  #checkDecision({ node, time_ns: timeNs, state }: TraceEventOf<"state">): void {
     if (node === null) return;
-    const before = this.#checked.get(`decided ${node}`) ?? 0;
-    this.#checked.set(`decided ${node}`, state.decided);
+    const before = this.#decidedLength.get(node) ?? 0;
+    this.#decidedLength.set(node, state.decided);
     if (state.decided <= before) return;
+
+    // The disks count as they are at the moment of the decision, although the check runs later.
     const replica = this.#replicas.of(node);
     const members = this.#members(node);
     const disks = members.map((name) => ({ name, entry: this.#replicas.of(name).disk[state.decided - 1] }));
-    this.#whenWritten(node, () => {
+
+    this.#deferUntilWritten(node, () => {
       const command = replica.log[state.decided - 1] ?? null;
-      const known = this.#decided.has(`${state.group}/${state.decided - 1}`);
-      this.#agrees(replica, state.group, before, state.decided, timeNs);
-      if (state.role !== "leader" || known || command === null || command.id === null) return;
-      const holders = disks.flatMap(({ name, entry }) =>
-        entry === null || (entry !== undefined && sameCommand(entry, command)) ? [name] : [],
-      );
+      const wasDecided = this.#decided.has(`${state.group}/${state.decided - 1}`);
+      this.#checkAgreement(replica, state.group, before, state.decided, timeNs);
+      if (state.role !== "leader" || wasDecided || command === null || command.id === null) return;
+
+      const holders = disks.filter(({ entry }) => mayBe(entry, command)).map(({ name }) => name);
       if (holders.length >= this.#majority(node)) return;
+
       const text =
         `${node} decides ${quoted(command)} as entry ${state.decided}, though ${onDisk(holders)}; ` +
         `${this.#majority(node)} of ${members.length} are needed.`;
-      const steps = this.#falseClaims(node, state.promised, state.decided, command, timeNs);
-      this.#add("decided without a quorum", { time_ns: timeNs, node, decides: state.decided }, [command], steps, text);
+      this.breaches.add({
+        rule: "decided without a quorum",
+        event: { time_ns: timeNs, node },
+        commands: [command],
+        text,
+        earlierSteps: this.#falseClaims(node, state.promised, state.decided, command, timeNs),
+        decides: state.decided,
+      });
     });
   }
 
-  #claim(event: SendEvent): void {
-    const name = `${event.node ?? ""} ${event.to}`;
-    const last = this.#claimed.get(name) ?? [];
-    last.push(event);
-    this.#claimed.set(name, last.slice(-50));
+  #recordAcceptClaim(event: SendEvent): void {
+    const link = `${event.node ?? ""} ${event.to}`;
+    const claims = this.#acceptClaims.get(link) ?? [];
+    claims.push(event);
+    this.#acceptClaims.set(link, claims.slice(-maxClaimsPerLink));
   }
 
   /** Finds nodes that acknowledged an entry to the leader without having it on disk. */
   #falseClaims(node: string, ballot: string, length: number, command: TracedCommand, untilNs: number): readonly Step[] {
     return this.#members(node).flatMap((member): Step[] => {
-      const send = (this.#claimed.get(`${member} ${node}`) ?? []).find(
+      const send = (this.#acceptClaims.get(`${member} ${node}`) ?? []).find(
         ({ message, time_ns: timeNs }) =>
           timeNs <= untilNs && message.ballot === ballot && (message.accepted ?? 0) >= length,
       );
+
       const entry = this.#replicas.of(member).disk[length - 1];
-      if (send === undefined || entry === null || (entry !== undefined && sameCommand(entry, command))) return [];
-      const has = entry === undefined ? `its disk has no entry ${length}` : `its entry ${length} is ${quoted(entry)}`;
-      const text = `${member} tells ${node} that it accepted ${send.message.accepted ?? 0} entries under ${ballot}; but ${has}.`;
+      if (send === undefined || entry === null || mayBe(entry, command)) return [];
+
+      const diskContent =
+        entry === undefined ? `its disk has no entry ${length}` : `its entry ${length} is ${quoted(entry)}`;
+      const text = `${member} tells ${node} that it accepted ${send.message.accepted ?? 0} entries under ${ballot}; but ${diskContent}.`;
       return [{ ...step(send.time_ns, member, text, [send.id]), kind: "wrong" }];
     });
   }
 
-  /** Compares what this node has decided with what others did. */
-  #agrees({ log, node }: Replica, group: number, from: number, to: number, timeNs: number): void {
-    for (let place = from; place < Math.min(to, log.length); place += 1) {
-      const command = log[place] ?? null;
+  /** Compares the entries from `from` up to `to`, which a node has just decided, with the decisions of other nodes. */
+  #checkAgreement({ log, node }: Replica, group: number, from: number, to: number, timeNs: number): void {
+    for (let index = from; index < Math.min(to, log.length); index += 1) {
+      const command = log[index] ?? null;
       if (command === null) continue;
-      const name = `${group}/${place}`;
-      const other = this.#decided.get(name);
-      if (other === undefined) this.#decided.set(name, { command, node, timeNs });
-      else if (!sameCommand(other.command, command)) this.#reportDiverged(node, place, command, other, timeNs);
+      const name = `${group}/${index}`;
+      const earlier = this.#decided.get(name);
+      if (earlier === undefined) this.#decided.set(name, { command, node, timeNs });
+      else if (!sameCommand(earlier.command, command)) this.#reportDiverged(node, index, command, earlier, timeNs);
     }
   }
 
   /** Explains a diverged entry: the command that the node missed, and the one it took instead. */
-  #howItCame(node: string, place: number, command: TracedCommand, instead: TracedCommand): readonly Step[] {
-    const by = this.#deliveries(node, command).at(-1)?.event;
-    if (by === undefined) return [];
+  #explainDivergence(node: string, index: number, command: TracedCommand, instead: TracedCommand): readonly Step[] {
+    const arrival = this.#deliveriesOf(node, command).at(-1)?.event;
+    if (arrival === undefined) return [];
+
     const missed = [...this.#sends.values()].findLast(
       (send) =>
         send.to === node &&
-        send.node === by.from &&
-        send.time_ns <= by.time_ns &&
+        send.node === arrival.from &&
+        send.time_ns <= arrival.time_ns &&
         send.message.ballot !== undefined &&
-        send.message.commands?.some((one) => sameCommand(one, instead)) === true,
+        send.message.commands?.some((carried) => sameCommand(carried, instead)) === true,
     );
+
     const lost = missed === undefined ? [] : [this.#missedStep(node, missed, instead)];
-    const text = `${node} receives ${quoted(command)} from ${by.from} (${by.message.text}), and puts it at entry ${place + 1}.`;
-    return [...lost, step(by.time_ns, node, text, [by.id])];
+    const text = `${node} receives ${quoted(command)} from ${arrival.from} (${arrival.message.text}), and puts it at entry ${index + 1}.`;
+    return [...lost, step(arrival.time_ns, node, text, [arrival.id])];
   }
 
   #missedStep(node: string, { id, time_ns: sentNs, node: from, message }: SendEvent, command: TracedCommand): Step {
-    const arrivedNs = this.#arrived.get(id);
-    const what = quoted(command);
+    const arrivedNs = this.#arrivalNs.get(id);
+    const quotedCommand = quoted(command);
     if (arrivedNs === undefined)
-      return step(sentNs, from, `${from ?? ""} sends ${what} to ${node}: it never arrives.`, [id]);
-    const text = `${node} receives ${what} from ${from ?? ""} (${message.text}), and does not take it.`;
+      return step(sentNs, from, `${from ?? ""} sends ${quotedCommand} to ${node}: it never arrives.`, [id]);
+    const text = `${node} receives ${quotedCommand} from ${from ?? ""} (${message.text}), and does not take it.`;
     return step(arrivedNs, node, text, [id]);
   }
 
-  #reportDiverged(node: string, place: number, command: TracedCommand, other: Decided, timeNs: number): void {
-    const first = `${other.node} decides ${quoted(other.command)} as entry ${place + 1} of the log.`;
-    const text = `${node} decides ${quoted(command)} as entry ${place + 1}, where ${other.node} has ${quoted(other.command)}: the logs differ from here on.`;
-    const decides = place + 1;
+  #reportDiverged(node: string, index: number, command: TracedCommand, earlier: CommandAtNode, timeNs: number): void {
+    const first = `${earlier.node} decides ${quoted(earlier.command)} as entry ${index + 1} of the log.`;
+    const text = `${node} decides ${quoted(command)} as entry ${index + 1}, where ${earlier.node} has ${quoted(earlier.command)}: the logs differ from here on.`;
+    const decides = index + 1;
     const steps = [
-      { ...step(other.timeNs, other.node, first), decides },
-      ...this.#howItCame(node, place, command, other.command),
+      { ...step(earlier.timeNs, earlier.node, first), decides },
+      ...this.#explainDivergence(node, index, command, earlier.command),
     ];
-    const at = { time_ns: timeNs, node, decides };
-    this.#add("decided two different commands", at, [command, other.command], steps, text);
+    this.breaches.add({
+      rule: "decided two different commands",
+      event: { time_ns: timeNs, node },
+      commands: [command, earlier.command],
+      text,
+      earlierSteps: steps,
+      decides,
+    });
   }
 
-  /** Checks that an answered command is on a quorum's disks. */
-  #answers(
+  /**
+   * Checks the first answer to each request. `client` is null if the answers travel in a message to another node,
+   * which had forwarded the requests.
+   */
+  #checkAnswers(
     event: { readonly node: string | null; readonly time_ns: number },
-    commands: readonly TracedCommand[],
+    answers: readonly TracedCommand[],
     messages: readonly number[],
-    between: Asking | null = null,
+    client: ClientConnection | null = null,
   ): void {
-    const { node } = event;
+    const { node, time_ns: timeNs } = event;
     if (node === null) return;
-    for (const answer of commands) {
-      const asked = this.#replicas.asked(answer.id, between);
-      if (asked?.request === null || asked === null || answer.kind === "refusal") continue;
-      const name = `${asked.request} ${asked.text}`;
-      if (this.#answered.has(name)) continue;
-      this.#answered.add(name);
-      const members = this.#members(node);
-      const skipsLog = this.quorums.skipsLog(asked);
-      if (skipsLog && !this.quorums.isBehind(this.#replicas.of(node).state, asked)) continue;
-      const holders = skipsLog ? [] : this.#holdersOfRequest(asked).filter((name) => members.includes(name));
-      if (holders.length === 0) {
-        const inLog = !skipsLog && (asked.kind !== "read" || this.#replicas.all.some(({ log }) => mayHold(log, asked)));
-        const how = inLog
-          ? `before it is on any disk; ${this.#majority(node)} of ${members.length} are needed`
-          : `from its own copy, without asking the others${this.#howFar(node, members)}`;
-        const text = `${node} answers ${quoted(asked)} (${answer.text}) ${how}.`;
-        this.#add(inLog ? "answered without a quorum" : "answered without the log", event, [asked], [], text, messages);
-      } else if (holders.length < this.#majority(node)) {
-        const text =
-          `${node} answers ${quoted(asked)} (${answer.text}), though ${onDisk(holders)}; ` +
-          `${this.#majority(node)} of ${members.length} are needed.`;
-        this.#add("answered without a quorum", event, [asked], [], text, messages);
-      }
-      if (asked.kind !== "read") this.#acknowledged.push({ command: asked, node, timeNs: event.time_ns });
+
+    for (const answer of answers) {
+      const request = this.#replicas.asked(answer.id, client);
+      if (request === null || request.request === null || answer.kind === "refusal") continue;
+      const name = `${request.request} ${request.text}`;
+      if (this.#checkedAnswers.has(name)) continue;
+      this.#checkedAnswers.add(name);
+
+      const flaw = this.#flawOfAnswer(node, request, answer);
+      if (flaw !== null) this.breaches.add({ ...flaw, event, commands: [request], messages });
+      if (request.kind !== "read") this.#acknowledged.push({ command: request, node, timeNs });
     }
   }
 
+  /** Says which rule an answer breaks. Returns null if the node was allowed to answer. */
+  #flawOfAnswer(node: string, request: TracedCommand, answer: TracedCommand): Flaw | null {
+    const skipsLog = this.quorums.skipsLog(request);
+    if (skipsLog && !this.quorums.isBehind(this.#replicas.of(node).state, request)) return null;
+
+    const members = this.#members(node);
+    const majority = this.#majority(node);
+    const holders = skipsLog ? [] : this.#holdersOfRequest(request).filter((name) => members.includes(name));
+    if (holders.length >= majority) return null;
+
+    const answers = `${node} answers ${quoted(request)} (${answer.text})`;
+    const needed = `${majority} of ${members.length} are needed`;
+    if (holders.length > 0)
+      return { rule: "answered without a quorum", text: `${answers}, though ${onDisk(holders)}; ${needed}.` };
+
+    const goesThroughLog =
+      !skipsLog && (request.kind !== "read" || this.#replicas.all.some(({ log }) => mayHold(log, request)));
+    if (goesThroughLog)
+      return { rule: "answered without a quorum", text: `${answers} before it is on any disk; ${needed}.` };
+
+    const text = `${answers} from its own copy, without asking the others${this.#describeLag(node, members)}.`;
+    return { rule: "answered without the log", text };
+  }
+
   /** Describes how far a node is behind its group. */
-  #howFar(node: string, members: readonly string[]): string {
+  #describeLag(node: string, members: readonly string[]): string {
     const decided = (name: string): number => this.#replicas.of(name).state?.decided ?? 0;
     const furthest = members.toSorted((a, b) => decided(b) - decided(a))[0] ?? node;
     if (decided(furthest) === decided(node)) return ": it cannot know whether they have decided more";
@@ -334,26 +388,45 @@ class Search {
   }
 
   /** Checks at a leader's first accept message that its log has every acknowledged command. */
-  #leads(event: SendEvent): void {
+  #checkNewLeader(event: SendEvent): void {
     const { node, message } = event;
     if (node === null || (message.kind !== "AcceptSync" && message.kind !== "Accept")) return;
-    const name = `led ${node} ${message.ballot ?? ""}`;
-    if (this.#checked.has(name)) return;
-    this.#checked.set(name, 1);
-    this.#whenWritten(node, () => this.#hasAll(event, node));
-    this.#settle(event);
+    const term = `${node} ${message.ballot ?? ""}`;
+    if (this.#checkedTerms.has(term)) return;
+    this.#checkedTerms.add(term);
+
+    this.#deferUntilWritten(node, () => this.#checkLeaderLog(event, node));
+    this.#runDeferredChecks(event);
   }
 
-  #hasAll(event: SendEvent, node: string): void {
+  #checkLeaderLog(event: SendEvent, node: string): void {
     const members = this.#members(node);
     const { log } = this.#replicas.of(node);
     const gone = this.#acknowledged.find(
       ({ command, node: by, timeNs }) => timeNs < event.time_ns && members.includes(by) && !mayHold(log, command),
     );
     if (gone === undefined) return;
+
     const ballot = event.message.ballot ?? "";
-    const said = step(gone.timeNs, gone.node, `${gone.node} answers ${quoted(gone.command)}: it is acknowledged.`);
-    const text = `${node} leads ballot ${ballot} with a log that lacks ${quoted(gone.command)}: what was acknowledged is lost.`;
-    this.#add("lost what was acknowledged", event, [gone.command], [said], text, [event.id]);
+    const acknowledges = `${gone.node} answers ${quoted(gone.command)}: it is acknowledged.`;
+    this.breaches.add({
+      rule: "lost what was acknowledged",
+      event,
+      commands: [gone.command],
+      text: `${node} leads ballot ${ballot} with a log that lacks ${quoted(gone.command)}: what was acknowledged is lost.`,
+      earlierSteps: [step(gone.timeNs, gone.node, acknowledges)],
+      messages: [event.id],
+    });
   }
+}
+
+/** A broken rule, and a sentence that says how it was broken. */
+interface Flaw {
+  readonly rule: Breach["rule"];
+  readonly text: string;
+}
+
+/** Whether a log entry may be this command. The entry is null if the trace omits it, and undefined if there is none. */
+function mayBe(entry: TracedCommand | null | undefined, command: TracedCommand): boolean {
+  return entry === null || (entry !== undefined && sameCommand(entry, command));
 }

@@ -1,22 +1,43 @@
-// The causal trace of a violation: the few steps of a trace that explain it. It starts from the breaches
-// (`breaches.ts`) and adds the clients' operations, the elections and the active faults.
+// Builds the causal trace of a violation: the few steps, out of thousands of events in a trace, that explain it. The
+// report shows them as numbered sentences beside the diagram of messages. A stale read might be told like this:
+//
+//   1. Fault: n1 is cut off.
+//   2. n2 becomes leader.
+//   3. Client 0 has its answer to "put 2".
+//   4. Wrong: n1 answers "get" from its own copy, without asking the others.
+//
+// The steps begin with the breaches (`breaches.ts`) that concern the violation's requests. The clients' operations are
+// added, and then the elections, log lines and faults of the same time. The trace of a Maelstrom program is "opaque":
+// it has messages, but no states or disk writes. `program-steps.ts` finds the steps for such a trace.
 import type { TracedCommand, TraceEvent } from "../../cluster/index.js";
 import type { Violation } from "../../checker/index.js";
-import type { Pair } from "../columns.js";
+import type { OperationEvents } from "../encoding/columns.js";
 import { nearest } from "../order.js";
 import type { FaultRecord } from "../payload.js";
-import { chainTo, lateSteps, logSteps, messageStep, rareMessageSteps, partakersOf, spaced } from "./program-steps.js";
+import { clientSteps, traceOperations, type TraceAndHistory, type TracedOperation } from "./client-steps.js";
+import {
+  chainTo,
+  lateSteps,
+  logSteps,
+  messageStep,
+  rareMessageSteps,
+  describeParticipants,
+  spaceJson,
+} from "./program-steps.js";
 import type { Membership } from "./quorums.js";
-import { Replicas, sameRequest } from "./replicas.js";
+import { sameRequest } from "./replicas.js";
 import { electionStep, step, type Breach, type Step } from "./steps.js";
 import { stuckSteps } from "./stuck.js";
 
 const maxSteps = 16;
+/** If there are too many steps, the kinds at the end of this list are dropped first. */
+const kindsByImportance: readonly Step["kind"][] = ["wrong", "client", "step", "fault", "log"];
 const maxFaults = 3;
-/** The causal trace of a program tells a whole run that is no larger than this, such as a shrunk one. */
-const small = { operations: 12, faults: 8 };
-/** The margin around a causal trace. */
-const quietNs = 20e6;
+/** An opaque run within these limits, such as a shrunk one, is told from its beginning. */
+const smallRun = { operations: 12, faults: 8 };
+/** The diagram shows between a tenth of this and this much time before and after the steps. */
+const maxMarginNs = 20e6;
+const minMarginNs = maxMarginNs / 10;
 /** A fault that ended this recently may still be the cause. */
 const justBeforeNs = 100e6;
 
@@ -24,247 +45,220 @@ export interface CausalTraceInput {
   readonly events: readonly TraceEvent[];
   readonly breaches: readonly Breach[];
   readonly violations: readonly Violation[];
-  readonly operations: readonly Pair[];
+  readonly operations: readonly OperationEvents[];
   readonly faults: readonly FaultRecord[];
   readonly groups: Membership;
-  /** The trace shows only messages. */
+  /** Whether the trace shows only messages and log lines, and no states or writes. */
   readonly isOpaque?: boolean;
 }
 
 export interface CausalTrace {
-  /** In order of time. */
+  /** The steps in order of time. */
   readonly steps: readonly Step[];
-  /** The breach that comes first, as a sentence; null where no rule was seen broken. */
+  /** The sentence of the first breach, or null if no rule was seen broken. */
   readonly cause: string | null;
+  /** The span of time that the diagram shows at first. */
   readonly fromNs: number;
   readonly toNs: number;
-  /** Threads of the clients whose operations it is about. */
+  /** The threads of the clients that take part. Each gets a lane in the diagram. */
   readonly threads: readonly number[];
 }
 
-/** Builds the causal trace of the main violation; null without a violation. */
+/** Builds the causal trace of the main violation. Returns null if there is no violation. */
 export function causalTraceOf(input: CausalTraceInput): CausalTrace | null {
   const violation = mainViolation(input.violations);
   if (violation === undefined) return null;
-  const traced = askedFor(violation.operations, input);
-  const culprit = violation.culprit === undefined ? [] : askedFor([violation.culprit], input);
-  const commandsOf = (all: readonly TracedOperation[]): readonly TracedCommand[] =>
-    all.flatMap(({ commands }) => commands);
-  const breaches = related(input.breaches, commandsOf(traced), commandsOf(culprit));
+
+  const traced = traceOperations(violation.operations, input);
+  const culprit = violation.culprit === undefined ? [] : traceOperations([violation.culprit], input);
+  const breaches = relevantBreaches(input.breaches, commandsOf(traced), commandsOf(culprit));
   const clients = clientSteps(traced, input.events);
+
   const isOpaque = input.isOpaque === true;
-  const isSmall =
-    input.operations.filter(({ call }) => call.phase !== "final-read").length <= small.operations &&
-    input.faults.length <= small.faults;
   const endNs = clients.at(-1)?.timeNs ?? violation.timeNs;
-  if (isOpaque && isSmall && endNs !== null && breaches.length === 0) return wholeCausalTrace(violation, endNs, input);
-  const stuck =
-    violation.class === "unavailable" && !isOpaque
-      ? stuckSteps(input.events, input.groups, endOfLastFault(input.faults))
-      : [];
-  const broken = [...breaches.flatMap(({ steps }) => steps), ...(isOpaque ? lostSteps(traced, input.events) : [])];
-  const own = stuck.length === 0 ? [...broken, ...clients] : [...broken, ...stuck, ...clients.slice(0, 1)];
-  if (own.length === 0) {
-    const at = violation.timeNs ?? input.events.at(-1)?.time_ns ?? 0;
-    return { steps: [], cause: null, fromNs: at - 10 * quietNs, toNs: at + quietNs, threads: [] };
+  if (isOpaque && isSmallRun(input) && endNs !== null && breaches.length === 0)
+    return wholeCausalTrace(violation, endNs, input);
+
+  const explainsOutage = violation.class === "unavailable" && !isOpaque;
+  const stuck = explainsOutage ? stuckSteps(input.events, input.groups, endOfLastFault(input.faults)) : [];
+  const mainSteps = [
+    ...breaches.flatMap(({ steps }) => steps),
+    ...(isOpaque ? lostSteps(traced, input.events) : []),
+    ...stuck,
+    // One unanswered request is enough to show an outage.
+    ...(stuck.length === 0 ? clients : clients.slice(0, 1)),
+  ];
+  if (mainSteps.length === 0) {
+    const atNs = violation.timeNs ?? input.events.at(-1)?.time_ns ?? 0;
+    return { steps: [], cause: null, fromNs: atNs - 10 * maxMarginNs, toNs: atNs + maxMarginNs, threads: [] };
   }
-  const times = own.map(({ timeNs }) => timeNs);
+
+  const times = mainSteps.map(({ timeNs }) => timeNs);
   const fromNs = Math.min(...times);
   const toNs = Math.max(...times);
-  const nodes = concerned(input.groups, own);
+  const candidates = unique([...contextSteps(input, mainSteps, fromNs, toNs), ...mainSteps]);
+  const steps = nearest(candidates, maxSteps, ({ kind }) => kindsByImportance.indexOf(kind));
+
+  const beginNs = Math.min(fromNs, ...steps.map(({ timeNs }) => timeNs));
+  const marginNs = Math.min(Math.max((toNs - beginNs) * 0.04, minMarginNs), maxMarginNs);
+  const threads = [...new Set(traced.filter(({ asks }) => asks.length > 0).map(({ pair }) => pair.call.thread))];
+  const causeSteps = breaches[0]?.steps ?? stuck.slice(0, 2);
+  const cause = causeSteps.findLast(({ kind }) => kind === "wrong")?.text ?? null;
+  return { steps, cause, fromNs: beginNs - marginNs, toNs: toNs + marginNs, threads };
+}
+
+function commandsOf(traced: readonly TracedOperation[]): readonly TracedCommand[] {
+  return traced.flatMap(({ commands }) => commands);
+}
+
+function isSmallRun({ operations, faults }: CausalTraceInput): boolean {
+  const loadOperations = operations.filter(({ call }) => call.phase !== "final-read");
+  return loadOperations.length <= smallRun.operations && faults.length <= smallRun.faults;
+}
+
+/** The elections, log lines and faults around the main steps, which lie between `fromNs` and `toNs`. */
+function contextSteps(input: CausalTraceInput, mainSteps: readonly Step[], fromNs: number, toNs: number): Step[] {
+  const nodes = nodesOfGroups(input.groups, mainSteps);
   const faults = input.faults.filter(({ targets }) =>
     targets.some((target) => target.split(">").some((node) => nodes.has(node))),
   );
   // A much earlier fault is already drawn as background. Its step would compress the time axis.
   const longBeforeNs = fromNs - 2 * Math.max(toNs - fromNs, justBeforeNs);
-  const around = [
+
+  return [
     ...leaderSteps(input.events, fromNs, toNs).filter(({ node }) => node !== null && nodes.has(node)),
     ...logSteps(input.events.filter(({ time_ns: ns }) => ns >= fromNs - justBeforeNs && ns <= toNs)),
     ...faultSteps(faults, fromNs, toNs).filter(({ timeNs }) => timeNs >= longBeforeNs),
   ];
-  const steps = nearest(unique([...around, ...own]), maxSteps, ({ kind }) => rank.indexOf(kind));
-  const begin = Math.min(fromNs, ...steps.map(({ timeNs }) => timeNs));
-  const margin = Math.min(Math.max((toNs - begin) * 0.04, quietNs / 10), quietNs);
-  const threads = [...new Set(traced.flatMap(({ pair, asks }) => (asks.length === 0 ? [] : pair.call.thread)))];
-  const cause = (breaches[0]?.steps ?? stuck.slice(0, 2)).findLast(({ kind }) => kind === "wrong")?.text ?? null;
-  return { steps, cause, fromNs: begin - margin, toNs: toNs + margin, threads };
 }
 
-/** In a small run, each fault and request is likely to matter. The causal trace ends at `toNs`, with the violation. */
+/** Tells a small opaque run from its start until the violation at `toNs`. Each of its faults and requests may matter. */
 function wholeCausalTrace(violation: Violation, toNs: number, input: CausalTraceInput): CausalTrace {
   const { operations: core, culprit, message } = violation;
   const events = input.events.filter(({ time_ns: ns }) => ns <= toNs);
-  const faults = faultSteps(input.faults, 0, toNs, small.faults);
-  // How the nodes began is not worth telling.
+  const faults = faultSteps(input.faults, 0, toNs, smallRun.faults);
+
+  // The messages before the first request or fault only start the nodes, and are not worth telling.
   const beganNs = Math.min(input.operations[0]?.call.time ?? 0, faults[0]?.timeNs ?? toNs);
   const rareMessages = rareMessageSteps(events, beganNs);
-  const told = new Set(rareMessages.flatMap(({ messages }) => messages));
-  const clients = input.operations.flatMap(({ call }, index): readonly Step[] => {
-    if (call.phase === "final-read" && !core.includes(index)) return [];
-    const own = clientSteps(askedFor([index], input), events).map((one) => ({ ...one, text: spaced(one.text) }));
-    const [ask, answer] = own;
-    if (ask?.node == null || answer === undefined) return own;
+  const shownMessages = new Set(rareMessages.flatMap(({ messages }) => messages));
+
+  const stepsOfOperation = ({ call }: OperationEvents, index: number): readonly Step[] => {
+    const isInCore = core.includes(index);
+    if (call.phase === "final-read" && !isInCore) return [];
+    const rawSteps = clientSteps(traceOperations([index], input), events);
+    const steps = rawSteps.map((raw) => ({ ...raw, text: spaceJson(raw.text) }));
+    const [ask, answer] = steps;
+    if (ask?.node == null || answer === undefined) return steps;
+
     const between = events.filter(({ time_ns: ns }) => ns >= ask.timeNs && ns <= answer.timeNs);
-    const by = between.findLast((one) => one.what === "answer" && one.thread === call.thread)?.node ?? ask.node;
-    const chain = chainTo({ ...answer, node: by }, between);
-    const who = by === ask.node ? partakersOf(by, between, chain[0]) : `${by} answered in place of ${ask.node}.`;
-    const isWrong = culprit === undefined ? answer.timeNs === toNs && core.includes(index) : index === culprit;
-    const text = `${answer.text} ${who}`;
-    // The last message before an answer mostly says what the node has relied on.
-    const reason = core.includes(index) ? chain.find(({ id }) => !told.has(id)) : undefined;
-    const messages = chain.map(({ id }) => id);
-    const answered: Step = { ...answer, kind: isWrong ? "wrong" : "client", text, messages };
-    return [ask, ...(reason === undefined ? [] : [messageStep([reason])]), answered];
-  });
-  const lost = rareMessages.length > 0 ? [] : lostSteps(askedFor(core, input), events);
-  // A crash has no wrong answer.
-  const end = core.length > 0 ? [] : [{ ...step(toNs, null, message), kind: "wrong" } as const];
-  const ofNodes = [...logSteps(events), ...rareMessages, ...lateSteps(events, told), ...lost];
-  const steps = unique([...faults, ...clients, ...ofNodes, ...end]);
+    const reply = between.findLast((event) => event.what === "answer" && event.thread === call.thread);
+    const answerer = reply?.node ?? ask.node;
+    const chain = chainTo({ ...answer, node: answerer }, between);
+    const participants =
+      answerer === ask.node
+        ? describeParticipants(answerer, between, chain[0])
+        : `${answerer} answered in place of ${ask.node}.`;
+
+    const isWrong = culprit === undefined ? answer.timeNs === toNs && isInCore : index === culprit;
+    const answered: Step = {
+      ...answer,
+      kind: isWrong ? "wrong" : "client",
+      text: `${answer.text} ${participants}`,
+      messages: chain.map(({ id }) => id),
+    };
+    // The last message before an answer usually shows what the node has relied on.
+    const reason = isInCore ? chain.find(({ id }) => !shownMessages.has(id)) : undefined;
+    return reason === undefined ? [ask, answered] : [ask, messageStep([reason]), answered];
+  };
+  const clients = input.operations.flatMap(stepsOfOperation);
+
+  const lost = rareMessages.length > 0 ? [] : lostSteps(traceOperations(core, input), events);
+  const nodeSteps = [...logSteps(events), ...rareMessages, ...lateSteps(events, shownMessages), ...lost];
+  // A violation without operations, such as a crash, has no wrong answer. Its message becomes the last step.
+  const ending = core.length > 0 ? [] : [{ ...step(toNs, null, message), kind: "wrong" } as const];
+  const steps = unique([...faults, ...clients, ...nodeSteps, ...ending]);
+
   const threads = [...new Set(clients.flatMap(({ thread }) => thread ?? []))];
-  return { steps, cause: null, fromNs: (steps[0]?.timeNs ?? 0) - quietNs / 10, toNs: toNs + quietNs / 10, threads };
+  return { steps, cause: null, fromNs: (steps[0]?.timeNs ?? 0) - minMarginNs, toNs: toNs + minMarginNs, threads };
 }
 
-/** The nodes of all groups in the causal trace. Faults and leaders of other groups are irrelevant. */
-function concerned(groups: Membership, steps: readonly Step[]): ReadonlySet<string> {
+/** The nodes of these steps, and all members of their groups. Faults and leaders of other groups are irrelevant. */
+function nodesOfGroups(groups: Membership, steps: readonly Step[]): ReadonlySet<string> {
   return new Set(steps.flatMap(({ node }) => (node === null ? [] : [node, ...(groups.get(node) ?? [])])));
 }
 
-/** The violation that the causal trace explains. */
+/** The violation that the causal trace explains: the first that names operations, or else the first of all. */
 function mainViolation(violations: readonly Violation[]): Violation | undefined {
   return violations.find(({ operations }) => operations.length > 0) ?? violations[0];
 }
 
-type AskEvent = Extract<TraceEvent, { readonly command: TracedCommand }>;
-type Asked = Pick<CausalTraceInput, "events" | "operations">;
-
-function askedFor(indices: readonly number[], { events, operations }: Asked): readonly TracedOperation[] {
-  return indices.flatMap((index) => {
-    const pair = operations[index];
-    if (pair === undefined) return [];
-    const next = operations.find(({ call }, at) => at > index && call.thread === pair.call.thread);
-    const asks = attemptsOf(pair, events, next?.call.time ?? Number.POSITIVE_INFINITY);
-    return [{ pair, asks, commands: asks.map(({ command }) => command) }];
-  });
+/** The names by which messages and logs refer to the requests of the main violation. */
+export function requestsOf(input: TraceAndHistory & Pick<CausalTraceInput, "violations">): ReadonlySet<string> {
+  const traced = traceOperations(mainViolation(input.violations)?.operations ?? [], input);
+  return new Set(commandsOf(traced).flatMap(({ request }) => request ?? []));
 }
 
-/** The names of the violation's requests, as messages and logs have them. */
-export function requestsOf(input: Asked & Pick<CausalTraceInput, "violations">): ReadonlySet<string> {
-  const traced = askedFor(mainViolation(input.violations)?.operations ?? [], input);
-  return new Set(traced.flatMap(({ commands }) => commands.flatMap(({ request }) => request ?? [])));
-}
-
-/** When the last fault was over. */
 function endOfLastFault(faults: readonly FaultRecord[]): number {
   return Math.max(0, ...faults.map(({ healRequestedNs, confirmedOffNs }) => confirmedOffNs ?? healRequestedNs ?? 0));
 }
 
-/** The attempts of one operation. Its thread began the next operation at `nextNs`. */
-function attemptsOf({ call, end }: Pair, events: readonly TraceEvent[], nextNs: number): readonly AskEvent[] {
-  const untilNs = end?.time ?? nextNs;
-  const asks: AskEvent[] = [];
-  for (const event of events) {
-    if (event.time_ns > untilNs) break;
-    // The recorder sets an event's time a few nanoseconds later where two coincide.
-    if (event.what !== "ask" || event.thread !== call.thread || event.time_ns < call.time - 1000) continue;
-    if (event.command.request !== null && event.command.key === call.key) asks.push(event);
-  }
-  return asks;
-}
+/** A breach of these rules affects only one answer, so it explains nothing about other requests. */
+const singleAnswerRules: readonly Breach["rule"][] = ["answered without the log", "answered without a quorum"];
 
-/** These breaches affect only one answer, so they explain nothing about other requests. */
-const ofOneAnswer: readonly Breach["rule"][] = ["answered without the log", "answered without a quorum"];
+function involves(breach: Breach, commands: readonly TracedCommand[]): boolean {
+  return breach.commands.some((involved) => commands.some((command) => sameRequest(command, involved)));
+}
 
 /**
- * Chooses the breaches for the causal trace, at most one for each rule.
- * It prefers those about the culprit, then about the violation, then about diverged entries.
+ * Chooses the breaches for the causal trace, at most one for each rule. For each rule, it prefers a breach that
+ * involves the culprit, then another operation of the violation, and then a command on which the logs diverged.
  */
-function related(
+function relevantBreaches(
   breaches: readonly Breach[],
-  subjects: readonly TracedCommand[],
-  culprit: readonly TracedCommand[],
+  violationCommands: readonly TracedCommand[],
+  culpritCommands: readonly TracedCommand[],
 ): readonly Breach[] {
-  const concerns = (breach: Breach, commands: readonly TracedCommand[]): boolean =>
-    breach.commands.some((command) => commands.some((one) => sameRequest(one, command)));
-  const about = breaches.filter((breach) => concerns(breach, subjects));
-  const rules = new Set(breaches.map(({ rule }) => rule));
-  const diverged = breaches.find(({ rule }) => rule === "decided two different commands");
-  const picked = [...rules].flatMap((rule): Breach[] => {
-    const same = breaches.filter((breach) => breach.rule === rule);
-    const first = about.length > 0 && ofOneAnswer.includes(rule) ? undefined : same[0];
+  const ofViolation = breaches.filter((breach) => involves(breach, violationCommands));
+  const divergence = breaches.find(({ rule }) => rule === "decided two different commands");
+
+  const chosen: Breach[] = [];
+  for (const rule of new Set(breaches.map((breach) => breach.rule))) {
+    const ofRule = breaches.filter((breach) => breach.rule === rule);
+    const fallback = ofViolation.length > 0 && singleAnswerRules.includes(rule) ? undefined : ofRule[0];
     const best =
-      same.find((breach) => concerns(breach, culprit)) ??
-      same.find((breach) => about.includes(breach)) ??
-      same.find((breach) => diverged !== undefined && concerns(breach, diverged.commands)) ??
-      first;
-    return best === undefined ? [] : [best];
-  });
-  const sorted = picked.toSorted((a, b) => a.timeNs - b.timeNs);
-  // Breaches after the logs have diverged are only consequences.
-  const last: Breach["rule"][] = ["decided two different commands"];
-  if (about.length === 0) last.push("an invariant");
-  const parted = sorted.findIndex(({ rule }) => last.includes(rule));
-  if (parted !== -1) return sorted.slice(0, parted + 1);
-  if (subjects.length === 0 || about.length === 0) return sorted.slice(0, 3);
-  const lastAbout = sorted.findLastIndex((breach) => about.includes(breach));
-  return sorted.slice(0, lastAbout + 1);
-}
-
-interface TracedOperation {
-  readonly pair: Pair;
-  readonly asks: readonly AskEvent[];
-  readonly commands: readonly TracedCommand[];
-}
-
-function clientSteps(traced: readonly TracedOperation[], events: readonly TraceEvent[]): readonly Step[] {
-  const steps: Step[] = [];
-  const replicas = new Replicas();
-  /** By client, node and attempt id: the operation that waits for the answer. */
-  const waiting = new Map<string, TracedOperation | undefined>();
-  const ordered = new Set<TracedCommand>();
-  for (const event of events) {
-    replicas.follow(event);
-    const { node, time_ns: timeNs } = event;
-    if (node === null) continue;
-    if (event.what === "state" && event.state.role === "leader") {
-      const { log } = replicas.of(node);
-      for (const { commands } of traced) {
-        const [command] = commands;
-        if (command === undefined || ordered.has(command)) continue;
-        const place = log.findIndex((entry) => entry !== null && sameRequest(entry, command));
-        if (place === -1 || place >= event.state.decided) continue;
-        ordered.add(command);
-        const text = `${node}, the leader, has “${command.text}” decided as entry ${place + 1} of the log.`;
-        steps.push(step(timeNs, node, text));
-      }
-    }
-    if (event.what !== "ask" && event.what !== "answered") continue;
-    const name = `${event.thread} ${node} ${event.command.id ?? ""}`;
-    const own = event.what === "ask" ? traced.find(({ asks }) => asks.includes(event)) : waiting.get(name);
-    waiting.set(name, own);
-    const command = own?.commands[0];
-    if (own === undefined || command === undefined) continue;
-    const { process, thread } = own.pair.call;
-    const client = process === thread ? `Client ${thread}` : `Client ${thread} (process ${process})`;
-    if (event.what === "ask" && event !== own.asks[0]) continue;
-    const text =
-      event.what === "ask"
-        ? `${client} asks ${node}: “${command.text}”.`
-        : `${client} has its answer to “${command.text}”: ${event.command.text}.`;
-    steps.push({ timeNs, node, kind: "client", text, messages: [], thread });
+      ofRule.find((breach) => involves(breach, culpritCommands)) ??
+      ofRule.find((breach) => ofViolation.includes(breach)) ??
+      ofRule.find((breach) => divergence !== undefined && involves(breach, divergence.commands)) ??
+      fallback;
+    if (best !== undefined) chosen.push(best);
   }
-  return steps;
+  chosen.sort((a, b) => a.timeNs - b.timeNs);
+
+  // Breaches after the logs have diverged are only consequences.
+  const finalRules: Breach["rule"][] = ["decided two different commands"];
+  if (ofViolation.length === 0) finalRules.push("an invariant");
+  const finalIndex = chosen.findIndex(({ rule }) => finalRules.includes(rule));
+  if (finalIndex !== -1) return chosen.slice(0, finalIndex + 1);
+
+  if (violationCommands.length === 0 || ofViolation.length === 0) return chosen.slice(0, 3);
+  const lastIndex = chosen.findLastIndex((breach) => ofViolation.includes(breach));
+  return chosen.slice(0, lastIndex + 1);
 }
 
-/** A write spreads for about this long. */
+/** A message that is lost within this time after a request may have carried that request's write. */
 const spreadingNs = 1e9;
 const maxLosses = 2;
 
-/** The first messages that never arrived, after the violation's first request. Those to its last node come first. */
+/**
+ * Steps for the first messages that did not arrive after the violation's first request. If some of them were meant for
+ * the node of its last request, only those count, because they explain what that node did not know.
+ */
 function lostSteps(traced: readonly TracedOperation[], events: readonly TraceEvent[]): readonly Step[] {
   const first = traced[0]?.pair.call;
   const last = traced.at(-1)?.pair.call;
   if (first === undefined) return [];
+
   const lost = events
     .filter((event) => event.what === "send")
     .filter(({ fate, time_ns: ns }) => fate !== "sent" && ns >= first.time && ns <= first.time + spreadingNs);
@@ -276,45 +270,53 @@ function lostSteps(traced: readonly TracedOperation[], events: readonly TraceEve
     );
 }
 
-/** The elections within a time span. */
+/** A step for each election within a span of time. A leader has won once it enters the phase `accept`. */
 function leaderSteps(events: readonly TraceEvent[], fromNs: number, toNs: number): readonly Step[] {
-  const leading = new Map<string, string>();
-  return events.flatMap((event): Step[] => {
-    if (event.what !== "state" || event.node === null || event.time_ns > toNs) return [];
+  const lastBallotLed = new Map<string, string>();
+  const steps: Step[] = [];
+  for (const event of events) {
+    if (event.what !== "state" || event.node === null || event.time_ns > toNs) continue;
     const { role, phase, promised } = event.state;
-    if (role !== "leader" || phase !== "accept" || leading.get(event.node) === promised) return [];
-    leading.set(event.node, promised);
-    return event.time_ns < fromNs ? [] : [electionStep(event.time_ns, event.node, promised)];
-  });
+    if (role !== "leader" || phase !== "accept" || lastBallotLed.get(event.node) === promised) continue;
+
+    lastBallotLed.set(event.node, promised);
+    if (event.time_ns >= fromNs) steps.push(electionStep(event.time_ns, event.node, promised));
+  }
+  return steps;
 }
 
-/** The latest faults that were active in a time span. */
+/** Steps for the start and the end of the latest faults that were active in a span of time. */
 function faultSteps(faults: readonly FaultRecord[], fromNs: number, toNs: number, max = maxFaults): readonly Step[] {
-  const acting = faults.flatMap((record) => {
-    const onNs = record.confirmedOnNs ?? record.requestedNs;
-    const offNs = record.healRequestedNs ?? record.confirmedOffNs ?? Number.POSITIVE_INFINITY;
-    return record.state === "skipped" || onNs > toNs || offNs < fromNs - justBeforeNs ? [] : [{ record, onNs, offNs }];
-  });
-  return acting.slice(-max).flatMap(({ record, onNs, offNs }): Step[] => {
-    const { begins, ends } = record;
-    const at = { node: null, kind: "fault", messages: [] } as const;
-    const steps: Step[] = [{ ...at, timeNs: onNs, text: `Fault: ${begins}.` }];
-    return offNs > toNs ? steps : [...steps, { ...at, timeNs: offNs, text: `${ends}.` }];
-  });
+  const active = faults
+    .filter(({ state }) => state !== "skipped")
+    .map((record) => ({
+      record,
+      onNs: record.confirmedOnNs ?? record.requestedNs,
+      offNs: record.healRequestedNs ?? record.confirmedOffNs ?? Number.POSITIVE_INFINITY,
+    }))
+    .filter(({ onNs, offNs }) => onNs <= toNs && offNs >= fromNs - justBeforeNs);
+
+  const common = { node: null, kind: "fault", messages: [] } as const;
+  const steps: Step[] = [];
+  for (const { record, onNs, offNs } of active.slice(-max)) {
+    steps.push({ ...common, timeNs: onNs, text: `Fault: ${record.begins}.` });
+    if (offNs <= toNs) steps.push({ ...common, timeNs: offNs, text: `${record.ends}.` });
+  }
+  return steps;
 }
 
+/** Sorts steps by time and removes duplicates. A breach replaces the plain step about the same decision. */
 function unique(steps: readonly Step[]): readonly Step[] {
-  const seen = new Set<string>();
-  /** A breach replaces the plain step about the same decision. */
-  const saidBetter = ({ kind, timeNs, node, decides }: Step): boolean =>
+  const breachSteps = steps.filter(({ kind }) => kind === "wrong");
+  const isReplaced = ({ kind, timeNs, node, decides }: Step): boolean =>
     kind === "step" &&
     decides !== undefined &&
-    steps.some((one) => one.kind === "wrong" && one.timeNs === timeNs && one.node === node && one.decides === decides);
-  return steps
-    .filter((step) => !saidBetter(step))
-    .filter(({ text, timeNs }) => !seen.has(`${timeNs} ${text}`) && seen.add(`${timeNs} ${text}`))
-    .toSorted((a, b) => a.timeNs - b.timeNs);
-}
+    breachSteps.some((breach) => breach.timeNs === timeNs && breach.node === node && breach.decides === decides);
 
-/** A causal trace that is too long keeps the first of these kinds. */
-const rank: readonly Step["kind"][] = ["wrong", "client", "step", "fault", "log"];
+  const kept = new Map<string, Step>();
+  for (const candidate of steps) {
+    const identity = `${candidate.timeNs} ${candidate.text}`;
+    if (!isReplaced(candidate) && !kept.has(identity)) kept.set(identity, candidate);
+  }
+  return [...kept.values()].sort((a, b) => a.timeNs - b.timeNs);
+}

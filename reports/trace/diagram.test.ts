@@ -5,7 +5,7 @@ import type { Violation } from "../../checker/index.js";
 import { builtInKinds, describeFault } from "../../nemesis/index.js";
 import type { FaultRecord } from "../payload.js";
 import { command, lateAccept, TraceWriter } from "../testing/sample-trace.js";
-import { drawTrace, isChatter, select } from "./diagram.js";
+import { drawTrace, isHeartbeat, select } from "./diagram.js";
 import { filterTrace } from "./filter.js";
 import { traceText } from "./text.js";
 
@@ -203,9 +203,9 @@ test("where there are too many events the nearest stay, in order, and heartbeats
   const events = important.flatMap((event) => [event, heartbeat(event.time_ns)]);
   const four = select(events, 6, 7, 4);
   expect(four.map(({ time_ns: at }) => at)).toEqual([5, 6, 7, 8]);
-  expect(four.some(isChatter)).toBe(false);
+  expect(four.some(isHeartbeat)).toBe(false);
   const more = select(events, 6, 7, 13);
-  expect(more.filter(isChatter).map(({ time_ns: at }) => at)).toEqual([5, 6, 7]);
+  expect(more.filter(isHeartbeat).map(({ time_ns: at }) => at)).toEqual([5, 6, 7]);
   expect(select(events, 6, 7, 100)).toEqual(events);
 });
 

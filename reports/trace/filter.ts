@@ -1,12 +1,12 @@
-// Filters the events of a trace by time, node, key and kind. Pure.
+// Filters the events of a trace by time, node and key, for printing in a terminal.
 import type { TracedCommand, TraceEvent } from "../../cluster/index.js";
-import { isChatter } from "./diagram.js";
-import { isOfClient } from "./steps.js";
+import { isHeartbeat } from "./diagram.js";
+import { isClientEvent } from "./steps.js";
 
 export interface TraceFilter {
   readonly fromNs?: number;
   readonly toNs?: number;
-  /** Empty: all. */
+  /** Keeps only the events of these nodes, and their messages. An empty list keeps all nodes. */
   readonly nodes?: readonly string[];
   /** Keeps only events with a command on this key, and faults of nodes and links. */
   readonly key?: string;
@@ -21,7 +21,7 @@ export function filterTrace(events: readonly TraceEvent[], filter: TraceFilter):
     (event) =>
       event.time_ns >= fromNs &&
       event.time_ns <= toNs &&
-      (all || !isChatter(event)) &&
+      (all || !isHeartbeat(event)) &&
       (nodes.length === 0 || nodesOf(event).some((node) => nodes.includes(node))) &&
       concerns(event),
   );
@@ -29,39 +29,46 @@ export function filterTrace(events: readonly TraceEvent[], filter: TraceFilter):
 
 function nodesOf(event: TraceEvent): readonly string[] {
   const { node } = event;
-  const own = node === null ? [] : [node];
-  if (event.what === "receive") return [...own, event.from];
-  if ("to" in event && event.to !== undefined) return [...own, event.to];
-  return own;
+  const eventNodes = node === null ? [] : [node];
+  if (event.what === "receive") return [...eventNodes, event.from];
+  if ("to" in event && event.to !== undefined) return [...eventNodes, event.to];
+  return eventNodes;
 }
 
-/** A test for events about a key. Answers and arrivals lack the key, so they are matched by id. */
+/**
+ * Returns a predicate for the events that concern a key. Only requests name their key. So a first pass follows the ids
+ * of those requests into answers, messages and disk writes.
+ */
 function concernsKey(events: readonly TraceEvent[], key: string): (event: TraceEvent) => boolean {
-  const attempts = new Set<string>();
-  const messages = new Set<number>();
+  const attemptIds = new Set<string>();
+  const messageIds = new Set<number>();
   const writes = new Set<string>();
-  /** Client events on this key. Two clients or connections may use the same id. */
-  const own = new Set<TraceEvent>();
-  const asking = new Map<string, boolean>();
-  const names = (command: TracedCommand): boolean => (command.keys ?? [command.key]).includes(key);
-  const isOn = (command: TracedCommand): boolean =>
-    names(command) ||
-    (command.key === null && command.keys === undefined && command.id !== null && attempts.has(command.id));
+  /** Two clients or connections may use the same id, so the events of clients are remembered one by one. */
+  const clientEvents = new Set<TraceEvent>();
+  const attemptIsOnKey = new Map<string, boolean>();
+
+  const namesKey = (command: TracedCommand): boolean => (command.keys ?? [command.key]).includes(key);
+  const isOnKey = (command: TracedCommand): boolean =>
+    namesKey(command) ||
+    (command.key === null && command.keys === undefined && command.id !== null && attemptIds.has(command.id));
+
   for (const event of events) {
-    if (isOfClient(event)) {
-      const name = `${event.thread} ${event.node ?? ""} ${event.command.id ?? ""}`;
-      if (event.what === "ask") asking.set(name, names(event.command));
-      if (asking.get(name) ?? names(event.command)) own.add(event);
+    if (isClientEvent(event)) {
+      const attempt = `${event.thread} ${event.node ?? ""} ${event.command.id ?? ""}`;
+      if (event.what === "ask") attemptIsOnKey.set(attempt, namesKey(event.command));
+      if (attemptIsOnKey.get(attempt) ?? namesKey(event.command)) clientEvents.add(event);
     }
-    if (event.what === "ask" && names(event.command) && event.command.id !== null) attempts.add(event.command.id);
-    if (event.what === "send" && event.message.commands?.some(isOn) === true) messages.add(event.id);
+
+    if (event.what === "ask" && namesKey(event.command) && event.command.id !== null) attemptIds.add(event.command.id);
+    if (event.what === "send" && event.message.commands?.some(isOnKey) === true) messageIds.add(event.id);
     const appended = event.what === "write" ? event.changes.filter((change) => change.type === "append") : [];
-    if (event.what === "write" && appended.some(({ commands }) => commands.some(isOn)))
+    if (event.what === "write" && appended.some(({ commands }) => commands.some(isOnKey)))
       writes.add(`${event.node ?? ""} ${event.write}`);
   }
+
   return (event) => {
-    if (event.what === "send" || event.what === "receive") return messages.has(event.id);
+    if (event.what === "send" || event.what === "receive") return messageIds.has(event.id);
     if (event.what === "write" || event.what === "durable") return writes.has(`${event.node ?? ""} ${event.write}`);
-    return isOfClient(event) ? own.has(event) : event.what !== "state";
+    return isClientEvent(event) ? clientEvents.has(event) : event.what !== "state";
   };
 }

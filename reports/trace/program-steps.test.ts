@@ -1,8 +1,15 @@
 // Shows what the causal trace of a program reads from its messages and its standard error.
 import { expect, test } from "vitest";
 import type { TraceEvent } from "../../cluster/index.js";
-import { isChatter } from "./diagram.js";
-import { chainTo, lateSteps, logSteps, rareMessageSteps, partakersOf, withHeartbeats } from "./program-steps.js";
+import { isHeartbeat } from "./diagram.js";
+import {
+  chainTo,
+  lateSteps,
+  logSteps,
+  rareMessageSteps,
+  describeParticipants,
+  withHeartbeats,
+} from "./program-steps.js";
 
 /** A message that leaves at `ms`, which is also its id, and mostly takes 10 ms. */
 function hop(ms: number, from: string, to: string, kind = "append", tookMs = 10): readonly TraceEvent[] {
@@ -16,9 +23,9 @@ function hop(ms: number, from: string, to: string, kind = "append", tookMs = 10)
 const heartbeats = Array.from({ length: 30 }, (_, at) => hop(10 * at, "n0", "n1")).flat();
 
 test("a node takes part in an answer only if it sends after it could know of the request", () => {
-  expect(partakersOf("n0", [...hop(0, "n1", "n0"), ...hop(10, "n0", "n1")])).toContain("answered alone");
+  expect(describeParticipants("n0", [...hop(0, "n1", "n0"), ...hop(10, "n0", "n1")])).toContain("answered alone");
   const ring = [...hop(0, "n0", "n1"), ...hop(10, "n1", "n2"), ...hop(20, "n2", "n0")];
-  expect(partakersOf("n0", ring)).toBe("n0 answered after a round trip to n1 and n2.");
+  expect(describeParticipants("n0", ring)).toBe("n0 answered after a round trip to n1 and n2.");
   expect(chainTo({ node: "n0", timeNs: 30e6 }, ring).map(({ id }) => id)).toEqual([20, 10, 0]);
   expect(chainTo({ node: "n0", timeNs: 90e6 }, ring)).toEqual([]);
 });
@@ -26,7 +33,7 @@ test("a node takes part in an answer only if it sends after it could know of the
 test("a request that is passed on was answered alone, unless its receiver made a round trip", () => {
   const told = (middle: readonly TraceEvent[]) => {
     const events = [...hop(0, "n0", "n1"), ...middle, ...hop(30, "n1", "n0")];
-    return partakersOf("n0", events, chainTo({ node: "n0", timeNs: 40e6 }, events)[0]);
+    return describeParticipants("n0", events, chainTo({ node: "n0", timeNs: 40e6 }, events)[0]);
   };
   expect(told([...hop(10, "n0", "n2"), ...hop(20, "n2", "n0")])).toContain("turned to n1, which answered alone");
   expect(told([...hop(10, "n1", "n2"), ...hop(20, "n2", "n1")])).not.toContain("alone");
@@ -38,7 +45,7 @@ test("rare messages are told, and repeated ones hide behind their first", () => 
     "n1 → n0: vote {term: 2}",
     "n1 → n0, again: vote {term: 2}",
   ]);
-  expect(withHeartbeats(events).filter((event) => event.what === "send" && !isChatter(event))).toHaveLength(3);
+  expect(withHeartbeats(events).filter((event) => event.what === "send" && !isHeartbeat(event))).toHaveLength(3);
 });
 
 test("the causal trace tells when a slow message arrives behind later ones of its link", () => {

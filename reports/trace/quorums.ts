@@ -1,16 +1,20 @@
-// Who must agree in a traced run, when members change and when reads bypass the log.
+// Decides who must agree in a traced run. Usually that is a majority of a group's members, for every request. There are
+// two exceptions: the members may change during the run, and a leader may serve a read without a log entry, after
+// a round of `Confirm` messages has shown that it still leads.
 import type { TracedCommand, TracedState, TraceEvent } from "../../cluster/index.js";
 
-/** A group's members, by node. */
+/** For each node, all members of its group. */
 export type Membership = ReadonlyMap<string, readonly string[]>;
 
 export class Quorums {
-  /** The trace does not say who the members were at each moment, so no majority can be counted. */
+  /** Whether the members changed. The trace does not say who was a member when, so no majority can then be counted. */
   readonly haveChanged: boolean;
   readonly #groupOf = new Map<string, number>();
-  /** The most that any node has decided, by group. */
-  #decided: ReadonlyMap<number, number> = new Map();
+  /** The highest number of entries that any node has decided, by group. It is copied at each change. */
+  #decidedByGroup: ReadonlyMap<number, number> = new Map();
+  /** For each read, the value of `#decidedByGroup` when a client first asked for it. */
   readonly #decidedAtAsk = new Map<string, ReadonlyMap<number, number>>();
+  /** Whether the system was seen to send `Confirm`. */
   #confirmsReads = false;
 
   constructor(
@@ -22,21 +26,23 @@ export class Quorums {
       if (event.what === "state" && event.node !== null) this.#groupOf.set(event.node, event.state.group);
   }
 
+  /** Processes the next event of the trace. */
   follow(event: TraceEvent): void {
     if (event.what === "send" && event.message.kind === "Confirm") this.#confirmsReads = true;
     if (event.what === "ask" && event.command.kind === "read" && !this.#decidedAtAsk.has(nameOf(event.command)))
-      this.#decidedAtAsk.set(nameOf(event.command), this.#decided);
-    if (event.what === "state" && event.state.decided > (this.#decided.get(event.state.group) ?? 0))
-      this.#decided = new Map(this.#decided).set(event.state.group, event.state.decided);
+      this.#decidedAtAsk.set(nameOf(event.command), this.#decidedByGroup);
+    if (event.what === "state" && event.state.decided > (this.#decidedByGroup.get(event.state.group) ?? 0))
+      this.#decidedByGroup = new Map(this.#decidedByGroup).set(event.state.group, event.state.decided);
   }
 
-  /** After a change, all nodes that may have been members. */
+  /** The members of a node's group. If members have changed, these are all nodes that were ever in that group. */
   membersOf(node: string): readonly string[] | undefined {
     if (!this.haveChanged) return this.groups.get(node);
-    return [...this.#groupOf].flatMap(([name, group]) => (group === this.#groupOf.get(node) ? [name] : []));
+    const group = this.#groupOf.get(node);
+    return [...this.#groupOf.keys()].filter((name) => this.#groupOf.get(name) === group);
   }
 
-  /** A system that confirms its leader needs no log entry for a get. */
+  /** Whether a command needs no log entry. That holds for a read of one key in a system that confirms its leader. */
   skipsLog({ kind, keys }: TracedCommand): boolean {
     return this.#confirmsReads && kind === "read" && keys === undefined;
   }

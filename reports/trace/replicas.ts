@@ -3,25 +3,28 @@
 import { getOrCreate } from "../../checker/index.js";
 import type { TracedChange, TracedCommand, TracedState, TraceEvent } from "../../cluster/index.js";
 
-/** A log's entries by place, from 0. Null: something that the trace does not name. */
+/** The entries of a log by index, from 0. An entry is null if the trace does not say which command it holds. */
 export type TracedLog = (TracedCommand | null)[];
 
 export interface Replica {
   readonly node: string;
+  /** The latest state, or null while the node is down or has not reported one since its start. */
   state: TracedState | null;
-  /** As last written, durable or not. */
+  /** The log as it was last written, whether that write is durable or not. */
   readonly log: TracedLog;
+  /** The durable log, which a crash leaves. */
   readonly disk: TracedLog;
+  /** The write whose fsync has not returned yet. */
   pending: { readonly write: number; readonly changes: readonly TracedChange[] } | null;
 }
 
 /** A client's thread, and the node that it asked. */
-export interface Asking {
+export interface ClientConnection {
   readonly node: string | null;
   readonly thread: number;
 }
 
-const nameOf = ({ node, thread }: Asking): string => `${thread} ${node ?? ""}`;
+const nameOf = ({ node, thread }: ClientConnection): string => `${thread} ${node ?? ""}`;
 
 export class Replicas {
   readonly #byName = new Map<string, Replica>();
@@ -38,16 +41,19 @@ export class Replicas {
 
   /**
    * The request with this attempt id; null if it is unknown or ambiguous.
-   * Without `between`, the id must belong to only one request.
+   * If `client` is null, the id must belong to only one request.
    */
-  asked(id: string | null, between: Asking | null = null): TracedCommand | null {
-    const known = id === null ? undefined : this.#requests.get(id);
-    if (known === undefined) return null;
-    if (between !== null) return known.get(nameOf(between)) ?? null;
-    const [only, ...others] = new Set([...known.values()].map(({ request, text }) => `${request ?? ""} ${text}`));
-    return only === undefined || others.length > 0 ? null : ([...known.values()][0] ?? null);
+  asked(id: string | null, client: ClientConnection | null = null): TracedCommand | null {
+    const byClient = id === null ? undefined : this.#requests.get(id);
+    if (byClient === undefined) return null;
+    if (client !== null) return byClient.get(nameOf(client)) ?? null;
+
+    const requests = [...byClient.values()];
+    const distinct = new Set(requests.map(({ request, text }) => `${request ?? ""} ${text}`));
+    return distinct.size === 1 ? (requests[0] ?? null) : null;
   }
 
+  /** Processes the next event of the trace. */
   follow(event: TraceEvent): void {
     if (event.node === null) return;
     const replica = this.of(event.node);
@@ -69,11 +75,11 @@ export class Replicas {
         apply(replica.log, event.changes);
         return;
       case "durable":
-        if (replica.pending?.write === event.write) settle(replica);
+        if (replica.pending?.write === event.write) makePendingDurable(replica);
         return;
       case "crash":
         replica.state = null;
-        if (event.batch === "kept") settle(replica);
+        if (event.batch === "kept") makePendingDurable(replica);
         replica.pending = null;
         return;
       default:
@@ -81,7 +87,7 @@ export class Replicas {
   }
 }
 
-function settle(replica: Replica): void {
+function makePendingDurable(replica: Replica): void {
   apply(replica.disk, replica.pending?.changes ?? []);
   replica.pending = null;
 }
@@ -91,33 +97,35 @@ function apply(log: TracedLog, changes: readonly TracedChange[]): void {
     if (change.type === "truncate") log.length = Math.min(log.length, change.length);
     if (change.type !== "append") continue;
     log.length = Math.min(log.length, change.index);
+    // The trace may name only the last commands of a long append.
     while (log.length < change.index + change.count - change.commands.length) log.push(null);
     log.push(...change.commands);
   }
 }
 
 /** Whether two log entries are the same. If one has lost its attempt id, the request decides. */
-export function sameCommand(one: TracedCommand, other: TracedCommand): boolean {
-  if (one.text !== other.text) return false;
-  return one.id === other.id || ((one.id === null || other.id === null) && one.request === other.request);
+export function sameCommand(a: TracedCommand, b: TracedCommand): boolean {
+  if (a.text !== b.text) return false;
+  return a.id === b.id || ((a.id === null || b.id === null) && a.request === b.request);
 }
 
 /** Whether two commands belong to one request. Another client may use the same id or name. */
-export function sameRequest(one: TracedCommand, other: TracedCommand): boolean {
-  if (one.text !== other.text) return false;
-  return (one.id !== null && one.id === other.id) || (one.request !== null && one.request === other.request);
+export function sameRequest(a: TracedCommand, b: TracedCommand): boolean {
+  if (a.text !== b.text) return false;
+  return (a.id !== null && a.id === b.id) || (a.request !== null && a.request === b.request);
 }
 
-/** Compares ballots in the notation of `cluster/trace.ts`. `none` is the smallest. */
+/** Compares two ballots, written as `3.n2` (number, node), `3.1.n2` (with a priority) or `none`, the smallest. */
 export function compareBallots(left: string, right: string): number {
-  const numbers = (text: string): readonly number[] => {
+  const parseBallot = (text: string): readonly number[] => {
     const parts = text === "none" ? [] : text.split(".").map((part) => Number(part.replace(/^n/, "")));
     return parts.length === 2 ? [parts[0] ?? 0, 0, parts[1] ?? 0] : parts;
   };
-  const a = numbers(left);
-  const b = numbers(right);
-  for (let at = 0; at < 3; at += 1) {
-    const difference = (a[at] ?? 0) - (b[at] ?? 0);
+
+  const a = parseBallot(left);
+  const b = parseBallot(right);
+  for (let index = 0; index < 3; index += 1) {
+    const difference = (a[index] ?? 0) - (b[index] ?? 0);
     if (difference !== 0) return difference;
   }
   return 0;

@@ -1,28 +1,31 @@
-// The steps of a causal trace, and helpers for their sentences.
+// The types that the files of this folder share, and helpers for their sentences. A step is one numbered sentence of
+// the explanation of a violation (`causal-trace.ts`). A breach is a broken rule of consensus (`breaches.ts`).
 import type { TracedCommand, TraceEvent } from "../../cluster/index.js";
 import type { TracedLog } from "./replicas.js";
 
 /** The trace events of one kind. */
-export type Of<What extends TraceEvent["what"]> = Extract<TraceEvent, { readonly what: What }>;
+export type TraceEventOf<What extends TraceEvent["what"]> = Extract<TraceEvent, { readonly what: What }>;
 
-/** Whether a client or its node sends or receives a request or its answer. */
-export const isOfClient = (event: TraceEvent): event is Of<"ask" | "asked" | "answer" | "answered"> =>
+/** Whether an event belongs to a request: the client sends it, the node gets it, the node answers, the answer arrives. */
+export const isClientEvent = (event: TraceEvent): event is TraceEventOf<"ask" | "asked" | "answer" | "answered"> =>
   event.what === "ask" || event.what === "asked" || event.what === "answer" || event.what === "answered";
 
-/** A moment of the causal trace. */
+/** One sentence of a causal trace, with the moment and the node that it is about. */
 export interface Step {
   readonly timeNs: number;
   readonly node: string | null;
+  /** `wrong` marks a breach or a wrong answer. `step` is anything else that a node did. */
   readonly kind: "wrong" | "step" | "fault" | "client" | "log";
   readonly text: string;
-  /** Ids of the messages that it is about. */
+  /** The ids of the messages that the step is about. The diagram draws them bold. */
   readonly messages: readonly number[];
-  /** The entry of the log that its node decides here. */
+  /** The log entry, counted from 1, that the node decides in this step. */
   readonly decides?: number;
   /** The client's thread, for the kind `client`. */
   readonly thread?: number;
 }
 
+/** The ways in which a node can break a rule. `an invariant` is any rule that the simulation itself checks. */
 export type Rule =
   | "obeyed a deposed leader"
   | "decided without a quorum"
@@ -32,13 +35,14 @@ export type Rule =
   | "lost what was acknowledged"
   | "an invariant";
 
+/** A moment at which a node broke a rule of consensus. */
 export interface Breach {
   readonly rule: Rule;
   readonly timeNs: number;
   readonly node: string | null;
-  /** Commands that it is about. */
+  /** The commands that are involved. */
   readonly commands: readonly TracedCommand[];
-  /** What led to it, and the breach itself last; in order of time. */
+  /** The steps that led to the breach, in order of time. The last one is the breach itself. */
   readonly steps: readonly Step[];
 }
 
@@ -53,11 +57,13 @@ export const step = (timeNs: number, node: string | null, text: string, messages
 export const electionStep = (timeNs: number, node: string | null, ballot: string): Step =>
   step(timeNs, node, `${node ?? ""} becomes leader: a majority has promised its ballot ${ballot}.`);
 
-/** A command in quotation marks; with its id where many look alike. */
+/** A command in quotation marks. A command that belongs to no named request gets its id, to tell it from others. */
 export function quoted({ text, request, id }: TracedCommand): string {
-  return `“${text}${request === null && id !== null ? ` (${id})` : ""}”`;
+  const idNote = request === null && id !== null ? ` (${id})` : "";
+  return `“${text}${idNote}”`;
 }
 
+/** A clause that says which nodes have a command on their disks. */
 export function onDisk(holders: readonly string[]): string {
   const names = new Intl.ListFormat("en-GB").format(holders);
   return holders.length === 0 ? "it is on no disk" : `it is on the disk of ${names} only`;

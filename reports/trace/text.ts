@@ -1,6 +1,8 @@
 // Prints a trace event as one aligned line: the time in ms, the node, and what happened.
 import type { TracedChange, TraceEvent } from "../../cluster/index.js";
 
+const maxCommandsShown = 4;
+
 function changeText(change: TracedChange): string {
   switch (change.type) {
     case "promised":
@@ -12,23 +14,27 @@ function changeText(change: TracedChange): string {
     case "decided":
       return `decided ${change.length}`;
     case "append": {
-      const commands = change.commands.map(({ text }) => text);
-      const shown = commands.slice(0, 4).join("; ");
-      const many = change.count > 4 ? `${shown}; and ${change.count - 4} more` : shown;
-      return `${change.count > 1 ? `entries ${change.index + 1} to ${change.index + change.count}` : `entry ${change.index + 1}`}: ${many}`;
+      const { index, count, commands } = change;
+      const shown = commands.slice(0, maxCommandsShown).map(({ text }) => text);
+      const rest = count > maxCommandsShown ? `; and ${count - maxCommandsShown} more` : "";
+      const entries = count > 1 ? `entries ${index + 1} to ${index + count}` : `entry ${index + 1}`;
+      return `${entries}: ${shown.join("; ")}${rest}`;
     }
     case "other":
       return change.text;
   }
 }
 
+/** The changes of one disk write in one line. Log entries count from 1. */
 export const changesText = (changes: readonly TracedChange[]): string => changes.map(changeText).join(" · ");
 
 /** What happened, without time and node. */
 function eventText(event: TraceEvent): string {
   switch (event.what) {
-    case "send":
-      return `→ ${event.to}  ${event.message.text}${event.fate === "sent" ? "" : `  [${event.fate}]`}`;
+    case "send": {
+      const fate = event.fate === "sent" ? "" : `  [${event.fate}]`;
+      return `→ ${event.to}  ${event.message.text}${fate}`;
+    }
     case "receive":
       return `← ${event.from}  ${event.message.text}`;
     case "ask":
@@ -66,7 +72,7 @@ function eventText(event: TraceEvent): string {
   }
 }
 
-/** `   865.356565  n2   ← n5  Accept 1.n5 …`. */
+/** One line for an event, such as `   865.356565  n2   ← n5  Accept 1.n5 …`. */
 export function traceText(event: TraceEvent): string {
   const time = (event.time_ns / 1e6).toFixed(6).padStart(13);
   return `${time}  ${(event.node ?? "").padEnd(4)} ${eventText(event)}`;

@@ -6,7 +6,7 @@ import { buildSync } from "esbuild";
 import { defineConfig, type Plugin } from "vite";
 import { viteSingleFile } from "vite-plugin-singlefile";
 
-const inlined = /<script type="module"[^>]*>([\s\S]*?)<\/script>/;
+const inlineScript = /<script type="module"[^>]*>([\s\S]*?)<\/script>/;
 
 function bootScript(): string {
   const entryPoints = [fileURLToPath(new URL("src/boot.ts", import.meta.url))];
@@ -25,14 +25,15 @@ function deflateScript(): Plugin {
         for (const file of Object.values(bundle)) {
           if (file.type !== "asset" || !file.fileName.endsWith(".html")) continue;
           const page = String(file.source);
-          const [whole, script] = inlined.exec(page) ?? [];
-          if (whole === undefined || script === undefined) throw new Error("the viewer's script was not inlined");
-          const letters = deflateRawSync(script, { level: 9 }).toString("base64");
+          const [element, script] = inlineScript.exec(page) ?? [];
+          if (element === undefined || script === undefined) throw new Error("the viewer's script was not inlined");
+
+          const base64 = deflateRawSync(script, { level: 9 }).toString("base64");
           const parts = [
-            `<script type="application/octet-stream" id="minos-viewer">${letters}</script>`,
+            `<script type="application/octet-stream" id="minos-viewer">${base64}</script>`,
             `<script type="module" id="minos-boot">${bootScript()}</script>`,
           ];
-          file.source = page.replace(whole, () => parts.join("\n    "));
+          file.source = page.replace(element, () => parts.join("\n    "));
         }
       },
     },

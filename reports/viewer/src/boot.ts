@@ -1,4 +1,5 @@
-// Inflates and starts the viewer. The viewer is deflated because it is most of a small report.
+// The only script that a report holds as plain text. The viewer's code is most of a small report, so `vite.config.ts`
+// stores it deflated in the element `#minos-viewer`. This script inflates that code and runs it.
 import { fromBase64, inflated, showUnreadable } from "./unpack.js";
 
 async function start(): Promise<void> {

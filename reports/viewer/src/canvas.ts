@@ -1,7 +1,8 @@
-// Canvas helpers: sizing for the screen's resolution, shared marks, and one redraw per frame.
+// Helpers that all charts on a canvas share: sizing for the screen's resolution, the tint behind the times of faults,
+// the lines at violations, names at the left, and at most one redraw in each frame.
 import { mergedSpans, type Span } from "./faults.js";
-import type { Run } from "./load.js";
-import { onPalette, palette, type Palette } from "./palette.js";
+import type { Run } from "./run.js";
+import { onPaletteChange, palette, type Palette } from "./palette.js";
 import { timeScale, type TimeScale, type View } from "./view.js";
 
 /** What every chart over time needs to draw. */
@@ -10,12 +11,14 @@ export interface Chart {
   readonly width: number;
   readonly height: number;
   readonly run: Run;
+  /** The span of time and the filters that the reader has chosen. */
   readonly view: View;
+  /** Converts between times and x coordinates. */
   readonly scale: TimeScale;
   readonly colours: Palette;
 }
 
-export function chartOf(context: CanvasRenderingContext2D, run: Run, view: View, width: number, height: number) {
+export function chartOf(context: CanvasRenderingContext2D, run: Run, view: View, width: number, height: number): Chart {
   return { context, width, height, run, view, scale: timeScale(view, width), colours: palette() };
 }
 
@@ -25,7 +28,7 @@ export function contextOf(canvas: HTMLCanvasElement, settings: CanvasRenderingCo
   return context;
 }
 
-/** Sets the canvas to a size in CSS pixels and returns it ready to draw in them. */
+/** Resizes the canvas, and scales its context, so that callers can draw in CSS pixels on a screen of any resolution. */
 export function fit(context: CanvasRenderingContext2D, width: number, height: number): CanvasRenderingContext2D {
   const { canvas } = context;
   const ratio = Math.min(devicePixelRatio || 1, 3);
@@ -41,11 +44,11 @@ export function fit(context: CanvasRenderingContext2D, width: number, height: nu
   return context;
 }
 
-/** Fills a stretch of time as far as it is in view. */
-export function fillSpan({ context, scale }: Chart, { fromNs, toNs }: Span, top: number, tall: number): void {
+/** Fills the part of a span of time that is in view, with the current fill style and at least one pixel wide. */
+export function fillSpan({ context, scale }: Chart, { fromNs, toNs }: Span, top: number, height: number): void {
   const left = Math.max(scale.x(fromNs), scale.left);
   const right = Math.min(scale.x(toNs), scale.right);
-  if (right > left) context.fillRect(left, top, Math.max(right - left, 1), tall);
+  if (right > left) context.fillRect(left, top, Math.max(right - left, 1), height);
 }
 
 export function clear({ context, colours, width, height }: Chart): void {
@@ -53,10 +56,10 @@ export function clear({ context, colours, width, height }: Chart): void {
   context.fillRect(0, 0, width, height);
 }
 
-/** Tints the times of faults between two heights. */
-export function tintFaults(chart: Chart, top: number, tall: number, faults = chart.run.faults): void {
+/** Tints the times of faults in a horizontal band of the chart. */
+export function tintFaults(chart: Chart, top: number, height: number, faults = chart.run.faults): void {
   chart.context.fillStyle = chart.colours["fault-tint-strong"];
-  for (const span of mergedSpans(faults)) fillSpan(chart, span, top, tall);
+  for (const span of mergedSpans(faults)) fillSpan(chart, span, top, height);
 }
 
 /** Clears a chart and tints the times of faults faintly. */
@@ -66,31 +69,31 @@ export function drawBackground(chart: Chart): void {
   for (const span of mergedSpans(chart.run.faults)) fillSpan(chart, span, 0, chart.height);
 }
 
-/** With more violations than this, lines would only hide the rest. */
-const violationLines = 50;
+/** Only so many violations get a line, because more lines would hide the chart. */
+const maxViolationLines = 50;
 
 /** Draws a line at each moment when a violation became certain. */
 export function drawViolationLines({ context, scale, run, colours, height }: Chart): void {
   context.fillStyle = colours.bad;
   context.globalAlpha = 0.7;
-  for (const { timeNs } of run.payload.verdict.violations.slice(0, violationLines))
+  for (const { timeNs } of run.payload.verdict.violations.slice(0, maxViolationLines))
     if (timeNs !== null && timeNs >= scale.fromNs && timeNs <= scale.toNs)
       context.fillRect(Math.round(scale.x(timeNs)), 0, 1, height);
   context.globalAlpha = 1;
 }
 
-/** Draws the name of a strip, and the line below it. */
-export function nameStrip(chart: Chart, name: string, x: number, top: number, tall: number, weight = ""): void {
+/** Draws the name of a strip (the horizontal band of one node or group), and the line below it. */
+export function nameStrip(chart: Chart, name: string, x: number, top: number, height: number, fontWeight = ""): void {
   const { context, colours, width } = chart;
   context.fillStyle = colours.line;
-  context.fillRect(0, top + tall - 1, width, 1);
+  context.fillRect(0, top + height - 1, width, 1);
   context.fillStyle = colours.text;
-  context.font = `${weight} 12px system-ui, sans-serif`;
+  context.font = `${fontWeight} 12px system-ui, sans-serif`;
   context.textBaseline = "middle";
-  drawName(context, name, x, top + tall / 2, chart.scale.left - x - 4);
+  drawName(context, name, x, top + height / 2, chart.scale.left - x - 4);
 }
 
-/** Letters stay readable if they are squeezed this much. */
+/** A name may be this much wider than its room, because letters stay readable if they are squeezed a little. */
 const maxSqueeze = 1.2;
 
 /** Draws a name within `roomPx`. A long one loses its middle, because services often differ only at their end. */
@@ -104,32 +107,32 @@ export function drawName(context: CanvasRenderingContext2D, name: string, x: num
 }
 
 /** Adds a cross to the path. It marks a failed operation. */
-export function cross(context: CanvasRenderingContext2D, x: number, y: number, reach: number): void {
-  context.moveTo(x - reach, y - reach);
-  context.lineTo(x + reach, y + reach);
-  context.moveTo(x + reach, y - reach);
-  context.lineTo(x - reach, y + reach);
+export function cross(context: CanvasRenderingContext2D, x: number, y: number, radius: number): void {
+  context.moveTo(x - radius, y - radius);
+  context.lineTo(x + radius, y + radius);
+  context.moveTo(x + radius, y - radius);
+  context.lineTo(x - radius, y + radius);
 }
 
 /** Returns a function that calls `draw` in the next frame, once, however often it is called. */
 export function oncePerFrame(draw: () => void): () => void {
-  let asked = false;
+  let isScheduled = false;
   return () => {
-    if (asked) return;
-    asked = true;
+    if (isScheduled) return;
+    isScheduled = true;
     requestAnimationFrame(() => {
-      asked = false;
+      isScheduled = false;
       draw();
     });
   };
 }
 
-/** Draws in the next frame, and whenever the size or the colours change. Returns a way to ask for more. */
+/** Draws in the next frame, and whenever the element's size or the colours change. Returns a function that redraws. */
 export function keepDrawn(element: HTMLElement, draw: () => void): () => void {
   const redraw = oncePerFrame(draw);
   new ResizeObserver(redraw).observe(element);
   // Printing does not wait for a frame.
-  onPalette(draw);
+  onPaletteChange(draw);
   redraw();
   return redraw;
 }

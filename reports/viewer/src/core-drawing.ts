@@ -1,24 +1,33 @@
-// Draws the operations of a violation on a time axis with shortened gaps, for the page and for
-// exported pictures. A solid arrow shows real-time order. A dashed arrow leads from a write to an
-// operation that saw its value.
+// Draws the core of a violation (`core.ts`), for the report and for exported pictures. Each operation is a bar from
+// its call to its answer, on a time axis whose long gaps are shortened:
+//
+//   (1) put 1  ████
+//   (2) put 2        ─► █████
+//   (3) get = 1                ─► ███
+//
+// A solid arrow shows real-time order. A dashed arrow leads from a write to an operation that saw its value.
 import { mono, textShape, type Ink, type Shape } from "../../picture/shapes.js";
 import { coreSpan, edgesOf, type CoreOperation, type Edge } from "./core.js";
 import { faultsDuring, mergedSpans, targetText, type FaultSpan, type Span } from "./faults.js";
 import { duration, seconds } from "./format.js";
-import { badgeOf, labelOf, operationOf, whoOf, type Run } from "./load.js";
+import { labelOf } from "./describe-operation.js";
+import { badgeOf, operationOf, describeClient, type Run } from "./run.js";
 import { shortAxis, type ShortAxis } from "./short-axis.js";
 
-/** Room above the operations for the names of the faults that acted meanwhile. */
+/** Each fault that acted meanwhile gets a band of this height above the operations, with its name. */
 const bandHeight = 17;
 const maxBands = 4;
 const rowHeight = 50;
 const barHeight = 16;
-/** Times and shortened gaps below the axis. */
+/** The room below the axis, for times and for the lengths of shortened gaps. */
 const footHeight = 34;
+/** Two labels of the axis are at least this far apart. */
+const minLabelGapPx = 74;
 
 const small = { "font-size": 11 };
 const centred = { "text-anchor": "middle" };
 
+/** What the parts of the drawing share: the data, and the area in which the bars lie. */
 interface Frame {
   readonly run: Run;
   readonly core: readonly CoreOperation[];
@@ -39,11 +48,11 @@ function bandsOf(run: Run, core: readonly CoreOperation[]): readonly FaultSpan[]
 export const coreHeight = (run: Run, core: readonly CoreOperation[]): number =>
   bandsOf(run, core).length * bandHeight + core.length * rowHeight + 8 + footHeight;
 
-/** The drawing, `width` pixels wide. It marks the operation `wrong` as the impossible one. */
+/** The drawing, `width` pixels wide. `culprit` is the row of the impossible operation, which is drawn in red. */
 export function coreShapes(
   run: Run,
   core: readonly CoreOperation[],
-  wrong: number | undefined,
+  culprit: number | undefined,
   width: number,
 ): Shape[] {
   const isNarrow = width < 620;
@@ -52,34 +61,38 @@ export function coreShapes(
   const top = bandsOf(run, core).length * bandHeight;
   const bottom = coreHeight(run, core) - footHeight;
   const frame = { run, core, axis: shortAxis(core, left, right), isNarrow, left, right, top, bottom };
+
   return [
     ...drawFaults(frame),
     ...drawAxis(frame),
     ...edgesOf(run, core).flatMap((edge) => drawArrow(frame, edge)),
-    ...core.flatMap((own) => drawOperation(frame, own, own.operation === wrong ? "bad" : "put")),
+    ...core.flatMap((operation) => drawOperation(frame, operation, operation.operation === culprit ? "bad" : "put")),
   ];
 }
 
-const middleOf = ({ core, top }: Frame, own: CoreOperation): number => top + core.indexOf(own) * rowHeight + 30;
+const centreY = ({ core, top }: Frame, operation: CoreOperation): number =>
+  top + core.indexOf(operation) * rowHeight + 30;
 const line = (d: string, stroke: Ink): Shape => ({ tag: "path", attributes: { d }, stroke });
 
 function drawFaults({ run, core, axis, left, right, bottom }: Frame): Shape[] {
   const whole = coreSpan(core);
   const bands = bandsOf(run, core);
+
   // A fault that began before the axis, or ended after it, goes past it.
   const fromX = ({ fromNs }: Span): number => (fromNs <= whole.fromNs ? left - 6 : axis.x(fromNs));
-  const stretch = (span: Span, y: number, height: number, fill: Ink): Shape => {
+  const spanRect = (span: Span, y: number, height: number, fill: Ink): Shape => {
     const x = fromX(span);
     const end = span.toNs >= whole.toNs ? right + 6 : axis.x(span.toNs);
     return { tag: "rect", attributes: { x, y, width: Math.max(end - x, 2), height }, fill };
   };
-  const named = bands.flatMap((band, place) => {
+
+  const bandShapes = bands.flatMap((band, index) => {
     const x = Math.min(fromX(band), right - 190) + 6;
-    const y = place * bandHeight;
+    const y = index * bandHeight;
     const name = `${band.record.title} · ${targetText(band.record.targets)}`;
-    return [stretch(band, y, bandHeight - 3, "fault"), textShape(x, y + 11, name, "fault-text", small)];
+    return [spanRect(band, y, bandHeight - 3, "fault"), textShape(x, y + 11, name, "fault-text", small)];
   });
-  return [...mergedSpans(bands).map((span) => stretch(span, 0, bottom, "fault-tint-strong")), ...named];
+  return [...mergedSpans(bands).map((span) => spanRect(span, 0, bottom, "fault-tint-strong")), ...bandShapes];
 }
 
 function drawAxis({ axis, left, right, top, bottom }: Frame): Shape[] {
@@ -92,9 +105,10 @@ function drawAxis({ axis, left, right, top, bottom }: Frame): Shape[] {
       line(`M${x - 6},${bottom + 5} l4,-10 M${x + 2},${bottom + 5} l4,-10`, "muted"),
       label(x, bottom + 30, duration(gapNs)),
     );
+
   let lastX = Number.NEGATIVE_INFINITY;
   for (const { ns, x } of axis.stops) {
-    if (x - lastX < 74) continue;
+    if (x - lastX < minLabelGapPx) continue;
     lastX = x;
     shapes.push(label(Math.min(Math.max(x, left + 20), right - 10), bottom + 16, seconds(ns, 4)));
   }
@@ -103,10 +117,10 @@ function drawAxis({ axis, left, right, top, bottom }: Frame): Shape[] {
 
 function drawArrow(frame: Frame, { kind, from, to }: Edge): Shape[] {
   const { x } = frame.axis;
-  const fromY = middleOf(frame, from);
-  const toY = middleOf(frame, to);
+  const fromY = centreY(frame, from);
+  const toY = centreY(frame, to);
   const endX = x(to.callNs) - 2;
-  // The curve ends level, after its last control point at `turnX`.
+  // `start` is a Bézier curve up to its first control point. The second one is at `turnX`, so the curve ends level.
   const arrow = (start: string, turnX: number, y: number, ink: Ink, dashes: string): Shape[] => {
     const d = `${start} ${turnX},${y} ${endX},${y}`;
     return [
@@ -114,6 +128,7 @@ function drawArrow(frame: Frame, { kind, from, to }: Edge): Shape[] {
       { tag: "path", attributes: { d: `M${endX},${y} l${turnX < endX ? -10 : 10},-4.5 v9 z` }, fill: ink },
     ];
   };
+
   if (kind === "precedes")
     return arrow(`M${x(from.endNs)},${fromY} C${x(from.endNs) + 26},${fromY}`, endX - 24, toY, "muted", "none");
   const x1 = x(from.callNs) + 5;
@@ -121,29 +136,33 @@ function drawArrow(frame: Frame, { kind, from, to }: Edge): Shape[] {
   return arrow(`M${x1},${y1} C${x1},${(y1 + toY) / 2 + 20}`, x1 + 15, toY + 4, "accent", "4 3");
 }
 
-function drawOperation(frame: Frame, own: CoreOperation, fill: Ink): Shape[] {
+function drawOperation(frame: Frame, operation: CoreOperation, fill: Ink): Shape[] {
   const { run, axis, isNarrow, left, right } = frame;
-  const x = axis.x(own.callNs);
-  const y = middleOf(frame, own);
-  const width = Math.max(axis.x(own.endNs) - x, 4);
+  const x = axis.x(operation.callNs);
+  const y = centreY(frame, operation);
+  const width = Math.max(axis.x(operation.endNs) - x, 4);
   const bar = { class: "interval", x, y: y - barHeight / 2, width, height: barHeight, rx: 2 };
-  const atRight = x > left + (right - left) * 0.6;
-  const text = labelOf(run, own.operation).slice(0, isNarrow ? 40 : 90);
-  const label = textShape(atRight ? x + width : x, y - 14, text, "text", {
+
+  const isNearRightEdge = x > left + (right - left) * 0.6;
+  const text = labelOf(run, operation.operation).slice(0, isNarrow ? 40 : 90);
+  const label = textShape(isNearRightEdge ? x + width : x, y - 14, text, "text", {
     class: "what",
     "font-family": mono,
     "font-weight": 600,
-    "text-anchor": atRight ? "end" : "start",
+    "text-anchor": isNearRightEdge ? "end" : "start",
     // An outline keeps it legible over lines.
     "paint-order": "stroke",
     "stroke-width": 6,
     "stroke-linejoin": "round",
   });
+
   return [
     { tag: "circle", attributes: { cx: 13, cy: y, r: 10 }, fill: "bad" },
-    textShape(13, y + 4, badgeOf(run, own.number), "page", { ...centred, "font-size": 12, "font-weight": 700 }),
-    textShape(32, y + 4, isNarrow ? "" : whoOf(operationOf(run, own.operation)), "muted", { "font-size": 12 }),
-    Number.isFinite(own.endNs)
+    textShape(13, y + 4, badgeOf(run, operation.number), "page", { ...centred, "font-size": 12, "font-weight": 700 }),
+    textShape(32, y + 4, isNarrow ? "" : describeClient(operationOf(run, operation.operation)), "muted", {
+      "font-size": 12,
+    }),
+    Number.isFinite(operation.endNs)
       ? { tag: "rect", attributes: bar, fill }
       : { tag: "rect", attributes: { ...bar, "fill-opacity": 0.25, "stroke-dasharray": "4 3" }, fill, stroke: "info" },
     { ...label, stroke: "panel" },

@@ -1,13 +1,21 @@
-// The operations of a violation and the constraints between them: real-time order and reads-from.
-// No linearization satisfies all these constraints.
-import { outcomeFail, outcomeInfo, outcomeOk, outcomeOpen } from "../../columns.js";
+// The core of a violation is the few operations that contradict each other. The checker only names them. To show why
+// no order explains them, this file derives the constraints, or edges, between them:
+//
+// - `precedes`: one operation ended before another was called, so it comes first.
+// - `reads`: one operation saw the value that another wrote, so it comes later.
+//
+// In a stale read, for example, `put 1` precedes `put 2`, which precedes a `get` that still reads from `put 1`.
+import { outcomeFail, outcomeInfo, outcomeOk, outcomeOpen } from "../../encoding/columns.js";
 import type { Violation } from "../../../checker/index.js";
 import type { Span } from "./faults.js";
 import { duration } from "./format.js";
-import { coreOf, describe, jsonField, type Run } from "./load.js";
+import { describeOperation, jsonField } from "./describe-operation.js";
+import { coreOf, type Run } from "./run.js";
 
 export interface CoreOperation {
+  /** The row of the operation. */
   readonly operation: number;
+  /** The number that the pictures give it, from 1. */
   readonly number: number;
   readonly callNs: number;
   /** Infinity if the outcome is indeterminate. */
@@ -15,16 +23,16 @@ export interface CoreOperation {
 }
 
 export interface Edge {
-  /** `may read`: the value may have come from another write too. */
+  /** `may read` is like `reads`, but the value may also have come from another write. */
   readonly kind: "precedes" | "reads" | "may read";
   readonly from: CoreOperation;
   readonly to: CoreOperation;
 }
 
 export function coreOperations(run: Run, violation: Violation): readonly CoreOperation[] {
-  return coreOf(violation).flatMap((operation, index) =>
-    operation >= run.operations.count ? [] : [{ operation, number: index + 1, ...intervalOf(run, operation) }],
-  );
+  return coreOf(violation)
+    .map((operation, index) => ({ operation, number: index + 1, ...intervalOf(run, operation) }))
+    .filter(({ operation }) => operation < run.operations.count);
 }
 
 /** An operation's interval, exact if the page has it. An indeterminate outcome ends at Infinity. */
@@ -32,29 +40,33 @@ export function intervalOf(run: Run, operation: number): { readonly callNs: numb
   const { operations } = run;
   const exact = run.payload.exact.find((times) => times.operation === operation);
   const outcome = operations.outcome[operation] ?? 0;
-  const open = outcome === outcomeInfo || outcome === outcomeOpen;
+  const isIndeterminate = outcome === outcomeInfo || outcome === outcomeOpen;
   return {
     callNs: exact?.callNs ?? operations.callNs[operation] ?? 0,
-    endNs: open ? Number.POSITIVE_INFINITY : (exact?.endNs ?? operations.endNs[operation] ?? Number.POSITIVE_INFINITY),
+    endNs: isIndeterminate
+      ? Number.POSITIVE_INFINITY
+      : (exact?.endNs ?? operations.endNs[operation] ?? Number.POSITIVE_INFINITY),
   };
 }
 
-const nameOf = ({ functions, function: own }: Run["operations"], row: number): string => functions[own[row] ?? 0] ?? "";
+const functionOf = ({ functions, function: indices }: Run["operations"], row: number): string =>
+  functions[indices[row] ?? 0] ?? "";
 const isRead = (name: string): boolean => name === "get" || name === "read";
 
 /** The JSON of the value that an operation may have written; null if it wrote nothing. */
 export function written({ operations }: Run, operation: number): string | null {
-  const name = nameOf(operations, operation);
+  const name = functionOf(operations, operation);
   const outcome = operations.outcome[operation] ?? outcomeFail;
   if (outcome === outcomeFail || isRead(name)) return null;
+
   if (name !== "cas") return operations.input(operation);
   const status = outcome === outcomeOk ? jsonField(operations.output(operation), "status") : null;
   return status === null || status === '"ok"' ? jsonField(operations.input(operation), "new") : null;
 }
 
-/** The JSON of the value that an operation observed. */
+/** The JSON of the value that an operation observed, or null if it observed none. */
 export function observed({ operations }: Run, operation: number): string | null {
-  const name = nameOf(operations, operation);
+  const name = functionOf(operations, operation);
   if (operations.outcome[operation] !== outcomeOk) return null;
   if (name === "cas")
     return jsonField(operations.output(operation), "observed") ?? jsonField(operations.input(operation), "expected");
@@ -62,16 +74,17 @@ export function observed({ operations }: Run, operation: number): string | null 
 }
 
 /** How many earlier operations are searched for another write of the same value. */
-const lookedBack = 2000;
+const maxSearchedOperations = 2000;
 
 /** Whether this write succeeded and is the only possible source of the value. */
-function onlyWriter(run: Run, writer: number, reader: number, value: string): boolean {
+function isOnlyWriter(run: Run, writer: number, reader: number, value: string): boolean {
   const { operations } = run;
   if (operations.outcome[writer] !== outcomeOk) return false;
-  let left = lookedBack;
+
+  let remaining = maxSearchedOperations;
   for (let row = reader; row >= 0; row--) {
     if (operations.key[row] !== operations.key[reader] || row === writer) continue;
-    if (left-- === 0) return false;
+    if (remaining-- === 0) return false;
     if (written(run, row) === value) return false;
   }
   return true;
@@ -85,6 +98,7 @@ export function edgesOf(run: Run, core: readonly CoreOperation[]): readonly Edge
     for (const to of core)
       if (from !== to && before(from, to) && !core.some((between) => before(from, between) && before(between, to)))
         edges.push({ kind: "precedes", from, to });
+
   for (const to of core) {
     const value = observed(run, to.operation);
     if (value === null || value === "null") continue;
@@ -92,31 +106,34 @@ export function edgesOf(run: Run, core: readonly CoreOperation[]): readonly Edge
       (writer) => writer !== to && writer.callNs < to.endNs && written(run, writer.operation) === value,
     );
     if (from === undefined) continue;
-    const certain = onlyWriter(run, from.operation, to.operation, value);
+    const certain = isOnlyWriter(run, from.operation, to.operation, value);
     edges.push({ kind: certain ? "reads" : "may read", from, to });
   }
   return edges;
 }
 
 /** An operation in a sentence: `put 17`, `get (returned 15)`, `cas 3 → 5 (mismatch: saw 4)`. */
-export function phraseOf(run: Run, operation: number): string {
-  const { asked, answered, refusal, isDone } = describe(run, operation);
+export function operationPhrase(run: Run, operation: number): string {
+  const { asked, answered, refusal, isDone } = describeOperation(run, operation);
   const outcome = run.operations.outcome[operation] ?? 0;
   if (outcome >= outcomeInfo) return `${asked} (indeterminate)`;
   if (outcome === outcomeFail) return `${asked} (failed)`;
-  if (isRead(nameOf(run.operations, operation))) return `${asked} (returned ${answered})`;
+  if (isRead(functionOf(run.operations, operation))) return `${asked} (returned ${answered})`;
   if (isDone) return asked;
   return refusal === null ? `${asked} (returned ${answered})` : `${asked} (${refusal})`;
 }
 
+/** A sentence that says why an edge orders its two operations. */
 export function describeEdge(run: Run, { kind, from, to }: Edge): string {
-  const a = phraseOf(run, from.operation);
+  const earlier = operationPhrase(run, from.operation);
   if (kind === "precedes")
-    return `${a} had ended ${duration(to.callNs - from.endNs)} before ${phraseOf(run, to.operation)} began, so it comes first.`;
-  const saw = `${describe(run, to.operation).asked} ${isRead(nameOf(run.operations, to.operation)) ? "returned" : "found"} ${observed(run, to.operation)}`;
+    return `${earlier} had ended ${duration(to.callNs - from.endNs)} before ${operationPhrase(run, to.operation)} began, so it comes first.`;
+
+  const verb = isRead(functionOf(run.operations, to.operation)) ? "returned" : "found";
+  const saw = `${describeOperation(run, to.operation).asked} ${verb} ${observed(run, to.operation)}`;
   return kind === "reads"
-    ? `${saw}, which ${a} had written, so it comes after it.`
-    : `${saw}, which ${a} may have written.`;
+    ? `${saw}, which ${earlier} had written, so it comes after it.`
+    : `${saw}, which ${earlier} may have written.`;
 }
 
 /** The time span of the core. An operation without an end counts only with its call. */

@@ -1,45 +1,66 @@
-// What a maintainer asks first about a violation. The first screen and the Markdown for an issue both show this.
+// The sentences that answer a maintainer's first questions about a violation: what was tested, on which versions,
+// which promise was broken, and which faults were active. The report's first screen and the Markdown for an issue
+// (`reports/issue.ts`) both show them.
 import type { Violation } from "../../../checker/index.js";
 import { fieldOf } from "../../../history/field-of.js";
-import { keysOf, outcomeOk } from "../../columns.js";
+import { keysOf, outcomeOk } from "../../encoding/columns.js";
 import { isRecorded, type Payload } from "../../payload.js";
 import { isolationOf, stillHolding, systemOfPlan } from "../../verdict-labels.js";
 import { faultsDuring, targetText, type FaultSpan, type Span } from "./faults.js";
 import { count, duration, plural, seconds } from "./format.js";
-import { operationOf, type Run } from "./load.js";
+import { operationOf, type Run } from "./run.js";
 import { levelMeanings } from "./transactions/levels.js";
 
 /** The plan in short phrases. For a history file, the assumptions about it. */
 export function planPhrases({ plan, subject }: Pick<Payload, "plan" | "subject">): readonly string[] {
   if (isRecorded(plan)) return plan.assumed;
+
   const groups = plan.replication > 0 ? Math.floor(plan.nodes / plan.replication) : 0;
+  const inGroups = groups > 1 ? ` in ${groups} groups of ${plan.replication}` : "";
+  const rate = plan.rate_per_s === "max" ? "the highest rate" : `${count(plan.rate_per_s)} operations/s`;
+  // The plan lacks the faults of a hunt or a replay, which arrive during the run.
+  const faultCount = plan.nemesis.faults.length;
+  const plannedFaults = faultCount === 0 ? "" : `, ${plural(faultCount, "fault")} planned`;
+
   return [
     `${plan.workload.name} on ${subject?.title ?? systemOfPlan(plan)}, ${plan.on}`,
-    `${plural(plan.nodes, "node")}${groups > 1 ? ` in ${groups} groups of ${plan.replication}` : ""}`,
-    `${duration(plan.time_limit_ms * 1e6)} at ${plan.rate_per_s === "max" ? "the highest rate" : `${count(plan.rate_per_s)} operations/s`}`,
+    `${plural(plan.nodes, "node")}${inGroups}`,
+    `${duration(plan.time_limit_ms * 1e6)} at ${rate}`,
     `${plural(plan.concurrency, "thread")}, ${plural(plan.keys, "key")}`,
-    // The plan lacks the faults of a hunt or a replay, which arrive during the run.
-    `nemesis ${plan.nemesis.name}${plan.nemesis.faults.length === 0 ? "" : `, ${plural(plan.nemesis.faults.length, "fault")} planned`}`,
+    `nemesis ${plan.nemesis.name}${plannedFaults}`,
     `seed ${plan.seed}`,
   ];
 }
 
+/** The last word of each entry of a list that commas separate. */
+const lastWords = /[^\s,]+(?=,|$)/g;
+/** What follows the first twelve digits of an id such as `sha256:0123456789ab…`. */
+const restOfHash = /(?<=:\w{12})\w+/g;
+
 /** The versions, images and thresholds that the run has recorded, a short phrase each. */
 export function versionsOf({ payload: { plan, environment } }: Run): readonly string[] {
-  const at = (...path: string[]) => path.reduce((part, name) => fieldOf(part, name) ?? null, environment);
-  const distinct = (list: unknown) => [...new Set(String(list).match(/[^\s,]+(?=,|$)/g))].join(", ");
-  return Object.entries({
-    version: at("system", "version"),
+  const lookUp = (...path: string[]) => path.reduce((part, name) => fieldOf(part, name) ?? null, environment);
+  const distinctNames = (list: unknown) => [...new Set(String(list).match(lastWords))].join(", ");
+  const images = lookUp("cluster", "node_image");
+  const imageIds = lookUp("cluster", "image_ids");
+
+  const versions = {
+    version: lookUp("system", "version"),
     thresholds: isRecorded(plan) ? null : plan.thresholds,
-    images: at("cluster", "node_image") && distinct(at("cluster", "node_image")),
-    "image ids": at("cluster", "image_ids") && distinct(at("cluster", "image_ids")).replaceAll(/(?<=:\w{12})\w+/g, ""),
-    engine: at("cluster", "engine"),
-    machine: Object.values(at("os") ?? {}).join(" "),
-    Minos: at("minos"),
-  }).flatMap(([name, value]) => (typeof value === "string" && value !== "" ? `${name}: ${value}` : []));
+    images: images && distinctNames(images),
+    "image ids": imageIds && distinctNames(imageIds).replaceAll(restOfHash, ""),
+    engine: lookUp("cluster", "engine"),
+    machine: Object.values(lookUp("os") ?? {}).join(" "),
+    Minos: lookUp("minos"),
+  };
+  const phrases: string[] = [];
+  for (const [name, value] of Object.entries(versions)) {
+    if (typeof value === "string" && value !== "") phrases.push(`${name}: ${value}`);
+  }
+  return phrases;
 }
 
-/** The names of models mean little to a reader who has never seen Minos. */
+/** One sentence for each consistency model, because its name alone may mean little to a reader. */
 export const modelMeanings: Readonly<Record<string, string>> = {
   ...levelMeanings,
   linearizable: "Each operation appears to take effect at one moment between its call and its answer.",
@@ -57,18 +78,23 @@ export function promiseOf({ payload: { plan, verdict, run } }: Run, violation: V
     ["unavailable", `the system recovers ${bound} after the last fault has ended`],
     ["replica divergence", "all replicas agree on their data"],
   ]);
-  const ofOlderRun = violation.checker === "linearizability" ? "linearizable" : run.model;
-  const model = verdict.consistency ?? isolationOf(verdict)?.level ?? ofOlderRun;
+
+  const checkedModel = violation.checker === "linearizability" ? "linearizable" : run.model;
+  const model = verdict.consistency ?? isolationOf(verdict)?.level ?? checkedModel;
   const ofModel = model in modelMeanings ? `${model}. ${modelMeanings[model]}` : `the rules of the model "${model}".`;
   const promise = promises.has(violation.class) ? `${promises.get(violation.class)}.` : ofModel;
   return [`The promise that was tested: ${promise}`, ...stillHolding(verdict)].join(" ");
 }
 
-/** From the call of the operation that shows a violation until it was certain. */
-export function spanOf(run: Run, { operations, culprit = operations.at(-1), timeNs, ...violation }: Violation): Span {
+/** The time in which a violation happened: from the call of the operation that shows it until it was certain. */
+export function spanOf(run: Run, violation: Violation): Span {
+  const { operations, timeNs } = violation;
+  const culprit = violation.culprit ?? operations.at(-1);
   const last = culprit === undefined || violation.class === "unavailable" ? null : operationOf(run, culprit);
-  // This checker gives the time of the missing write, and the fault that loses it comes later.
+
+  // The checker `acknowledged` gives the time of the missing write, but the fault that loses the write comes later.
   if (violation.checker === "acknowledged") return { fromNs: last?.callNs ?? 0, toNs: run.endNs };
+
   const toNs = timeNs ?? last?.endNs ?? run.endNs;
   return { fromNs: Math.min(last?.callNs ?? toNs, toNs), toNs };
 }
@@ -77,7 +103,8 @@ export function spanOf(run: Run, { operations, culprit = operations.at(-1), time
 export function faultsAround(run: Run, violation: Violation): readonly { fault: FaultSpan; message: string }[] {
   const { fromNs, toNs } = spanOf(run, violation);
   const ended = faultsDuring(run.faults, -Infinity, fromNs).filter((fault) => fault.toNs < fromNs);
-  const last = ended.toSorted((one, other) => one.toNs - other.toNs).slice(-1);
+  const last = ended.toSorted((a, b) => a.toNs - b.toNs).slice(-1);
+
   return [...last, ...faultsDuring(run.faults, fromNs, toNs).slice(-3)].map((fault) => {
     const name = `${fault.record.title} (${targetText(fault.record.targets)})`;
     const before = `Last fault before it: ${name}, which had ended ${duration(fromNs - fault.toNs)} earlier.`;
@@ -85,22 +112,37 @@ export function faultsAround(run: Run, violation: Violation): readonly { fault: 
   });
 }
 
-/** For how long nothing succeeded around an "unavailable". Null for other violations, and if requests did succeed. */
+/** A shorter time without success is not worth calling an outage. */
+const minOutageNs = 1e9;
+const lastComma = /, (?!.*,)/;
+
+/**
+ * Finds the time around a violation of the class `unavailable` in which no request like its own succeeded.
+ * Returns null for other violations, and if that time is short.
+ */
 export function outageOf(run: Run, violation: Violation): { fromNs: number; message: string } | null {
   if (violation.class !== "unavailable" || violation.operations.length === 0) return null;
   const { operations, payload } = run;
   const atNs = spanOf(run, violation).toNs;
+
   // Other groups may still serve, and some functions succeed without the system.
   const hasGroups = !isRecorded(payload.plan) && payload.plan.replication < payload.plan.nodes;
   const keys = new Set(violation.operations.flatMap((row) => keysOf(operations, row)));
   const functions = new Set(violation.operations.map((row) => operationOf(run, row).function));
+
   let fromNs = 0;
   let toNs = run.endNs;
   for (const [row, endNs] of operations.endNs.entries()) {
     if (operations.outcome[row] !== outcomeOk || !functions.has(operationOf(run, row).function)) continue;
     if (hasGroups && !keysOf(operations, row).some((key) => keys.has(key))) continue;
-    [fromNs, toNs] = endNs <= atNs ? [Math.max(fromNs, endNs), toNs] : [fromNs, Math.min(toNs, endNs)];
+    if (endNs <= atNs) fromNs = Math.max(fromNs, endNs);
+    else toNs = Math.min(toNs, endNs);
   }
-  const message = `No ${[...functions].join(", ").replace(/, (?!.*,)/, " or ")}${hasGroups ? " on these keys" : ""} succeeded for ${duration(toNs - fromNs)}, from ${seconds(fromNs)} until ${toNs === run.endNs ? "the end of the run" : seconds(toNs)}.`;
-  return toNs - fromNs < 1e9 ? null : { fromNs, message };
+  if (toNs - fromNs < minOutageNs) return null;
+
+  const requests = [...functions].join(", ").replace(lastComma, " or ");
+  const onKeys = hasGroups ? " on these keys" : "";
+  const until = toNs === run.endNs ? "the end of the run" : seconds(toNs);
+  const message = `No ${requests}${onKeys} succeeded for ${duration(toNs - fromNs)}, from ${seconds(fromNs)} until ${until}.`;
+  return { fromNs, message };
 }

@@ -1,4 +1,5 @@
-// Faults as text and as spans on the time axis.
+// Prepares faults for drawing: the span of time in which each acted, the nodes that it hit, and a short text for its
+// targets. A target is a node, such as `n1`, or a directed link, such as `n2>n1`.
 import type { FaultRecord } from "../../payload.js";
 
 export interface Span {
@@ -9,44 +10,50 @@ export interface Span {
 /** A fault as it is drawn: when it acted and on whom. */
 export interface FaultSpan extends Span {
   readonly record: FaultRecord;
-  /** Nodes that it singled out; all where it singled out none. */
+  /** The nodes whose lanes are tinted for this fault; see `singledOut`. */
   readonly nodes: ReadonlySet<string>;
 }
 
 export const isConfirmed = ({ state }: FaultRecord): boolean => state === "confirmed" || state === "still on";
 
 /** A fault's title where there is little room: `isolate-leader, stall`. */
-export const faultShort = ({ kind, title }: FaultRecord): string =>
+export const shortFaultTitle = ({ kind, title }: FaultRecord): string =>
   kind === "partition" ? title.replace(`${kind} `, "") : title;
 
-/** Nodes of targets such as `n1` and links such as `n2>n1`. */
-const ends = (target: string): readonly string[] => target.split(">");
+/** The one node of a target such as `n1`, or the two nodes of a link such as `n2>n1`. */
+const nodesOfTarget = (target: string): readonly string[] => target.split(">");
 
-/** Nodes that a fault singled out: those that every link of a cut touches, or all it names. */
+/**
+ * The nodes that a fault was aimed at. If all its links touch the same node, as when a partition isolates that node,
+ * the result is only that node. Otherwise it is every node that the targets name.
+ */
 export function singledOut(targets: readonly string[]): ReadonlySet<string> {
-  const links = targets.map(ends);
+  const links = targets.map(nodesOfTarget);
   const named = new Set(links.flat());
   if (links.every((link) => link.length === 1)) return named;
   const common = [...named].filter((node) => links.every((link) => link.includes(node)));
   return common.length > 0 ? new Set(common) : named;
 }
 
-/** `n2 ⇎ n1, n3` for a cut of one node, else the targets as they are. */
+/** A short text for targets, such as `n1, n3`, or `n2 ⇹ n1, n3` if the links of one node are hit in both directions. */
 export function targetText(targets: readonly string[]): string {
-  const links = targets.map(ends);
+  const links = targets.map(nodesOfTarget);
   if (links.every((link) => link.length === 1))
     return targets.length > 5 ? `${targets.length} nodes` : targets.join(", ");
-  const out = singledOut(targets);
-  const others = [...new Set(links.flat())].filter((node) => !out.has(node));
-  if (out.size === 1) {
-    const [node = ""] = out;
+
+  const isolated = singledOut(targets);
+  const others = [...new Set(links.flat())].filter((node) => !isolated.has(node));
+  if (isolated.size === 1) {
+    const [node = ""] = isolated;
     const leaving = links.some(([from]) => from === node);
     const arriving = links.some(([, to]) => to === node);
-    return `${node} ${leaving && arriving ? "⇹" : leaving ? "→" : "←"} ${others.join(", ")}`;
+    if (leaving && arriving) return `${node} ⇹ ${others.join(", ")}`;
+    return `${node} ${leaving ? "→" : "←"} ${others.join(", ")}`;
   }
   return targets.length > 4 ? `${targets.slice(0, 4).join(", ")} and ${targets.length - 4} more` : targets.join(", ");
 }
 
+/** A fault lasts from its request until its end. One that never ended lasts until `endNs`, unless it was skipped. */
 export function faultSpans(faults: readonly FaultRecord[], endNs: number): readonly FaultSpan[] {
   return faults.map((record) => {
     const fromNs = record.requestedNs;

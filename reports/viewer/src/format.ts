@@ -3,24 +3,25 @@
 
 import { runClock, type PageClock } from "../../payload.js";
 
-const thin = "\u2009";
+const thinSpace = "\u2009";
 
 let clock = runClock;
 
 /** Sets the clock for all printed times. A page shows only one history. */
-export function printTimesOf(shown: PageClock = runClock): void {
-  clock = shown;
+export function setPageClock(newClock: PageClock = runClock): void {
+  clock = newClock;
 }
 
+/** A rounded number with its thousands grouped, such as `12 345`. */
 export function count(value: number): string {
-  return String(Math.round(value)).replaceAll(/\B(?=(\d{3})+(?!\d))/g, thin);
+  return String(Math.round(value)).replaceAll(/\B(?=(\d{3})+(?!\d))/g, thinSpace);
 }
 
 /** A moment: `12.345 s`, or `line 17` if the history has no times. */
 export function seconds(ns: number, digits = 3): string {
   const time = clock.origin + ns / clock.scale;
   if (clock.unit !== "times") return `${clock.unit === "lines" ? "line" : "event"} ${Math.round(time)}`;
-  return clock.scale === 1 ? `${(time / 1e9).toFixed(digits)} s` : `${count(time)}${thin}ns`;
+  return clock.scale === 1 ? `${(time / 1e9).toFixed(digits)} s` : `${count(time)}${thinSpace}ns`;
 }
 
 /** A duration: `12.4 ms`, or `3 lines` if the history has no times. */
@@ -30,7 +31,7 @@ export function duration(ns: number): string {
   return plural(Math.round(length), clock.unit === "lines" ? "line" : "event");
 }
 
-/** `850 µs`, `12.4 ms`, `1.20 s`, `2 min 5 s`. */
+/** A real length of time, whatever the history's clock: `850 µs`, `12.4 ms`, `1.20 s`, `2 min 5 s`. */
 export function elapsed(ns: number): string {
   const size = Math.abs(ns);
   if (size < 1e3) return `${Math.round(ns)} ns`;
@@ -47,11 +48,11 @@ export function elapsed(ns: number): string {
 export function measure(value: number, unit: string): string {
   if (unit === "share" || unit === "%") {
     const percent = unit === "%" ? value : value * 100;
-    return `${Number(percent.toFixed(percent < 10 ? 1 : 0))}${thin}%`;
+    return `${Number(percent.toFixed(percent < 10 ? 1 : 0))}${thinSpace}%`;
   }
   const number =
     Number.isInteger(value) || Math.abs(value) >= 1000 ? count(value) : Number(value.toPrecision(3)).toString();
-  return unit === "" ? number : `${number}${thin}${unit}`;
+  return unit === "" ? number : `${number}${thinSpace}${unit}`;
 }
 
 export function plural(value: number, noun: string): string {
@@ -62,8 +63,8 @@ export function plural(value: number, noun: string): string {
 function niceStep(span: number, wanted: number): number {
   const raw = span / Math.max(1, wanted);
   const power = 10 ** Math.floor(Math.log10(raw));
-  const lead = raw / power;
-  return (lead <= 1 ? 1 : lead <= 2 ? 2 : lead <= 5 ? 5 : 10) * power;
+  const mantissa = raw / power;
+  return ([1, 2, 5].find((step) => mantissa <= step) ?? 10) * power;
 }
 
 /** The ticks of a time axis. Labels have enough digits to differ from their neighbours. */
@@ -71,12 +72,12 @@ export function timeTicks(fromNs: number, toNs: number, wanted: number): readonl
   const step = Math.max(niceStep(toNs - fromNs, wanted), clock.scale);
   const digits = Math.max(0, Math.min(9, -Math.floor(Math.log10(step / 1e9) + 1e-9)));
   const ticks = [];
-  for (let place = Math.ceil(fromNs / step); place * step <= toNs; place++)
-    ticks.push({ ns: place * step, text: seconds(place * step, digits) });
+  for (let index = Math.ceil(fromNs / step); index * step <= toNs; index++)
+    ticks.push({ ns: index * step, text: seconds(index * step, digits) });
   return ticks;
 }
 
-/** A, B, … Z, AA. Transactions get letters, because clients, keys and values are often numbers. */
+/** The letters for an index from 0: A, B, … Z, AA. Transactions get letters, as clients, keys and values are numbers. */
 export function letter(position: number): string {
   return (position < 26 ? "" : letter(Math.floor(position / 26) - 1)) + String.fromCharCode(65 + (position % 26));
 }

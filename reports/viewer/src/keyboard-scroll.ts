@@ -1,41 +1,46 @@
-// Makes overflowing elements focusable, so that the keyboard can scroll them. They are observed
-// because overflow depends on the screen.
+// A keyboard can scroll a wide table or a block of code only if that element can take the focus. An element that fits
+// should not be a stop for the Tab key, though. Whether it fits depends on the window, so this file watches such
+// elements, and makes each one focusable for as long as it overflows.
 
 import { oncePerFrame } from "./canvas.js";
 
-const scrollers = ".scroll-x, pre";
+const scrollableSelector = ".scroll-x, pre";
 
-function nameOf(element: Element): string {
+function accessibleName(element: Element): string {
   const caption = element.querySelector("caption")?.textContent ?? "";
   const heading = element.closest("section")?.querySelector("h2")?.textContent ?? "";
   return caption === "" ? `${heading} (scrolls sideways)` : caption;
 }
 
-function settle(element: HTMLElement): void {
-  const wide = element.scrollWidth > element.clientWidth || element.scrollHeight > element.clientHeight;
-  if (wide === (element.tabIndex === 0)) return;
-  if (!wide) {
+function updateFocusability(element: HTMLElement): void {
+  const overflows = element.scrollWidth > element.clientWidth || element.scrollHeight > element.clientHeight;
+  const isFocusable = element.tabIndex === 0;
+  if (overflows === isFocusable) return;
+
+  if (!overflows) {
     for (const name of ["tabindex", "role", "aria-label"]) element.removeAttribute(name);
     return;
   }
   element.tabIndex = 0;
   element.setAttribute("role", "group");
-  element.setAttribute("aria-label", nameOf(element));
+  element.setAttribute("aria-label", accessibleName(element));
 }
 
 /** Watches the whole page, including elements that appear later. */
 export function watchScrollers(root: HTMLElement): void {
-  const sizes = new ResizeObserver((entries) => {
-    for (const { target } of entries) if (target instanceof HTMLElement) settle(target);
+  const resizeObserver = new ResizeObserver((entries) => {
+    for (const { target } of entries) if (target instanceof HTMLElement) updateFocusability(target);
   });
+
   const seen = new WeakSet<Element>();
-  const find = (): void => {
-    for (const element of root.querySelectorAll<HTMLElement>(scrollers)) {
-      if (seen.has(element)) settle(element);
-      else sizes.observe(element);
+  const scan = (): void => {
+    for (const element of root.querySelectorAll<HTMLElement>(scrollableSelector)) {
+      if (seen.has(element)) updateFocusability(element);
+      else resizeObserver.observe(element);
       seen.add(element);
     }
   };
-  new MutationObserver(oncePerFrame(find)).observe(root, { childList: true, subtree: true });
-  find();
+
+  new MutationObserver(oncePerFrame(scan)).observe(root, { childList: true, subtree: true });
+  scan();
 }

@@ -1,8 +1,10 @@
-// The page's entry: decodes the run, renders the sections and keeps the view in the URL.
+// The entry of the viewer, the code that runs when a report is opened. It reads the payload from the page, decodes it
+// into a `Run`, and renders the verdict and the sections. All sections share one `ViewModel`, which holds the span of
+// time in view and the selection. `reports/README.md` defines the terms that the viewer uses.
 import { render, type FunctionComponent } from "preact";
 import { useEffect } from "preact/hooks";
 import "uplot/dist/uPlot.min.css";
-import { ofLength, readSections } from "../../sections.js";
+import { checkLength, readSections } from "../../encoding/sections.js";
 import "./style/base.css";
 import "./style/tables.css";
 import "./style/top.css";
@@ -14,7 +16,7 @@ import { followAddress } from "./deep-link.js";
 import { watchScrollers } from "./keyboard-scroll.js";
 import { isRecorded, pageClock, payloadElement } from "../../payload.js";
 import { isolationOf, verdictNames, verdictTitles } from "../../verdict-labels.js";
-import { hasStatus, runOf, type Run } from "./load.js";
+import { hasStatus, decodeRun, type Run } from "./run.js";
 import { watchPageScroll } from "./navigate.js";
 import { watchPalette } from "./palette.js";
 import { Messages } from "./messages/messages.js";
@@ -23,19 +25,20 @@ import { Performance } from "./performance/performance.js";
 import { Faults } from "./sections/faults.js";
 import { Keys } from "./sections/keys.js";
 import { Leaders } from "./sections/leaders.js";
-import { Environment } from "./sections/run.js";
+import { Environment } from "./sections/environment.js";
 import { Strength } from "./sections/strength.js";
 import { Top, VerdictSign } from "./sections/top.js";
 import { Why } from "./sections/why.js";
 import { timeline } from "./timeline/controller.js";
 import { Timeline } from "./timeline/timeline.js";
 import { fromBase64, inflated, showUnreadable } from "./unpack.js";
-import { ViewModel, type Viewed } from "./view.js";
+import { ViewModel, type RunViewProperties } from "./view.js";
 import { Isolation } from "./transactions/isolation.js";
 
-/** The page's interface for the benchmark and the tests. */
+/** What the page offers as `window.minos`, for the benchmark and the browser tests. */
 export interface PageHandle {
   readonly operations: number;
+  /** The time from opening the page until its first frame. */
   readonly readyMs: number;
   /** Draws this span of the timeline at once. */
   draw(fromNs: number, toNs: number): void;
@@ -49,50 +52,61 @@ declare global {
   }
 }
 
-type Part = readonly [id: string, title: string, Component: FunctionComponent<Viewed>];
-
-/**
- * The sections of the page, in order. Messages come early only if they explain a violation.
- * A history file says nothing about nodes and faults, so their sections are omitted.
- */
-function partsOf(run: Run): readonly Part[] {
-  const { plan, verdict, diagram } = run.payload;
-  const isKeyless = !hasStatus(run) && run.keyRows.length === 0;
-  const isExplained = verdict.violations.length > 0;
-  const messages: readonly Part[] = diagram === null ? [] : [["messages", "Messages", Messages]];
-  const isolation: readonly Part[] = isolationOf(verdict) === undefined ? [] : [["isolation", "Isolation", Isolation]];
-  const clock = pageClock(plan);
-  const isTimed = clock.unit === "times" && clock.scale === 1 && clock.origin === 0;
-  const ofRuns = (...parts: readonly Part[]): readonly Part[] => (isRecorded(plan) ? [] : parts);
-  return [
-    ...(isExplained ? [["why", "Why", Why] as const, ...messages] : []),
-    ...(isExplained ? [] : isolation),
-    ["timeline", "Timeline", Timeline],
-    ...(isExplained ? isolation : []),
-    ...(isTimed ? [["performance", "Latency", Performance] as const] : []),
-    ...(isExplained ? [] : messages),
-    ...ofRuns(["faults", "Faults", Faults]),
-    ...(isolation.length > 0 || isKeyless ? [] : [["keys", "Keys", Keys] as const]),
-    ...(isolation.length > 0 && verdict.strength.length === 0
-      ? []
-      : [["strength", "Test strength", Strength] as const]),
-    ...ofRuns(["nodes", "Nodes", Nodes]),
-    ...(hasStatus(run) ? ofRuns(["leaders", "Leaders", Leaders]) : []),
-    ...ofRuns(["environment", "Run", Environment]),
-  ];
+interface PageSection {
+  /** The id of the section's element, to which the navigation links. */
+  readonly id: string;
+  readonly title: string;
+  readonly Component: FunctionComponent<RunViewProperties>;
 }
 
+/** The sections that this run has something to show in, in their order on the page. */
+function sectionsOf(run: Run): readonly PageSection[] {
+  const { plan, verdict, diagram } = run.payload;
+  const hasViolation = verdict.violations.length > 0;
+  const hasIsolation = isolationOf(verdict) !== undefined;
+  const hasKeys = !hasIsolation && (hasStatus(run) || run.keyRows.length > 0);
+  // A history file says nothing about nodes and faults, and its times may be only line numbers.
+  const wasRunByMinos = !isRecorded(plan);
+  const clock = pageClock(plan);
+  const hasRealTimes = clock.unit === "times" && clock.scale === 1 && clock.origin === 0;
+
+  const sections: PageSection[] = [];
+  const add = (id: string, title: string, Component: PageSection["Component"]): void => {
+    sections.push({ id, title, Component });
+  };
+
+  // Whatever explains the verdict comes before the timeline.
+  if (hasViolation) add("why", "Why", Why);
+  if (hasViolation && diagram !== null) add("messages", "Messages", Messages);
+  if (!hasViolation && hasIsolation) add("isolation", "Isolation", Isolation);
+  add("timeline", "Timeline", Timeline);
+
+  if (hasViolation && hasIsolation) add("isolation", "Isolation", Isolation);
+  if (hasRealTimes) add("performance", "Latency", Performance);
+  if (!hasViolation && diagram !== null) add("messages", "Messages", Messages);
+  if (wasRunByMinos) add("faults", "Faults", Faults);
+  if (hasKeys) add("keys", "Keys", Keys);
+  if (!hasIsolation || verdict.strength.length > 0) add("strength", "Test strength", Strength);
+  if (wasRunByMinos) add("nodes", "Nodes", Nodes);
+  if (wasRunByMinos && hasStatus(run)) add("leaders", "Leaders", Leaders);
+  if (wasRunByMinos) add("environment", "Run", Environment);
+  return sections;
+}
+
+/** The key `/` moves the focus to the search box, unless the reader is typing. */
 function focusSearch(event: KeyboardEvent): void {
   const { target } = event;
-  if (event.key !== "/" || (target instanceof HTMLElement && /^(input|select|textarea)$/i.test(target.tagName))) return;
+  const isTyping = target instanceof HTMLElement && /^(input|select|textarea)$/i.test(target.tagName);
+  if (event.key !== "/" || isTyping) return;
   event.preventDefault();
   document.querySelector<HTMLInputElement>("#search")?.focus();
 }
 
-/** It is rendered once and stays, as do its sections. So they never remove their listeners. */
-function Page({ run, viewModel }: Viewed) {
+/** The page and its sections are mounted once and never removed, so their effects need not remove their listeners. */
+function Page({ run, viewModel }: RunViewProperties) {
   const { valid } = run.payload.verdict;
-  const parts = partsOf(run);
+  const sections = sectionsOf(run);
+
   useEffect(() => {
     addEventListener("keydown", focusSearch);
     followAddress(run, viewModel);
@@ -110,6 +124,7 @@ function Page({ run, viewModel }: Viewed) {
       };
     });
   }, []);
+
   return (
     <div id="top">
       <a class="skip" href="#timeline-lanes">
@@ -120,14 +135,14 @@ function Page({ run, viewModel }: Viewed) {
         <a href="#top" class={`nav-verdict verdict-${verdictNames[`${valid}`]}`}>
           <VerdictSign valid={valid} size={18} /> {verdictTitles[`${valid}`]}
         </a>
-        {parts.map(([id, title]) => (
+        {sections.map(({ id, title }) => (
           <a key={id} href={`#${id}`}>
             {title}
           </a>
         ))}
       </nav>
       <main>
-        {parts.map(([id, , Component]) => (
+        {sections.map(({ id, Component }) => (
           <Component key={id} run={run} viewModel={viewModel} />
         ))}
       </main>
@@ -143,9 +158,9 @@ async function loadRun(): Promise<Run> {
   // Free the largest string of the page.
   element.remove();
   const sections = readSections(data).map(async ({ length, bytes }) =>
-    ofLength(length, new Uint8Array(await inflated(bytes).arrayBuffer())),
+    checkLength(length, new Uint8Array(await inflated(bytes).arrayBuffer())),
   );
-  return runOf(await Promise.all(sections));
+  return decodeRun(await Promise.all(sections));
 }
 
 const app = document.querySelector<HTMLElement>("#app");

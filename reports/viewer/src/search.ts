@@ -1,13 +1,14 @@
-// Searches operations. All terms of a query must match: `key:k3`, `process:17`, `node:n2`,
-// `outcome:info`, `get`, `value:17`, or just `17`.
-import { keysOf, outcomes } from "../../columns.js";
-import type { Run } from "./load.js";
+// The search box of the timeline. A query is a list of terms, and an operation must match all of them. A term may name
+// a field, as in `key:k3`, `process:17`, `node:n2`, `outcome:info` or `value:17`. A bare term, such as `get` or `17`,
+// matches a function, an outcome, a key, or a part of a value or an error.
+import { keysOf, outcomes } from "../../encoding/columns.js";
+import type { Run } from "./run.js";
 import { plainKey } from "./timeline/rows.js";
 
-type Test = (row: number) => boolean;
+type RowPredicate = (row: number) => boolean;
 
 /** Matches a number as a whole (17 is not in 170), and other text as a substring. */
-function inText(word: string): (text: string | null) => boolean {
+function textMatcher(word: string): (text: string | null) => boolean {
   if (/^-?\d+(\.\d+)?$/.test(word)) {
     const whole = new RegExp(`(?<![\\d.-])${word.replaceAll(".", "\\.")}(?![\\d.])`);
     return (text) => text !== null && whole.test(text);
@@ -16,26 +17,26 @@ function inText(word: string): (text: string | null) => boolean {
   return (text) => text !== null && text.toLowerCase().includes(lower);
 }
 
-/** Tests each entry of a dictionary once, and then only looks rows up. */
+/** A predicate for a column of indices into `entries`. Each entry is tested once, so a row costs only a lookup. */
 function byDictionary(
   entries: readonly string[],
   column: { readonly [row: number]: number },
   fits: (word: string) => boolean,
-): Test {
+): RowPredicate {
   const fitting = entries.map((word) => fits(word));
   return (row) => fitting[column[row] ?? -1] === true;
 }
 
-function byKey({ operations }: Run, fits: (key: string) => boolean): Test {
+function byKey({ operations }: Run, fits: (key: string) => boolean): RowPredicate {
   const fitting = operations.keys.map((key) => fits(key));
   return (row) => keysOf(operations, row).some((key) => fitting[key] === true);
 }
 
-function testOf(run: Run, term: string): Test {
+function predicateOf(run: Run, term: string): RowPredicate {
   const { operations } = run;
   const [, field = "", rest = ""] = /^(\w+):(.*)$/.exec(term) ?? [];
-  const value = inText(rest === "" ? term : rest);
-  const inValue: Test = (row) => value(operations.input(row)) || value(operations.output(row));
+  const matchesValue = textMatcher(rest === "" ? term : rest);
+  const inValue: RowPredicate = (row) => matchesValue(operations.input(row)) || matchesValue(operations.output(row));
   switch (field) {
     case "key":
       return byKey(run, (key) => plainKey(key) === rest || key === rest);
@@ -52,22 +53,22 @@ function testOf(run: Run, term: string): Test {
     case "value":
       return inValue;
     default: {
-      const name = byDictionary(operations.functions, operations.function, (word) => word === term);
-      const outcome = byDictionary(outcomes, operations.outcome, (word) => word === term);
-      const key = byKey(run, (word) => plainKey(word) === term);
-      const any = inText(term);
+      const isFunction = byDictionary(operations.functions, operations.function, (word) => word === term);
+      const isOutcome = byDictionary(outcomes, operations.outcome, (word) => word === term);
+      const isKey = byKey(run, (word) => plainKey(word) === term);
+      const matchesText = textMatcher(term);
       return (row) =>
-        name(row) ||
-        outcome(row) ||
-        key(row) ||
-        any(operations.input(row)) ||
-        any(operations.output(row)) ||
-        any(operations.error(row));
+        isFunction(row) ||
+        isOutcome(row) ||
+        isKey(row) ||
+        matchesText(operations.input(row)) ||
+        matchesText(operations.output(row)) ||
+        matchesText(operations.error(row));
     }
   }
 }
 
-const sliceRows = 20_000;
+const rowsBetweenYields = 20_000;
 
 /**
  * Finds the matching operations in order of call; null if `signal` aborts the search.
@@ -76,11 +77,11 @@ const sliceRows = 20_000;
 export async function search(run: Run, query: string, signal: AbortSignal): Promise<Int32Array | null> {
   const terms = query.match(/\S+/g) ?? [];
   if (terms.length === 0) return new Int32Array(0);
-  const tests = terms.map((term) => testOf(run, term));
+  const predicates = terms.map((term) => predicateOf(run, term));
   const found: number[] = [];
   for (let row = 0; row < run.operations.count; row++) {
-    if (tests.every((test) => test(row))) found.push(row);
-    if (row % sliceRows === sliceRows - 1) {
+    if (predicates.every((matches) => matches(row))) found.push(row);
+    if (row % rowsBetweenYields === rowsBetweenYields - 1) {
       await new Promise((resolve) => setTimeout(resolve, 0));
       if (signal.aborted) return null;
     }

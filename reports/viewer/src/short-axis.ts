@@ -1,5 +1,6 @@
-// The time axis of a counterexample. Gaps may be a thousand times longer than the operations, so
-// the axis shortens and labels them.
+// A time axis for a handful of operations. An operation may take a millisecond while the gap to the next one takes
+// seconds, so on a linear axis the operations would be invisible. This axis has a "stop" at each call and each answer,
+// and gives each gap between two stops a width by the logarithm of its length. Within a gap, time is linear.
 
 interface Timed {
   readonly callNs: number;
@@ -7,35 +8,50 @@ interface Timed {
   readonly endNs: number;
 }
 
-/** A time axis that is shortened where nothing happens. */
-export type ShortAxis = Readonly<ReturnType<typeof shortAxis>>;
+export interface ShortAxis {
+  readonly stops: readonly { readonly ns: number; readonly x: number }[];
+  /** The middle and the real length of each gap that is so compressed that the drawing should say so. */
+  readonly shortened: readonly { readonly x: number; readonly gapNs: number }[];
+  /** The x of a time. Infinity lies a little beyond the right end. */
+  readonly x: (ns: number) => number;
+}
 
-/** Builds a piecewise linear axis. Each gap gets a width by the logarithm of its length. */
-export function shortAxis(core: readonly Timed[], left: number, right: number) {
+/** A gap counts as shortened if its scale is this much coarser than the finest one. */
+const shortenedFactor = 12;
+/** A narrower gap has no room for a label. */
+const minLabelledGapPx = 50;
+
+/** Builds an axis that reaches from the x `left` to the x `right`. */
+export function shortAxis(intervals: readonly Timed[], left: number, right: number): ShortAxis {
   const times = [
-    ...new Set(core.flatMap(({ callNs, endNs }) => (Number.isFinite(endNs) ? [callNs, endNs] : [callNs]))),
+    ...new Set(intervals.flatMap(({ callNs, endNs }) => (Number.isFinite(endNs) ? [callNs, endNs] : [callNs]))),
   ].sort((a, b) => a - b);
   const gaps = times.slice(1).map((time, index) => time - (times[index] ?? 0));
-  const min = Math.max(1000, Math.min(...gaps, Number.POSITIVE_INFINITY));
-  const weights = gaps.map((gap) => 1 + Math.log2(1 + gap / min));
+
+  const shortestGapNs = Math.max(1000, Math.min(...gaps, Number.POSITIVE_INFINITY));
+  const weights = gaps.map((gap) => 1 + Math.log2(1 + gap / shortestGapNs));
   const total = weights.reduce((sum, weight) => sum + weight, 0) || 1;
   const nsPerPx = gaps.map((gap, index) => gap / (((weights[index] ?? 1) / total) * (right - left)));
-  const typical = Math.min(...nsPerPx, Number.POSITIVE_INFINITY);
+  const finestNsPerPx = Math.min(...nsPerPx, Number.POSITIVE_INFINITY);
+
   let x = left;
   const stops = times.map((ns, index) => {
     if (index > 0) x += ((weights[index - 1] ?? 0) / total) * (right - left);
     return { ns, x };
   });
+
   const shortened = gaps.flatMap((gapNs, index) => {
-    const a = stops[index]?.x ?? 0;
-    const b = stops[index + 1]?.x ?? 0;
-    return (nsPerPx[index] ?? 0) > typical * 12 && b - a > 50 ? [{ x: (a + b) / 2, gapNs }] : [];
+    const fromX = stops[index]?.x ?? 0;
+    const toX = stops[index + 1]?.x ?? 0;
+    const isCompressed = (nsPerPx[index] ?? 0) > finestNsPerPx * shortenedFactor;
+    return isCompressed && toX - fromX > minLabelledGapPx ? [{ x: (fromX + toX) / 2, gapNs }] : [];
   });
-  const points = stops.map(({ ns, x: at }) => [ns, at] as const);
+
+  const points = stops.map(({ ns, x: stopX }) => [ns, stopX] as const);
   return { stops, shortened, x: (ns: number) => (Number.isFinite(ns) ? interpolated(points, ns) : right + 18) };
 }
 
-/** Interpolates linearly between points, and clamps outside them. */
+/** Evaluates the piecewise linear function through `points`, which are sorted. Outside them, it stays constant. */
 export function interpolated(points: readonly (readonly [from: number, to: number])[], value: number): number {
   const after = points.findIndex(([from]) => from >= value);
   const next = points.at(after);

@@ -1,4 +1,6 @@
-// Draws sequences below each other, for the page and for exported pictures.
+// Some violations are best shown as sequences that should agree, such as what two clients read from one log. The
+// checker provides them as rows of cells (`SideBySide`). This file draws the rows below each other, and highlights the
+// cells that are wrong or missing. The report and the exported pictures both use it.
 import type { Cell, SideBySide } from "../../../checker/index.js";
 import { fitted, mono, textShape, type Shape } from "../../picture/shapes.js";
 
@@ -6,19 +8,21 @@ const captionHeight = 22;
 const labelHeight = 18;
 const cellHeight = 40;
 const rowHeight = labelHeight + cellHeight + 8;
-const widestCell = 150;
+const maxColumnWidth = 150;
 const gap = 4;
 
 export const sideBySideHeight = ({ rows }: SideBySide): number => captionHeight + rows.length * rowHeight;
 
 /** The drawing, at most `width` pixels wide. */
 export function sideBySideShapes({ caption, rows }: SideBySide, width: number): Shape[] {
-  const step = Math.min(widestCell, width / Math.max(...rows.map(({ cells }) => cells.length)));
+  const columnWidth = Math.min(maxColumnWidth, width / Math.max(...rows.map(({ cells }) => cells.length)));
   const drawn = rows.flatMap(({ label, cells }, row) => {
     const y = captionHeight + row * rowHeight;
     return [
       textShape(0, y + 12, label, "text", { "font-size": 12, "font-weight": 600 }),
-      ...cells.flatMap((cell, at) => (cell === null ? [] : drawCell(cell, 1 + at * step, y + labelHeight, step - gap))),
+      ...cells.flatMap((cell, index) =>
+        cell === null ? [] : drawCell(cell, 1 + index * columnWidth, y + labelHeight, columnWidth - gap),
+      ),
     ];
   });
   return [textShape(0, 12, caption, "muted", { "font-size": 12 }), ...drawn];

@@ -1,16 +1,17 @@
-// A canvas over the time in view, as wide as its parent.
+// A component for a chart over time. It owns a canvas as wide as its parent, and calls `draw` whenever the chart must
+// be drawn again, so that a section only has to say what to draw.
 import type { RenderableProps } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { chartOf, contextOf, fit, keepDrawn, type Chart } from "./canvas.js";
-import { debounced, type Viewed } from "./view.js";
+import { debounced, type RunViewProperties } from "./view.js";
 
-interface Properties extends Viewed {
+interface Properties extends RunViewProperties {
   readonly cssClass: string;
   readonly label: string;
   readonly height: number;
   /** Called after each render, and whenever the time span, the width or the colours change. */
   readonly draw: (chart: Chart) => void;
-  /** Drawing may take longer than a frame, so it waits until the view rests. */
+  /** Set this if drawing may take longer than a frame. The chart then redraws only after zooming or panning pauses. */
   readonly isSlow?: boolean;
   /** Called once, to add listeners. */
   readonly attach?: (holder: HTMLElement) => void;
@@ -18,10 +19,12 @@ interface Properties extends Viewed {
 
 export function TimeChart(properties: RenderableProps<Properties>) {
   const { run, viewModel, cssClass, label, height, isSlow = false, attach, children } = properties;
+  // The listeners below are added only once, and reach the latest `draw` through this ref.
   const latest = useRef(properties);
   latest.current = properties;
   const canvas = useRef<HTMLCanvasElement>(null);
   const redraw = useRef<(() => void) | null>(null);
+
   useEffect(() => {
     const holder = canvas.current?.parentElement;
     if (canvas.current === null || holder == null) return;
@@ -34,6 +37,7 @@ export function TimeChart(properties: RenderableProps<Properties>) {
     attach?.(holder);
   }, []);
   useEffect(() => redraw.current?.());
+
   return (
     <div class={cssClass}>
       <canvas ref={canvas} role="img" aria-label={label} style={{ height: `${height}px` }} />

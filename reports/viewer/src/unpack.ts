@@ -1,4 +1,5 @@
-// What the viewer's script and the run's data both need to be unpacked.
+// A report holds both the viewer's code and the run's data deflated and in base 64. `boot.ts` and `main.tsx` unpack
+// them with these functions.
 import { messageOf } from "../../../common/message-of.js";
 
 /** Throws if the text is not in base 64. */
@@ -6,10 +7,11 @@ export function fromBase64(text: string): Uint8Array {
   const binary = atob(text);
   const bytes = new Uint8Array(binary.length);
   // `Uint8Array.from` takes seconds for the data of a long run.
-  for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
+  for (let index = 0; index < bytes.length; index++) bytes[index] = binary.charCodeAt(index);
   return bytes;
 }
 
+/** Inflates raw deflate data. The result is a `Response`, because that can be read as text or as bytes. */
 export function inflated(bytes: Uint8Array): Response {
   const blob = new Blob([bytes as Uint8Array<ArrayBuffer>]);
   return new Response(blob.stream().pipeThrough(new DecompressionStream("deflate-raw")));

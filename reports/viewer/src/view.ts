@@ -1,9 +1,10 @@
-// The view that all charts share, so that zooming one zooms all. Canvases listen to it outside of
-// Preact, because a pan changes it sixty times a second.
+// The view is what the reader has chosen to look at: a span of time, a key, a search and a selected operation. All
+// charts share one view, so that zooming one zooms all. The view lives in a `ViewModel` outside of Preact, because
+// panning changes it sixty times a second. Canvases listen to it directly, and components subscribe with `useView`.
 import { useEffect, useState } from "preact/hooks";
 import type { Span } from "./faults.js";
-import type { Run } from "./load.js";
-import { areTransactions } from "../../columns.js";
+import type { Run } from "./run.js";
+import { areTransactions } from "../../encoding/columns.js";
 
 const laneKinds = ["process", "key", "node"] as const;
 export type LaneKind = (typeof laneKinds)[number];
@@ -14,39 +15,41 @@ export function laneKindsOf({ operations }: Run): readonly LaneKind[] {
 }
 
 export interface View extends Span {
+  /** Whether the timeline has a lane for each client, each key or each node. */
   readonly lanes: LaneKind;
-  /** Show only this key (its index), or null. */
+  /** The index of the only key to show, or null for all keys. */
   readonly key: number | null;
+  /** The text in the search box. */
   readonly query: string;
-  /** The violation whose operations are numbered. */
+  /** The index of the violation whose operations are numbered. */
   readonly violation: number;
-  /** Operation whose details stay open. */
+  /** The row of the selected operation, whose details are open. */
   readonly pinned: number | null;
-  /** Time under the pointer, in whichever picture it is. */
+  /** The time under the pointer, in whichever chart the pointer is. */
   readonly hoverNs: number | null;
 }
 
-/** What most parts of the page need. */
-export interface Viewed {
+/** The properties that most components of the page take. */
+export interface RunViewProperties {
   readonly run: Run;
   readonly viewModel: ViewModel;
 }
 
 /** The limit of the zoom. Times have a resolution of a microsecond. */
-const spanMinNs = 20_000;
+const minSpanNs = 20_000;
 
 /** The whole run, with a little room on both sides. */
-export const wholeOf = (endNs: number): Span => ({ fromNs: -endNs * 0.004, toNs: endNs * 1.012 });
+export const wholeRunSpan = (endNs: number): Span => ({ fromNs: -endNs * 0.004, toNs: endNs * 1.012 });
 
-/** A span, kept inside the whole and no shorter than can be drawn. */
-export function keptInside(whole: Span, fromNs: number, toNs: number): Span {
-  const span = Math.min(Math.max(toNs - fromNs, spanMinNs), whole.toNs - whole.fromNs);
+/** Moves and resizes a span so that it lies inside `whole`, and is not shorter than the limit of the zoom. */
+export function clampSpan(whole: Span, fromNs: number, toNs: number): Span {
+  const span = Math.min(Math.max(toNs - fromNs, minSpanNs), whole.toNs - whole.fromNs);
   const from = Math.min(Math.max((fromNs + toNs) / 2 - span / 2, whole.fromNs), whole.toNs - span);
   return { fromNs: from, toNs: from + span };
 }
 
-/** What a page opens with. */
-export const nothingChosen = { lanes: "process", key: null, query: "", violation: 0, pinned: null } as const;
+/** The choices of the view when the page opens. */
+export const defaultChoices = { lanes: "process", key: null, query: "", violation: 0, pinned: null } as const;
 
 type Listener = (view: View, before: View) => void;
 
@@ -55,13 +58,14 @@ export class ViewModel {
   readonly #listeners = new Set<Listener>();
 
   constructor(readonly endNs: number) {
-    this.#view = { ...wholeOf(endNs), ...nothingChosen, hoverNs: null };
+    this.#view = { ...wholeRunSpan(endNs), ...defaultChoices, hoverNs: null };
   }
 
   get view(): View {
     return this.#view;
   }
 
+  /** Changes some fields of the view. Listeners are called only if a value differs. */
   set(change: Partial<View>): void {
     const before = this.#view;
     const next = { ...before, ...change };
@@ -70,6 +74,7 @@ export class ViewModel {
     for (const listener of this.#listeners) listener(next, before);
   }
 
+  /** Calls `listener` after every change. Returns a function that removes the listener. */
   listen(listener: Listener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -82,13 +87,13 @@ export class ViewModel {
     });
   }
 
-  get wholeShown(): boolean {
-    const whole = wholeOf(this.endNs);
+  get showsWholeRun(): boolean {
+    const whole = wholeRunSpan(this.endNs);
     return this.#view.fromNs <= whole.fromNs && this.#view.toNs >= whole.toNs;
   }
 
   show(fromNs: number, toNs: number): void {
-    this.set(keptInside(wholeOf(this.endNs), fromNs, toNs));
+    this.set(clampSpan(wholeRunSpan(this.endNs), fromNs, toNs));
   }
 
   /** Shows a span with some time around it. */
@@ -98,13 +103,13 @@ export class ViewModel {
   }
 
   showAll(): void {
-    this.set(wholeOf(this.endNs));
+    this.set(wholeRunSpan(this.endNs));
   }
 
-  /** Zooms by a factor (below 1: closer), keeping `atNs` where it is. */
+  /** Multiplies the span by `factor`, so a factor below 1 zooms in. The time `atNs` stays where it is on the screen. */
   zoom(factor: number, atNs = (this.#view.fromNs + this.#view.toNs) / 2): void {
     const { fromNs, toNs } = this.#view;
-    const allowed = Math.max(factor, spanMinNs / (toNs - fromNs));
+    const allowed = Math.max(factor, minSpanNs / (toNs - fromNs));
     this.show(atNs - (atNs - fromNs) * allowed, atNs + (toNs - atNs) * allowed);
   }
 
@@ -113,17 +118,17 @@ export class ViewModel {
   }
 }
 
-/** Returns a function that calls `act` when its calls have paused for `quietMs`. */
-export function debounced(act: () => void, quietMs = 90): () => void {
+/** Returns a function that runs `action` once calls to it have paused for `quietMs`. */
+export function debounced(action: () => void, quietMs = 90): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined;
   return () => {
     clearTimeout(timer);
-    timer = setTimeout(act, quietMs);
+    timer = setTimeout(action, quietMs);
   };
 }
 
-/** Renders again when the picked part of the view changes. */
-export function useView<SequenceView>(viewModel: ViewModel, pick: (view: View) => SequenceView): SequenceView {
+/** A hook that returns a part of the view, and renders the component again when that part changes. */
+export function useView<Picked>(viewModel: ViewModel, pick: (view: View) => Picked): Picked {
   const [picked, setPicked] = useState(() => pick(viewModel.view));
   useEffect(() => {
     setPicked(() => pick(viewModel.view));
@@ -132,8 +137,9 @@ export function useView<SequenceView>(viewModel: ViewModel, pick: (view: View) =
   return picked;
 }
 
-/** All plots have the same margins, so that their time axes align. */
+/** The right margin of every chart, in pixels. All charts have the same margins, so that their time axes align. */
 export const plotRight = 14;
+/** The left margin of a chart of this width, which holds the names of its lanes. */
 export const gutterWidth = (width: number): number => (width < 640 ? 64 : 128);
 
 /** Maps time to x within a picture of a given width. */
@@ -151,5 +157,5 @@ export function timeScale(view: Span, width: number): TimeScale {
   const { fromNs, toNs } = view;
   const nsPerPx = (toNs - fromNs) / (right - left);
   const x = (ns: number): number => left + (ns - fromNs) / nsPerPx;
-  return { left, right, fromNs, toNs, nsPerPx, x, ns: (at) => fromNs + (at - left) * nsPerPx };
+  return { left, right, fromNs, toNs, nsPerPx, x, ns: (atX) => fromNs + (atX - left) * nsPerPx };
 }

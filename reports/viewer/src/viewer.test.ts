@@ -2,26 +2,26 @@
 // encoding. Browser tests cover the drawing.
 import { expect, test } from "vitest";
 import { keepsBound, measurePart, measureRun, type Measure } from "../../../checker/index.js";
-import { outcomeOk } from "../../columns.js";
+import { outcomeOk } from "../../encoding/columns.js";
 import { encodePayload } from "../../encode-payload.js";
-import { unpackSections } from "../../pack-sections.js";
+import { unpackSections } from "../../encoding/pack-sections.js";
 import { sampleRun, type SampleOptions } from "../../testing/sample-run.js";
-import { coreOperations, describeEdge, edgesOf, phraseOf } from "./core.js";
+import { coreOperations, describeEdge, edgesOf, operationPhrase } from "./core.js";
 import { linkOf, viewOfLink } from "./deep-link.js";
 import { faultsDuring, faultSpans, mergedSpans, singledOut, targetText } from "./faults.js";
 import { count, duration, measure, timeTicks } from "./format.js";
-import { runOf, type Run } from "./load.js";
+import { decodeRun, type Run } from "./run.js";
 import { bucketsOf, overallQuantiles } from "./performance/buckets.js";
 import { recoveries } from "./performance/recovery.js";
 import { search } from "./search.js";
-import { sortMeasures, standingOf } from "./sort-measures.js";
+import { groupMeasures, describeStanding } from "./group-measures.js";
 import { calledBefore, layOut, occupiedUntil, operationAt } from "./timeline/rows.js";
 import { ViewModel } from "./view.js";
 
 const never = new AbortController().signal;
 
 function load(options: SampleOptions): Run {
-  return runOf(unpackSections(encodePayload(sampleRun(options))));
+  return decodeRun(unpackSections(encodePayload(sampleRun(options))));
 }
 
 const run = load({ outcome: "stale read", loadSeconds: 12 });
@@ -106,7 +106,7 @@ test("a violation's operations are described with the order that each forces", (
     "2 precedes 3",
     "1 reads 3",
   ]);
-  const [older, newer] = core.map(({ operation }) => phraseOf(run, operation));
+  const [older, newer] = core.map(({ operation }) => operationPhrase(run, operation));
   const sentences = edges.map((edge) => describeEdge(run, edge));
   expect(sentences[0]).toMatch(new RegExp(`^${older} had ended .* before ${newer} began, so it comes first.$`));
   const value = older?.replace("put ", "");
@@ -153,7 +153,7 @@ test("the view stays inside the run, keeps what is under the pointer, and never 
   for (let times = 0; times < 100; times++) viewModel.zoom(0.1);
   expect(viewModel.view.toNs - viewModel.view.fromNs).toBeGreaterThanOrEqual(19_999);
   viewModel.showAll();
-  expect(viewModel.wholeShown).toBe(true);
+  expect(viewModel.showsWholeRun).toBe(true);
 });
 
 test("a partition's target is the node that it cut off, as far as there is one", () => {
@@ -203,7 +203,7 @@ test("after a heal only answers to operations sent after it count, by node, and 
 const shown = (measure: Measure) => ({ ...measure, name: measure.id, meaning: "", enough: keepsBound(measure) });
 
 test("measures of faults and nodes become tables, in the order of their numbers, and those of the run stay", () => {
-  const sorted = sortMeasures(
+  const sorted = groupMeasures(
     [
       measureRun("runner_lag_ms", 1),
       measurePart({ fault: 0 }, "in_flight", 1),
@@ -220,7 +220,7 @@ test("measures of faults and nodes become tables, in the order of their numbers,
 
 test("a measure is shown as above or below its bound, if it has one", () => {
   const standing = (value: number, kind: "at-least" | "at-most", bound?: number) =>
-    standingOf(shown(measureRun("runner_lag_ms", value, bound === undefined ? null : { kind, value: bound })));
+    describeStanding(shown(measureRun("runner_lag_ms", value, bound === undefined ? null : { kind, value: bound })));
   expect([standing(1, "at-least", 2), standing(2, "at-least", 2)]).toEqual(["▼ below", "✓ above"]);
   expect([standing(2, "at-most", 2), standing(3, "at-most", 2), standing(3, "at-most")]).toEqual([
     "✓ below",

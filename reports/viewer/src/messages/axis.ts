@@ -1,11 +1,11 @@
-// The diagram's vertical time axis. It must show both microseconds and seconds, so each gap between
-// two stops gets logarithmic height, and at least enough for its sentence. Time is linear within a
-// gap. Pure.
+// The vertical time axis of the diagram of messages. A message takes microseconds, but an election may follow seconds
+// later, and both must be visible. So the axis has "stops" at the important moments. Each gap between two stops gets a
+// height by the logarithm of its length, but at least enough for the sentence beside it. Within a gap, time is linear.
 import { interpolated } from "../short-axis.js";
 
 export interface Stop {
   readonly ns: number;
-  /** Room that it needs below, pixels. */
+  /** The pixels that must stay free below the stop. */
   readonly room: number;
 }
 
@@ -18,47 +18,61 @@ export interface MessageAxis {
   ns(y: number): number;
 }
 
-const finestNs = 20_000;
+/** The unit of the logarithm: gaps much shorter than this all get about the same height. */
+const shortGapNs = 20_000;
 /** A gap is labelled if its scale is this much coarser than the finest one. */
 const shortenedFactor = 60;
 const shortenedMinPx = 16;
 
-export function messageAxis(fromNs: number, toNs: number, wanted: readonly Stop[], minHeight: number): MessageAxis {
+export function messageAxis(
+  fromNs: number,
+  toNs: number,
+  requestedStops: readonly Stop[],
+  minHeight: number,
+): MessageAxis {
   const rooms = new Map<number, number>([
     [fromNs, 12],
     [toNs, 0],
   ]);
-  for (const { ns, room } of wanted) if (ns >= fromNs && ns <= toNs) rooms.set(ns, Math.max(room, rooms.get(ns) ?? 0));
+  for (const { ns, room } of requestedStops)
+    if (ns >= fromNs && ns <= toNs) rooms.set(ns, Math.max(room, rooms.get(ns) ?? 0));
+
   const times = [...rooms.keys()].sort((a, b) => a - b);
   const gaps = times.slice(1).map((ns, index) => ns - (times[index] ?? 0));
-  const min = gaps.map((gap, index) =>
-    Math.max(rooms.get(times[index] ?? 0) ?? 0, 4 + 3 * Math.log2(1 + gap / finestNs)),
+  const minHeights = gaps.map((gap, index) =>
+    Math.max(rooms.get(times[index] ?? 0) ?? 0, 4 + 3 * Math.log2(1 + gap / shortGapNs)),
   );
-  const needed = min.reduce((sum, room) => sum + room, 0);
+
+  const needed = minHeights.reduce((sum, room) => sum + room, 0);
   const stretch = Math.max(1, minHeight / Math.max(needed, 1));
   const height = needed * stretch;
-  let at = 0;
+  let y = 0;
   const stops = times.map((ns, index) => {
-    if (index > 0) at += (min[index - 1] ?? 0) * stretch;
-    return { ns, y: at };
+    if (index > 0) y += (minHeights[index - 1] ?? 0) * stretch;
+    return { ns, y: y };
   });
-  const rates = gaps.map((gap, index) => gap / Math.max(1, (min[index] ?? 1) * stretch));
-  const finest = Math.max(finestNs / 20, Math.min(...rates.filter((rate) => rate > 0), Number.POSITIVE_INFINITY));
+
+  const nsPerPx = gaps.map((gap, index) => gap / Math.max(1, (minHeights[index] ?? 1) * stretch));
+  const finestNsPerPx = Math.max(
+    shortGapNs / 20,
+    Math.min(...nsPerPx.filter((rate) => rate > 0), Number.POSITIVE_INFINITY),
+  );
   const shortened = gaps.flatMap((gapNs, index) => {
     const fromY = stops[index]?.y ?? 0;
     const toY = stops[index + 1]?.y ?? 0;
-    const much = (rates[index] ?? 0) > finest * shortenedFactor && gapNs > 2e6;
-    return much && toY - fromY >= shortenedMinPx ? [{ fromY, toY, gapNs }] : [];
+    const isCompressed = (nsPerPx[index] ?? 0) > finestNsPerPx * shortenedFactor && gapNs > 2e6;
+    return isCompressed && toY - fromY >= shortenedMinPx ? [{ fromY, toY, gapNs }] : [];
   });
-  const down = stops.map(({ ns, y }) => [ns, y] as const);
-  const up = stops.map(({ ns, y }) => [y, ns] as const);
-  return { height, stops, shortened, y: (ns) => interpolated(down, ns), ns: (y) => interpolated(up, y) };
+
+  const timeToY = stops.map(({ ns, y }) => [ns, y] as const);
+  const yToTime = stops.map(({ ns, y }) => [y, ns] as const);
+  return { height, stops, shortened, y: (ns) => interpolated(timeToY, ns), ns: (y) => interpolated(yToTime, y) };
 }
 
 /** Picks at most `max` times, evenly by index. */
 export function sampled(times: readonly number[], max: number): readonly number[] {
   if (times.length <= max) return times;
-  return Array.from({ length: max }, (_, at) => times[Math.floor((at * times.length) / max)] ?? 0);
+  return Array.from({ length: max }, (_, index) => times[Math.floor((index * times.length) / max)] ?? 0);
 }
 
 /** Estimates a sentence's height in pixels. The axis needs it before anything is rendered. */

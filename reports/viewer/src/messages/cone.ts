@@ -1,42 +1,53 @@
-// The causal past and future of an event, by the happened-before relation. Pure.
+// The cone of an event is everything that can have caused it, or everything that it can have affected: its past or its
+// future under Lamport's happened-before relation, like a light cone in physics. Influence travels forward along a lane,
+// and between lanes only through messages that arrive. So one boundary time for each lane describes a cone.
 import type { DrawnMessage, Item, Moment, Shapes } from "./shapes.js";
 
-export type ConeWay = "causes" | "effects";
+export type ConeDirection = "causes" | "effects";
 
-/** By lane: the last time in the cone (`causes`) or the first (`effects`), if there is one. */
-export function coneOf({ messages, requests }: Shapes, origin: Moment, way: ConeWay): ReadonlyMap<string, number> {
-  const edge = new Map([[origin.lane, origin.timeNs]]);
+/**
+ * The boundary of a cone. For each lane that the cone touches, it gives the last time that can be a cause, or the first
+ * time that can be an effect.
+ */
+export function coneOf(
+  { messages, requests }: Shapes,
+  origin: Moment,
+  direction: ConeDirection,
+): ReadonlyMap<string, number> {
+  const boundary = new Map([[origin.lane, origin.timeNs]]);
   const arrived = [...messages, ...requests].filter(({ receivedNs }) => receivedNs !== null);
+
   // A message arrives after it was sent, so one pass in this order is enough.
-  if (way === "causes") {
-    const min = Number.NEGATIVE_INFINITY;
+  if (direction === "causes") {
+    const beforeAll = Number.NEGATIVE_INFINITY;
     for (const { began, ended } of arrived.toSorted((a, b) => b.ended.timeNs - a.ended.timeNs))
-      if (ended.timeNs <= (edge.get(ended.lane) ?? min))
-        edge.set(began.lane, Math.max(edge.get(began.lane) ?? min, began.timeNs));
-    return edge;
+      if (ended.timeNs <= (boundary.get(ended.lane) ?? beforeAll))
+        boundary.set(began.lane, Math.max(boundary.get(began.lane) ?? beforeAll, began.timeNs));
+    return boundary;
   }
-  const max = Number.POSITIVE_INFINITY;
+
+  const afterAll = Number.POSITIVE_INFINITY;
   for (const { began, ended } of arrived.toSorted((a, b) => a.began.timeNs - b.began.timeNs))
-    if (began.timeNs >= (edge.get(began.lane) ?? max))
-      edge.set(ended.lane, Math.min(edge.get(ended.lane) ?? max, ended.timeNs));
-  return edge;
+    if (began.timeNs >= (boundary.get(began.lane) ?? afterAll))
+      boundary.set(ended.lane, Math.min(boundary.get(ended.lane) ?? afterAll, ended.timeNs));
+  return boundary;
 }
 
 /** The shapes in the cone. A lost message can be an effect, but not a cause. */
-export function withinCone(shapes: Shapes, cone: ReadonlyMap<string, number>, way: ConeWay): Shapes {
-  const has = ({ began, ended }: Item): boolean => {
-    const { lane, timeNs } = way === "causes" ? ended : began;
-    const edge = cone.get(lane);
-    return edge !== undefined && (way === "causes" ? timeNs <= edge : timeNs >= edge);
+export function withinCone(shapes: Shapes, cone: ReadonlyMap<string, number>, direction: ConeDirection): Shapes {
+  const isInCone = ({ began, ended }: Item): boolean => {
+    const { lane, timeNs } = direction === "causes" ? ended : began;
+    const boundaryNs = cone.get(lane);
+    return boundaryNs !== undefined && (direction === "causes" ? timeNs <= boundaryNs : timeNs >= boundaryNs);
   };
-  const carried = (message: DrawnMessage): boolean =>
-    has(message) && (way === "effects" || message.receivedNs !== null);
+  const isMessageInCone = (message: DrawnMessage): boolean =>
+    isInCone(message) && (direction === "effects" || message.receivedNs !== null);
   return {
-    messages: shapes.messages.filter(carried),
-    requests: shapes.requests.filter(carried),
+    messages: shapes.messages.filter(isMessageInCone),
+    requests: shapes.requests.filter(isMessageInCone),
     stretches: shapes.stretches,
-    writes: shapes.writes.filter(has),
-    marks: shapes.marks.filter(has),
+    writes: shapes.writes.filter(isInCone),
+    marks: shapes.marks.filter(isInCone),
   };
 }
 

@@ -1,4 +1,4 @@
-// Zooming and dragging the diagram by wheel and mouse; its keys and buttons do the same.
+// Turns the wheel and the mouse into zooming and dragging of the diagram of messages.
 import { useEffect, useRef } from "preact/hooks";
 import { listen } from "../navigate.js";
 
@@ -6,20 +6,25 @@ import { listen } from "../navigate.js";
 const dragSlackPx = 3;
 
 export interface Gestures {
+  /** Zooms around the height `y`. A factor below 1 zooms in. */
   zoom(factor: number, y: number): void;
-  /** Time is dragged from one height to another. */
+  /** The mouse has dragged the diagram from one height to another. */
   drag(fromY: number, toY: number): void;
 }
 
 /** The mouse drags. The wheel zooms with Ctrl or Shift, because alone it scrolls the page. */
 export function useGestures(holder: { readonly current: HTMLDivElement | null }, gestures: Gestures): void {
+  // The listeners below are added only once, and reach the latest callbacks through this ref.
   const latest = useRef(gestures);
   latest.current = gestures;
+
   useEffect(() => {
     const element = holder.current;
     if (element === null) return;
     const heightOf = (event: MouseEvent): number => event.clientY - element.getBoundingClientRect().top;
+    /** The height of the mouse during a drag, or null if no drag is under way. */
     let lastY: number | null = null;
+
     listen(element, {
       wheel(event) {
         if (!event.ctrlKey && !event.shiftKey) return;
@@ -28,10 +33,11 @@ export function useGestures(holder: { readonly current: HTMLDivElement | null },
         latest.current.zoom(delta > 0 ? 1.25 : 0.8, heightOf(event));
       },
       pointerdown(event) {
-        const onText = event.target instanceof Element && event.target.closest("button") !== null;
-        if (event.button === 0 && event.pointerType === "mouse" && !onText) lastY = heightOf(event);
+        const isOnSentence = event.target instanceof Element && event.target.closest("button") !== null;
+        if (event.button === 0 && event.pointerType === "mouse" && !isOnSentence) lastY = heightOf(event);
       },
     });
+
     listen(window, {
       pointermove(event) {
         const y = heightOf(event);
@@ -39,7 +45,9 @@ export function useGestures(holder: { readonly current: HTMLDivElement | null },
         latest.current.drag(lastY, y);
         lastY = y;
       },
-      pointerup: () => (lastY = null),
+      pointerup() {
+        lastY = null;
+      },
     });
   }, [holder]);
 }

@@ -1,14 +1,22 @@
-// Selects the shapes to draw for a time span and a set of topics. The causal trace is always drawn, the
-// rest only as far as it stays readable. Pure.
+// Chooses which shapes the diagram of messages draws for a span of time and a set of topics. A span may hold thousands
+// of messages, which nobody could read. Those of the causal trace come first, and the remaining room goes to the shapes
+// that are nearest to it in time.
 import { nearest } from "../../../order.js";
 import type { Step } from "../../../trace/steps.js";
 import type { Diagram } from "../../../trace/diagram.js";
 import { captionHeight } from "./axis.js";
 import type { Item, Shapes } from "./shapes.js";
 
+/** What a message serves. Disk writes and log lines count as topics too, because checkboxes hide them likewise. */
 export type Topic = "agreement" | "requests" | "election" | "liveness" | "disk" | "log";
 
-export const topics: readonly { readonly topic: Topic; readonly title: string }[] = [
+export interface TopicChoice {
+  readonly topic: Topic;
+  /** The label of the topic's checkbox. */
+  readonly title: string;
+}
+
+export const topics: readonly TopicChoice[] = [
   { topic: "agreement", title: "agreement" },
   { topic: "disk", title: "disk writes" },
   { topic: "requests", title: "forwarded requests" },
@@ -16,14 +24,14 @@ export const topics: readonly { readonly topic: Topic; readonly title: string }[
   { topic: "liveness", title: "heartbeats" },
 ];
 
-/** A trace that sees the nodes only from outside has fewer of them. */
-export const outsideTopics: typeof topics = [
+/** The topics of a Maelstrom program, whose trace shows only its messages and its log. */
+export const programTopics: readonly TopicChoice[] = [
   { topic: "agreement", title: "messages" },
   { topic: "liveness", title: "repeated messages" },
   { topic: "log", title: "standard error" },
 ];
 
-/** More lines would be unreadable. */
+// More shapes than these would make the diagram unreadable.
 const maxMessages = 260;
 const maxMarks = 400;
 const maxRequests = 16;
@@ -32,15 +40,17 @@ export interface InView extends Shapes {
   readonly shown: ReadonlySet<Topic>;
   readonly fromNs: number;
   readonly toNs: number;
+  /** The steps of the causal trace that are in view, each with its number from 1. */
   readonly steps: readonly { readonly step: Step; readonly number: number }[];
-  /** By step number: how far its sentence moves down below others of the same moment. */
+  /** For each step's number, the pixels by which its sentence moves down to clear others of the same moment. */
   readonly shift: ReadonlyMap<number, number>;
   /** The times of all drawn shapes, in order. */
   readonly times: readonly number[];
-  /** Messages in this stretch that are not drawn. */
+  /** How many messages of this span are not drawn. */
   readonly leftOut: number;
 }
 
+/** The width of a step's sentence, in pixels. */
 const stepWidth = 350;
 
 export function inView(
@@ -50,22 +60,25 @@ export function inView(
   fromNs: number,
   toNs: number,
   /** If there are too many shapes, prefer those near this time; null: near the causal trace. */
-  aboutNs: number | null = null,
+  focusNs: number | null = null,
 ): InView {
   const within = (ns: number | null): boolean => ns !== null && ns >= fromNs && ns <= toNs;
-  const steps = (diagram.causalTrace?.steps ?? []).flatMap((step, at) =>
-    within(step.timeNs) ? [{ step, number: at + 1 }] : [],
-  );
-  const near = aboutNs === null ? steps.map(({ step }) => step.timeNs) : [aboutNs];
+  const steps = (diagram.causalTrace?.steps ?? [])
+    .map((step, index) => ({ step, number: index + 1 }))
+    .filter(({ step }) => within(step.timeNs));
+
+  const focusTimes = focusNs === null ? steps.map(({ step }) => step.timeNs) : [focusNs];
   const candidates = shapes.messages.filter(
     ({ sentNs, receivedNs, topic, step }) =>
       (within(sentNs) || within(receivedNs)) && (step !== null || shown.has(topicOf(topic))),
   );
   const distance = ({ began, ended }: Item): number =>
     Math.min(
-      ...near.flatMap((ns) => [Math.abs(began.timeNs - ns), Math.abs(ended.timeNs - ns)]),
+      ...focusTimes.flatMap((ns) => [Math.abs(began.timeNs - ns), Math.abs(ended.timeNs - ns)]),
       Number.MAX_SAFE_INTEGER,
     );
+
+  // A distance of -1 puts a shape before all others.
   const messages = nearest(candidates, maxMessages, (message) => (message.step === null ? distance(message) : -1));
   const writes = shown.has("disk")
     ? shapes.writes.filter(({ timeNs, toNs: to }) => timeNs <= toNs && (to ?? timeNs) >= fromNs).slice(0, maxMarks)
@@ -80,6 +93,7 @@ export function inView(
     maxRequests,
     distance,
   );
+
   const times = [
     ...messages.flatMap(({ sentNs, receivedNs }) => [sentNs, receivedNs]),
     ...marks.map(({ timeNs }) => timeNs),
@@ -101,9 +115,9 @@ export function inView(
   };
 }
 
-/** A system's own topics are shown with those of agreement. */
+/** A topic that has no checkbox is shown and hidden together with `agreement`. */
 function topicOf(topic: string): Topic {
-  return topics.find((one) => one.topic === topic)?.topic ?? "agreement";
+  return topics.find((choice) => choice.topic === topic)?.topic ?? "agreement";
 }
 
 function shiftsOf(steps: InView["steps"]): ReadonlyMap<number, number> {

@@ -1,8 +1,9 @@
-// Turns trace events into the diagram's shapes: messages, node states, writes and marks. Pure: it
-// uses times and lanes, not pixels.
+// Turns the events of a trace into the shapes of the diagram. A send and its receive become one message, a write and its
+// fsync become one line, and the states of a node become stretches along its lane. A lane is the vertical line of one
+// node or client. The shapes have times and lanes, and `picture.tsx` converts those into pixels.
 import type { TraceEvent, TracedState } from "../../../../cluster/index.js";
 import type { Diagram } from "../../../trace/diagram.js";
-import { isOfClient, type Of } from "../../../trace/steps.js";
+import { isClientEvent, type TraceEventOf } from "../../../trace/steps.js";
 import { changesText } from "../../../trace/text.js";
 import { duration } from "../format.js";
 
@@ -18,8 +19,9 @@ export interface Item {
   readonly timeNs: number;
   readonly title: string;
   readonly text: string;
-  /** Its effects are traced from `began`, its causes from `ended`. */
+  /** Where the shape begins. Its effects are traced from here. */
   readonly began: Moment;
+  /** Where the shape ends. Its causes are traced from here. */
   readonly ended: Moment;
 }
 
@@ -28,15 +30,16 @@ export interface DrawnMessage extends Item {
   readonly from: string;
   readonly to: string;
   readonly sentNs: number;
-  /** Null: it never arrived, as far as the trace goes. */
+  /** Null if the trace shows no arrival. */
   readonly receivedNs: number | null;
   readonly kind: string;
-  /** `clients`: a request or an answer. */
+  /** What the message serves, or `clients` for a client's request or its answer. */
   readonly topic: string;
+  /** What the network did with the message: `sent` if nothing special, or for example `held by a cut`. */
   readonly fate: string;
-  /** Sent earlier than another that arrived before it. */
+  /** Whether a later message on the same link arrived before this one. */
   readonly overtaken: boolean;
-  /** Its step in the causal trace, from 1; null if it is not in the causal trace. */
+  /** The number of the message's step in the causal trace, from 1, or null if it has none. */
   readonly step: number | null;
 }
 
@@ -54,9 +57,9 @@ export interface LaneStretch {
 
 export interface DrawnWrite extends Item {
   readonly node: string;
-  /** Null: its fsync never returned. */
+  /** When the fsync returned or the node crashed, or null if neither happened. */
   readonly toNs: number | null;
-  /** Lost or torn in a crash, or still under way at the end. */
+  /** How the write ended. A crash before the fsync leaves it `kept`, `lost` or `torn`. */
   readonly end: "durable" | "kept" | "lost" | "torn" | "under way";
 }
 
@@ -76,12 +79,12 @@ export interface Shapes {
 }
 
 export function shapesOf({ events, causalTrace, nodes }: Diagram): Shapes {
-  const steps = new Map<number, number>();
-  for (const [at, { messages }] of (causalTrace?.steps ?? []).entries())
-    for (const id of messages) if (!steps.has(id)) steps.set(id, at + 1);
+  const stepOfMessage = new Map<number, number>();
+  for (const [index, { messages }] of (causalTrace?.steps ?? []).entries())
+    for (const id of messages) if (!stepOfMessage.has(id)) stepOfMessage.set(id, index + 1);
   const threads = new Set(causalTrace?.threads ?? []);
   return {
-    messages: messagesOf(events, steps),
+    messages: messagesOf(events, stepOfMessage),
     stretches: nodes.flatMap((node) => stretchesOf(node, events)),
     writes: nodes.flatMap((node) => writesOf(node, events)),
     marks: nodes.flatMap((node) => marksOf(node, events)),
@@ -98,27 +101,33 @@ function drawnMessage(message: Omit<DrawnMessage, Exclude<keyof Item, "key" | "t
 
 function fateText(message: Pick<DrawnMessage, "sentNs" | "receivedNs" | "fate" | "overtaken">): string {
   const { sentNs, receivedNs, fate, overtaken } = message;
-  const why = fate === "sent" ? "" : ` (${fate})`;
-  if (receivedNs === null) return `never arrived${why}`;
-  return `arrived after ${duration(receivedNs - sentNs)}${why}${overtaken ? ", overtaken by a later one" : ""}`;
+  const fateNote = fate === "sent" ? "" : ` (${fate})`;
+  if (receivedNs === null) return `never arrived${fateNote}`;
+  const overtakenNote = overtaken ? ", overtaken by a later one" : "";
+  return `arrived after ${duration(receivedNs - sentNs)}${fateNote}${overtakenNote}`;
 }
 
-function messagesOf(events: readonly TraceEvent[], steps: ReadonlyMap<number, number>): readonly DrawnMessage[] {
+function messagesOf(
+  events: readonly TraceEvent[],
+  stepOfMessage: ReadonlyMap<number, number>,
+): readonly DrawnMessage[] {
   const arrivals = new Map<number, number>();
   for (const event of events) if (event.what === "receive") arrivals.set(event.id, event.time_ns);
-  /** By link: the earliest arrival of any message that was sent later. */
-  const soonest = new Map<string, number>();
+
+  // The events are read backwards, so that this map can hold each link's earliest arrival of a later message.
+  const earliestLaterArrival = new Map<string, number>();
   const drawn: DrawnMessage[] = [];
   for (const event of events.toReversed()) {
     if (event.what !== "send" || event.node === null) continue;
     const { id, node: from, to, time_ns: sentNs, fate, message } = event;
     const receivedNs = arrivals.get(id) ?? null;
     const link = `${from} ${to}`;
-    const later = soonest.get(link) ?? Number.POSITIVE_INFINITY;
-    if (receivedNs !== null) soonest.set(link, Math.min(later, receivedNs));
+    const laterArrivalNs = earliestLaterArrival.get(link) ?? Number.POSITIVE_INFINITY;
+    if (receivedNs !== null) earliestLaterArrival.set(link, Math.min(laterArrivalNs, receivedNs));
+
     const { kind, topic, text } = message;
-    const overtaken = receivedNs !== null && receivedNs > later;
-    const step = steps.get(id) ?? null;
+    const overtaken = receivedNs !== null && receivedNs > laterArrivalNs;
+    const step = stepOfMessage.get(id) ?? null;
     drawn.push(drawnMessage({ key: `m${id}`, from, to, sentNs, receivedNs, kind, topic, text, fate, overtaken, step }));
   }
   return drawn.toReversed();
@@ -134,12 +143,14 @@ function stretchesOf(node: string, events: readonly TraceEvent[]): readonly Lane
   const endNs = events.at(-1)?.time_ns ?? 0;
   const stretches: { node: string; fromNs: number; toNs: number; status: LaneStretch["status"]; ballot: string }[] = [];
   let state: TracedState | null = null;
+
   const begin = (fromNs: number, status: LaneStretch["status"], ballot: string): void => {
     const last = stretches.at(-1);
     if (last?.status === status && last.ballot === ballot) return;
     if (last !== undefined) last.toNs = fromNs;
     stretches.push({ node, fromNs, toNs: endNs, status, ballot });
   };
+
   begin(events[0]?.time_ns ?? 0, "unknown", "");
   for (const event of events) {
     if (event.node !== node) continue;
@@ -156,26 +167,27 @@ function stretchesOf(node: string, events: readonly TraceEvent[]): readonly Lane
 
 /** The position of a shape that begins and ends at one moment on a node's lane. */
 function pointOn(node: string, timeNs: number) {
-  const at = { lane: node, timeNs };
-  return { node, timeNs, began: at, ended: at };
+  const moment = { lane: node, timeNs };
+  return { node, timeNs, began: moment, ended: moment };
 }
 
 function writesOf(node: string, events: readonly TraceEvent[]): readonly DrawnWrite[] {
   const drawn: DrawnWrite[] = [];
-  let open: Of<"write"> | null = null;
+  let pending: TraceEventOf<"write"> | null = null;
   const close = (toNs: number | null, end: DrawnWrite["end"]): void => {
-    if (open === null) return;
-    const { time_ns: timeNs, changes } = open;
-    const how = end === "durable" && toNs !== null ? `durable after ${duration(toNs - timeNs)}` : end;
-    const title = `${node} writes, ${how}`;
+    if (pending === null) return;
+    const { time_ns: timeNs, changes } = pending;
+    const result = end === "durable" && toNs !== null ? `durable after ${duration(toNs - timeNs)}` : end;
+    const title = `${node} writes, ${result}`;
     drawn.push({ ...pointOn(node, timeNs), key: `w${node} ${timeNs}`, toNs, end, title, text: changesText(changes) });
-    open = null;
+    pending = null;
   };
+
   for (const event of events) {
     if (event.node !== node) continue;
     if (event.what === "write") {
       close(null, "under way");
-      open = event;
+      pending = event;
     } else if (event.what === "durable") close(event.time_ns, "durable");
     else if (event.what === "crash") close(event.time_ns, event.batch ?? "lost");
   }
@@ -183,7 +195,7 @@ function writesOf(node: string, events: readonly TraceEvent[]): readonly DrawnWr
   return drawn;
 }
 
-/** What fits between two lanes. */
+/** Shortens a log line to what fits between two lanes. */
 const shortLog = (text: string): string => (text.length > 20 ? `${text.slice(0, 19)}…` : text);
 
 function marksOf(node: string, events: readonly TraceEvent[]): readonly DrawnMark[] {
@@ -197,6 +209,7 @@ function marksOf(node: string, events: readonly TraceEvent[]): readonly DrawnMar
       const key = `k${node} ${timeNs} ${what} ${marks.length}`;
       marks.push({ ...pointOn(node, timeNs), key, what, label, title: node, text });
     };
+
     if (event.what === "crash") {
       const lost = event.batch === undefined ? "" : `; its write under way was ${event.batch}`;
       add("crash", "✕", `${node} ends (${event.text})${lost}`);
@@ -218,15 +231,18 @@ function marksOf(node: string, events: readonly TraceEvent[]): readonly DrawnMar
 
 /** Requests and answers between the lanes of these clients and those of their nodes. */
 function requestsOf(events: readonly TraceEvent[], threads: ReadonlySet<number>): readonly DrawnMessage[] {
+  // The arrow of a request or an answer begins as one that never arrives, and its arrival completes it.
   const drawn = new Map<string, DrawnMessage>();
-  const asked = new Set(
+  const requestIds = new Set(
     events.flatMap((event) => (event.what === "ask" && event.command.request !== null ? [event.command.id] : [])),
   );
+
   for (const event of events) {
-    if (!isOfClient(event)) continue;
+    if (!isClientEvent(event)) continue;
     const { node, thread, time_ns: ns } = event;
     const { id, text } = event.command;
-    if (node === null || !threads.has(thread) || id === null || !asked.has(id)) continue;
+    if (node === null || !threads.has(thread) || id === null || !requestIds.has(id)) continue;
+
     const isRequest = event.what === "ask" || event.what === "asked";
     const name = `${isRequest ? "to node" : "to client"} ${id}`;
     const sent = drawn.get(name);
@@ -236,7 +252,8 @@ function requestsOf(events: readonly TraceEvent[], threads: ReadonlySet<number>)
     }
     // Copies of a request share its id. Keep the arrow of one that has arrived.
     if (sent?.receivedNs != null) drawn.set(sent.key, sent);
-    const [from, to] = isRequest ? [clientLane(thread), node] : [node, clientLane(thread)];
+    const from = isRequest ? clientLane(thread) : node;
+    const to = isRequest ? node : clientLane(thread);
     const common = { kind: text, text, topic: "clients", fate: "sent", overtaken: false, step: null };
     drawn.set(name, drawnMessage({ key: `r${name} ${ns}`, from, to, sentNs: ns, receivedNs: null, ...common }));
   }

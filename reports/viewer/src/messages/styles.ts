@@ -1,4 +1,4 @@
-// How messages and stretches of a node's life are drawn, in the diagram and in its legend.
+// The SVG attributes of messages and of the states of nodes. The diagram and its legend share them.
 import type { LaneStretch } from "./shapes.js";
 
 interface Style {
@@ -8,7 +8,7 @@ interface Style {
   readonly "stroke-dasharray"?: string;
 }
 
-/** By topic; a system's own topics look like those of agreement. */
+/** The line of each topic. `agreement`, and any topic that is not listed, is a solid line. */
 const messageStyles: Readonly<Record<string, Style>> = {
   requests: { stroke: "var(--cas)", "stroke-dasharray": "5 3" },
   election: { stroke: "var(--other)", "stroke-dasharray": "2 3" },

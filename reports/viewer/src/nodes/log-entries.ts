@@ -1,23 +1,25 @@
-// Merges the nodes' logs with the events that Minos recorded, in order of time. Pure.
+// Builds one log for the section "Nodes". The log lines of all nodes are merged in order of time with what Minos saw
+// meanwhile, such as faults, exits and violations, so that a reader can tell which event caused which line.
 import { nearest } from "../../../order.js";
 import type { FaultRecord, MarkRecord } from "../../../payload.js";
 import { targetText } from "../faults.js";
-import type { Run } from "../load.js";
+import type { Run } from "../run.js";
 
 export interface LogEntry {
   readonly timeNs: number;
+  /** The name of a node, or "Minos". */
   readonly who: string;
   readonly text: string;
-  /** `cause`: the moment at which the first violation became certain. */
+  /** `line`: a node logged it. `ours`: an event that Minos saw. `cause`: the first violation became certain. */
   readonly cssClass: "line" | "ours" | "cause";
 }
 
 /** Minos' events are included up to this long after the last line. */
-const afterNs = 2e9;
+const trailingNs = 2e9;
 /** Only the entries nearest to the violation are kept. */
 const maxEntries = 300;
 
-const stages: Readonly<Record<string, string>> = {
+const stageTexts: Readonly<Record<string, string>> = {
   requested: "asked for",
   "confirmed-on": "confirmed: it acts",
   "heal-requested": "is to end",
@@ -28,19 +30,21 @@ const stages: Readonly<Record<string, string>> = {
 /** The log lines of all nodes, and Minos' events in the same span, except its lag marks. */
 export function logEntries(run: Run): readonly LogEntry[] {
   const { faults, marks, verdict, logs } = run.payload;
-  const lines = logs.flatMap(({ node, lines: own, timesNs }) =>
-    own.flatMap((text, at): readonly LogEntry[] => {
-      const timeNs = timesNs?.[at];
+  const lines = logs.flatMap(({ node, lines: texts, timesNs }) =>
+    texts.flatMap((text, index): readonly LogEntry[] => {
+      const timeNs = timesNs?.[index];
       return timeNs === undefined ? [] : [{ timeNs, who: node, text: lineText(text), cssClass: "line" }];
     }),
   );
   if (lines.length === 0) return [];
+
   const cause = verdict.violations.find(({ timeNs }) => timeNs !== null);
   const causeNs = cause?.timeNs ?? null;
   const times = [...lines.map(({ timeNs }) => timeNs), ...(causeNs === null ? [] : [causeNs])];
-  const from = Math.min(...times);
-  const to = Math.max(...times) + afterNs;
-  const own = [
+  const fromNs = Math.min(...times);
+  const toNs = Math.max(...times) + trailingNs;
+
+  const minosEntries = [
     ...faults.flatMap(faultEntries),
     ...marks.filter(({ what }) => !measurements.includes(what)).map(markEntry),
     ...verdict.violations.flatMap((violation): readonly LogEntry[] => {
@@ -48,10 +52,11 @@ export function logEntries(run: Run): readonly LogEntry[] {
       if (timeNs === null) return [];
       return [{ timeNs, who: "Minos", text: name, cssClass: violation === cause ? "cause" : "ours" }];
     }),
-  ].filter(({ timeNs }) => timeNs >= from && timeNs <= to);
-  const near = causeNs ?? run.endNs;
-  const kept = nearest([...lines, ...own], maxEntries, ({ timeNs }) => Math.abs(timeNs - near));
-  return kept.toSorted((one, other) => one.timeNs - other.timeNs);
+  ].filter(({ timeNs }) => timeNs >= fromNs && timeNs <= toNs);
+
+  const focusNs = causeNs ?? run.endNs;
+  const kept = nearest([...lines, ...minosEntries], maxEntries, ({ timeNs }) => Math.abs(timeNs - focusNs));
+  return kept.toSorted((a, b) => a.timeNs - b.timeNs);
 }
 
 function faultEntries(fault: FaultRecord): readonly LogEntry[] {
@@ -59,7 +64,7 @@ function faultEntries(fault: FaultRecord): readonly LogEntry[] {
   return fault.evidence.map(({ stage, timeNs }) => ({
     timeNs,
     who: "Minos",
-    text: `${name}: ${stages[stage] ?? stage}`,
+    text: `${name}: ${stageTexts[stage] ?? stage}`,
     cssClass: "ours",
   }));
 }
@@ -89,10 +94,11 @@ function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value) ? { ...value } : {};
 }
 
-const plain = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
+const valueText = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
 
-/** The time is already shown beside the line. */
+/** These fields of a JSON log line are left out, because the time is already shown beside the line. */
 const timeFields = new Set(["time", "ts", "timestamp", "@timestamp"]);
+/** The first of these fields that holds a string is the line's message. */
 const nameFields = ["event", "msg", "message"] as const;
 
 /** Formats a JSON log line as `listening node=n1 pid=8`. Other lines stay unchanged. */
@@ -104,8 +110,9 @@ export function lineText(line: string): string {
   } catch {
     return line;
   }
+
   const name = nameFields.find((field) => typeof fields[field] === "string");
   if (name === undefined) return line;
   const others = Object.entries(fields).filter(([field]) => field !== name && !timeFields.has(field));
-  return [plain(fields[name]), ...others.map(([field, value]) => `${field}=${plain(value)}`)].join(" ");
+  return [valueText(fields[name]), ...others.map(([field, value]) => `${field}=${valueText(value)}`)].join(" ");
 }

@@ -1,18 +1,20 @@
-// The nodes' log lines around the violation, between the faults and marks of that time.
+// Shows the merged log of `log-entries.ts` around the violation, or its end if there is none. A log whose lines have no
+// times cannot be merged, and is shown as a block of its own.
 import { useMemo, useState } from "preact/hooks";
 import { duration, plural, seconds } from "../format.js";
-import { isVirtual, type Run } from "../load.js";
-import { Button, PlainButton } from "../parts.js";
+import { isVirtual, type Run } from "../run.js";
+import { Button, PlainButton } from "../components.js";
 import { logEntries } from "./log-entries.js";
 
 /** Lines shown at first, before and after the violation. */
 const shownBefore = 14;
 const shownAfter = 6;
 
+/** `onMoment` is called with the time of a line that the reader clicks. */
 export function Logs({ run, onMoment }: { readonly run: Run; readonly onMoment: (ns: number) => void }) {
   const { logs } = run.payload;
-  const [all, setAll] = useState(false);
-  const timed = useMemo(() => logEntries(run), [run]);
+  const [showsAll, setShowsAll] = useState(false);
+  const entries = useMemo(() => logEntries(run), [run]);
   if (logs.length === 0)
     return (
       <p class="muted">
@@ -21,30 +23,32 @@ export function Logs({ run, onMoment }: { readonly run: Run; readonly onMoment: 
           : "No logs of this run's nodes."}
       </p>
     );
-  const cause = timed.findIndex(({ cssClass }) => cssClass === "cause");
-  const middle = cause === -1 ? timed.length - 1 : cause;
-  const first = all ? 0 : Math.max(0, middle - shownBefore);
-  const end = all ? timed.length : middle + shownAfter + 1;
-  const causeNs = timed[cause]?.timeNs ?? null;
-  const shown = timed.slice(first, end);
+
+  const causeIndex = entries.findIndex(({ cssClass }) => cssClass === "cause");
+  const middle = causeIndex === -1 ? entries.length - 1 : causeIndex;
+  const first = showsAll ? 0 : Math.max(0, middle - shownBefore);
+  const end = showsAll ? entries.length : middle + shownAfter + 1;
+  const causeNs = entries[causeIndex]?.timeNs ?? null;
+  const shown = entries.slice(first, end);
+
   return (
     <>
-      {timed.length > 0 && (
+      {entries.length > 0 && (
         <details open>
           <summary>
             {causeNs === null ? "The last log lines" : "Log lines around the violation"}, with what Minos saw
           </summary>
-          {shown.length < timed.length && (
+          {shown.length < entries.length && (
             <p>
-              <Button onClick={() => setAll(true)}>Show all {plural(timed.length, "line")}</Button>
+              <Button onClick={() => setShowsAll(true)}>Show all {plural(entries.length, "line")}</Button>
             </p>
           )}
           <ol
             class="log-lines"
             style={{ "--name-width": `${0.62 * Math.max(0, ...logs.map(({ node }) => node.length))}em` }}
           >
-            {shown.map(({ timeNs, who, text, cssClass }, at) => (
-              <li key={first + at} class={cssClass === "cause" ? "at-cause" : cssClass}>
+            {shown.map(({ timeNs, who, text, cssClass }, index) => (
+              <li key={first + index} class={cssClass === "cause" ? "at-cause" : cssClass}>
                 <PlainButton onClick={() => onMoment(timeNs)}>{seconds(timeNs)}</PlainButton>
                 <span class="since">{causeNs === null || cssClass === "cause" ? "" : sinceText(timeNs - causeNs)}</span>
                 <span class="who">{who}</span>

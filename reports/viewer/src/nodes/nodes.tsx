@@ -1,13 +1,14 @@
 // The section about nodes: a strip for each, a table of their states at one moment, and their logs.
 import { useMemo, useState } from "preact/hooks";
 import type { LeaderRecord } from "../../../payload.js";
-import { jumpToTimeline } from "../around.js";
+import { jumpToTimeline } from "../show-in-timeline.js";
 import { seconds } from "../format.js";
-import type { Run } from "../load.js";
+import type { Run } from "../run.js";
 import { listen } from "../navigate.js";
-import { Button, Section, Table } from "../parts.js";
+import { Table } from "../table.js";
+import { Button, Section } from "../components.js";
 import { TimeChart } from "../time-chart.js";
-import { timeScale, type Viewed } from "../view.js";
+import { timeScale, type RunViewProperties } from "../view.js";
 import { drawNodes, rowHeight } from "./draw-nodes.js";
 import { Logs } from "./logs.js";
 import {
@@ -22,37 +23,41 @@ import {
   type Series,
 } from "./series.js";
 
-const aroundNs = 1e9;
+/** A moment is shown in the charts with this much time before and after it. */
+const marginNs = 1e9;
 
 /** The time of the first violation, or else the end of the run. */
-function causeOf(run: Run): number {
+function initialMomentNs(run: Run): number {
   return run.payload.verdict.violations.find(({ timeNs }) => timeNs !== null)?.timeNs ?? run.endNs;
 }
 
-export function Nodes({ run, viewModel }: Viewed) {
+export function Nodes({ run, viewModel }: RunViewProperties) {
   const all = useMemo(() => readSeries(run.payload.nodes), [run]);
-  const [momentNs, setMoment] = useState(() => causeOf(run));
-  const shown = metrics.filter((metric) => all.some((series) => valuesOf(series, metric) !== null));
-  const [metric, setMetric] = useState<Metric>(shown[0] ?? "behind");
+  const [momentNs, setMoment] = useState(() => initialMomentNs(run));
+  const measured = metrics.filter((metric) => all.some((series) => valuesOf(series, metric) !== null));
+  const [metric, setMetric] = useState<Metric>(measured[0] ?? "behind");
+
   const about =
     all.length === 0 ? "no status samples in this run" : "as each node reported; hatched: no answer; dark bar: leader";
+
   const show = (ns: number): void => {
     setMoment(ns);
-    viewModel.show(ns - aroundNs, ns + aroundNs);
+    viewModel.show(ns - marginNs, ns + marginNs);
   };
-  const attach = (holder: HTMLElement): void =>
+  const chooseMomentOnClick = (holder: HTMLElement): void =>
     listen(holder, {
       click({ offsetX }) {
         const ns = timeScale(viewModel.view, holder.clientWidth).ns(offsetX);
         setMoment(Math.min(Math.max(ns, 0), run.endNs));
       },
     });
+
   return (
     <Section id="nodes" title="Nodes" about={about}>
       {all.length > 0 && (
         <>
           <div class="node-metrics" role="group" aria-label="What the strips show">
-            {shown.map((name) => (
+            {measured.map((name) => (
               <Button key={name} aria-pressed={name === metric} onClick={() => setMetric(name)}>
                 {metricNames[name]}
               </Button>
@@ -65,10 +70,17 @@ export function Nodes({ run, viewModel }: Viewed) {
             label={`${metricNames[metric]} of each node over time; the table below shows the same for one moment`}
             height={all.length * rowHeight}
             draw={(chart) => drawNodes({ ...chart, all, metric, momentNs })}
-            attach={attach}
+            attach={chooseMomentOnClick}
           />
           <Silences all={all} />
-          <Moment run={run} viewModel={viewModel} all={all} shown={shown} momentNs={momentNs} onMoment={setMoment} />
+          <StatesAtMoment
+            run={run}
+            viewModel={viewModel}
+            all={all}
+            shown={measured}
+            momentNs={momentNs}
+            onMoment={setMoment}
+          />
         </>
       )}
       <Logs run={run} onMoment={show} />
@@ -98,18 +110,21 @@ function Silences({ all }: { readonly all: readonly Series[] }) {
   );
 }
 
-interface MomentProperties extends Viewed {
+interface MomentProperties extends RunViewProperties {
   readonly all: readonly Series[];
+  /** The metrics that this run has measured. */
   readonly shown: readonly Metric[];
   readonly momentNs: number;
   readonly onMoment: (ns: number) => void;
 }
 
-function Moment({ run, viewModel, all, shown, momentNs, onMoment }: MomentProperties) {
-  const beliefOf = (series: Series) => rolesOf(series, run.payload.groups).findLast(({ timeNs }) => timeNs <= momentNs);
+/** A slider that chooses a moment, and a table of what each node had last reported at that moment. */
+function StatesAtMoment({ run, viewModel, all, shown, momentNs, onMoment }: MomentProperties) {
+  const roleOf = (series: Series) => rolesOf(series, run.payload.groups).findLast(({ timeNs }) => timeNs <= momentNs);
   const missing = (["cpu", "memory"] as const)
     .filter((metric) => !shown.includes(metric))
     .map((name) => metricNames[name]);
+
   return (
     <>
       <p class="node-moment">
@@ -125,12 +140,12 @@ function Moment({ run, viewModel, all, shown, momentNs, onMoment }: MomentProper
             onInput={(event) => onMoment(Number(event.currentTarget.value) * 1e6)}
           />
         </label>
-        <Button onClick={() => onMoment(causeOf(run))}>
+        <Button onClick={() => onMoment(initialMomentNs(run))}>
           {run.payload.verdict.violations.length > 0 ? "the violation" : "the end"}
         </Button>
         <Button
           onClick={() => {
-            viewModel.show(momentNs - aroundNs, momentNs + aroundNs);
+            viewModel.show(momentNs - marginNs, momentNs + marginNs);
             jumpToTimeline();
           }}
         >
@@ -138,17 +153,17 @@ function Moment({ run, viewModel, all, shown, momentNs, onMoment }: MomentProper
         </Button>
       </p>
       <Table
-        kind="fit"
+        cssClass="fit"
         rows={all}
         columns={[
-          { name: "node", cssClass: "value", isHead: true, of: ({ node }) => node },
-          { name: "group", of: ({ group }) => group ?? "–" },
-          { name: "it said", of: (series) => saidOf(beliefOf(series)) },
-          { name: "ballot", cssClass: "value", of: (series) => beliefOf(series)?.ballot },
+          { name: "node", cssClass: "value", isHead: true, cell: ({ node }) => node },
+          { name: "group", cell: ({ group }) => group ?? "–" },
+          { name: "it said", cell: (series) => describeRole(roleOf(series)) },
+          { name: "ballot", cssClass: "value", cell: (series) => roleOf(series)?.ballot },
           ...shown.map((metric) => ({
             name: metricNames[metric],
             cssClass: "number",
-            of: (series: Series) => metricText(metric, valueAt(series, metric, momentNs)),
+            cell: (series: Series) => metricText(metric, valueAt(series, metric, momentNs)),
           })),
         ]}
       />
@@ -160,9 +175,9 @@ function Moment({ run, viewModel, all, shown, momentNs, onMoment }: MomentProper
   );
 }
 
-function saidOf(belief: LeaderRecord | undefined): string {
-  if (belief === undefined) return "nothing yet";
-  if (belief.role === "silent") return "nothing: no answer";
-  if (belief.role === "leader") return "★ I lead";
-  return belief.leader === null ? "no leader" : `${belief.leader} leads`;
+function describeRole(record: LeaderRecord | undefined): string {
+  if (record === undefined) return "nothing yet";
+  if (record.role === "silent") return "nothing: no answer";
+  if (record.role === "leader") return "★ I lead";
+  return record.leader === null ? "no leader" : `${record.leader} leads`;
 }

@@ -1,11 +1,12 @@
-// Decodes the nodes' samples, and derives each node's lag and its state at a given moment.
+// Decodes the time series of the nodes (`reports/nodes.ts`). It also derives how far each node is behind: the most log
+// entries that any node of its group had decided at that time, less the node's own.
 import { countWhile } from "../../../../common/count-while.js";
 import type { GroupRecord, LeaderRecord } from "../../../payload.js";
 import type { NodeSeries } from "../../../nodes.js";
 
 export interface Series extends NodeSeries {
   readonly timesNs: readonly number[];
-  /** How many decided entries it lags behind its group; null if the system does not report it. */
+  /** For each sample, how many decided entries the node is behind its group. Null if the system does not report them. */
   readonly behind: readonly (number | null)[] | null;
 }
 
@@ -30,22 +31,27 @@ export function metricText(metric: Metric, value: number | null): string {
   return metric === "memory" ? `${value.toFixed(1)} MB` : String(value);
 }
 
-/** Last place with a value not above `wanted`, or −1. */
-function placeAt(sorted: readonly number[], wanted: number): number {
-  return countWhile(sorted.length, (place) => (sorted[place] ?? 0) <= wanted) - 1;
+/** The index of the last value that is not above `limit`, or -1. */
+function indexAt(sorted: readonly number[], limit: number): number {
+  return countWhile(sorted.length, (index) => (sorted[index] ?? 0) <= limit) - 1;
 }
 
 export function readSeries(all: readonly NodeSeries[]): readonly Series[] {
   const timed = all.map((series) => {
-    let ms = 0;
-    return { ...series, timesNs: series.stepsMs.map((step) => (ms += step) * 1e6) };
+    let timeMs = 0;
+    const timesNs = series.stepsMs.map((stepMs) => {
+      timeMs += stepMs;
+      return timeMs * 1e6;
+    });
+    return { ...series, timesNs };
   });
+
   return timed.map((series) => {
     const peers = timed.filter(({ group }) => group === series.group).map(highestOf);
-    const behind = series.decided?.map((own, at) => {
-      if (own === null) return null;
-      const ns = series.timesNs[at] ?? 0;
-      return Math.max(0, ...peers.map(({ timesNs, highest }) => (highest[placeAt(timesNs, ns)] ?? 0) - own));
+    const behind = series.decided?.map((decided, index) => {
+      if (decided === null) return null;
+      const ns = series.timesNs[index] ?? 0;
+      return Math.max(0, ...peers.map(({ timesNs, highest }) => (highest[indexAt(timesNs, ns)] ?? 0) - decided));
     });
     return { ...series, behind: behind ?? null };
   });
@@ -54,7 +60,11 @@ export function readSeries(all: readonly NodeSeries[]): readonly Series[] {
 /** The running maximum of a node's decided entries, which also covers its silences. */
 function highestOf({ timesNs, decided }: Pick<Series, "timesNs" | "decided">) {
   let max = 0;
-  return { timesNs, highest: (decided ?? []).map((value) => (max = Math.max(max, value ?? 0))) };
+  const highest = (decided ?? []).map((value) => {
+    max = Math.max(max, value ?? 0);
+    return max;
+  });
+  return { timesNs, highest };
 }
 
 /** What a node said of its role over time. */
@@ -63,7 +73,7 @@ export function rolesOf(series: Series, groups: readonly GroupRecord[]): readonl
   return lanes?.find(({ node }) => node === series.node)?.records ?? [];
 }
 
-/** The latest value that a node reported at a moment. */
+/** The value in a node's latest sample up to the time `ns`, or null if there is none. */
 export function valueAt(series: Series, metric: Metric, ns: number): number | null {
-  return valuesOf(series, metric)?.[placeAt(series.timesNs, ns)] ?? null;
+  return valuesOf(series, metric)?.[indexAt(series.timesNs, ns)] ?? null;
 }

@@ -1,16 +1,25 @@
-// Rates and latency quantiles in equal slices of the time in view.
-import { isOnKey, outcomeFail, outcomeInfo, outcomeOk, outcomeOpen, type Operations } from "../../../columns.js";
+// Computes the data of the charts of latency and rates. The time in view is cut into buckets of equal length, and each
+// operation counts in the bucket in which it ended.
+import {
+  isOnKey,
+  outcomeFail,
+  outcomeInfo,
+  outcomeOk,
+  outcomeOpen,
+  type Operations,
+} from "../../../encoding/columns.js";
 
+/** Each list has one entry for each bucket. */
 export interface Buckets {
-  /** Middle of each slice, seconds. */
+  /** The middle of each bucket, in seconds. */
   readonly seconds: readonly number[];
   readonly widthNs: number;
-  /** Milliseconds; null where nothing was answered. */
+  /** The median latency in milliseconds, or null if nothing was answered. The next three lists are alike. */
   readonly p50: readonly (number | null)[];
   readonly p95: readonly (number | null)[];
   readonly p99: readonly (number | null)[];
   readonly max: readonly (number | null)[];
-  /** Operations per second that ended in the slice. */
+  /** The operations per second that ended with `ok`. The next two lists count the other outcomes. */
   readonly ok: readonly number[];
   readonly fail: readonly number[];
   readonly info: readonly number[];
@@ -23,38 +32,41 @@ export function latencyNs(operations: Operations, row: number): number {
   return (operations.endNs[row] ?? Number.NaN) - (operations.callNs[row] ?? 0) + (operations.lagUs[row] ?? 0) * 1000;
 }
 
+/** The nearest-rank quantile of sorted values, or null if there are none. */
 export function quantile(sorted: Float64Array, share: number): number | null {
   return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? null;
 }
 
-/** Slices of a round width, about `wanted` of them. Operations count where they ended. */
+/** Cuts a span into about `targetCount` buckets of a round length. A `key` that is not null counts only that key. */
 export function bucketsOf(
   operations: Operations,
   fromNs: number,
   toNs: number,
-  wanted: number,
+  targetCount: number,
   key: number | null,
 ): Buckets {
-  const raw = Math.max((toNs - fromNs) / wanted, 1e3);
-  const power = 10 ** Math.floor(Math.log10(raw));
-  const widthNs = ([1, 2, 2.5, 5, 10].find((step) => step * power >= raw) ?? 10) * power;
-  const first = Math.floor(fromNs / widthNs);
-  const size = Math.max(1, Math.ceil(toNs / widthNs) - first);
-  const latencies: number[][] = Array.from({ length: size }, () => []);
-  const zeros = (): number[] => Array.from({ length: size }, () => 0);
+  const exactWidthNs = Math.max((toNs - fromNs) / targetCount, 1e3);
+  const power = 10 ** Math.floor(Math.log10(exactWidthNs));
+  const widthNs = ([1, 2, 2.5, 5, 10].find((step) => step * power >= exactWidthNs) ?? 10) * power;
+  const firstBucket = Math.floor(fromNs / widthNs);
+  const bucketCount = Math.max(1, Math.ceil(toNs / widthNs) - firstBucket);
+
+  const latencies: number[][] = Array.from({ length: bucketCount }, () => []);
+  const zeros = (): number[] => Array.from({ length: bucketCount }, () => 0);
   const ok = zeros();
   const fail = zeros();
   const info = zeros();
   const byFunction = operations.functions.map(zeros);
-  const perSecond = 1e9 / widthNs;
-  const add = (to: number[] | undefined, bucket: number): void => {
-    if (to !== undefined) to[bucket] = (to[bucket] ?? 0) + perSecond;
+  const ratePerOperation = 1e9 / widthNs;
+  const add = (rates: number[] | undefined, bucket: number): void => {
+    if (rates !== undefined) rates[bucket] = (rates[bucket] ?? 0) + ratePerOperation;
   };
-  // Only calls are sorted, and any earlier one may end in view.
+
+  // Rows are sorted by call and not by end, so the loop must begin at the first row: any earlier call may end in view.
   for (let row = 0; row < operations.count; row++) {
     if ((operations.callNs[row] ?? 0) > toNs) break;
-    const bucket = Math.floor((operations.endNs[row] ?? Number.NaN) / widthNs) - first;
-    if (!(bucket >= 0 && bucket < size) || !isOnKey(operations, row, key)) continue;
+    const bucket = Math.floor((operations.endNs[row] ?? Number.NaN) / widthNs) - firstBucket;
+    if (!(bucket >= 0 && bucket < bucketCount) || !isOnKey(operations, row, key)) continue;
     const outcome = operations.outcome[row];
     if (outcome === outcomeOk) {
       add(ok, bucket);
@@ -63,14 +75,15 @@ export function bucketsOf(
     } else if (outcome === outcomeFail) add(fail, bucket);
     else if (outcome === outcomeInfo || outcome === outcomeOpen) add(info, bucket);
   }
-  const sorted = latencies.map((own) => Float64Array.from(own).sort());
+
+  const sorted = latencies.map((values) => Float64Array.from(values).sort());
   return {
-    seconds: sorted.map((_, bucket) => ((first + bucket + 0.5) * widthNs) / 1e9),
+    seconds: sorted.map((_, bucket) => ((firstBucket + bucket + 0.5) * widthNs) / 1e9),
     widthNs,
-    p50: sorted.map((own) => quantile(own, 0.5)),
-    p95: sorted.map((own) => quantile(own, 0.95)),
-    p99: sorted.map((own) => quantile(own, 0.99)),
-    max: sorted.map((own) => own.at(-1) ?? null),
+    p50: sorted.map((values) => quantile(values, 0.5)),
+    p95: sorted.map((values) => quantile(values, 0.95)),
+    p99: sorted.map((values) => quantile(values, 0.99)),
+    max: sorted.map((values) => values.at(-1) ?? null),
     ok,
     fail,
     info,
@@ -78,21 +91,28 @@ export function bucketsOf(
   };
 }
 
-/** A figure of each answered operation that `isOwn` accepts, in ascending order. */
+/** Computes a figure, such as the latency, for each answered operation that `includes` accepts, and sorts the results. */
 export function sortedOfAnswered(
   operations: Operations,
   figure: (operations: Operations, row: number) => number,
-  isOwn = (_row: number) => true,
+  includes = (_row: number) => true,
 ): Float64Array {
-  const all = new Float64Array(operations.count);
+  const figures = new Float64Array(operations.count);
   let used = 0;
   for (let row = 0; row < operations.count; row++)
-    if (operations.outcome[row] === outcomeOk && isOwn(row)) all[used++] = figure(operations, row);
-  return all.subarray(0, used).sort();
+    if (operations.outcome[row] === outcomeOk && includes(row)) figures[used++] = figure(operations, row);
+  return figures.subarray(0, used).sort();
 }
 
-/** Quantiles of all answered operations, for the line above the charts. */
-export function overallQuantiles(operations: Operations): Readonly<Record<"p50" | "p99" | "max", number>> | null {
+/** Latencies in nanoseconds. */
+interface LatencySummary {
+  readonly p50: number;
+  readonly p99: number;
+  readonly max: number;
+}
+
+/** The latency of all answered operations, for the line above the charts. Returns null if none was answered. */
+export function overallQuantiles(operations: Operations): LatencySummary | null {
   const sorted = sortedOfAnswered(operations, latencyNs);
   if (sorted.length === 0) return null;
   return { p50: quantile(sorted, 0.5) ?? 0, p99: quantile(sorted, 0.99) ?? 0, max: sorted.at(-1) ?? 0 };

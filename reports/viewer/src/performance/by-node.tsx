@@ -1,19 +1,21 @@
-// The availability of each node and group over time: the share of requests that it answered.
+// The chart of availability, with a strip for each node and each group. A strip is cut into narrow slices of time. The
+// lower, blue part of a slice is the share of the requests called then that were answered with `ok`.
 import { useMemo } from "preact/hooks";
 import { drawBackground, drawViolationLines, nameStrip, type Chart } from "../canvas.js";
 import { count, duration, measure } from "../format.js";
-import type { Run } from "../load.js";
-import { Alternative, Swatch, Table } from "../parts.js";
+import type { Run } from "../run.js";
+import { Table } from "../table.js";
+import { TextAlternative, Swatch } from "../components.js";
 import { TimeChart } from "../time-chart.js";
-import type { Viewed } from "../view.js";
-import { askedOf, serviceOf, serviceSlices, type Asked } from "./service.js";
+import type { RunViewProperties } from "../view.js";
+import { nodeSetsOf, availabilityOf, availabilitySlices, type NodeSet } from "./availability.js";
 
 const rowHeight = 24;
 const slicePx = 5;
 
-export function ByNode({ run, viewModel }: Viewed) {
-  const all = useMemo(() => askedOf(run.operations, run.payload.groups), [run]);
-  if (all.length === 0) return null;
+export function ByNode({ run, viewModel }: RunViewProperties) {
+  const nodeSets = useMemo(() => nodeSetsOf(run.operations, run.payload.groups), [run]);
+  if (nodeSets.length === 0) return null;
   return (
     <>
       <div class="chart-head">
@@ -32,27 +34,28 @@ export function ByNode({ run, viewModel }: Viewed) {
         viewModel={viewModel}
         cssClass="chart"
         label="Share answered of each node over time; the table below has the sums"
-        height={all.length * rowHeight}
-        draw={(chart) => draw(chart, all)}
+        height={nodeSets.length * rowHeight}
+        draw={(chart) => drawAvailability(chart, nodeSets)}
         isSlow
       />
-      <Alternative id="service" title="Answers, waits and latency of each node as a table">
-        <ServiceTable run={run} all={all} />
-      </Alternative>
+      <TextAlternative id="service" title="Answers, waits and latency of each node as a table">
+        <AvailabilityTable run={run} all={nodeSets} />
+      </TextAlternative>
     </>
   );
 }
 
-function draw(chart: Chart, all: readonly Asked[]): void {
+function drawAvailability(chart: Chart, nodeSets: readonly NodeSet[]): void {
   const { context, scale, run, view, colours } = chart;
   drawBackground(chart);
-  const wanted = Math.max(1, Math.floor((scale.right - scale.left) / slicePx));
-  const slices = serviceSlices(run.operations, view.fromNs, view.toNs, wanted, view.key);
-  const step = (scale.right - scale.left) / wanted;
-  for (const [place, { name, nodes, isGroup }] of all.entries()) {
-    const top = place * rowHeight;
-    const tall = rowHeight - 6;
-    for (let slice = 0; slice < wanted; slice++) {
+  const sliceCount = Math.max(1, Math.floor((scale.right - scale.left) / slicePx));
+  const slices = availabilitySlices(run.operations, view.fromNs, view.toNs, sliceCount, view.key);
+  const sliceWidth = (scale.right - scale.left) / sliceCount;
+
+  for (const [index, { name, nodes, isGroup }] of nodeSets.entries()) {
+    const top = index * rowHeight;
+    const barHeight = rowHeight - 6;
+    for (let slice = 0; slice < sliceCount; slice++) {
       let asked = 0;
       let answered = 0;
       for (const node of nodes) {
@@ -60,38 +63,51 @@ function draw(chart: Chart, all: readonly Asked[]): void {
         answered += slices.answered[node]?.[slice] ?? 0;
       }
       if (asked === 0) continue;
-      const good = Math.round((answered / asked) * tall);
-      const x = scale.left + slice * step;
+
+      const answeredHeight = Math.round((answered / asked) * barHeight);
+      const x = scale.left + slice * sliceWidth;
       context.fillStyle = colours.get;
-      context.fillRect(x, top + 3 + tall - good, step - 0.5, good);
+      context.fillRect(x, top + 3 + barHeight - answeredHeight, sliceWidth - 0.5, answeredHeight);
       context.fillStyle = colours.info;
-      context.fillRect(x, top + 3, step - 0.5, tall - good);
+      context.fillRect(x, top + 3, sliceWidth - 0.5, barHeight - answeredHeight);
     }
-    nameStrip(chart, name, isGroup || all.every((one) => !one.isGroup) ? 4 : 16, top, rowHeight, isGroup ? "600" : "");
+
+    // If there are groups, the names of their nodes are indented.
+    const isIndented = !isGroup && nodeSets.some((nodeSet) => nodeSet.isGroup);
+    nameStrip(chart, name, isIndented ? 16 : 4, top, rowHeight, isGroup ? "600" : "");
   }
   drawViolationLines(chart);
 }
 
-const text = (ns: number | null): string =>
-  ns === null ? "–" : Number.isFinite(ns) ? duration(ns) : "to the end of the run";
+function durationText(ns: number | null): string {
+  if (ns === null) return "–";
+  return Number.isFinite(ns) ? duration(ns) : "to the end of the run";
+}
 
-function ServiceTable({ run, all }: { readonly run: Run; readonly all: readonly Asked[] }) {
-  const rows = useMemo(() => all.map(({ name, nodes }) => ({ name, ...serviceOf(run.operations, nodes) })), [run, all]);
+function AvailabilityTable({ run, all }: { readonly run: Run; readonly all: readonly NodeSet[] }) {
+  const rows = useMemo(
+    () => all.map(({ name, nodes }) => ({ name, ...availabilityOf(run.operations, nodes) })),
+    [run, all],
+  );
   return (
     <Table
-      kind="fit"
+      cssClass="fit"
       rows={rows}
       columns={[
-        { name: "asked", isHead: true, of: ({ name }) => name },
-        { name: "operations", cssClass: "number", of: ({ asked }) => count(asked) },
+        { name: "asked", isHead: true, cell: ({ name }) => name },
+        { name: "operations", cssClass: "number", cell: ({ asked }) => count(asked) },
         {
           name: "answered",
           cssClass: "number",
-          of: ({ asked, answered }) => (asked === 0 ? "–" : measure(answered / asked, "share")),
+          cell: ({ asked, answered }) => (asked === 0 ? "–" : measure(answered / asked, "share")),
         },
-        { name: "longest wait for any answer", cssClass: "number", of: ({ longestWaitNs }) => text(longestWaitNs) },
-        { name: "median latency", cssClass: "number", of: ({ medianNs }) => text(medianNs) },
-        { name: "99 % within", cssClass: "number", of: ({ p99Ns }) => text(p99Ns) },
+        {
+          name: "longest wait for any answer",
+          cssClass: "number",
+          cell: ({ longestWaitNs }) => durationText(longestWaitNs),
+        },
+        { name: "median latency", cssClass: "number", cell: ({ medianNs }) => durationText(medianNs) },
+        { name: "99 % within", cssClass: "number", cell: ({ p99Ns }) => durationText(p99Ns) },
       ]}
     />
   );

@@ -1,16 +1,16 @@
-// Plots each operation's latency at its end, on a logarithmic scale. Answered operations are
-// painted as pixels, which stays fast for millions. Failures are crosses and indeterminate outcomes are
-// triangles, at most one in each small cell.
+// Plots the latency of every operation at the time of its end, on a logarithmic scale. Answered operations are written
+// straight into a pixel buffer, which stays fast for millions. A failure is a cross, and an indeterminate outcome is a
+// triangle. Those markers are slower to draw, so each small cell of the chart gets at most one of each kind.
 import { useMemo, useRef } from "preact/hooks";
-import { isOnKey, outcomeFail, outcomeOk } from "../../../columns.js";
+import { isOnKey, outcomeFail, outcomeOk } from "../../../encoding/columns.js";
 import { clear, contextOf, cross, drawViolationLines, tintFaults, type Chart } from "../canvas.js";
 import { count, duration } from "../format.js";
-import type { Run } from "../load.js";
+import type { Run } from "../run.js";
 import { navigate } from "../navigate.js";
 import { functionColour } from "../palette.js";
-import { showOperation } from "../around.js";
+import { showOperation } from "../show-in-timeline.js";
 import { TimeChart } from "../time-chart.js";
-import { timeScale, type Viewed } from "../view.js";
+import { timeScale, type RunViewProperties } from "../view.js";
 import { calledBefore } from "../timeline/rows.js";
 import { latencyNs } from "./buckets.js";
 
@@ -18,11 +18,26 @@ const height = 220;
 const top = 8;
 const bottom = height - 20;
 const cellPx = 5;
+/** A click selects an operation whose dot is within this distance. */
+const hitRadiusPx = 12;
 
-type LatencyScale = ReturnType<typeof latencyScale>;
+/** The vertical axis. */
+interface LatencyScale {
+  readonly lowNs: number;
+  readonly highNs: number;
+  readonly y: (latencyNs: number) => number;
+}
 
-/** Whole decades around all latencies of the run, so that zooming does not move the scale. */
-function latencyScale({ operations }: Run) {
+/** The position of an operation that was not answered with `ok`. */
+interface Marker {
+  readonly x: number;
+  readonly y: number;
+  /** True for a failure, and false for an indeterminate outcome. */
+  readonly fail: boolean;
+}
+
+/** The scale spans whole powers of ten around all latencies of the run, so that zooming does not move it. */
+function latencyScale({ operations }: Run): LatencyScale {
   let low = Number.POSITIVE_INFINITY;
   let high = 0;
   for (let row = 0; row < operations.count; row++) {
@@ -30,6 +45,7 @@ function latencyScale({ operations }: Run) {
     if (latency > high) high = latency;
     if (latency < low) low = latency;
   }
+
   const lowNs = 10 ** Math.floor(Math.log10(Math.max(1e3, Number.isFinite(low) ? low : 1e6)));
   const highNs = Math.max(10 ** Math.ceil(Math.log10(Math.max(high, 1e6))), lowNs * 10);
   const decades = Math.log10(highNs / lowNs);
@@ -37,11 +53,12 @@ function latencyScale({ operations }: Run) {
   return { lowNs, highNs, y };
 }
 
-function drawFrame(picture: Chart, latency: LatencyScale): void {
-  const { context, scale, colours } = picture;
-  clear(picture);
-  tintFaults(picture, top, bottom - top);
-  drawViolationLines(picture);
+function drawFrame(chart: Chart, latency: LatencyScale): void {
+  const { context, scale, colours } = chart;
+  clear(chart);
+  tintFaults(chart, top, bottom - top);
+  drawViolationLines(chart);
+
   context.font = "11px system-ui, sans-serif";
   context.textBaseline = "middle";
   context.textAlign = "right";
@@ -55,30 +72,33 @@ function drawFrame(picture: Chart, latency: LatencyScale): void {
   context.textAlign = "left";
 }
 
-/** One word of a pixel buffer for a CSS colour, in the buffer's byte order. */
+/** Converts a CSS colour into a pixel of an `ImageData`, by painting it on `scratch` and reading it back. */
 function pixelOf(colour: string, scratch: CanvasRenderingContext2D): number {
   scratch.fillStyle = colour;
   scratch.fillRect(0, 0, 1, 1);
   return new Uint32Array(scratch.getImageData(0, 0, 1, 1).data.buffer)[0] ?? 0;
 }
 
-/** Paints the answered operations by way of `scratch`, and returns the others, thinned. */
-function paintDots(picture: Chart, latency: LatencyScale, scratch: CanvasRenderingContext2D) {
-  const { context, width, scale, run, colours, view } = picture;
+/** Paints the answered operations on `scratch`, and copies that to the chart. Returns the markers of all others. */
+function paintDots(chart: Chart, latency: LatencyScale, scratch: CanvasRenderingContext2D): readonly Marker[] {
+  const { context, width, scale, run, colours, view } = chart;
   const { operations } = run;
+  // A pixel buffer ignores the context's scaling, so it is addressed in the device's pixels.
   const ratio = context.getTransform().a;
   const deviceWidth = Math.max(1, Math.round(width * ratio));
   const deviceHeight = Math.round(height * ratio);
-  const colour = operations.functions.map((name) => pixelOf(colours[functionColour(name)], scratch));
+  const pixelOfFunction = operations.functions.map((name) => pixelOf(colours[functionColour(name)], scratch));
+
   scratch.canvas.width = deviceWidth;
   scratch.canvas.height = deviceHeight;
   const image = scratch.createImageData(deviceWidth, deviceHeight);
   const pixels = new Uint32Array(image.data.buffer);
-  const size = Math.max(2, Math.round(2 * ratio));
+  const dotSize = Math.max(2, Math.round(2 * ratio));
   const leftPx = Math.round(scale.left * ratio);
-  const rightPx = Math.round(scale.right * ratio) - size;
-  const others: { x: number; y: number; fail: boolean }[] = [];
-  const taken = new Set<number>();
+  const rightPx = Math.round(scale.right * ratio) - dotSize;
+
+  const markers: Marker[] = [];
+  const occupiedCells = new Set<number>();
   for (let row = 0; row < operations.count; row++) {
     const end = operations.endNs[row] ?? Number.NaN;
     if (!(end >= scale.fromNs && end <= scale.toNs) || !isOnKey(operations, row, view.key)) continue;
@@ -86,33 +106,37 @@ function paintDots(picture: Chart, latency: LatencyScale, scratch: CanvasRenderi
     const y = latency.y(latencyNs(operations, row));
     if (operations.outcome[row] !== outcomeOk) {
       const fail = operations.outcome[row] === outcomeFail;
+      // One number encodes the cell's column, its row and the kind of marker.
       const cell = Math.floor(x / cellPx) * 4000 + Math.floor(y / cellPx) * 2 + (fail ? 1 : 0);
-      if (!taken.has(cell)) others.push({ x, y, fail });
-      taken.add(cell);
+      if (!occupiedCells.has(cell)) markers.push({ x, y, fail });
+      occupiedCells.add(cell);
       continue;
     }
+
     const pixelX = Math.min(Math.max(Math.round(x * ratio) - 1, leftPx), rightPx);
-    const pixelY = Math.min(Math.max(Math.round(y * ratio) - 1, 0), deviceHeight - size);
-    const ink = colour[operations.function[row] ?? 0] ?? 0;
-    for (let dy = 0; dy < size; dy++) {
+    const pixelY = Math.min(Math.max(Math.round(y * ratio) - 1, 0), deviceHeight - dotSize);
+    const pixel = pixelOfFunction[operations.function[row] ?? 0] ?? 0;
+    for (let dy = 0; dy < dotSize; dy++) {
       const start = (pixelY + dy) * deviceWidth + pixelX;
-      for (let dx = 0; dx < size; dx++) pixels[start + dx] = ink;
+      for (let dx = 0; dx < dotSize; dx++) pixels[start + dx] = pixel;
     }
   }
+
   scratch.putImageData(image, 0, 0);
   context.drawImage(scratch.canvas, 0, 0, width, height);
-  return others;
+  return markers;
 }
 
-function drawOthers({ context, colours }: Chart, others: ReturnType<typeof paintDots>): void {
+function drawMarkers({ context, colours }: Chart, markers: readonly Marker[]): void {
   context.lineWidth = 1.3;
   context.strokeStyle = colours.fail;
   context.beginPath();
-  for (const { x, y, fail } of others) if (fail) cross(context, x, y, 2.5);
+  for (const { x, y, fail } of markers) if (fail) cross(context, x, y, 2.5);
   context.stroke();
+
   context.fillStyle = colours.info;
   context.beginPath();
-  for (const { x, y, fail } of others) {
+  for (const { x, y, fail } of markers) {
     if (fail) continue;
     context.moveTo(x, y - 4.5);
     context.lineTo(x + 4, y + 3);
@@ -122,14 +146,20 @@ function drawOthers({ context, colours }: Chart, others: ReturnType<typeof paint
   context.fill();
 }
 
-/** The operation near a point of a chart of this width. */
-function operationAt({ run, viewModel }: Viewed, latency: LatencyScale, width: number, x: number, y: number) {
+/** The operation whose dot is nearest to a point, or null if none is near. `width` is that of the chart. */
+function operationAt(
+  { run, viewModel }: RunViewProperties,
+  latency: LatencyScale,
+  width: number,
+  x: number,
+  y: number,
+) {
   const { operations } = run;
   const scale = timeScale(viewModel.view, width);
   let best: number | null = null;
-  let bestDistance = 12 ** 2;
+  let bestDistance = hitRadiusPx ** 2;
   const from = calledBefore(operations, scale.ns(x) - latency.highNs);
-  for (let row = from; row < operations.count && (operations.callNs[row] ?? 0) <= scale.ns(x + 12); row++) {
+  for (let row = from; row < operations.count && (operations.callNs[row] ?? 0) <= scale.ns(x + hitRadiusPx); row++) {
     if (!isOnKey(operations, row, viewModel.view.key)) continue;
     const dx = scale.x(operations.endNs[row] ?? Number.NaN) - x;
     const dy = latency.y(latencyNs(operations, row)) - y;
@@ -142,13 +172,14 @@ function operationAt({ run, viewModel }: Viewed, latency: LatencyScale, width: n
   return best;
 }
 
-export function Scatter({ run, viewModel }: Viewed) {
+export function Scatter({ run, viewModel }: RunViewProperties) {
   const cursor = useRef<HTMLDivElement>(null);
   const latency = useMemo(() => latencyScale(run), [run]);
   const scratch = useMemo(() => contextOf(document.createElement("canvas"), { willReadFrequently: true }), []);
-  const draw = (picture: Chart): void => {
-    drawFrame(picture, latency);
-    drawOthers(picture, paintDots(picture, latency, scratch));
+
+  const draw = (chart: Chart): void => {
+    drawFrame(chart, latency);
+    drawMarkers(chart, paintDots(chart, latency, scratch));
   };
   const attach = (holder: HTMLElement): void => {
     viewModel.listen(({ hoverNs }) => {
@@ -163,6 +194,7 @@ export function Scatter({ run, viewModel }: Viewed) {
       },
     });
   };
+
   const label = `Latency of ${count(run.operations.count)} operations over time, logarithmic. The quantiles below show the same in numbers.`;
   return (
     <TimeChart

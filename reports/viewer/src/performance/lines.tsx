@@ -1,9 +1,10 @@
-// Lines over time, drawn by uPlot, in step with the view that all pictures share.
+// A line chart over time, drawn by the library uPlot. The chart follows the view that all charts share. While the
+// reader zooms or pans, only its scale moves, and its data is computed again once the view rests.
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import { chartOf, drawViolationLines, tintFaults } from "../canvas.js";
-import { onPalette, palette, type ColourName } from "../palette.js";
-import { debounced, gutterWidth, plotRight, timeScale, type Viewed } from "../view.js";
+import { onPaletteChange, palette, type ColourName } from "../palette.js";
+import { debounced, gutterWidth, plotRight, timeScale, type RunViewProperties } from "../view.js";
 import { bucketsOf, type Buckets } from "./buckets.js";
 
 export interface Line {
@@ -15,7 +16,7 @@ export interface Line {
   readonly fill?: boolean;
 }
 
-interface Properties extends Viewed {
+interface Properties extends RunViewProperties {
   readonly lines: readonly Line[];
   readonly unit: string;
   readonly logarithmic?: boolean;
@@ -26,19 +27,23 @@ interface Properties extends Viewed {
 // oxlint-disable-next-line typescript/no-unsafe-enum-assignment
 const logarithmicDistribution = 3 as uPlot.Scale.Distr.Logarithmic;
 const height = 150;
-const bucketsWanted = 140;
+const targetBucketCount = 140;
 
+/** The label of a tick on the vertical axis, with three significant digits. */
 function tickText(value: number | null, unit: string): string {
   if (value === null) return "";
-  const short = (of: number): string => String(Number(of.toPrecision(3)));
-  if (unit !== "ms") return `${value >= 1000 ? `${short(value / 1000)}k` : short(value)} ${unit}`;
-  return value >= 1000 ? `${short(value / 1000)} s` : value >= 1 ? `${short(value)} ms` : `${short(value * 1000)} µs`;
+  const rounded = (number: number): string => String(Number(number.toPrecision(3)));
+  if (unit !== "ms") return value >= 1000 ? `${rounded(value / 1000)}k ${unit}` : `${rounded(value)} ${unit}`;
+
+  if (value >= 1000) return `${rounded(value / 1000)} s`;
+  return value >= 1 ? `${rounded(value)} ms` : `${rounded(value * 1000)} µs`;
 }
 
 function optionsOf({ run, viewModel, lines, logarithmic, unit }: Properties, width: number): uPlot.Options {
   const colours = palette();
   const font = "11px system-ui, sans-serif";
   const axis = { stroke: colours.muted, font, grid: { stroke: colours.grid, width: 1 }, ticks: { show: false } };
+
   return {
     width,
     height,
@@ -76,6 +81,7 @@ function optionsOf({ run, viewModel, lines, logarithmic, unit }: Properties, wid
       }),
     ],
     hooks: {
+      // Draws the faults and violations behind the lines.
       drawClear: [
         ({ ctx: context, bbox }) => {
           const ratio = uPlot.pxRatio;
@@ -87,6 +93,7 @@ function optionsOf({ run, viewModel, lines, logarithmic, unit }: Properties, wid
           context.restore();
         },
       ],
+      // Zooms to the span that the reader has dragged over.
       setSelect: [
         (plot) => {
           if (plot.select.width < 4) return;
@@ -102,11 +109,11 @@ function optionsOf({ run, viewModel, lines, logarithmic, unit }: Properties, wid
 function dataOf({ run, viewModel: { view }, lines }: Properties): uPlot.AlignedData {
   const fromNs = Math.max(0, view.fromNs);
   const toNs = Math.min(run.endNs, view.toNs);
-  const buckets = bucketsOf(run.operations, fromNs, toNs, bucketsWanted, view.key);
+  const buckets = bucketsOf(run.operations, fromNs, toNs, targetBucketCount, view.key);
   return [[...buckets.seconds], ...lines.map((line) => [...line.values(buckets)])];
 }
 
-function LineKey({ lines }: { readonly lines: readonly Line[] }) {
+function LineLegend({ lines }: { readonly lines: readonly Line[] }) {
   return (
     <ul class="legend">
       {lines.map(({ label, colour, dash }) => (
@@ -130,7 +137,8 @@ export function Lines(properties: Properties) {
     if (element === null) return;
     let plot: uPlot | null = null;
     const range = () => ({ min: viewModel.view.fromNs / 1e9, max: viewModel.view.toNs / 1e9 });
-    const make = (): void => {
+
+    const createPlot = (): void => {
       plot?.destroy();
       plot = null;
       if (element.clientWidth === 0) return;
@@ -143,31 +151,34 @@ export function Lines(properties: Properties) {
       plot.over.addEventListener("mouseleave", () => viewModel.set({ hoverNs: null }));
       plot.over.addEventListener("dblclick", () => viewModel.showAll());
     };
+
     let width = 0;
     new ResizeObserver(() => {
-      if (element.clientWidth !== width) make();
+      if (element.clientWidth !== width) createPlot();
       width = element.clientWidth;
     }).observe(element);
-    onPalette(make);
-    const countAgain = debounced(() => {
+    onPaletteChange(createPlot);
+
+    const recomputeData = debounced(() => {
       plot?.setData(dataOf(properties), false);
       plot?.setScale("x", range());
       plot?.redraw(true, true);
     });
     viewModel.listenToSpan(() => {
       plot?.setScale("x", range());
-      countAgain();
+      recomputeData();
     });
     viewModel.listen(({ hoverNs }, before) => {
       if (plot === null || hoverNs === before.hoverNs) return;
       plot.setCursor({ left: hoverNs === null ? -10 : plot.valToPos(hoverNs / 1e9, "x"), top: 1 }, false);
     });
   }, []);
+
   return (
     <>
       <div class="chart-head">
         <h3>{title}</h3>
-        <LineKey lines={lines} />
+        <LineLegend lines={lines} />
       </div>
       <div ref={holder} class="chart" role="img" aria-label={`${title}, over time`} style={{ height: `${height}px` }} />
     </>

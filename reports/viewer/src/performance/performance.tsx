@@ -1,10 +1,11 @@
 // The section about latency and rates. Its charts share a time axis and show the faults.
 import { useMemo } from "preact/hooks";
 import { duration } from "../format.js";
-import type { Run } from "../load.js";
+import type { Run } from "../run.js";
 import { functionColour } from "../palette.js";
-import { Alternative, Section, Table } from "../parts.js";
-import type { Viewed } from "../view.js";
+import { Table } from "../table.js";
+import { TextAlternative, Section } from "../components.js";
+import type { RunViewProperties } from "../view.js";
 import { bucketsOf, overallQuantiles } from "./buckets.js";
 import { ByNode } from "./by-node.js";
 import { Lines, type Line } from "./lines.js";
@@ -22,41 +23,44 @@ const outcomeLines: readonly Line[] = [
   { label: "fail", values: (buckets) => buckets.fail, colour: "fail", dash: [6, 3] },
   { label: "info", values: (buckets) => buckets.info, colour: "info", dash: [2, 2] },
 ];
-const dashes = [[], [7, 3], [2, 2], [9, 3, 2, 3]];
+const dashPatterns = [[], [7, 3], [2, 2], [9, 3, 2, 3]];
 
-/** The charts' numbers as text: twelve slices of the run. */
-function Numbers({ run }: { readonly run: Run }) {
+/** The text alternative to the charts: the same numbers for about twelve slices of the run. */
+function NumbersTable({ run }: { readonly run: Run }) {
   const buckets = useMemo(() => bucketsOf(run.operations, 0, run.endNs, 12, null), [run]);
-  const numbers = (name: string, values: readonly (number | null)[], text: (value: number) => string) => ({
+  const numberColumn = (name: string, values: readonly (number | null)[], text: (value: number) => string) => ({
     name,
     cssClass: "number",
-    of: (slice: number) => (values[slice] == null ? "–" : text(values[slice])),
+    cell: (slice: number) => (values[slice] == null ? "–" : text(values[slice])),
   });
   const latency = (ms: number): string => duration(ms * 1e6);
   const rate = (perSecond: number): string => perSecond.toFixed(1);
+
   return (
     <Table
       caption={`Slices of ${duration(buckets.widthNs)}`}
       rows={[...buckets.seconds.keys()]}
       columns={[
-        numbers("around", buckets.seconds, (at) => `${at.toFixed(1)} s`),
-        ...quantiles.map(({ label, values }) => numbers(label, values(buckets), latency)),
-        ...outcomeLines.map(({ label, values }) => numbers(`${label}/s`, values(buckets), rate)),
+        numberColumn("around", buckets.seconds, (middle) => `${middle.toFixed(1)} s`),
+        ...quantiles.map(({ label, values }) => numberColumn(label, values(buckets), latency)),
+        ...outcomeLines.map(({ label, values }) => numberColumn(`${label}/s`, values(buckets), rate)),
       ]}
     />
   );
 }
 
-export function Performance({ run, viewModel }: Viewed) {
+export function Performance({ run, viewModel }: RunViewProperties) {
   const overall = useMemo(() => overallQuantiles(run.operations), [run]);
   const functionLines = run.operations.functions.map((name, index): Line => ({
     label: name,
     values: (buckets) => buckets.byFunction[index] ?? [],
     colour: functionColour(name),
-    dash: dashes[index % dashes.length] ?? [],
+    dash: dashPatterns[index % dashPatterns.length] ?? [],
   }));
+
   if (run.operations.count === 0)
     return <Section id="performance" title="Latency and rates" about="none: no client called anything in this run" />;
+
   const about =
     overall === null
       ? undefined
@@ -75,9 +79,9 @@ export function Performance({ run, viewModel }: Viewed) {
       />
       <Lines title="Operations per second, by outcome" run={run} viewModel={viewModel} lines={outcomeLines} unit="/s" />
       <Lines title="Answered per second, by function" run={run} viewModel={viewModel} lines={functionLines} unit="/s" />
-      <Alternative title="Latencies and rates as a table">
-        <Numbers run={run} />
-      </Alternative>
+      <TextAlternative title="Latencies and rates as a table">
+        <NumbersTable run={run} />
+      </TextAlternative>
       <ByNode run={run} viewModel={viewModel} />
       <RecoveryTable run={run} />
     </Section>

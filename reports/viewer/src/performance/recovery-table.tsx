@@ -1,17 +1,18 @@
-// The table of recovery times: how soon the first node and all nodes answered after each heal.
+// The table of recovery times: how soon after each heal (the end of a fault) the first node, and then every node,
+// answered again. `recovery.ts` computes the rows.
 import { useMemo } from "preact/hooks";
 import { targetText } from "../faults.js";
 import { duration, seconds } from "../format.js";
-import type { Run } from "../load.js";
-import { Table, type Column } from "../parts.js";
+import type { Run } from "../run.js";
+import { Table, type Column } from "../table.js";
 import { recoveries, type Recovery } from "./recovery.js";
 
-const after = (ns: number | null): string => (ns === null ? "never" : duration(ns));
+const waitText = (ns: number | null): string => (ns === null ? "never" : duration(ns));
 
-const everyNode: Column<Recovery> = {
+const everyNodeColumn: Column<Recovery> = {
   name: "every node after",
   cssClass: "number",
-  of: ({ everyNodeNs }) => after(everyNodeNs),
+  cell: ({ everyNodeNs }) => waitText(everyNodeNs),
 };
 
 export function RecoveryTable({ run }: { readonly run: Run }) {
@@ -25,23 +26,23 @@ export function RecoveryTable({ run }: { readonly run: Run }) {
         caption="From the confirmed heal to the first answer to an operation that was sent after it; never: the run ended first"
         rows={rows}
         columns={[
-          { name: "#", cssClass: "number", of: ({ fault }) => fault.record.fault },
+          { name: "#", cssClass: "number", cell: ({ fault }) => fault.record.fault },
           {
             name: "fault",
             isHead: true,
-            of: ({ fault: { record } }) => (
+            cell: ({ fault: { record } }) => (
               <>
                 {record.title} <span class="muted value">{targetText(record.targets)}</span>
               </>
             ),
           },
-          { name: "healed at", cssClass: "number", of: ({ healNs }) => seconds(healNs) },
-          { name: "first answer after", cssClass: "number", of: ({ firstAnswerNs }) => after(firstAnswerNs) },
-          ...(run.operations.nodes.length === 0 ? [] : [everyNode]),
+          { name: "healed at", cssClass: "number", cell: ({ healNs }) => seconds(healNs) },
+          { name: "first answer after", cssClass: "number", cell: ({ firstAnswerNs }) => waitText(firstAnswerNs) },
+          ...(run.operations.nodes.length === 0 ? [] : [everyNodeColumn]),
           {
             name: "note",
             cssClass: "value",
-            of: ({ silent, others }) => [
+            cell: ({ silent, others }) => [
               silent.length > 0 && `no answer from ${silent.join(", ")}. `,
               others.length > 0 && `overlaps fault ${others.join(", ")}`,
             ],

@@ -1,9 +1,9 @@
 // Measures how long clients waited after each heal. Only operations sent after the confirmed heal
 // count, because earlier ones do not show that the system takes new requests.
-import { outcomeOk, type Operations } from "../../../columns.js";
+import { outcomeOk, type Operations } from "../../../encoding/columns.js";
 import { faultsDuring, type FaultSpan } from "../faults.js";
 
-/** What followed one confirmed heal. Times are since the heal; null where the run ended first. */
+/** What followed one confirmed heal. The two waits count from the heal, and are null if the run ended first. */
 export interface Recovery {
   readonly fault: FaultSpan;
   readonly healNs: number;
@@ -13,44 +13,52 @@ export interface Recovery {
   readonly everyNodeNs: number | null;
   /** Nodes that answered earlier operations, but none sent after this heal. */
   readonly silent: readonly string[];
-  /** Faults that acted at the moment of this heal, or began before every node had answered. */
+  /** The numbers of the other faults that acted at this heal, or began before every node had answered. */
   readonly others: readonly number[];
 }
 
-/** The recovery after each confirmed heal, in fault order. It scans the operations backwards. */
+/**
+ * The recovery after each confirmed heal, in the order of the faults. The heals are handled from the last to the first,
+ * so that one backward scan of the operations serves them all.
+ */
 export function recoveries(operations: Operations, faults: readonly FaultSpan[], endNs: number): readonly Recovery[] {
   const healed = faults.flatMap((fault) => {
     const healNs = fault.record.state === "skipped" ? null : fault.record.confirmedOffNs;
     return healNs === null ? [] : [{ fault, healNs }];
   });
-  // By node: the earliest answer to an operation called at `row` or later.
-  const answers = new Map<number, number>();
+
+  // For each node that ever answered, its earliest answer to an operation that the backward scan has passed.
+  const firstAnswerByNode = new Map<number, number>();
   for (let row = 0; row < operations.count; row++) {
     const node = operations.node[row] ?? -1;
-    // Clients that route name no node, and then all their answers count as those of one.
+    // A client that chooses its node by itself names none. All its answers then count as those of one node, -1.
     if ((node >= 0 || operations.nodes.length === 0) && operations.outcome[row] === outcomeOk)
-      answers.set(node, Infinity);
+      firstAnswerByNode.set(node, Infinity);
   }
-  const found = new Map<FaultSpan, Recovery>();
+
+  const recoveryByFault = new Map<FaultSpan, Recovery>();
   let row = operations.count - 1;
   for (const { fault, healNs } of healed.toSorted((a, b) => b.healNs - a.healNs)) {
     for (; row >= 0 && (operations.callNs[row] ?? 0) >= healNs; row--) {
-      const known = answers.get(operations.node[row] ?? -1);
+      const known = firstAnswerByNode.get(operations.node[row] ?? -1);
       if (known === undefined || operations.outcome[row] !== outcomeOk) continue;
-      answers.set(operations.node[row] ?? -1, Math.min(known, operations.endNs[row] ?? Infinity));
+      firstAnswerByNode.set(operations.node[row] ?? -1, Math.min(known, operations.endNs[row] ?? Infinity));
     }
-    const ends = [...answers.values()];
+
+    const ends = [...firstAnswerByNode.values()];
     const first = Math.min(...ends);
     const last = Math.max(...ends);
     const others = faultsDuring(faults, healNs, Number.isFinite(last) ? last : endNs);
-    found.set(fault, {
+    recoveryByFault.set(fault, {
       fault,
       healNs,
       firstAnswerNs: first === Infinity ? null : first - healNs,
       everyNodeNs: Number.isFinite(last) ? last - healNs : null,
-      silent: [...answers].flatMap(([node, ns]) => (ns === Infinity ? (operations.nodes[node] ?? []) : [])),
-      others: others.filter((other) => other !== fault && other.toNs > healNs).map(({ record }) => record.fault),
+      silent: [...firstAnswerByNode].flatMap(([node, ns]) => (ns === Infinity ? (operations.nodes[node] ?? []) : [])),
+      others: others
+        .filter((overlapping) => overlapping !== fault && overlapping.toNs > healNs)
+        .map(({ record }) => record.fault),
     });
   }
-  return healed.flatMap(({ fault }) => found.get(fault) ?? []);
+  return healed.flatMap(({ fault }) => recoveryByFault.get(fault) ?? []);
 }

@@ -1,29 +1,32 @@
-// The faults with their four times, and for each the evidence by which it was confirmed.
+// The section "Faults". A fault passes four stages: Minos requests it, confirms at the target that it acts, requests
+// its end (the heal), and confirms that it is over. The table shows the time of each stage, and a row expands to the
+// evidence for the confirmations.
 import type { FaultRecord } from "../../../payload.js";
 import { targetText } from "../faults.js";
 import { duration, seconds } from "../format.js";
-import { jumpToTimeline } from "../around.js";
-import { Json, PlainButton, Section, Table, type Column } from "../parts.js";
-import type { Viewed } from "../view.js";
+import { jumpToTimeline } from "../show-in-timeline.js";
+import { Table, type Column } from "../table.js";
+import { Json, PlainButton, Section } from "../components.js";
+import type { RunViewProperties } from "../view.js";
 
 const faultSigns = { confirmed: "✓", "still on": "◐", unconfirmed: "?", skipped: "∅" } as const;
 
 type StageTime = "requestedNs" | "confirmedOnNs" | "healRequestedNs" | "confirmedOffNs";
 
-/** When a stage was reached, and how long after the one before. */
-function stage(name: string, time: StageTime, before?: StageTime): Column<FaultRecord> {
-  const of = (fault: FaultRecord) => {
+/** A column with the time at which a stage was reached, and how long that was after the previous stage. */
+function stageColumn(name: string, time: StageTime, previous?: StageTime): Column<FaultRecord> {
+  const cell = (fault: FaultRecord) => {
     const ns = fault[time];
-    const after = before === undefined ? null : fault[before];
+    const previousNs = previous === undefined ? null : fault[previous];
     if (ns === null) return <span class="muted">never</span>;
     return (
       <>
         {seconds(ns)}
-        {after !== null && <span class="muted delta"> +{duration(ns - after)}</span>}
+        {previousNs !== null && <span class="muted delta"> +{duration(ns - previousNs)}</span>}
       </>
     );
   };
-  return { name, cssClass: "number", of };
+  return { name, cssClass: "number", cell };
 }
 
 function Evidence({ fault }: { readonly fault: FaultRecord }) {
@@ -46,13 +49,14 @@ function Evidence({ fault }: { readonly fault: FaultRecord }) {
   );
 }
 
-export function Faults({ run, viewModel }: Viewed) {
+export function Faults({ run, viewModel }: RunViewProperties) {
   const { faults } = run.payload;
   const show = ({ requestedNs, confirmedOffNs, healRequestedNs }: FaultRecord): void => {
     viewModel.showAround(requestedNs, confirmedOffNs ?? healRequestedNs ?? requestedNs);
     jumpToTimeline();
   };
   const about = faults.length === 0 ? "none" : "confirmed at the target, never by an API's answer";
+
   return (
     <Section id="faults" title="Faults" about={about}>
       {faults.length > 0 && (
@@ -60,27 +64,27 @@ export function Faults({ run, viewModel }: Viewed) {
           rows={faults}
           cssClassOf={({ state }) => (state === "confirmed" ? "" : "alarming")}
           columns={[
-            { name: "#", cssClass: "number", of: ({ fault }) => fault },
+            { name: "#", cssClass: "number", cell: ({ fault }) => fault },
             {
               name: "fault",
               isHead: true,
-              of: (fault) => <PlainButton onClick={() => show(fault)}>{fault.title}</PlainButton>,
+              cell: (fault) => <PlainButton onClick={() => show(fault)}>{fault.title}</PlainButton>,
             },
-            { name: "target", cssClass: "value", of: ({ targets }) => targetText(targets) },
+            { name: "target", cssClass: "value", cell: ({ targets }) => targetText(targets) },
             {
               name: "state",
-              of: ({ state }) => (
+              cell: ({ state }) => (
                 <span class={`state state-${state.replace(" ", "-")}`}>
                   <span aria-hidden="true">{faultSigns[state]}</span> {state}
                 </span>
               ),
             },
-            stage("requested", "requestedNs"),
-            stage("confirmed on", "confirmedOnNs", "requestedNs"),
-            stage("heal requested", "healRequestedNs"),
-            stage("confirmed off", "confirmedOffNs", "healRequestedNs"),
+            stageColumn("requested", "requestedNs"),
+            stageColumn("confirmed on", "confirmedOnNs", "requestedNs"),
+            stageColumn("heal requested", "healRequestedNs"),
+            stageColumn("confirmed off", "confirmedOffNs", "healRequestedNs"),
           ]}
-          more={{ name: "evidence", of: (fault) => <Evidence fault={fault} /> }}
+          details={{ name: "evidence", cell: (fault) => <Evidence fault={fault} /> }}
         />
       )}
     </Section>

@@ -1,25 +1,32 @@
-// Each key's verdict, what it cost, and for a valid one the order that explains every answer.
+// The section "Keys". The checker judges each key on its own, and this table shows each key's verdict, the engine that
+// found it, and how long that took. A valid key expands to its linearization, the order that explains every answer.
 import { asWritten } from "../../../../history/canonical.js";
 import { useMemo, useState } from "preact/hooks";
 import type { JsonValue } from "../../../../history/index.js";
 import { byName } from "../../../order.js";
-import { jumpToTimeline } from "../around.js";
+import { jumpToTimeline } from "../show-in-timeline.js";
 import { count, elapsed, plural, seconds } from "../format.js";
-import { labelOf, type KeyRow, type Run } from "../load.js";
-import { Button, Section, State, Table } from "../parts.js";
-import type { Viewed } from "../view.js";
+import { labelOf } from "../describe-operation.js";
+import { type KeyRow, type Run } from "../run.js";
+import { Table } from "../table.js";
+import { Button, Section, State } from "../components.js";
+import type { RunViewProperties } from "../view.js";
 
-const validityRank = ({ valid }: KeyRow): number => (valid === false ? 0 : valid === "unknown" ? 1 : 2);
+/** Sorts violations first, then unknown verdicts, then valid keys. */
+function validityRank({ valid }: KeyRow): number {
+  return [false, "unknown", true].indexOf(valid);
+}
+
 const keyText = (key: JsonValue): string => (typeof key === "string" ? key : asWritten(key));
 const byKey = (a: KeyRow, b: KeyRow): number => byName(keyText(a.key), keyText(b.key));
 
-const linearizationPage = 200;
+const operationsPerPage = 200;
 
 /** An order of a key's operations that explains every answer. */
 function Linearization({ run, order }: { readonly run: Run; readonly order: Int32Array }) {
   const [page, setPage] = useState(0);
-  const from = page * linearizationPage;
-  const shown = [...order.subarray(from, from + linearizationPage)];
+  const from = page * operationsPerPage;
+  const shown = [...order.subarray(from, from + operationsPerPage)];
   return (
     <div>
       <p class="muted">
@@ -46,10 +53,11 @@ function Linearization({ run, order }: { readonly run: Run; readonly order: Int3
   );
 }
 
-export function Keys({ run, viewModel }: Viewed) {
+export function Keys({ run, viewModel }: RunViewProperties) {
   const rows = useMemo(() => run.keyRows.toSorted(byKey), [run]);
   const about = rows.length === 0 ? "no key was judged" : `${plural(rows.length, "key")}, each judged independently`;
-  const nameOf = ({ key }: KeyRow) => {
+
+  const keyButton = ({ key }: KeyRow) => {
     const name = JSON.stringify(key);
     const index = run.operations.keys.indexOf(name);
     const show = (): void => {
@@ -62,6 +70,7 @@ export function Keys({ run, viewModel }: Viewed) {
       </Button>
     );
   };
+
   return (
     <Section id="keys" title="Keys" about={about}>
       {rows.length > 0 && (
@@ -70,32 +79,32 @@ export function Keys({ run, viewModel }: Viewed) {
           idOf={({ key, checker }) => `${checker} ${JSON.stringify(key)}`}
           cssClassOf={({ valid }) => (valid === true ? "" : "alarming")}
           sortedBy={1}
-          first={{ rows: 100, what: "key" }}
+          limit={{ rows: 100, noun: "key" }}
           columns={[
-            { name: "key", isHead: true, of: nameOf, order: byKey },
+            { name: "key", isHead: true, cell: keyButton, order: byKey },
             {
               name: "verdict",
-              of: ({ valid }) => <State valid={valid} />,
+              cell: ({ valid }) => <State valid={valid} />,
               order: (a, b) => validityRank(a) - validityRank(b),
             },
             {
               name: "operations",
               cssClass: "number",
-              of: ({ operations }) => count(operations),
+              cell: ({ operations }) => count(operations),
               order: (a, b) => a.operations - b.operations,
             },
-            { name: "engine", of: ({ engine }) => engine, order: (a, b) => a.engine.localeCompare(b.engine) },
+            { name: "engine", cell: ({ engine }) => engine, order: (a, b) => a.engine.localeCompare(b.engine) },
             {
               name: "duration",
               cssClass: "number",
-              of: ({ durationMs }) => elapsed(durationMs * 1e6),
+              cell: ({ durationMs }) => elapsed(durationMs * 1e6),
               order: (a, b) => a.durationMs - b.durationMs,
             },
-            { name: "why", cssClass: "rest value-text", of: ({ reason }) => reason },
+            { name: "why", cssClass: "rest value-text", cell: ({ reason }) => reason },
           ]}
-          more={{
+          details={{
             name: "order",
-            of: ({ linearization: order }) =>
+            cell: ({ linearization: order }) =>
               order === null || order.length === 0 ? null : <Linearization run={run} order={order} />,
           }}
         />

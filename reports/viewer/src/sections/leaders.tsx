@@ -1,15 +1,16 @@
 // The section "Leaders": a table that says which node led which group, from when, and for how long.
 import { useMemo } from "preact/hooks";
-import { jumpToTimeline } from "../around.js";
+import { jumpToTimeline } from "../show-in-timeline.js";
 import { duration, seconds } from "../format.js";
 import { leaderTerms } from "../leader-terms.js";
-import { PlainButton, Section, Table } from "../parts.js";
-import type { Viewed } from "../view.js";
+import { Table } from "../table.js";
+import { PlainButton, Section } from "../components.js";
+import type { RunViewProperties } from "../view.js";
 
 /** A click on the start of a term shows this much time before and after it in the timeline. */
 const marginNs = 1e9;
 
-export function Leaders({ run, viewModel }: Viewed) {
+export function Leaders({ run, viewModel }: RunViewProperties) {
   const { groups } = run.payload;
   const terms = useMemo(() => leaderTerms(groups, run.endNs), [run]);
 
@@ -26,19 +27,19 @@ export function Leaders({ run, viewModel }: Viewed) {
     <Section id="leaders" title="Leaders" about={about}>
       {terms.length > 0 && (
         <Table
-          kind="fit"
+          cssClass="fit"
           rows={terms}
-          first={{ rows: 10, what: "change" }}
+          limit={{ rows: 10, noun: "change" }}
           columns={[
             {
               name: "from",
               cssClass: "number",
-              of: ({ fromNs }) => <PlainButton onClick={() => showInTimeline(fromNs)}>{seconds(fromNs)}</PlainButton>,
+              cell: ({ fromNs }) => <PlainButton onClick={() => showInTimeline(fromNs)}>{seconds(fromNs)}</PlainButton>,
             },
-            { name: "for", cssClass: "number", of: ({ fromNs, toNs }) => duration(toNs - fromNs) },
-            { name: "group", of: ({ group }) => group },
-            { name: "node", cssClass: "value", of: ({ node }) => node },
-            { name: "ballot", cssClass: "value", of: ({ ballot }) => ballot },
+            { name: "for", cssClass: "number", cell: ({ fromNs, toNs }) => duration(toNs - fromNs) },
+            { name: "group", cell: ({ group }) => group },
+            { name: "node", cssClass: "value", cell: ({ node }) => node },
+            { name: "ballot", cssClass: "value", cell: ({ ballot }) => ballot },
           ]}
         />
       )}

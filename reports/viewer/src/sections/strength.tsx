@@ -1,24 +1,28 @@
-// The section about test strength: measures against their requirements, and what the run has not tested.
+// The section "Test strength". A run that finds nothing proves little if it was too gentle. So Minos measures each run,
+// for example by its answered operations and confirmed faults, and calls it valid only if those measures meet their
+// requirements. The section shows the measures, and lists what the run has and has not tested.
 import type { CheckerResult, ErrorCount } from "../../../../checker/index.js";
 import type { PayloadMeasure } from "../../../payload.js";
 import { targetText } from "../faults.js";
 import { count, measure } from "../format.js";
-import type { Run } from "../load.js";
-import { Section, State, Table } from "../parts.js";
-import { sortMeasures, standingOf, type Pivot } from "../sort-measures.js";
+import type { Run } from "../run.js";
+import { Table } from "../table.js";
+import { Section, State } from "../components.js";
+import { groupMeasures, describeStanding, type Pivot } from "../group-measures.js";
 import { notTestedSentences } from "./not-tested.js";
 
+/** A table with a row for each fault or node, and a column for each measure. `head` and `name` label the first column. */
 function PivotTable({ table, head, name }: Readonly<{ table: Pivot; head: string; name: (row: string) => string }>) {
   return (
     <Table
-      kind="fit pivot"
+      cssClass="fit pivot"
       rows={table.rows}
       columns={[
-        { name: head, isHead: true, of: ([row]) => name(row) },
+        { name: head, isHead: true, cell: ([row]) => name(row) },
         ...table.columns.map((column) => ({
           name: column.name,
           cssClass: "number",
-          of: ([, cells]: Pivot["rows"][number]) => {
+          cell: ([, cells]: Pivot["rows"][number]) => {
             const cell = cells.get(column.id);
             if (cell === undefined) return <span class="muted">–</span>;
             return measure(cell.value, column.name.includes(cell.unit) ? "" : cell.unit);
@@ -32,31 +36,32 @@ function PivotTable({ table, head, name }: Readonly<{ table: Pivot; head: string
 function requirementOf({ bound, unit }: PayloadMeasure): string {
   if (bound === null) return "–";
   if (bound.kind === "not-asked") return "waived";
-  return `${bound.kind === "at-most" ? "≤ " : "≥ "}${measure(bound.value, unit)}`;
+  const relation = bound.kind === "at-most" ? "≤" : "≥";
+  return `${relation} ${measure(bound.value, unit)}`;
 }
 
 /** Lists the requirements that do not apply to this run, each with its reason. */
 function WaivedRequirements({ strength }: { readonly strength: readonly PayloadMeasure[] }) {
-  const left = strength.flatMap(({ name, bound }) =>
+  const waived = strength.flatMap(({ name, bound }) =>
     bound?.kind === "not-asked" ? [{ name, why: bound.reason }] : [],
   );
-  if (left.length === 0) return null;
+  if (waived.length === 0) return null;
   return (
     <>
       <h3>Requirements that do not apply to this run</h3>
       <Table
-        kind="not-asked"
-        rows={left}
+        cssClass="not-asked"
+        rows={waived}
         columns={[
-          { name: "measure", isHead: true, of: ({ name }) => name },
-          { name: "why not", of: ({ why }) => why },
+          { name: "measure", isHead: true, cell: ({ name }) => name },
+          { name: "why not", cell: ({ why }) => why },
         ]}
       />
     </>
   );
 }
 
-function OfRun({ measures }: { readonly measures: readonly PayloadMeasure[] }) {
+function RunMeasures({ measures }: { readonly measures: readonly PayloadMeasure[] }) {
   return (
     <Table
       rows={measures}
@@ -65,19 +70,19 @@ function OfRun({ measures }: { readonly measures: readonly PayloadMeasure[] }) {
         {
           name: "measure",
           isHead: true,
-          of: ({ name, meaning }) => (
+          cell: ({ name, meaning }) => (
             <>
               {name}
               <span class="meaning">{meaning}</span>
             </>
           ),
         },
-        { name: "value", cssClass: "number", of: ({ value, unit }) => measure(value, unit) },
-        { name: "required", cssClass: "number muted", of: requirementOf },
+        { name: "value", cssClass: "number", cell: ({ value, unit }) => measure(value, unit) },
+        { name: "required", cssClass: "number muted", cell: requirementOf },
         {
           name: <span class="hidden">Enough?</span>,
-          of: (one) => (
-            <span class={`state ${one.enough ? "state-confirmed" : "state-unconfirmed"}`}>{standingOf(one)}</span>
+          cell: (row) => (
+            <span class={`state ${row.enough ? "state-confirmed" : "state-unconfirmed"}`}>{describeStanding(row)}</span>
           ),
         },
       ]}
@@ -89,17 +94,17 @@ const maxErrors = 12;
 
 function Errors({ errors }: { readonly errors: readonly ErrorCount[] }) {
   if (errors.length === 0) return null;
-  const shown = errors.toSorted((one, other) => other.count - one.count).slice(0, maxErrors);
+  const shown = errors.toSorted((a, b) => b.count - a.count).slice(0, maxErrors);
   return (
     <>
       <h3 class="spaced">Why operations failed or are indeterminate</h3>
       <Table
-        kind="errors"
+        cssClass="errors"
         rows={shown}
         columns={[
-          { name: "the client's reason", isHead: true, of: ({ reason }) => reason },
-          { name: "outcome", of: ({ outcome }) => (outcome === "fail" ? "failed" : "indeterminate") },
-          { name: "operations", cssClass: "number", of: (error) => count(error.count) },
+          { name: "the client's reason", isHead: true, cell: ({ reason }) => reason },
+          { name: "outcome", cell: ({ outcome }) => (outcome === "fail" ? "failed" : "indeterminate") },
+          { name: "operations", cssClass: "number", cell: (error) => count(error.count) },
         ]}
       />
       {errors.length > shown.length && <p class="muted">and {errors.length - shown.length} rarer ones</p>}
@@ -116,12 +121,12 @@ function CheckerTables({ checkers }: { readonly checkers: readonly Pick<CheckerR
         <h3 class="spaced">{title}</h3>
         <Table
           rows={rows}
-          first={{ rows: 25, what: "row" }}
-          columns={columns.map((name, at) => ({
+          limit={{ rows: 25, noun: "row" }}
+          columns={columns.map((name, index) => ({
             name,
-            isHead: at === 0,
-            cssClass: typeof rows[0]?.[at] === "number" ? "number" : "",
-            of: (row: (typeof rows)[number]) => row[at],
+            isHead: index === 0,
+            cssClass: typeof rows[0]?.[index] === "number" ? "number" : "",
+            cell: (row: (typeof rows)[number]) => row[index],
           }))}
         />
       </div>
@@ -130,11 +135,12 @@ function CheckerTables({ checkers }: { readonly checkers: readonly Pick<CheckerR
 
 export function Strength({ run }: { readonly run: Run }) {
   const { strength, tested = [], checkers, errors = [] } = run.payload.verdict;
-  const { ofRun, byFault, byNode } = sortMeasures(strength);
+  const { ofRun, byFault, byNode } = groupMeasures(strength);
   const faultName = (index: string): string => {
     const record = run.payload.faults.find((fault) => String(fault.fault) === index);
     return record === undefined ? `fault ${index}` : `${index} ${record.title}, ${targetText(record.targets)}`;
   };
+
   return (
     <Section
       id="strength"
@@ -142,7 +148,7 @@ export function Strength({ run }: { readonly run: Run }) {
       about="how much this run tested; if it misses a requirement, it cannot be valid"
     >
       <div class="two-columns">
-        <OfRun measures={ofRun} />
+        <RunMeasures measures={ofRun} />
         <div>
           <WaivedRequirements strength={strength} />
           <h3 class="spaced">What this run did not test</h3>

@@ -7,12 +7,12 @@ import { signPaths, verdictNames, verdictTitles } from "../../../verdict-labels.
 import { faultsAround, outageOf, planPhrases, promiseOf, versionsOf } from "../facts.js";
 import { isConfirmed, type Span } from "../faults.js";
 import { count, duration, plural } from "../format.js";
-import { isVirtual, type Run } from "../load.js";
+import { isVirtual, type Run } from "../run.js";
 import { setTheme, type Theme } from "../palette.js";
-import { jumpToTimeline, showViolation } from "../around.js";
-import { Button, PlainButton } from "../parts.js";
-import type { Viewed } from "../view.js";
-import { areTransactions } from "../../../columns.js";
+import { jumpToTimeline, showViolation } from "../show-in-timeline.js";
+import { Button, PlainButton } from "../components.js";
+import type { RunViewProperties } from "../view.js";
+import { areTransactions } from "../../../encoding/columns.js";
 import { levelName } from "../transactions/levels.js";
 import { notTestedSentences } from "./not-tested.js";
 
@@ -26,7 +26,16 @@ export function VerdictSign({ valid, size }: { readonly valid: Validity; readonl
   );
 }
 
-function Sourced({ lead, message, source }: Readonly<Record<"lead" | "message" | "source", string>>) {
+interface SourcedProperties {
+  /** The bold words that begin the paragraph. */
+  readonly lead: string;
+  readonly message: string;
+  /** Where the statement comes from. Only an `https://` address becomes a link. */
+  readonly source: string;
+}
+
+/** A statement about a violation, such as that it is a known bug, with its source. */
+function Sourced({ lead, message, source }: SourcedProperties) {
   const link = (
     <a href={source} rel="noreferrer">
       Source
@@ -39,7 +48,7 @@ function Sourced({ lead, message, source }: Readonly<Record<"lead" | "message" |
   );
 }
 
-function Copy({ text }: { readonly text: string }) {
+function CopyButton({ text }: { readonly text: string }) {
   const [copied, setCopied] = useState(false);
   const copy = async (): Promise<void> => {
     await navigator.clipboard.writeText(text);
@@ -53,79 +62,115 @@ function Copy({ text }: { readonly text: string }) {
   );
 }
 
-/** When the run began. A simulation's start date is arbitrary, so it is not shown. */
-function whenOf(run: Run): string {
+/** The note below the run's length: when the run began, or else which clock it had. */
+function describeStart(run: Run): string {
   const { plan } = run.payload;
   if (isRecorded(plan)) return plan.clock.unit === "times" ? "by the file's clock" : "the file has no times";
   if (isVirtual(run)) return "of virtual time";
   return run.payload.run.startedAt.replace("T", " ").replace(/\.\d+Z$/, " UTC");
 }
 
-type Fact = readonly [name: string, value: string, detail: string, isAlarming?: boolean];
+/** One tile in the row of numbers below the verdict. */
+interface Fact {
+  readonly name: string;
+  readonly value: string;
+  /** The small text below the value. */
+  readonly detail: string;
+  /** Whether the tile is highlighted as a problem. */
+  readonly isAlarming?: boolean;
+}
 
-function judgedOf(run: Run): Fact {
+function operationsFact(run: Run): Fact {
+  const { operations, ok, fail, info } = run.payload.verdict.counts;
+  return {
+    name: areTransactions(run.operations) ? "transactions" : "operations",
+    value: count(operations),
+    detail: `${count(ok)} ok · ${count(fail)} fail · ${count(info)} info`,
+  };
+}
+
+function faultsFact({ payload: { plan, faults } }: Run): Fact | null {
+  if (isRecorded(plan)) return null;
+  const confirmed = faults.filter(isConfirmed).length;
+  const value = `${confirmed} of ${faults.length}`;
+  return { name: "faults confirmed", value, detail: "seen at their targets", isAlarming: confirmed < faults.length };
+}
+
+/** What was judged: an isolation level, or a number of keys. */
+function judgedFact(run: Run): Fact | null {
   const { level, valid } = isolationOf(run.payload.verdict) ?? {};
-  if (level !== undefined)
-    return ["checked for", levelName(level), `across ${plural(run.operations.keys.length, "key")}`, valid !== true];
+  if (level !== undefined) {
+    const detail = `across ${plural(run.operations.keys.length, "key")}`;
+    return { name: "checked for", value: levelName(level), detail, isAlarming: valid !== true };
+  }
+  if (run.keyRows.length === 0) return null;
+
   const invalidKeys = run.keyRows.filter((key) => key.valid === false).length;
   const unknownKeys = run.keyRows.filter((key) => key.valid === "unknown").length;
   const detail = `${count(invalidKeys)} in violation · ${count(unknownKeys)} unknown`;
-  return ["keys judged", count(run.keyRows.length), detail, invalidKeys + unknownKeys > 0];
+  return { name: "keys judged", value: count(run.keyRows.length), detail, isAlarming: invalidKeys + unknownKeys > 0 };
+}
+
+function strengthFact({ payload: { plan, verdict } }: Run): Fact {
+  const name = "test strength";
+  const missed = verdict.strength.filter(({ enough }) => !enough).length;
+  const isAlarming = missed > 0;
+  if (isRecorded(plan))
+    return { name, value: "not judged", detail: plural(verdict.strength.length, "measure"), isAlarming };
+
+  const required = verdict.strength.filter(({ bound }) => bound !== null && bound.kind !== "not-asked").length;
+  const detail = `${required - missed} of ${plural(required, "requirement")} met`;
+  return { name, value: isAlarming ? "too weak" : "sufficient", detail, isAlarming };
 }
 
 function Facts({ run }: { readonly run: Run }) {
-  const { plan, verdict, faults } = run.payload;
-  const confirmed = faults.filter(isConfirmed).length;
-  const weak = verdict.strength.filter(({ enough }) => !enough).length;
-  const required = verdict.strength.filter(({ bound }) => bound !== null && bound.kind !== "not-asked").length;
-  const share = `${confirmed} of ${faults.length}`;
-  const broken: Fact = ["faults confirmed", share, "seen at their targets", confirmed < faults.length];
-  const facts: readonly Fact[] = [
-    [
-      areTransactions(run.operations) ? "transactions" : "operations",
-      count(verdict.counts.operations),
-      `${count(verdict.counts.ok)} ok · ${count(verdict.counts.fail)} fail · ${count(verdict.counts.info)} info`,
-    ],
-    ...(isRecorded(plan) ? [] : [broken]),
-    ...(run.keyRows.length === 0 && isolationOf(verdict) === undefined ? [] : [judgedOf(run)]),
-    ...figuresOf(verdict).map(({ name, value, unit = "", detail = "" }): Fact => [name, `${value} ${unit}`, detail]),
-    [
-      "test strength",
-      isRecorded(plan) ? "not judged" : weak === 0 ? "sufficient" : "too weak",
-      isRecorded(plan)
-        ? plural(verdict.strength.length, "measure")
-        : `${required - weak} of ${plural(required, "requirement")} met`,
-      weak > 0,
-    ],
-    ["length", run.payload.endNs > 0 ? duration(run.endNs) : "none", whenOf(run)],
-  ];
+  const figures = figuresOf(run.payload.verdict).map(({ name, value, unit = "", detail = "" }): Fact => ({
+    name,
+    value: `${value} ${unit}`,
+    detail,
+  }));
+  const length: Fact = {
+    name: "length",
+    value: run.payload.endNs > 0 ? duration(run.endNs) : "none",
+    detail: describeStart(run),
+  };
+  const facts = [operationsFact(run), faultsFact(run), judgedFact(run), ...figures, strengthFact(run), length];
+
   return (
     <dl class="facts">
-      {facts.map(([name, value, detail, alarming]) => (
-        <div key={name} class={alarming ? "alarming" : ""}>
-          <dt>{name}</dt>
-          <dd>
-            <strong>{value}</strong>
-            <span>{detail}</span>
-          </dd>
-        </div>
-      ))}
+      {facts
+        .filter((fact) => fact !== null)
+        .map(({ name, value, detail, isAlarming }) => (
+          <div key={name} class={isAlarming ? "alarming" : ""}>
+            <dt>{name}</dt>
+            <dd>
+              <strong>{value}</strong>
+              <span>{detail}</span>
+            </dd>
+          </div>
+        ))}
     </dl>
   );
 }
 
+const themeLabels = { auto: "◐ auto", dark: "● dark", light: "○ light" } as const;
+const nextThemes = { auto: "dark", dark: "light", light: "auto" } as const;
+
 function ThemeButton() {
-  const [theme, set] = useState<Theme>("auto");
-  const next = ({ auto: "dark", dark: "light", light: "auto" } as const)[theme];
-  const change = (): void => [setTheme, set].forEach((apply) => apply(next));
+  const [theme, setShownTheme] = useState<Theme>("auto");
+  const switchTheme = (): void => {
+    setTheme(nextThemes[theme]);
+    setShownTheme(nextThemes[theme]);
+  };
+
   return (
-    <Button class="theme" onClick={change}>
-      {theme === "auto" ? "◐ auto" : theme === "dark" ? "● dark" : "○ light"}
+    <Button class="theme" onClick={switchTheme}>
+      {themeLabels[theme]}
     </Button>
   );
 }
 
-/** Why the verdict is unknown, and what to keep in mind. */
+/** Lists why the verdict is unknown, with the advice for the first reason, and then the run's warnings. */
 function UnknownReasons({ run }: { readonly run: Run }) {
   const { unknown, warnings } = run.payload.verdict;
   const [first, ...others] = unknown;
@@ -144,7 +189,7 @@ function UnknownReasons({ run }: { readonly run: Run }) {
 }
 
 /** The context of a violation: the promise, the last faults, the number of violations, and caveats. */
-function Beside({ run, viewModel, violation }: Viewed & { readonly violation: Violation }) {
+function ViolationContext({ run, viewModel, violation }: RunViewProperties & { readonly violation: Violation }) {
   const { verdict } = run.payload;
   const show = ({ fromNs, toNs }: Span): void => {
     viewModel.showAround(fromNs, toNs);
@@ -188,10 +233,13 @@ function Beside({ run, viewModel, violation }: Viewed & { readonly violation: Vi
   );
 }
 
-export function Top({ run, viewModel }: Viewed) {
+export function Top({ run, viewModel }: RunViewProperties) {
   const { verdict, plan, rerun } = run.payload;
-  const [first] = verdict.violations;
-  const [primary, ...others] = kindsOf(verdict);
+  const [firstViolation] = verdict.violations;
+  const [firstKind, ...otherKinds] = kindsOf(verdict);
+  const knownBugs = new Map(verdict.violations.map(({ known }) => [known?.title, known]));
+  const notTested = notTestedSentences(verdict);
+
   return (
     <header class="top">
       <div class="masthead">
@@ -205,28 +253,36 @@ export function Top({ run, viewModel }: Viewed) {
         <div>
           <h1>
             {verdictTitles[`${verdict.valid}`]}
-            {primary !== undefined && <span class="class">: {primary}</span>}
-            {others.length > 0 && (
+            {firstKind !== undefined && <span class="class">: {firstKind}</span>}
+            {otherKinds.length > 0 && (
               <span class="more-classes">
-                {first === undefined ? ", " : ", then "}
-                {others.join(", ")}
+                {firstViolation === undefined ? ", " : ", then "}
+                {otherKinds.join(", ")}
               </span>
             )}
           </h1>
-          <p class="sentence value-text">{first === undefined ? meaningOf(verdict) : first.message}</p>
-          {first?.documented !== undefined && <Sourced lead="The system documents this." {...first.documented} />}
-          {[...new Map(verdict.violations.map(({ known }) => [known?.title, known])).values()].map(
+          <p class="sentence value-text">
+            {firstViolation === undefined ? meaningOf(verdict) : firstViolation.message}
+          </p>
+          {firstViolation?.documented !== undefined && (
+            <Sourced lead="The system documents this." {...firstViolation.documented} />
+          )}
+          {[...knownBugs.values()].map(
             (known) => known && <Sourced lead="Known bug:" message={known.title} source={known.link} />,
           )}
-          {first ? <Beside run={run} viewModel={viewModel} violation={first} /> : <UnknownReasons run={run} />}
+          {firstViolation ? (
+            <ViolationContext run={run} viewModel={viewModel} violation={firstViolation} />
+          ) : (
+            <UnknownReasons run={run} />
+          )}
         </div>
       </div>
       <Facts run={run} />
-      {notTestedSentences(verdict).length > 0 && (
+      {notTested.length > 0 && (
         <details class="unseen">
-          <summary>What this run did not test ({notTestedSentences(verdict).length})</summary>
+          <summary>What this run did not test ({notTested.length})</summary>
           <ul>
-            {notTestedSentences(verdict).map((text) => (
+            {notTested.map((text) => (
               <li key={text}>{text}</li>
             ))}
           </ul>
@@ -234,7 +290,7 @@ export function Top({ run, viewModel }: Viewed) {
       )}
       <p class="plan">{[...planPhrases(run.payload), ...versionsOf(run)].join(" · ")}</p>
       <p class="rerun">
-        <span class="muted">rerun:</span> <code>{rerun}</code> <Copy text={rerun} />
+        <span class="muted">rerun:</span> <code>{rerun}</code> <CopyButton text={rerun} />
       </p>
     </header>
   );

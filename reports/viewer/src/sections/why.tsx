@@ -1,22 +1,24 @@
-// The section "Why": the counterexample, a sentence for each arrow, and nearby operations.
+// The section "Why", which explains each violation. It draws the core, the few operations that contradict each other,
+// and gives a sentence for each arrow between them. A violation of isolation is drawn as a cycle of transactions.
 import { asWritten } from "../../../../history/canonical.js";
 import { useMemo, useState } from "preact/hooks";
 import type { Violation } from "../../../../checker/index.js";
 import type { Shape } from "../../../picture/shapes.js";
-import { around, jumpToTimeline, OperationsTable, showViolation } from "../around.js";
+import { OperationsTable, withNeighbours } from "../operations-table.js";
+import { jumpToTimeline, showViolation } from "../show-in-timeline.js";
 import { plural, seconds } from "../format.js";
-import { Button, elementOf, Section, useWidth } from "../parts.js";
+import { Button, elementOf, Section, useWidth } from "../components.js";
 import { sideBySideHeight, sideBySideShapes } from "../side-by-side.js";
-import type { View, Viewed } from "../view.js";
-import { coreOperations, describeEdge, edgesOf } from "../core.js";
+import type { View, RunViewProperties } from "../view.js";
+import { coreOperations, describeEdge, edgesOf, type CoreOperation } from "../core.js";
 import { coreHeight, coreShapes } from "../core-drawing.js";
-import { Orders, Promises } from "./orders.js";
-import { keysOf } from "../../../columns.js";
+import { Orders, Guarantees } from "./partial-orders.js";
+import { keysOf } from "../../../encoding/columns.js";
 import { nameOf } from "../../../verdict-labels.js";
 import { Anomaly, LevelSets } from "../transactions/isolation.js";
-import { badgeOf, coreOf } from "../load.js";
+import { badgeOf, coreOf } from "../run.js";
 
-const shownAtFirst = 20;
+const initiallyShown = 20;
 
 /** A drawing as wide as its parent. */
 function Drawing({ height, label, shapes }: { height: number; label: string; shapes: (width: number) => Shape[] }) {
@@ -31,30 +33,98 @@ function Drawing({ height, label, shapes }: { height: number; label: string; sha
   );
 }
 
-function One({ run, viewModel, violation, place }: Viewed & { readonly violation: Violation; readonly place: number }) {
-  const { explanation, counterexample, sideBySide } = violation;
-  // Transactions have their own picture.
-  const core = useMemo(() => (counterexample === undefined ? coreOperations(run, violation) : []), [run, violation]);
+interface ViolationProperties extends RunViewProperties {
+  readonly violation: Violation;
+}
+
+const shortKey = ({ key }: Violation): string => asWritten(key).slice(0, 200);
+
+/** The picture of a core, the reasons for its arrows, and the operations around it. */
+function CoreExplanation({
+  run,
+  viewModel,
+  violation,
+  core,
+}: ViolationProperties & { readonly core: readonly CoreOperation[] }) {
+  const { explanation } = violation;
   const edges = useMemo(() => edgesOf(run, core), [run, core]);
-  const nearby = useMemo(() => (core.length === 0 ? [] : around(run, coreOf(violation), 8, 6)), [run, violation, core]);
+  const nearby = useMemo(() => withNeighbours(run, coreOf(violation), 8, 6), [run, violation]);
   const numbers = new Map(core.map(({ operation, number }) => [operation, number]));
-  const key = JSON.stringify(violation.key);
-  const ownKeys = keysOf(run.operations, core[0]?.operation ?? 0);
-  const keyIndex = ownKeys.find((index) => run.operations.keys[index] === key) ?? ownKeys[0] ?? null;
-  const show = (more: Partial<View> = {}): void => {
-    showViolation(run, viewModel, place);
-    viewModel.set(more);
+  const culprit = violation.culprit ?? violation.operations.at(-1);
+  const isAboutOrder = (violation.certificate ?? violation.culprit) !== undefined;
+  const onKey = violation.key === null ? "" : ` on key ${shortKey(violation)}`;
+
+  return (
+    <>
+      <Drawing
+        height={coreHeight(run, core)}
+        label={violation.message}
+        shapes={(width) => coreShapes(run, core, culprit, width)}
+      />
+      <ol class="edges">
+        {edges.map((edge) => (
+          <li key={`${edge.kind}${edge.from.number}-${edge.to.number}`}>
+            <span class="badge">{badgeOf(run, edge.from.number)}</span>
+            <span class="muted" aria-hidden="true">
+              {edge.kind === "precedes" ? " → " : " ⇢ "}
+            </span>
+            <span class="badge">{badgeOf(run, edge.to.number)}</span>{" "}
+            <span class="value-text">{describeEdge(run, edge)}</span>
+          </li>
+        ))}
+        {isAboutOrder && (
+          <li class="conclusion">
+            No order of {core.length === 1 ? "this operation" : `these ${core.length} operations`} explains every
+            answer: that is the violation.
+          </li>
+        )}
+      </ol>
+      {explanation !== undefined && (
+        <>
+          <Orders run={run} viewModel={viewModel} explanation={explanation} numbers={numbers} />
+          <Guarantees run={run} explanation={explanation} />
+        </>
+      )}
+      <details class="alternative" open={explanation === undefined}>
+        <summary>
+          All operations around it{violation.key !== null && " on this key"} ({nearby.length})
+        </summary>
+        <OperationsTable
+          run={run}
+          viewModel={viewModel}
+          rows={nearby}
+          caption={`Around it${onKey}: its operations are numbered`}
+          marked={numbers}
+        />
+      </details>
+    </>
+  );
+}
+
+/** One violation. Only the first is open at the start, and the first screen already shows its message. */
+function ViolationDetails({ run, viewModel, violation, index }: ViolationProperties & { readonly index: number }) {
+  const { counterexample, sideBySide } = violation;
+  // A counterexample is a cycle of transactions, which has its own picture.
+  const core = useMemo(() => (counterexample === undefined ? coreOperations(run, violation) : []), [run, violation]);
+
+  const keyText = JSON.stringify(violation.key);
+  const coreKeys = keysOf(run.operations, core[0]?.operation ?? 0);
+  const keyIndex = coreKeys.find((key) => run.operations.keys[key] === keyText) ?? coreKeys[0] ?? null;
+  const showInTimeline = (filter: Partial<View> = {}): void => {
+    showViolation(run, viewModel, index);
+    viewModel.set(filter);
     jumpToTimeline();
   };
+
   return (
-    <details class="violation" open={place === 0}>
+    <details class="violation" open={index === 0}>
       <summary>
         <h3>
           {nameOf(violation)}
           {violation.key !== null && counterexample === undefined && (
             <>
               {" "}
-              on key <span class="value">{asWritten(violation.key).slice(0, 200)}</span>
+              on key <span class="value">{shortKey(violation)}</span>
             </>
           )}
           {violation.timeNs !== null && <span class="muted"> at {seconds(violation.timeNs)}</span>}
@@ -63,12 +133,12 @@ function One({ run, viewModel, violation, place }: Viewed & { readonly violation
             · {counterexample === undefined ? `found by ${violation.checker}` : `class ${violation.class}`}
           </span>
         </h3>
-        {place > 0 && <p class="value-text">{violation.message}</p>}
+        {index > 0 && <p class="value-text">{violation.message}</p>}
       </summary>
       {counterexample !== undefined && (
         <div class="beside-levels">
           <Anomaly run={run} viewModel={viewModel} example={counterexample} />
-          {place === 0 && <LevelSets run={run} />}
+          {index === 0 && <LevelSets run={run} />}
         </div>
       )}
       {sideBySide !== undefined && (
@@ -78,57 +148,13 @@ function One({ run, viewModel, violation, place }: Viewed & { readonly violation
           shapes={(width) => sideBySideShapes(sideBySide, width)}
         />
       )}
-      {core.length > 0 && (
-        <>
-          <Drawing
-            height={coreHeight(run, core)}
-            label={violation.message}
-            shapes={(width) => coreShapes(run, core, violation.culprit ?? violation.operations.at(-1), width)}
-          />
-          <ol class="edges">
-            {edges.map((edge) => (
-              <li key={`${edge.kind}${edge.from.number}-${edge.to.number}`}>
-                <span class="badge">{badgeOf(run, edge.from.number)}</span>
-                <span class="muted" aria-hidden="true">
-                  {edge.kind === "precedes" ? " → " : " ⇢ "}
-                </span>
-                <span class="badge">{badgeOf(run, edge.to.number)}</span>{" "}
-                <span class="value-text">{describeEdge(run, edge)}</span>
-              </li>
-            ))}
-            {(violation.certificate ?? violation.culprit) !== undefined && (
-              <li class="conclusion">
-                No order of {core.length === 1 ? "this operation" : `these ${core.length} operations`} explains every
-                answer: that is the violation.
-              </li>
-            )}
-          </ol>
-          {explanation !== undefined && (
-            <>
-              <Orders run={run} viewModel={viewModel} explanation={explanation} numbers={numbers} />
-              <Promises run={run} explanation={explanation} />
-            </>
-          )}
-          <details class="alternative" open={explanation === undefined}>
-            <summary>
-              All operations around it{violation.key !== null && " on this key"} ({nearby.length})
-            </summary>
-            <OperationsTable
-              run={run}
-              viewModel={viewModel}
-              rows={nearby}
-              caption={`Around it${violation.key === null ? "" : ` on key ${asWritten(violation.key).slice(0, 200)}`}: its operations are numbered`}
-              marked={numbers}
-            />
-          </details>
-        </>
-      )}
+      {core.length > 0 && <CoreExplanation run={run} viewModel={viewModel} violation={violation} core={core} />}
       <p class="actions">
         {(violation.operations.length > 0 || violation.timeNs !== null) && (
-          <Button onClick={() => show()}>Show it in the timeline</Button>
+          <Button onClick={() => showInTimeline()}>Show it in the timeline</Button>
         )}
         {core.length > 0 && (
-          <Button onClick={() => show({ lanes: "process", key: keyIndex })}>Show only this key there</Button>
+          <Button onClick={() => showInTimeline({ lanes: "process", key: keyIndex })}>Show only this key there</Button>
         )}
         <span class="muted">fingerprint {violation.fingerprint}</span>
       </p>
@@ -136,17 +162,19 @@ function One({ run, viewModel, violation, place }: Viewed & { readonly violation
   );
 }
 
-export function Why({ run, viewModel }: Viewed) {
+export function Why({ run, viewModel }: RunViewProperties) {
   const { violations } = run.payload.verdict;
-  const [all, setAll] = useState(false);
-  const shown = all ? violations : violations.slice(0, shownAtFirst);
+  const [showsAll, setShowsAll] = useState(false);
+  const shown = showsAll ? violations : violations.slice(0, initiallyShown);
   return (
     <Section id="why" title="Why" about={plural(violations.length, "violation")}>
-      {shown.map((violation, place) => (
-        <One key={place} run={run} viewModel={viewModel} violation={violation} place={place} />
+      {shown.map((violation, index) => (
+        <ViolationDetails key={index} run={run} viewModel={viewModel} violation={violation} index={index} />
       ))}
       {shown.length < violations.length && (
-        <Button onClick={() => setAll(true)}>Show {plural(violations.length - shown.length, "more violation")}</Button>
+        <Button onClick={() => setShowsAll(true)}>
+          Show {plural(violations.length - shown.length, "more violation")}
+        </Button>
       )}
     </Section>
   );

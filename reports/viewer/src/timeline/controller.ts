@@ -1,43 +1,49 @@
-// Keeps the timeline's canvases in sync with the view, and finds what is under the pointer.
+// Draws the timeline and handles the pointer on it. Preact renders the elements only once (`timeline.tsx`), and this
+// controller then redraws their canvases whenever the view changes. From top to bottom, they are:
+//
+//   overview   the whole run as one strip, with the part in view
+//   head       the time axis, phases, faults, events and leaders
+//   lanes      the operations, in an area that scrolls; a transparent overlay holds the cursor and the selection
 import { createRef } from "preact";
 import { chartOf, contextOf, fit, keepDrawn, oncePerFrame, type Chart } from "../canvas.js";
 import { listen, navigate } from "../navigate.js";
-import type { Run } from "../load.js";
+import type { Run } from "../run.js";
 import { timeScale, type View, type ViewModel } from "../view.js";
-import { drawHead, headHeight, type Spot } from "./draw-head.js";
+import { drawHead, headHeight, type Hotspot } from "./draw-head.js";
 import { drawLanes } from "./draw-lanes.js";
 import { drawOverview, overviewOf, overviewScale, type Overview } from "./draw-overview.js";
-import type { Pictured } from "./picture.js";
+import type { TimelineSnapshot } from "./picture.js";
 import { layOut, occupiedUntil, operationAt, type Layout } from "./rows.js";
 
-/** An element of the timeline that `Timeline` has drawn. */
-function part<Kind extends HTMLElement>(plot: HTMLElement, selector: string, kind: new () => Kind): Kind {
+/** Finds an element that the component `Timeline` has rendered, and checks its type. */
+function findElement<Kind extends HTMLElement>(plot: HTMLElement, selector: string, kind: new () => Kind): Kind {
   const found = plot.querySelector(selector);
   if (!(found instanceof kind)) throw new Error(`the timeline has no ${selector}`);
   return found;
 }
 
-/** What the pointer is on. */
-export type Under =
+/** What the pointer is on: an operation in the lanes, or a hotspot of the head. `x` and `y` place the tooltip. */
+export type HoverTarget =
   | { readonly kind: "operation"; readonly operation: number; readonly x: number; readonly y: number }
-  | { readonly kind: "spot"; readonly spot: Spot; readonly x: number; readonly y: number };
+  | { readonly kind: "spot"; readonly spot: Hotspot; readonly x: number; readonly y: number };
 
 const overviewHeight = 46;
 const maxLanesHeight = 620;
+/** The pointer may miss an operation by this much. */
 const hitSlackPx = 4;
 
-/** The page's one timeline, once it is rendered. */
+/** The controller of the page's one timeline. `current` is null until the timeline is rendered. */
 export const timeline = createRef<TimelineController>();
 
 export class TimelineController {
   readonly #run: Run;
   readonly #viewModel: ViewModel;
   readonly #scroller: HTMLElement;
-  /** As high as all lanes together; the canvas inside sticks to the scroller's window. */
+  /** An element as high as all lanes together, which gives the scroller its range. The canvas is only a window high. */
   readonly #spacer: HTMLElement;
-  readonly #under: (under: Under | null) => void;
+  readonly #onHover: (target: HoverTarget | null) => void;
   readonly #overview: Overview;
-  readonly #strip: CanvasRenderingContext2D;
+  readonly #overviewStrip: CanvasRenderingContext2D;
   readonly #head: CanvasRenderingContext2D;
   readonly #lanes: CanvasRenderingContext2D;
   /** A layer for the cursor and the selection, so that they do not redraw the operations. */
@@ -45,24 +51,27 @@ export class TimelineController {
   readonly #redraw: () => void;
   readonly #redrawOverlay = oncePerFrame(() => this.#drawOverlay());
   #layout: Layout;
-  #spots: readonly Spot[] = [];
+  #hotspots: readonly Hotspot[] = [];
+  /** 1 for each operation that the search has found, or null if nothing is found. */
   #matches: Uint8Array | null = null;
   #width = 0;
 
-  constructor(run: Run, viewModel: ViewModel, plot: HTMLElement, under: (under: Under | null) => void) {
+  constructor(run: Run, viewModel: ViewModel, plot: HTMLElement, onHover: (onHover: HoverTarget | null) => void) {
     this.#run = run;
     this.#viewModel = viewModel;
-    this.#scroller = part(plot, ".scroller", HTMLElement);
-    this.#spacer = part(plot, ".scroller > div", HTMLElement);
-    this.#under = under;
+    this.#scroller = findElement(plot, ".scroller", HTMLElement);
+    this.#spacer = findElement(plot, ".scroller > div", HTMLElement);
+    this.#onHover = onHover;
+
     this.#overview = overviewOf(run);
     this.#layout = layOut(run.operations, viewModel.view.lanes, viewModel.view.key, run.endNs);
-    this.#strip = contextOf(part(plot, ".overview", HTMLCanvasElement));
-    this.#head = contextOf(part(plot, ".head-holder canvas", HTMLCanvasElement));
-    this.#lanes = contextOf(part(plot, ".sticky", HTMLCanvasElement));
-    this.#overlay = contextOf(part(plot, ".overlay", HTMLCanvasElement), { alpha: true });
+    this.#overviewStrip = contextOf(findElement(plot, ".overview", HTMLCanvasElement));
+    this.#head = contextOf(findElement(plot, ".head-holder canvas", HTMLCanvasElement));
+    this.#lanes = contextOf(findElement(plot, ".sticky", HTMLCanvasElement));
+    this.#overlay = contextOf(findElement(plot, ".overlay", HTMLCanvasElement), { alpha: true });
+
     this.#redraw = keepDrawn(this.#scroller, () => this.draw());
-    this.#attach();
+    this.#addListeners();
   }
 
   get layout(): Layout {
@@ -70,12 +79,13 @@ export class TimelineController {
   }
 
   /** The input for an exported picture; undefined before the first draw. */
-  pictured(): Pictured | undefined {
+  snapshot(): TimelineSnapshot | undefined {
     if (this.#width === 0) return undefined;
     const { view } = this.#viewModel;
     return { run: this.#run, view, layout: this.#layout, matches: this.#matches, width: this.#width };
   }
 
+  /** Highlights the rows that the search has found. */
   setMatches(found: Int32Array | null): void {
     this.#matches = found === null || found.length === 0 ? null : new Uint8Array(this.#run.operations.count);
     if (this.#matches !== null) for (const row of found ?? []) this.#matches[row] = 1;
@@ -91,41 +101,47 @@ export class TimelineController {
       scroller.scrollTop = row.top - scroller.clientHeight / 2;
   }
 
-  #attach(): void {
+  #addListeners(): void {
     const scroller = this.#scroller;
-    this.#viewModel.listen((view, before) => this.#changed(view, before));
+    this.#viewModel.listen((view, before) => this.#onViewChange(view, before));
     navigate(this.#spacer, this.#viewModel, {
       click: (x, y) => this.#viewModel.set({ pinned: this.#operationAt(x, y) }),
       hover: (x, y) => {
         const operation = this.#operationAt(x, y);
-        this.#under(operation === null ? null : { kind: "operation", operation, x, y: y - scroller.scrollTop });
+        this.#onHover(operation === null ? null : { kind: "operation", operation, x, y: y - scroller.scrollTop });
       },
-      leave: () => this.#under(null),
-      scroll: (byPx) => (scroller.scrollTop += byPx),
+      leave: () => this.#onHover(null),
+      scroll: (byPx) => {
+        scroller.scrollTop += byPx;
+      },
     });
+
     navigate(this.#head.canvas, this.#viewModel, {
       click: (x, y) => {
-        const span = this.#spotAt(x, y)?.span;
+        const span = this.#hotspotAt(x, y)?.span;
         if (span != null) this.#viewModel.showAround(span.fromNs, span.toNs);
       },
       hover: (x, y) => {
-        const spot = this.#spotAt(x, y);
-        this.#under(spot === undefined ? null : { kind: "spot", spot, x, y });
+        const spot = this.#hotspotAt(x, y);
+        this.#onHover(spot === undefined ? null : { kind: "spot", spot, x, y });
       },
-      leave: () => this.#under(null),
+      leave: () => this.#onHover(null),
     });
+
     listen(scroller, { scroll: this.#redraw });
-    this.#attachOverview(this.#strip.canvas);
+    this.#addOverviewListeners(this.#overviewStrip.canvas);
   }
 
-  /** In the overview a press or a drag moves the window there. */
-  #attachOverview(overview: HTMLCanvasElement): void {
+  /** A press or a drag in the overview moves the view there. */
+  #addOverviewListeners(overview: HTMLCanvasElement): void {
     const move = (event: PointerEvent): void => {
-      if ((event.buttons & 1) === 0) return;
+      const isPrimaryButtonDown = (event.buttons & 1) !== 0;
+      if (!isPrimaryButtonDown) return;
+
       const scale = overviewScale(this.#run, this.#width);
       const ns = scale.ns(event.clientX - overview.getBoundingClientRect().left);
       const { fromNs, toNs } = this.#viewModel.view;
-      const span = this.#viewModel.wholeShown ? this.#run.endNs / 8 : toNs - fromNs;
+      const span = this.#viewModel.showsWholeRun ? this.#run.endNs / 8 : toNs - fromNs;
       this.#viewModel.show(ns - span / 2, ns + span / 2);
     };
     listen(overview, {
@@ -137,19 +153,20 @@ export class TimelineController {
     });
   }
 
-  #changed(view: View, before: View): void {
+  #onViewChange(view: View, before: View): void {
     const lanesChanged = view.lanes !== before.lanes || view.key !== before.key;
     if (lanesChanged) {
       this.#layout = layOut(this.#run.operations, view.lanes, view.key, this.#run.endNs);
       this.#scroller.scrollTop = 0;
     }
+
     const moved = view.fromNs !== before.fromNs || view.toNs !== before.toNs;
     if (lanesChanged || moved || view.violation !== before.violation) this.#redraw();
     else this.#redrawOverlay();
   }
 
-  #spotAt(x: number, y: number): Spot | undefined {
-    return this.#spots.findLast(
+  #hotspotAt(x: number, y: number): Hotspot | undefined {
+    return this.#hotspots.findLast(
       (spot) => x >= spot.left - 1 && x <= spot.right + 1 && y >= spot.top && y < spot.bottom,
     );
   }
@@ -174,25 +191,28 @@ export class TimelineController {
     this.#spacer.style.height = `${this.#layout.height}px`;
     if (scroller.clientWidth === 0) return;
     this.#width = scroller.clientWidth;
-    drawOverview(this.#chart(this.#strip, overviewHeight), this.#overview);
-    this.#spots = drawHead(this.#chart(this.#head, headHeight(this.#run)));
+
+    drawOverview(this.#chart(this.#overviewStrip, overviewHeight), this.#overview);
+    this.#hotspots = drawHead(this.#chart(this.#head, headHeight(this.#run)));
     const { scrollTop } = scroller;
     drawLanes({ ...this.#chart(this.#lanes, height), scrollTop, layout: this.#layout, matches: this.#matches });
     this.#drawOverlay();
   }
 
-  /** The time under the pointer, and the operation that stays selected. */
+  /** Draws a line at the time under the pointer, and a frame with dashed guides around the selected operation. */
   #drawOverlay(): void {
     if (this.#width === 0) return;
     const scroller = this.#scroller;
     const { context, width, height, view, scale, colours } = this.#chart(this.#overlay, scroller.clientHeight);
     this.#overlay.clearRect(0, 0, width, height);
+
     if (view.hoverNs !== null) {
       context.fillStyle = colours.muted;
       context.globalAlpha = 0.6;
       context.fillRect(Math.round(scale.x(view.hoverNs)), 0, 1, height);
       context.globalAlpha = 1;
     }
+
     const { pinned } = view;
     const row = pinned === null ? undefined : this.#layout.rows[this.#layout.rowOf[pinned] ?? -1];
     if (pinned === null || row === undefined) return;
@@ -200,11 +220,13 @@ export class TimelineController {
     const from = scale.x(this.#run.operations.callNs[pinned] ?? 0);
     const to = scale.x(occupiedUntil(this.#run.operations, pinned, this.#run.endNs));
     if (to < scale.left || from > scale.right) return;
+
     const left = Math.max(from, scale.left) - 2;
     const right = Math.max(Math.min(to, scale.right) + 2, left + 5);
     context.strokeStyle = colours.text;
     context.lineWidth = 2;
     context.strokeRect(left, top + 0.5, right - left, row.height - 1);
+
     context.globalAlpha = 0.35;
     context.setLineDash([3, 3]);
     context.lineWidth = 1;

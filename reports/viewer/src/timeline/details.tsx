@@ -1,31 +1,42 @@
-// An operation's tooltip and details, and the table of the operations in view.
+// The texts that go with the timeline: the tooltip under the pointer, the panel of the selected operation, and a table
+// of the operations in view for readers who cannot see the canvas.
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { areTransactions, outcomeInfo, outcomeOk, outcomes } from "../../../columns.js";
-import { around, OperationsTable, outcomeSigns } from "../around.js";
+import { areTransactions, outcomeInfo, outcomeOk, outcomes } from "../../../encoding/columns.js";
+import { OperationsTable, outcomeSigns, withNeighbours } from "../operations-table.js";
 import { duration, plural, seconds } from "../format.js";
-import { coreIn, describe, labelOf, operationOf, whoOf, type Run } from "../load.js";
-import { Button } from "../parts.js";
-import { debounced, useView, type Viewed } from "../view.js";
-import type { Under } from "./controller.js";
+import { describeOperation, labelOf } from "../describe-operation.js";
+import { selectedCore, operationOf, describeClient, type Run } from "../run.js";
+import { Button } from "../components.js";
+import { debounced, useView, type RunViewProperties } from "../view.js";
+import type { HoverTarget } from "./controller.js";
 import { operationsInView } from "./rows.js";
 
-const tableRows = 200;
+const maxTableRows = 200;
 
-export function Tooltip({ run, under, width }: { readonly run: Run; readonly under: Under; readonly width: number }) {
+export function Tooltip({
+  run,
+  target,
+  width,
+}: {
+  readonly run: Run;
+  readonly target: HoverTarget;
+  readonly width: number;
+}) {
   const style = {
-    left: `${Math.min(under.x + 14, Math.max(8, width - 300))}px`,
-    top: `${under.y + 16}px`,
+    left: `${Math.min(target.x + 14, Math.max(8, width - 300))}px`,
+    top: `${target.y + 16}px`,
   };
-  if (under.kind === "spot")
+  if (target.kind === "spot")
     return (
       <div class="tooltip" style={style} aria-hidden="true">
-        <strong>{under.spot.title}</strong>
-        {under.spot.lines.map((line) => (
+        <strong>{target.spot.title}</strong>
+        {target.spot.lines.map((line) => (
           <div key={line}>{line}</div>
         ))}
       </div>
     );
-  const { operation } = under;
+
+  const { operation } = target;
   const named = operationOf(run, operation);
   const { callNs, endNs, outcome, key } = named;
   const error = run.operations.error(operation);
@@ -35,7 +46,7 @@ export function Tooltip({ run, under, width }: { readonly run: Run; readonly und
       <div>
         {outcomeSigns[outcome]} {outcomes[outcome]} · key <span class="value">{key}</span>
       </div>
-      <div>{whoOf(named)}</div>
+      <div>{describeClient(named)}</div>
       <div>
         {seconds(callNs, 4)} – {endNs === null ? "open" : `${seconds(endNs, 4)} (${duration(endNs - callNs)})`}
       </div>
@@ -44,17 +55,19 @@ export function Tooltip({ run, under, width }: { readonly run: Run; readonly und
   );
 }
 
-/** All that is known of the selected operation. */
-export function Details({ run, viewModel, operation }: Viewed & { readonly operation: number }) {
+/** The panel that shows every recorded field of the selected operation, and its neighbours on the same key. */
+export function Details({ run, viewModel, operation }: RunViewProperties & { readonly operation: number }) {
   const { operations } = run;
   const { callNs, endNs, outcome, key, process, node } = operationOf(run, operation);
   const systemIndex = operations.systemIndex[operation] ?? Number.NaN;
   const lagUs = operations.lagUs[operation] ?? 0;
   const attempts = operations.attempts[operation] ?? -1;
-  const { asked, answered } = describe(run, operation);
-  const facts: readonly (readonly [string, string | null])[] = [
+  const { asked, answered } = describeOperation(run, operation);
+
+  // Each fact is a name and a value. A fact whose value is null is not shown.
+  const facts: readonly (readonly [name: string, value: string | null])[] = [
     ["operation", asked],
-    // The line above shortens long lists.
+    // The request of a transaction is shown with long lists shortened, so its answer is shown in full.
     ["answer", areTransactions(operations) && outcome === outcomeOk ? operations.output(operation) : answered],
     ["outcome", outcomes[outcome] ?? null],
     ["key", key],
@@ -70,9 +83,11 @@ export function Details({ run, viewModel, operation }: Viewed & { readonly opera
     ["error", operations.error(operation)],
     ["number", `${operation}`],
   ];
+
   const violation = useView(viewModel, (view) => view.violation);
-  const core = coreIn(run, { violation });
-  const nearby = useMemo(() => around(run, [operation], 5, 6), [run, operation]);
+  const core = selectedCore(run, { violation });
+  const nearby = useMemo(() => withNeighbours(run, [operation], 5, 6), [run, operation]);
+
   return (
     <section class="details panel" aria-label="Selected operation">
       <header>
@@ -106,14 +121,16 @@ export function Details({ run, viewModel, operation }: Viewed & { readonly opera
 }
 
 /** The operations in view, as text. */
-export function InView({ run, viewModel }: Viewed) {
-  const called = () => operationsInView(run.operations, viewModel.view, tableRows);
-  const [rows, setRows] = useState(called);
+export function InView({ run, viewModel }: RunViewProperties) {
+  const rowsInView = () => operationsInView(run.operations, viewModel.view, maxTableRows);
+  const [rows, setRows] = useState(rowsInView);
   const violation = useView(viewModel, (view) => view.violation);
-  useEffect(() => viewModel.listenToSpan(debounced(() => setRows(called()), 200)), [run, viewModel]);
+  useEffect(() => viewModel.listenToSpan(debounced(() => setRows(rowsInView()), 200)), [run, viewModel]);
+
   if (rows.length === 0) return <p class="muted">No operation was called in this span.</p>;
-  const many = rows.length === tableRows ? `The first ${tableRows} operations` : plural(rows.length, "operation");
-  const caption = `${many} called in view`;
-  const marked = coreIn(run, { violation });
+  const subject =
+    rows.length === maxTableRows ? `The first ${maxTableRows} operations` : plural(rows.length, "operation");
+  const caption = `${subject} called in view`;
+  const marked = selectedCore(run, { violation });
   return <OperationsTable run={run} viewModel={viewModel} rows={rows} caption={caption} marked={marked} showKey />;
 }

@@ -1,11 +1,13 @@
-// Draws the operations. A sparse row shows each operation. A dense row shades each pixel by its
-// load, with ticks for failures and indeterminate outcomes. The work depends on the size of the picture,
-// not of the run.
+// Draws the operations in the lanes of the timeline, as `rows.ts` has laid them out. A row with few operations in view
+// is "sparse", and shows each as a bar. A row with about one or more for each pixel is "dense". There, each pixel is
+// shaded by the share of its time in which an operation was under way, and ticks mark failures and indeterminate
+// outcomes. So the work depends on the size of the picture, and not on the length of the run.
 import { countWhile } from "../../../../common/count-while.js";
-import { outcomeFail, outcomeOk } from "../../../columns.js";
+import { outcomeFail, outcomeOk } from "../../../encoding/columns.js";
 import { cross, drawBackground, drawViolationLines, drawName, tintFaults, type Chart } from "../canvas.js";
-import { badgeOf, coreIn, labelOf } from "../load.js";
-import { functionColour, inkOn } from "../palette.js";
+import { labelOf } from "../describe-operation.js";
+import { badgeOf, selectedCore } from "../run.js";
+import { functionColour, textColourOn } from "../palette.js";
 import { calledBefore, occupiedUntil, type Layout, type Row } from "./rows.js";
 
 export interface LanesPicture extends Chart {
@@ -17,40 +19,44 @@ export interface LanesPicture extends Chart {
 
 const labelFont = "11px system-ui, sans-serif";
 const barFont = "10.5px ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans Mono', monospace";
-/** Shades of a pixel that stands for many operations. */
-const shades = 5;
-/** Width of a letter of `barFont`: it is monospaced, so nothing has to be measured. */
+/** A pixel of a dense row has one of this many shades. */
+const shadeCount = 5;
+/** The width of a letter of `barFont`. That font is monospaced, so no text has to be measured. */
 const letterPx = 6.4;
 /** A row with more operations in view gets no labels, which would be unreadable. */
-const labelledBars = 120;
+const maxLabelledBars = 120;
 
 /** A row with more operations per pixel is drawn by density. */
-const barsPerPixel = 0.8;
+const maxBarsPerPixel = 0.8;
 
 /** The lanes or rows that reach into the picture, with their tops counted from its top. */
-function visible<Band extends Pick<Row, "top" | "height">>({ scrollTop, height }: LanesPicture, all: readonly Band[]) {
-  return all
+function visibleBands<Band extends Pick<Row, "top" | "height">>(
+  { scrollTop, height }: LanesPicture,
+  bands: readonly Band[],
+) {
+  return bands
     .filter((band) => band.top <= scrollTop + height && band.top + band.height >= scrollTop)
     .map((band) => ({ ...band, top: band.top - scrollTop }));
 }
 
 /** Draws the lanes with their names, and tints those of each fault's targets. */
-function laneFrames(picture: LanesPicture): void {
+function drawLaneFrames(picture: LanesPicture): void {
   const { context, width, scale, layout, colours, run } = picture;
   context.textBaseline = "middle";
   context.font = labelFont;
-  const narrow = scale.left < 100;
-  for (const lane of visible(picture, layout.lanes)) {
+  const isNarrow = scale.left < 100;
+  for (const lane of visibleBands(picture, layout.lanes)) {
     const { top } = lane;
     const node = run.operations.nodes[lane.node];
     const faults = run.faults.filter(({ nodes }) => node !== undefined && nodes.has(node));
     tintFaults(picture, top, lane.height, faults);
+
     context.fillStyle = colours.grid;
     context.fillRect(0, Math.round(top + lane.height) - 1, width, 1);
     const middle = top + lane.height / 2;
     context.fillStyle = colours.text;
     context.textAlign = "left";
-    const label = narrow ? (lane.shortLabel ?? lane.label) : lane.label;
+    const label = isNarrow ? (lane.shortLabel ?? lane.label) : lane.label;
     const detailPx = Math.min(context.measureText(lane.detail).width, (scale.left - 14) / 2);
     drawName(context, label, 2, middle, scale.left - 14 - detailPx);
     context.fillStyle = colours.muted;
@@ -62,20 +68,28 @@ function laneFrames(picture: LanesPicture): void {
 
 /** A row as the picture shows it. */
 interface ShownRow extends Row {
-  /** Places of the operations that reach into the picture. */
+  /** The operations in view are those from this index of the row's `operations`… */
   readonly from: number;
+  /** …up to, but not including, this index. */
   readonly to: number;
   readonly barTop: number;
   readonly barHeight: number;
-  /** When the operation at a place was called. */
-  readonly call: (place: number) => number;
+  /** When the operation at an index of the row was called. */
+  readonly call: (index: number) => number;
+}
+
+/** The pixels that stay free above and below the bars of a row. */
+function barGap(rowHeight: number): number {
+  if (rowHeight >= 16) return 4;
+  return rowHeight >= 10 ? 2 : 1;
 }
 
 function shownRow({ run: { operations, endNs }, scale }: LanesPicture, row: Row): ShownRow {
-  const call = (place: number): number => operations.callNs[row.operations[place] ?? 0] ?? 0;
+  const call = (index: number): number => operations.callNs[row.operations[index] ?? 0] ?? 0;
   let from = calledBefore(operations, scale.fromNs, row.operations);
+  // An operation that was called before the view may still reach into it.
   if (from > 0 && occupiedUntil(operations, row.operations[from - 1] ?? 0, endNs) >= scale.fromNs) from--;
-  const gap = row.height >= 16 ? 4 : row.height >= 10 ? 2 : 1;
+  const gap = barGap(row.height);
   const barTop = Math.round(row.top) + gap - (row.height >= 16 ? 1 : 0);
   const to = Math.max(from, calledBefore(operations, scale.toNs, row.operations));
   return { ...row, from, to, barTop, barHeight: row.height - 2 * gap, call };
@@ -87,47 +101,54 @@ interface Bar {
   readonly width: number;
 }
 
-/** The first place whose value is at least `wanted`. It gallops, because that place is near `from`. */
-function reach(from: number, to: number, wanted: number, of: (place: number) => number): number {
+/**
+ * The first index from `from` on whose value is at least `target`. That index is usually near, so the search doubles
+ * its steps before it bisects (galloping search).
+ */
+function gallopTo(from: number, to: number, target: number, valueAt: (index: number) => number): number {
   let step = 1;
   let near = from;
-  while (near + step < to && of(near + step) < wanted) {
+  while (near + step < to && valueAt(near + step) < target) {
     near += step;
     step *= 2;
   }
-  return near + countWhile(Math.min(to - near, step), (offset) => of(near + offset) < wanted);
+  return near + countWhile(Math.min(to - near, step), (offset) => valueAt(near + offset) < target);
 }
 
 /** Draws a dense row from its running sums, one column for each pixel. */
 function drawDense({ context, scale, colours }: LanesPicture, row: ShownRow): void {
   const { from, to, barTop, barHeight, call } = row;
-  const buckets: number[][] = Array.from({ length: shades }, () => []);
+  // Neighbouring pixels of one shade form a run, which is drawn as one rectangle. Each run takes two numbers: x, width.
+  const runsByShade: number[][] = Array.from({ length: shadeCount }, () => []);
   const fails: number[] = [];
   const infos: number[] = [];
-  let place = from;
+  let index = from;
   let runShade = -1;
   let runLeft = 0;
+
   for (let x = Math.floor(scale.left); x <= scale.right; x++) {
-    const next = x === Math.ceil(scale.right) ? to : reach(place, to, scale.ns(x + 1), call);
-    const busy = ((row.busyNs[next] ?? 0) - (row.busyNs[place] ?? 0)) / scale.nsPerPx;
-    const shade = next === place ? -1 : Math.min(shades - 1, Math.floor(busy * shades));
-    if ((row.fails[next] ?? 0) > (row.fails[place] ?? 0)) fails.push(x);
-    if ((row.infos[next] ?? 0) > (row.infos[place] ?? 0)) infos.push(x);
+    const next = x === Math.ceil(scale.right) ? to : gallopTo(index, to, scale.ns(x + 1), call);
+    const busyShare = ((row.busyNs[next] ?? 0) - (row.busyNs[index] ?? 0)) / scale.nsPerPx;
+    const shade = next === index ? -1 : Math.min(shadeCount - 1, Math.floor(busyShare * shadeCount));
+    if ((row.fails[next] ?? 0) > (row.fails[index] ?? 0)) fails.push(x);
+    if ((row.infos[next] ?? 0) > (row.infos[index] ?? 0)) infos.push(x);
     if (shade !== runShade) {
-      if (runShade >= 0) buckets[runShade]?.push(runLeft, x - runLeft);
+      if (runShade >= 0) runsByShade[runShade]?.push(runLeft, x - runLeft);
       runShade = shade;
       runLeft = x;
     }
-    place = next;
+    index = next;
   }
-  if (runShade >= 0) buckets[runShade]?.push(runLeft, scale.right - runLeft);
+  if (runShade >= 0) runsByShade[runShade]?.push(runLeft, scale.right - runLeft);
+
   context.fillStyle = colours.put;
-  for (const [shade, runs] of buckets.entries()) {
-    context.globalAlpha = 0.3 + (0.7 * shade) / (shades - 1);
+  for (const [shade, runs] of runsByShade.entries()) {
+    context.globalAlpha = 0.3 + (0.7 * shade) / (shadeCount - 1);
     for (let index = 0; index < runs.length; index += 2)
       context.fillRect(runs[index] ?? 0, barTop, runs[index + 1] ?? 1, barHeight);
   }
   context.globalAlpha = 1;
+
   context.fillStyle = colours.fail;
   for (const x of fails) context.fillRect(x, barTop, 1.5, Math.max(3, barHeight * 0.45));
   context.fillStyle = colours.info;
@@ -139,12 +160,14 @@ function drawSparse(picture: LanesPicture, row: ShownRow): void {
   const { from, to, barTop, barHeight } = row;
   const { context, scale, run, colours } = picture;
   const { operations } = run;
+  // For each function, the answered operations as pairs of numbers: x, width.
   const byFunction = new Map<number, number[]>();
-  const odd: Bar[] = [];
+  const notOk: Bar[] = [];
   const bars: Bar[] = [];
-  const labelled = to - from <= labelledBars && barHeight >= 9;
-  for (let place = from; place < to; place++) {
-    const operation = row.operations[place] ?? 0;
+  const isLabelled = to - from <= maxLabelledBars && barHeight >= 9;
+
+  for (let index = from; index < to; index++) {
+    const operation = row.operations[index] ?? 0;
     const left = Math.max(scale.x(operations.callNs[operation] ?? 0), scale.left - 4);
     const right = Math.min(scale.x(occupiedUntil(operations, operation, run.endNs)), scale.right + 4);
     // Leave a thin gap between adjacent operations.
@@ -152,12 +175,13 @@ function drawSparse(picture: LanesPicture, row: ShownRow): void {
     const isOk = operations.outcome[operation] === outcomeOk;
     if (isOk) {
       const code = operations.function[operation] ?? 0;
-      const own = byFunction.get(code);
-      if (own === undefined) byFunction.set(code, [left, width]);
-      else own.push(left, width);
-    } else odd.push({ operation, left, width });
-    if (labelled) bars.push({ operation, left, width });
+      const boxes = byFunction.get(code);
+      if (boxes === undefined) byFunction.set(code, [left, width]);
+      else boxes.push(left, width);
+    } else notOk.push({ operation, left, width });
+    if (isLabelled) bars.push({ operation, left, width });
   }
+
   for (const [code, boxes] of byFunction) {
     const colour = functionColour(operations.functions[code] ?? "");
     context.fillStyle = colours[colour];
@@ -166,12 +190,12 @@ function drawSparse(picture: LanesPicture, row: ShownRow): void {
     for (let index = 0; index < boxes.length; index += 2)
       context.fillRect(boxes[index] ?? 0, barTop + inset, boxes[index + 1] ?? 1, barHeight - 2 * inset);
   }
-  for (const bar of odd) drawOdd(picture, bar, row);
-  if (labelled) drawLabels(picture, bars, row);
+  for (const bar of notOk) drawNotOk(picture, bar, row);
+  if (isLabelled) drawLabels(picture, bars, row);
 }
 
 /** Draws a failure as a crossed box, and an indeterminate outcome as a pale box with an open end. */
-function drawOdd(picture: LanesPicture, { operation, left, width }: Bar, { barTop, barHeight }: ShownRow): void {
+function drawNotOk(picture: LanesPicture, { operation, left, width }: Bar, { barTop, barHeight }: ShownRow): void {
   const { context, colours, run } = picture;
   if (run.operations.outcome[operation] === outcomeFail) {
     context.strokeStyle = colours.fail;
@@ -199,30 +223,32 @@ function drawLabels(picture: LanesPicture, bars: readonly Bar[], { barTop, barHe
     const start = Math.max(left, scale.left);
     const end = Math.min(left + width, scale.right);
     const text = labelOf(run, operation).slice(0, 80);
-    const inside = Math.floor((end - start - 8) / letterPx);
-    const besideFrom = end + (coreIn(run, view).has(operation) ? 22 : 3);
-    const beside = Math.floor(((bars[index + 1]?.left ?? scale.right) - besideFrom - 4) / letterPx);
+    const lettersInside = Math.floor((end - start - 8) / letterPx);
+    const besideFrom = end + (selectedCore(run, view).has(operation) ? 22 : 3);
+    const lettersBeside = Math.floor(((bars[index + 1]?.left ?? scale.right) - besideFrom - 4) / letterPx);
+
     const middle = barTop + barHeight / 2 + 0.5;
-    if (inside < text.length && beside >= text.length) {
+    if (lettersInside < text.length && lettersBeside >= text.length) {
       context.fillStyle = colours.muted;
       context.fillText(text, besideFrom, middle);
-    } else if (inside >= 3) {
+    } else if (lettersInside >= 3) {
       const name = run.operations.functions[run.operations.function[operation] ?? 0] ?? "";
-      context.fillStyle = run.operations.outcome[operation] === outcomeOk ? colours[inkOn(name)] : colours.text;
-      context.fillText(text.length <= inside ? text : `${text.slice(0, inside - 1)}…`, start + 4, middle);
+      context.fillStyle = run.operations.outcome[operation] === outcomeOk ? colours[textColourOn(name)] : colours.text;
+      context.fillText(text.length <= lettersInside ? text : `${text.slice(0, lettersInside - 1)}…`, start + 4, middle);
     }
   }
 }
 
 /** Draws a line from the first indeterminate outcome to the end, since it may take effect until then. */
-function drawTail(picture: LanesPicture, row: ShownRow): void {
+function drawIndeterminateTail(picture: LanesPicture, row: ShownRow): void {
   const { context, scale, run, colours } = picture;
   const { operations } = run;
-  const operation = row.operations[countWhile(row.operations.length, (place) => row.infos[place + 1] === 0)];
+  const operation = row.operations[countWhile(row.operations.length, (index) => row.infos[index + 1] === 0)];
   if (operation === undefined) return;
   const fromX = Math.max(scale.x(occupiedUntil(operations, operation, run.endNs)), scale.left);
   const toX = Math.min(scale.x(run.endNs), scale.right);
   if (toX <= fromX) return;
+
   context.strokeStyle = colours.info;
   context.lineWidth = 1;
   context.setLineDash([2, 3]);
@@ -235,13 +261,13 @@ function drawTail(picture: LanesPicture, row: ShownRow): void {
 
 /**
  * Outlines a search match, or a numbered operation of the violation.
- * `numbered` holds the x of each row's last number, so that numbers do not overlap.
+ * `lastBadgeX` holds the x of the last number in each row, so that numbers do not overlap.
  */
 function drawMarked(
   picture: LanesPicture,
   operation: number,
   number: number | null = null,
-  numbered: Map<number, number> = new Map(),
+  lastBadgeX: Map<number, number> = new Map(),
 ): void {
   const { context, scale, run, layout, colours, scrollTop, height } = picture;
   const row = layout.rows[layout.rowOf[operation] ?? -1];
@@ -251,17 +277,20 @@ function drawMarked(
   const from = scale.x(run.operations.callNs[operation] ?? 0);
   const to = scale.x(occupiedUntil(run.operations, operation, run.endNs));
   if (to < scale.left - 8 || from > scale.right + 8) return;
+
   const left = Math.max(from, scale.left) - 1.5;
   const width = Math.max(Math.min(to, scale.right) - left + 1.5, 4);
   context.strokeStyle = number !== null ? colours.bad : colours.accent;
   context.lineWidth = number !== null ? 2.5 : 1.5;
   context.strokeRect(left, top + 1.5, width, row.height - 3);
   if (number === null) return;
+
   const radius = Math.min(8, row.height / 2 + 1);
-  const before = numbered.get(row.top) ?? Number.NEGATIVE_INFINITY;
+  const before = lastBadgeX.get(row.top) ?? Number.NEGATIVE_INFINITY;
   const beside = Math.max(left + width + radius + 3, scale.left + radius, before + 2 * radius + 1);
   const x = Math.min(beside, scale.right - radius);
-  numbered.set(row.top, x);
+  lastBadgeX.set(row.top, x);
+
   context.fillStyle = colours.bad;
   context.beginPath();
   context.arc(x, top + row.height / 2, radius, 0, Math.PI * 2);
@@ -273,18 +302,19 @@ function drawMarked(
   context.textAlign = "left";
 }
 
+/** Outlines the row's matches of the search. If the row is crowded, each match is only a thin line. */
 function drawMatches(picture: LanesPicture, row: ShownRow, matches: Uint8Array): void {
   const { scale, context, colours } = picture;
   let lastX = Number.NEGATIVE_INFINITY;
-  const crowded = row.to - row.from > (scale.right - scale.left) / 3;
-  for (let place = row.from; place < row.to; place++) {
-    const operation = row.operations[place] ?? 0;
+  const isCrowded = row.to - row.from > (scale.right - scale.left) / 3;
+  for (let index = row.from; index < row.to; index++) {
+    const operation = row.operations[index] ?? 0;
     if (matches[operation] !== 1) continue;
-    if (!crowded) {
+    if (!isCrowded) {
       drawMarked(picture, operation);
       continue;
     }
-    const x = Math.round(scale.x(row.call(place)));
+    const x = Math.round(scale.x(row.call(index)));
     if (x - lastX < 2) continue;
     lastX = x;
     context.fillStyle = colours.accent;
@@ -295,19 +325,21 @@ function drawMatches(picture: LanesPicture, row: ShownRow, matches: Uint8Array):
 export function drawLanes(picture: LanesPicture): void {
   const { context, height, scale, run, view, layout, matches } = picture;
   drawBackground(picture);
-  laneFrames(picture);
+  drawLaneFrames(picture);
   drawViolationLines(picture);
+
   context.save();
   context.beginPath();
   context.rect(scale.left, 0, scale.right - scale.left, height);
   context.clip();
-  for (const row of visible(picture, layout.rows).map((one) => shownRow(picture, one))) {
-    drawTail(picture, row);
-    if (row.to - row.from > (scale.right - scale.left) * barsPerPixel) drawDense(picture, row);
+  for (const row of visibleBands(picture, layout.rows).map((band) => shownRow(picture, band))) {
+    drawIndeterminateTail(picture, row);
+    if (row.to - row.from > (scale.right - scale.left) * maxBarsPerPixel) drawDense(picture, row);
     else drawSparse(picture, row);
     if (matches !== null) drawMatches(picture, row, matches);
   }
-  const numbered = new Map<number, number>();
-  for (const [operation, number] of coreIn(run, view)) drawMarked(picture, operation, number, numbered);
+
+  const lastBadgeX = new Map<number, number>();
+  for (const [operation, number] of selectedCore(run, view)) drawMarked(picture, operation, number, lastBadgeX);
   context.restore();
 }

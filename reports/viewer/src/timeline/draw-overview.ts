@@ -1,53 +1,66 @@
-// Draws the whole run as one strip: load, failures, faults, violations and the current view.
-import { outcomeOk } from "../../../columns.js";
-import type { Run } from "../load.js";
+// Draws the overview above the timeline: the whole run as one strip, with a histogram of its calls, its faults and its
+// violations. The part that is not in view is dimmed.
+import { outcomeOk } from "../../../encoding/columns.js";
+import type { Run } from "../run.js";
 import { clear, type Chart } from "../canvas.js";
 import { mergedSpans } from "../faults.js";
-import { timeScale, wholeOf, type TimeScale } from "../view.js";
+import { timeScale, wholeRunSpan, type TimeScale } from "../view.js";
 
 const bucketCount = 600;
 
-export type Overview = ReturnType<typeof overviewOf>;
-
-/** Counts calls, and among them those that failed or stayed unknown, in slices of the run. */
-export function overviewOf({ operations, endNs }: Run) {
-  const calls = new Uint32Array(bucketCount);
-  const troubled = new Uint32Array(bucketCount);
-  for (let row = 0; row < operations.count; row++) {
-    const at = Math.floor(((operations.callNs[row] ?? 0) / endNs) * bucketCount);
-    const bucket = Math.min(bucketCount - 1, Math.max(0, at));
-    calls[bucket] = (calls[bucket] ?? 0) + 1;
-    if (operations.outcome[row] !== outcomeOk) troubled[bucket] = (troubled[bucket] ?? 0) + 1;
-  }
-  // A burst, such as the final reads, may be cut off at the top rather than flatten all the rest.
-  const highest = Math.max(1, (calls.toSorted()[Math.floor(bucketCount * 0.97)] ?? 1) * 1.15);
-  return { calls, troubled, highest };
+/** The histogram of a run, which is cut into `bucketCount` slices of time. */
+export interface Overview {
+  /** The number of calls in each slice. */
+  readonly calls: Uint32Array;
+  /** How many of those did not end with `ok`. */
+  readonly notOk: Uint32Array;
+  /** The count that fills the strip's height. */
+  readonly highest: number;
 }
 
-export const overviewScale = ({ endNs }: Run, width: number): TimeScale => timeScale(wholeOf(endNs), width);
+export function overviewOf({ operations, endNs }: Run): Overview {
+  const calls = new Uint32Array(bucketCount);
+  const notOk = new Uint32Array(bucketCount);
+  for (let row = 0; row < operations.count; row++) {
+    const exactBucket = Math.floor(((operations.callNs[row] ?? 0) / endNs) * bucketCount);
+    const bucket = Math.min(bucketCount - 1, Math.max(0, exactBucket));
+    calls[bucket] = (calls[bucket] ?? 0) + 1;
+    if (operations.outcome[row] !== outcomeOk) notOk[bucket] = (notOk[bucket] ?? 0) + 1;
+  }
+
+  // A burst, such as the final reads, may be cut off at the top rather than flatten all the rest.
+  const highest = Math.max(1, (calls.toSorted()[Math.floor(bucketCount * 0.97)] ?? 1) * 1.15);
+  return { calls, notOk, highest };
+}
+
+export const overviewScale = ({ endNs }: Run, width: number): TimeScale => timeScale(wholeRunSpan(endNs), width);
 
 export function drawOverview(chart: Chart, overview: Overview): void {
   const { context, width, height, run, colours, view } = chart;
   const scale = overviewScale(run, width);
   clear(chart);
+
   for (const { fromNs, toNs } of mergedSpans(run.faults)) {
     context.fillStyle = colours["fault-tint-strong"];
     context.fillRect(scale.x(fromNs), 0, Math.max(1.5, scale.x(toNs) - scale.x(fromNs)), height);
     context.fillStyle = colours.fault;
     context.fillRect(scale.x(fromNs), 0, Math.max(1.5, scale.x(toNs) - scale.x(fromNs)), 3);
   }
-  const base = height - 2;
-  const step = (scale.x(run.endNs) - scale.x(0)) / bucketCount;
+
+  const baseline = height - 2;
+  const bucketWidth = (scale.x(run.endNs) - scale.x(0)) / bucketCount;
   for (let bucket = 0; bucket < bucketCount; bucket++) {
-    const x = scale.x(0) + bucket * step;
-    const tall = (n: number): number => (n === 0 ? 0 : Math.max(1, Math.min(1, n / overview.highest) * (height - 12)));
-    const all = tall(overview.calls[bucket] ?? 0);
-    const bad = tall(overview.troubled[bucket] ?? 0);
+    const x = scale.x(0) + bucket * bucketWidth;
+    const heightOf = (n: number): number =>
+      n === 0 ? 0 : Math.max(1, Math.min(1, n / overview.highest) * (height - 12));
+    const callsHeight = heightOf(overview.calls[bucket] ?? 0);
+    const notOkHeight = heightOf(overview.notOk[bucket] ?? 0);
     context.fillStyle = colours.get;
-    context.fillRect(x, base - all, step + 0.3, all);
+    context.fillRect(x, baseline - callsHeight, bucketWidth + 0.3, callsHeight);
     context.fillStyle = colours.info;
-    context.fillRect(x, base - bad, step + 0.3, bad);
+    context.fillRect(x, baseline - notOkHeight, bucketWidth + 0.3, notOkHeight);
   }
+
   for (const { timeNs } of run.payload.verdict.violations) {
     if (timeNs === null) continue;
     const x = scale.x(timeNs);
@@ -59,6 +72,7 @@ export function drawOverview(chart: Chart, overview: Overview): void {
     context.lineTo(x, 9);
     context.fill();
   }
+
   const left = Math.max(scale.x(view.fromNs), scale.left);
   const right = Math.min(scale.x(view.toNs), scale.right);
   context.fillStyle = colours.page;
@@ -71,6 +85,7 @@ export function drawOverview(chart: Chart, overview: Overview): void {
     context.lineWidth = 1.5;
     context.strokeRect(left + 0.75, 0.75, Math.max(right - left - 1.5, 3), height - 1.5);
   }
+
   context.fillStyle = colours.muted;
   context.font = "11px system-ui, sans-serif";
   context.textBaseline = "middle";

@@ -1,41 +1,55 @@
-// Exports operations as a history file in Minos' format. Events keep their exact order, and times
-// are rounded to microseconds.
-// - `these` exports only the chosen operations.
-// - `their keys` exports the prefix of their keys up to the view's end, for `minos check`.
+// Rebuilds a history file in Minos' format from the columns of a report. Events keep their exact order, but their times
+// are rounded to microseconds. There are two kinds of export:
+//
+// - `these` has only the chosen operations. They cannot be judged alone, because the writes before them are missing.
+// - `their keys` has every operation on the keys of the chosen ones, from the start of the run until the end of the
+//   view. `minos check` can judge that file.
 import type { HistoryEvent, JsonValue } from "../../../../history/index.js";
-import { areTransactions, outcomes } from "../../../columns.js";
+import { areTransactions, outcomes } from "../../../encoding/columns.js";
 import { isRecorded, pageClock } from "../../../payload.js";
-import { operationOf, type Run } from "../load.js";
+import { operationOf, type Run } from "../run.js";
 import { isolationOf } from "../../../verdict-labels.js";
 
 export type ExportKind = "these" | "their keys";
 
 /** A page should not have to build a file larger than this; the run's folder has all of it. */
-const operationsLimit = 1_000_000;
+const maxOperations = 1_000_000;
 
 export type HistoryFile =
   | { readonly ok: true; readonly text: string; readonly operations: number }
   | { readonly ok: false; readonly problem: string };
 
 /** All operations on the same keys up to a time; on all keys if the history is not keyed. */
-function untilOf(run: Run, chosen: readonly number[], toNs: number): readonly number[] {
+function prefixOnSameKeys(run: Run, chosen: readonly number[], toNs: number): readonly number[] {
   const { operations } = run;
   const keys = new Set(chosen.map((row) => operations.key[row] ?? 0));
-  const all: number[] = [];
+  const rows: number[] = [];
   for (let row = 0; row < operations.count; row++)
     if ((operations.callNs[row] ?? 0) <= toNs && (!run.payload.run.keyed || keys.has(operations.key[row] ?? 0)))
-      all.push(row);
-  return all;
+      rows.push(row);
+  return rows;
 }
 
-/** Throws a SyntaxError if the text was cut for the page. */
-const valueOf = (text: string | null): JsonValue => JSON.parse(text ?? "null") as JsonValue;
+/** Throws a SyntaxError if the report has truncated the value. */
+const parseValue = (text: string | null): JsonValue => JSON.parse(text ?? "null") as JsonValue;
 
-/** An operation's events, each with its position in the history and its time. */
-function eventsOf(run: Run, row: number, untilNs: number): readonly (readonly [number, number, HistoryEvent])[] {
+interface PositionedEvent {
+  /** The event's position among all calls and ends of the history. */
+  readonly position: number;
+  readonly timeNs: number;
+  readonly event: HistoryEvent;
+}
+
+/** A long error may be truncated, and is then kept as text. That is harmless, because no checker judges errors. */
+function parseError(text: string): JsonValue {
+  return text.startsWith('"') && text.endsWith('"') ? parseValue(text) : text;
+}
+
+/** The call of an operation, and its end unless that lies after `untilNs`. */
+function eventsOf(run: Run, row: number, untilNs: number): readonly PositionedEvent[] {
   const { operations } = run;
   const { process, function: name, key, node, callNs, endNs, outcome } = operationOf(run, row);
-  const common = { process, function: name, key: areTransactions(operations) ? null : valueOf(key) };
+  const common = { process, function: name, key: areTransactions(operations) ? null : parseValue(key) };
   const phase = operations.phases[operations.phase[row] ?? -1];
   const call = {
     type: "invoke",
@@ -43,12 +57,12 @@ function eventsOf(run: Run, row: number, untilNs: number): readonly (readonly [n
     ...common,
     thread: operations.thread[row] ?? 0,
     node,
-    input: valueOf(operations.input(row)),
+    input: parseValue(operations.input(row)),
     ...(phase === undefined ? {} : { phase }),
   } as HistoryEvent;
-  const callPlace = operations.callPlace[row] ?? 0;
-  const endPlace = operations.endPlace[row] ?? 0;
-  if (endNs === null || endNs > untilNs) return [[callPlace, callNs, call]];
+  const positionedCall = { position: operations.callPosition[row] ?? 0, timeNs: callNs, event: call };
+  if (endNs === null || endNs > untilNs) return [positionedCall];
+
   const error = operations.error(row);
   const attempts = operations.attempts[row] ?? -1;
   const systemIndex = operations.systemIndex[row] ?? Number.NaN;
@@ -56,16 +70,12 @@ function eventsOf(run: Run, row: number, untilNs: number): readonly (readonly [n
     type: outcomes[outcome],
     time: endNs,
     ...common,
-    output: valueOf(operations.output(row)),
-    // A long error may be cut. That is harmless, because no checker judges it.
-    ...(error === null ? {} : { error: error.startsWith('"') && error.endsWith('"') ? valueOf(error) : error }),
+    output: parseValue(operations.output(row)),
+    ...(error === null ? {} : { error: parseError(error) }),
     ...(attempts < 0 ? {} : { attempts }),
     ...(Number.isNaN(systemIndex) ? {} : { systemIndex }),
   } as HistoryEvent;
-  return [
-    [callPlace, callNs, call],
-    [endPlace, endNs, end],
-  ];
+  return [positionedCall, { position: operations.endPosition[row] ?? 0, timeNs: endNs, event: end }];
 }
 
 const clockUnits = { times: "ns", lines: "line", events: "event" } as const;
@@ -90,21 +100,24 @@ function headerOf({ payload }: Run): HistoryEvent {
   };
 }
 
+/** Exports the rows `chosen`. `toNs` is the end of the view. */
 export function historyFile(run: Run, chosen: readonly number[], kind: ExportKind, toNs: number): HistoryFile {
   // Some formats do not order their clients. The export would invent an order in real time.
   if (areTransactions(run.operations) && pageClock(run.payload.plan).unit !== "times")
     return { ok: false, problem: "these transactions have no times: take the original file" };
-  const whole = kind === "these";
-  const rows = whole ? chosen : untilOf(run, chosen, toNs);
-  if (rows.length > operationsLimit)
+
+  const rows = kind === "these" ? chosen : prefixOnSameKeys(run, chosen, toNs);
+  if (rows.length > maxOperations)
     return { ok: false, problem: `${rows.length} operations are too many for a page: take history.jsonl of the run` };
+
   try {
-    const events = rows.flatMap((row) => eventsOf(run, row, whole ? Number.POSITIVE_INFINITY : toNs));
+    const untilNs = kind === "these" ? Number.POSITIVE_INFINITY : toNs;
+    const events = rows.flatMap((row) => eventsOf(run, row, untilNs));
     const { scale, origin } = pageClock(run.payload.plan);
     let last = Number.NEGATIVE_INFINITY;
     const lines = events
-      .toSorted(([a], [b]) => a - b)
-      .map(([, ns, event]) => {
+      .toSorted((a, b) => a.position - b.position)
+      .map(({ timeNs: ns, event }) => {
         // Keep rounded times strictly increasing, so that events keep their order.
         last = Math.max(Math.round(origin + ns / scale), last + (scale === 1 ? 1 : 0));
         return `${JSON.stringify({ ...event, time: last })}\n`;

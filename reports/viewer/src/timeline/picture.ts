@@ -2,55 +2,62 @@
 import { verdictTitles } from "../../../verdict-labels.js";
 import { chartOf, clear, contextOf } from "../canvas.js";
 import { seconds } from "../format.js";
-import type { Run } from "../load.js";
+import type { Run } from "../run.js";
 import type { View } from "../view.js";
 import { drawHead, headHeight } from "./draw-head.js";
 import { drawLanes } from "./draw-lanes.js";
 import type { Layout } from "./rows.js";
 
-export interface Pictured {
+/** The state of the timeline at the moment of an export. */
+export interface TimelineSnapshot {
   readonly run: Run;
   readonly view: View;
   readonly layout: Layout;
+  /** 1 for each operation that the search has found, or null if nothing is found. */
   readonly matches: Uint8Array | null;
   readonly width: number;
 }
 
 const titleHeight = 30;
-/** Lanes below this are left out, which the title says. */
+/** Lanes beyond this height are left out of the picture, and its title then says so. */
 const maxLanesHeight = 4000;
-const pixelsPerUnit = 2;
+const pixelRatio = 2;
 
-function titleOf({ run, view, layout }: Pictured): string {
+function titleOf({ run, view, layout }: TimelineSnapshot): string {
   const { payload } = run;
   const classes = [...new Set(payload.verdict.violations.map((violation) => violation.class))].slice(0, 3);
   const verdict = [verdictTitles[`${payload.verdict.valid}`], classes.join(", ")].filter(Boolean).join(": ");
   const key = view.key === null ? "" : ` · key ${run.operations.keys[view.key] ?? ""}`;
-  const cut = layout.height > maxLanesHeight ? " · not all lanes" : "";
-  return `${verdict} · ${payload.plan.name} · ${seconds(Math.max(0, view.fromNs))} – ${seconds(Math.min(view.toNs, run.endNs))} · by ${view.lanes}${key}${cut}`;
+  const cutNote = layout.height > maxLanesHeight ? " · not all lanes" : "";
+  const span = `${seconds(Math.max(0, view.fromNs))} – ${seconds(Math.min(view.toNs, run.endNs))}`;
+  return `${verdict} · ${payload.plan.name} · ${span} · by ${view.lanes}${key}${cutNote}`;
 }
 
 /** Throws if the browser cannot make a picture of that size. */
-export async function pngOf(picture: Pictured): Promise<Blob> {
+export async function pngOf(picture: TimelineSnapshot): Promise<Blob> {
   const { run, view, layout, matches, width } = picture;
-  const head = headHeight(run);
-  const lanes = Math.min(layout.height, maxLanesHeight);
-  const height = titleHeight + head + lanes;
+  const headPx = headHeight(run);
+  const lanesPx = Math.min(layout.height, maxLanesHeight);
+  const height = titleHeight + headPx + lanesPx;
+
   const canvas = document.createElement("canvas");
-  canvas.width = width * pixelsPerUnit;
-  canvas.height = height * pixelsPerUnit;
+  canvas.width = width * pixelRatio;
+  canvas.height = height * pixelRatio;
   const context = contextOf(canvas, { alpha: true });
-  const whole = chartOf(context, run, view, width, height);
-  context.scale(pixelsPerUnit, pixelsPerUnit);
-  clear(whole);
+  const chart = chartOf(context, run, view, width, height);
+  context.scale(pixelRatio, pixelRatio);
+  clear(chart);
+
   context.textBaseline = "middle";
-  context.fillStyle = whole.colours.text;
+  context.fillStyle = chart.colours.text;
   context.font = "bold 13px system-ui, sans-serif";
   context.fillText(titleOf(picture), 8, titleHeight / 2, width - 16);
+
   context.translate(0, titleHeight);
-  drawHead({ ...whole, height: head });
-  context.translate(0, head);
-  drawLanes({ ...whole, height: lanes, scrollTop: 0, layout, matches });
+  drawHead({ ...chart, height: headPx });
+  context.translate(0, headPx);
+  drawLanes({ ...chart, height: lanesPx, scrollTop: 0, layout, matches });
+
   const blob = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve, "image/png"));
   if (blob === null) throw new Error("the picture is too large");
   return blob;

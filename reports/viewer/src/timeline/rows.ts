@@ -1,17 +1,24 @@
-// Lays out the operations. A lane is a thread, a key or a node, and it has as many rows as its
-// overlapping operations need. Rows have running sums, so a pixel that covers thousands of
-// operations costs only two binary searches.
+// Lays out the operations of the timeline. A lane holds the operations of one thread, one key or one node. Operations
+// that overlap in time need separate rows, so each goes into the first row of its lane that is free at its call:
+//
+//   key "a"   ████   ██████  ███     row 0
+//               ██████   ████        row 1
+//   key "b"   ███  █████  ██         row 2
+//
+// Each row has prefix sums over its operations, so a pixel that covers thousands of them costs only two searches.
 import { countWhile } from "../../../../common/count-while.js";
-import { isOnKey, outcomeFail, outcomeInfo, outcomeOpen, type Operations } from "../../../columns.js";
+import { isOnKey, outcomeFail, outcomeInfo, outcomeOpen, type Operations } from "../../../encoding/columns.js";
 import { byName } from "../../../order.js";
 import type { LaneKind, View } from "../view.js";
 
 export interface Row {
-  /** Operations in order of time, without overlaps. */
+  /** The indices of the row's operations, in order of call. */
   readonly operations: Int32Array;
-  /** Sums over the first n operations: time spent, failures, indeterminate outcomes. */
+  /** Entry n is the total duration of the row's first n operations. */
   readonly busyNs: Float64Array;
+  /** Entry n is the number of failures among the first n operations. */
   readonly fails: Uint32Array;
+  /** Entry n is the number of indeterminate outcomes among the first n operations. */
   readonly infos: Uint32Array;
   readonly top: number;
   readonly height: number;
@@ -19,10 +26,11 @@ export interface Row {
 
 export interface Lane {
   readonly label: string;
-  /** For a narrow window. */
+  /** Replaces the label in a narrow window. */
   readonly shortLabel?: string;
+  /** The muted text beside the label: a thread's node, or the number of operations of a key or a node. */
   readonly detail: string;
-  /** The node that its operations went to, -1 for many. */
+  /** The index of the node to which all of the lane's operations went, or -1 if there is no single one. */
   readonly node: number;
   readonly top: number;
   readonly height: number;
@@ -31,13 +39,13 @@ export interface Lane {
 export interface Layout {
   readonly lanes: readonly Lane[];
   readonly height: number;
-  /** Row of each operation (index over all rows), -1 where it is filtered out. */
+  /** For each operation, the index of its row in `rows`, or -1 if the filter hides it. */
   readonly rowOf: Int32Array;
   readonly rows: readonly Row[];
 }
 
-/** More rows than this in one lane are drawn on top of each other. */
-const rowsPerLane = 48;
+/** A lane gets at most this many rows. Further overlapping operations are drawn on top of each other in the last. */
+const maxRowsPerLane = 48;
 
 /** When an operation stops taking up its row. */
 export function occupiedUntil(operations: Operations, row: number, endNs: number): number {
@@ -45,9 +53,9 @@ export function occupiedUntil(operations: Operations, row: number, endNs: number
   return Number.isNaN(end) ? endNs : end;
 }
 
-/** How many of these operations, by default of all, were called before a time. */
+/** Counts the operations that were called before `ns`: all of them, or only those in the sorted list `among`. */
 export function calledBefore({ count, callNs }: Operations, ns: number, among?: Int32Array): number {
-  return countWhile(among?.length ?? count, (place) => (callNs[among?.[place] ?? place] ?? 0) < ns);
+  return countWhile(among?.length ?? count, (index) => (callNs[among?.[index] ?? index] ?? 0) < ns);
 }
 
 /** The first `max` operations called in view that pass the key filter. */
@@ -79,63 +87,81 @@ function laneLabel(operations: Operations, kind: LaneKind, lane: number): string
   return kind === "key" ? plainKey(operations.keys[lane] ?? "") : (operations.nodes[lane] ?? "no node");
 }
 
-/** The lane of each operation, and the order of the lanes. "No node" comes first. */
-function lanesOf(operations: Operations, kind: LaneKind): { of: Int32Array; order: readonly number[] } {
-  const of = kind === "process" ? operations.thread : kind === "key" ? operations.key : operations.node;
-  const present = new Set<number>();
-  for (let row = 0; row < operations.count; row++) present.add(of[row] ?? 0);
+/** The column that says to which lane each operation belongs. */
+function laneColumn(operations: Operations, kind: LaneKind): Int32Array {
+  if (kind === "process") return operations.thread;
+  return kind === "key" ? operations.key : operations.node;
+}
+
+/** The lanes that have operations, sorted by name. The lane -1, "no node", comes first. */
+function sortedLanes(operations: Operations, kind: LaneKind): readonly number[] {
   const name = (lane: number): string => (lane === -1 ? "" : laneLabel(operations, kind, lane));
-  return { of, order: [...present].sort((a, b) => byName(name(a), name(b))) };
+  return [...new Set(laneColumn(operations, kind))].sort((a, b) => byName(name(a), name(b)));
 }
 
+/** The height of a row, and the padding of a lane, in pixels. The more lanes there are, the lower their rows. */
 function heights(kind: LaneKind, lanes: number): { readonly row: number; readonly pad: number } {
-  if (kind === "process") return { row: lanes <= 20 ? 22 : lanes <= 40 ? 16 : 11, pad: 0 };
-  return { row: lanes <= 40 ? 11 : 8, pad: 7 };
+  if (kind !== "process") return { row: lanes <= 40 ? 11 : 8, pad: 7 };
+  if (lanes <= 20) return { row: 22, pad: 0 };
+  return { row: lanes <= 40 ? 16 : 11, pad: 0 };
 }
 
-function sums(operations: Operations, own: Int32Array, endNs: number): Pick<Row, "busyNs" | "fails" | "infos"> {
-  const busyNs = new Float64Array(own.length + 1);
-  const fails = new Uint32Array(own.length + 1);
-  const infos = new Uint32Array(own.length + 1);
-  for (let place = 0; place < own.length; place++) {
-    const operation = own[place] ?? 0;
+function prefixSums(
+  operations: Operations,
+  members: Int32Array,
+  endNs: number,
+): Pick<Row, "busyNs" | "fails" | "infos"> {
+  const busyNs = new Float64Array(members.length + 1);
+  const fails = new Uint32Array(members.length + 1);
+  const infos = new Uint32Array(members.length + 1);
+  for (let index = 0; index < members.length; index++) {
+    const operation = members[index] ?? 0;
     const outcome = operations.outcome[operation] ?? 0;
     const spent = occupiedUntil(operations, operation, endNs) - (operations.callNs[operation] ?? 0);
-    busyNs[place + 1] = (busyNs[place] ?? 0) + spent;
-    fails[place + 1] = (fails[place] ?? 0) + (outcome === outcomeFail ? 1 : 0);
-    infos[place + 1] = (infos[place] ?? 0) + (outcome === outcomeInfo || outcome === outcomeOpen ? 1 : 0);
+    busyNs[index + 1] = (busyNs[index] ?? 0) + spent;
+    fails[index + 1] = (fails[index] ?? 0) + (outcome === outcomeFail ? 1 : 0);
+    infos[index + 1] = (infos[index] ?? 0) + (outcome === outcomeInfo || outcome === outcomeOpen ? 1 : 0);
   }
   return { busyNs, fails, infos };
 }
 
-function detailOf(operations: Operations, kind: LaneKind, own: readonly RowBuilder[], node: number): string {
+function detailOf(operations: Operations, kind: LaneKind, builders: readonly RowBuilder[], node: number): string {
   if (kind === "process") return operations.nodes[node] ?? "";
-  return String(own.reduce((sum, row) => sum + row.operations.length, 0));
+  return String(builders.reduce((sum, row) => sum + row.operations.length, 0));
 }
 
 /** The node of a lane when all its operations went to one. */
-function nodeOf(operations: Operations, own: readonly RowBuilder[]): number {
-  const first = own[0]?.operations[0];
+function nodeOf(operations: Operations, builders: readonly RowBuilder[]): number {
+  const first = builders[0]?.operations[0];
   if (first === undefined) return -1;
   const node = operations.node[first] ?? -1;
-  for (const row of own) for (const operation of row.operations) if (operations.node[operation] !== node) return -1;
+  for (const row of builders)
+    for (const operation of row.operations) if (operations.node[operation] !== node) return -1;
   return node;
 }
 
 /** Lays out all operations, or those of one key. */
 export function layOut(operations: Operations, kind: LaneKind, key: number | null, endNs: number): Layout {
-  const { of, order } = lanesOf(operations, kind);
+  const laneOf = laneColumn(operations, kind);
+  const order = sortedLanes(operations, kind);
+
+  // Put each operation into the first free row of its lane.
   const builders = new Map<number, RowBuilder[]>(order.map((lane) => [lane, []]));
   for (let operation = 0; operation < operations.count; operation++) {
     if (!isOnKey(operations, operation, key)) continue;
-    const own = builders.get(of[operation] ?? 0);
-    if (own === undefined) continue;
+    const laneRows = builders.get(laneOf[operation] ?? 0);
+    if (laneRows === undefined) continue;
+
     const callNs = operations.callNs[operation] ?? 0;
-    const free = own.findIndex(({ freeFromNs }) => freeFromNs <= callNs);
-    const row = (own[free === -1 ? Math.min(own.length, rowsPerLane - 1) : free] ??= new RowBuilder());
+    const freeIndex = laneRows.findIndex(({ freeFromNs }) => freeFromNs <= callNs);
+    const index = freeIndex === -1 ? Math.min(laneRows.length, maxRowsPerLane - 1) : freeIndex;
+    const row = laneRows[index] ?? new RowBuilder();
+    laneRows[index] = row;
     row.operations.push(operation);
     row.freeFromNs = Math.max(row.freeFromNs, occupiedUntil(operations, operation, endNs));
   }
+
+  // Stack the lanes and their rows from top to bottom.
   const shown = order.filter((lane) => (builders.get(lane)?.length ?? 0) > 0);
   const { row: height, pad } = heights(kind, shown.length);
   const rowOf = new Int32Array(operations.count).fill(-1);
@@ -143,21 +169,22 @@ export function layOut(operations: Operations, kind: LaneKind, key: number | nul
   const lanes: Lane[] = [];
   let top = 0;
   for (const lane of shown) {
-    const own = builders.get(lane) ?? [];
-    const node = nodeOf(operations, own);
+    const laneRows = builders.get(lane) ?? [];
+    const node = nodeOf(operations, laneRows);
     const laneTop = top;
     top += pad / 2;
-    for (const builder of own) {
+    for (const builder of laneRows) {
       const members = Int32Array.from(builder.operations);
       for (const operation of members) rowOf[operation] = rows.length;
-      rows.push({ operations: members, ...sums(operations, members, endNs), top, height });
+      rows.push({ operations: members, ...prefixSums(operations, members, endNs), top, height });
       top += height;
     }
     top += pad / 2;
+
     lanes.push({
       label: laneLabel(operations, kind, lane),
       ...(kind === "process" ? { shortLabel: `t${lane}` } : {}),
-      detail: detailOf(operations, kind, own, node),
+      detail: detailOf(operations, kind, laneRows, node),
       node,
       top: laneTop,
       height: top - laneTop,
@@ -177,12 +204,13 @@ export function operationAt(
   const after = calledBefore(operations, ns, row.operations);
   let best: number | null = null;
   let bestDistance = toleranceNs;
-  for (const place of [after - 1, after]) {
-    const operation = row.operations[place];
+
+  for (const index of [after - 1, after]) {
+    const operation = row.operations[index];
     if (operation === undefined) continue;
     const from = operations.callNs[operation] ?? 0;
     const to = occupiedUntil(operations, operation, endNs);
-    const distance = ns < from ? from - ns : ns > to ? ns - to : 0;
+    const distance = Math.max(0, from - ns, ns - to);
     if (distance <= bestDistance) {
       best = operation;
       bestDistance = distance;

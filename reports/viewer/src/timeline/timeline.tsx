@@ -1,40 +1,43 @@
-// The timeline's section: toolbar, canvases, tooltip, selected operation and text alternative.
+// The section "Timeline", which shows every operation as a bar from its call to its answer. This file renders the
+// elements and handles the keys. `controller.ts` draws on the canvases, and handles the pointer.
 import { useEffect, useRef, useState } from "preact/hooks";
-import { outcomes } from "../../../columns.js";
-import { showOperation, showViolation } from "../around.js";
+import { outcomes } from "../../../encoding/columns.js";
+import { showOperation, showViolation } from "../show-in-timeline.js";
 import { count, plural, seconds } from "../format.js";
 import type { FaultSpan } from "../faults.js";
-import { labelOf, operationOf, type Run } from "../load.js";
-import { handleKey, moves } from "../navigate.js";
-import { Alternative, Section } from "../parts.js";
-import { useView, type Viewed, type ViewModel } from "../view.js";
-import { timeline, TimelineController, type Under } from "./controller.js";
+import { labelOf } from "../describe-operation.js";
+import { operationOf, type Run } from "../run.js";
+import { handleKey, navigationKeys } from "../navigate.js";
+import { TextAlternative, Section } from "../components.js";
+import { useView, type RunViewProperties, type ViewModel } from "../view.js";
+import { timeline, TimelineController, type HoverTarget } from "./controller.js";
 import { Details, InView, Tooltip } from "./details.js";
 import { Export } from "./export.js";
 import { calledBefore } from "./rows.js";
 import { Legend, Toolbar, useSearch } from "./toolbar.js";
 
-/** Next or previous operation of the selected one's row. */
-function step(run: Run, viewModel: ViewModel, controller: TimelineController, by: 1 | -1): void {
+/** Selects the next or the previous operation in the selected one's row. Without a selection, it selects a first one. */
+function selectNeighbour(run: Run, viewModel: ViewModel, controller: TimelineController, direction: 1 | -1): void {
   const { pinned, fromNs } = viewModel.view;
   const row = pinned === null ? undefined : controller.layout.rows[controller.layout.rowOf[pinned] ?? -1];
   if (pinned === null || row === undefined) {
     const first = controller.layout.rows.find((candidate) => candidate.operations.length > 0);
     if (first === undefined) return;
-    const place = calledBefore(run.operations, fromNs, first.operations);
-    const operation = first.operations[Math.min(place, first.operations.length - 1)];
+    const index = calledBefore(run.operations, fromNs, first.operations);
+    const operation = first.operations[Math.min(index, first.operations.length - 1)];
     if (operation !== undefined) showOperation(viewModel, run, operation);
     return;
   }
-  const next = row.operations[row.operations.indexOf(pinned) + by];
+  const next = row.operations[row.operations.indexOf(pinned) + direction];
   if (next !== undefined) showOperation(viewModel, run, next);
 }
 
-function nextFault({ faults }: Run, viewModel: ViewModel, by: 1 | -1): void {
+/** Zooms to the nearest fault after, or before, the middle of the view. */
+function showNextFault({ faults }: Run, viewModel: ViewModel, direction: 1 | -1): void {
   const middle = (viewModel.view.fromNs + viewModel.view.toNs) / 2;
-  const distance = ({ fromNs, toNs }: FaultSpan): number => ((fromNs + toNs) / 2 - middle) * by;
+  const distance = ({ fromNs, toNs }: FaultSpan): number => ((fromNs + toNs) / 2 - middle) * direction;
   const ahead = (span: FaultSpan): boolean => distance(span) > 1;
-  const next = by === 1 ? faults.find(ahead) : faults.findLast(ahead);
+  const next = direction === 1 ? faults.find(ahead) : faults.findLast(ahead);
   if (next !== undefined) viewModel.showAround(next.fromNs, next.toNs);
 }
 
@@ -49,14 +52,14 @@ function summaryOf(run: Run): string {
   );
 }
 
-export function Timeline({ run, viewModel }: Viewed) {
+export function Timeline({ run, viewModel }: RunViewProperties) {
   const plot = useRef<HTMLDivElement>(null);
-  const [under, setUnder] = useState<Under | null>(null);
+  const [hovered, setHovered] = useState<HoverTarget | null>(null);
   const pinned = useView(viewModel, (view) => view.pinned);
   const found = useSearch({ run, viewModel });
 
   useEffect(() => {
-    if (plot.current !== null) timeline.current = new TimelineController(run, viewModel, plot.current, setUnder);
+    if (plot.current !== null) timeline.current = new TimelineController(run, viewModel, plot.current, setHovered);
   }, []);
 
   useEffect(() => timeline.current?.setMatches(found), [found]);
@@ -66,27 +69,29 @@ export function Timeline({ run, viewModel }: Viewed) {
   }, [pinned]);
 
   const onKeyDown = (event: KeyboardEvent): void => {
-    const own = timeline.current;
-    if (own === null) return;
+    const controller = timeline.current;
+    if (controller === null) return;
     handleKey(event, {
-      ...moves(viewModel, event.shiftKey),
-      n: () => step(run, viewModel, own, 1),
-      p: () => step(run, viewModel, own, -1),
-      f: () => nextFault(run, viewModel, 1),
-      F: () => nextFault(run, viewModel, -1),
+      ...navigationKeys(viewModel, event.shiftKey),
+      n: () => selectNeighbour(run, viewModel, controller, 1),
+      p: () => selectNeighbour(run, viewModel, controller, -1),
+      f: () => showNextFault(run, viewModel, 1),
+      F: () => showNextFault(run, viewModel, -1),
       v: () => showViolation(run, viewModel),
       Enter: () => pinned !== null && showOperation(viewModel, run, pinned),
       Escape: () => viewModel.set({ pinned: null }),
     });
   };
+
   const selected = operationOf(run, pinned ?? 0);
-  const tooltip = under !== null && <Tooltip run={run} under={under} width={plot.current?.clientWidth ?? 800} />;
+  const tooltip = hovered !== null && <Tooltip run={run} target={hovered} width={plot.current?.clientWidth ?? 800} />;
   const about = (
     <span class="keys">
       wheel or <kbd>+</kbd> <kbd>−</kbd> zoom · drag or <kbd>←</kbd> <kbd>→</kbd> move · <kbd>n</kbd> <kbd>p</kbd>{" "}
       operation · <kbd>f</kbd> fault · <kbd>v</kbd> violation · <kbd>/</kbd> search
     </span>
   );
+
   return (
     <Section id="timeline" title="Timeline" about={about}>
       <Toolbar run={run} viewModel={viewModel} found={found}>
@@ -104,7 +109,7 @@ export function Timeline({ run, viewModel }: Viewed) {
         >
           <div class="head-holder">
             <canvas class="draggable" aria-hidden="true" />
-            {under?.kind === "spot" && tooltip}
+            {hovered?.kind === "spot" && tooltip}
           </div>
           <div class="lanes-holder">
             <div class="scroller">
@@ -113,7 +118,7 @@ export function Timeline({ run, viewModel }: Viewed) {
                 <canvas class="sticky overlay" aria-hidden="true" />
               </div>
             </div>
-            {under?.kind === "operation" && tooltip}
+            {hovered?.kind === "operation" && tooltip}
             {run.operations.count === 0 && <p class="nothing">No client called anything in this run.</p>}
           </div>
         </div>
@@ -125,9 +130,9 @@ export function Timeline({ run, viewModel }: Viewed) {
           : `${labelOf(run, pinned)}, ${outcomes[selected.outcome]}, process ${selected.process}, called at ${seconds(selected.callNs)}`}
       </p>
       {pinned !== null && <Details run={run} viewModel={viewModel} operation={pinned} />}
-      <Alternative title="The operations in view as a table">
+      <TextAlternative title="The operations in view as a table">
         <InView run={run} viewModel={viewModel} />
-      </Alternative>
+      </TextAlternative>
     </Section>
   );
 }

@@ -1,19 +1,21 @@
-// The timeline's toolbar and legend.
+// The controls above the timeline (the kind of lanes, the key filter, the search and the zoom), and the legend below it.
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { showOperation, showViolation } from "../around.js";
+import { showOperation, showViolation } from "../show-in-timeline.js";
 import { count } from "../format.js";
 import { byName } from "../../../order.js";
 import type { MarkRecord } from "../../../payload.js";
-import { badgeOf, hasStatus, type Run } from "../load.js";
+import { badgeOf, hasStatus, type Run } from "../run.js";
 import { functionColour } from "../palette.js";
 import { search } from "../search.js";
-import { Button, Swatch } from "../parts.js";
-import { laneKindsOf, useView, type Viewed, type ViewModel } from "../view.js";
+import { Button, Swatch } from "../components.js";
+import { laneKindsOf, useView, type RunViewProperties, type ViewModel } from "../view.js";
 
+/** The search starts when typing has paused for this long. */
 const searchDelayMs = 160;
 
-export function useSearch({ run, viewModel }: Viewed): Int32Array | null {
+/** A hook that returns the rows that match the view's query, or null without a query. */
+export function useSearch({ run, viewModel }: RunViewProperties): Int32Array | null {
   const query = useView(viewModel, (view) => view.query);
   const [found, setFound] = useState<Int32Array | null>(null);
   useEffect(() => {
@@ -32,21 +34,24 @@ export function useSearch({ run, viewModel }: Viewed): Int32Array | null {
   return found;
 }
 
-interface Properties extends Viewed {
+interface Properties extends RunViewProperties {
+  /** The rows that the search has found, or null without a search. */
   readonly found: Int32Array | null;
 }
 
 function SearchBox({ run, viewModel, found }: Properties) {
   const query = useView(viewModel, (view) => view.query);
   const pinned = useView(viewModel, (view) => view.pinned);
-  const place = found === null || pinned === null ? -1 : found.indexOf(pinned);
-  const none = found === null || found.length === 0;
-  const go = (by: 1 | -1): void => {
+  const matchIndex = found === null || pinned === null ? -1 : found.indexOf(pinned);
+  const hasNoMatch = found === null || found.length === 0;
+
+  const showMatch = (direction: 1 | -1): void => {
     if (found === null || found.length === 0) return;
     const from = pinned ?? -1;
-    const next = by === 1 ? found.find((row) => row > from) : found.findLast((row) => row < from);
-    showOperation(viewModel, run, next ?? found.at(by === 1 ? 0 : -1) ?? 0);
+    const next = direction === 1 ? found.find((row) => row > from) : found.findLast((row) => row < from);
+    showOperation(viewModel, run, next ?? found.at(direction === 1 ? 0 : -1) ?? 0);
   };
+
   return (
     <div class="search" role="search">
       <label class="hidden" for="search">
@@ -61,7 +66,7 @@ function SearchBox({ run, viewModel, found }: Properties) {
         spellcheck={false}
         onInput={(event) => viewModel.set({ query: event.currentTarget.value })}
         onKeyDown={(event) => {
-          if (event.key === "Enter") go(event.shiftKey ? -1 : 1);
+          if (event.key === "Enter") showMatch(event.shiftKey ? -1 : 1);
           else if (event.key === "Escape") {
             viewModel.set({ query: "" });
             event.currentTarget.blur();
@@ -69,15 +74,15 @@ function SearchBox({ run, viewModel, found }: Properties) {
           event.preventDefault();
         }}
       />
-      <Button disabled={none} onClick={() => go(-1)} aria-label="Previous match">
+      <Button disabled={hasNoMatch} onClick={() => showMatch(-1)} aria-label="Previous match">
         ‹
       </Button>
-      <Button disabled={none} onClick={() => go(1)} aria-label="Next match">
+      <Button disabled={hasNoMatch} onClick={() => showMatch(1)} aria-label="Next match">
         ›
       </Button>
       <output class="muted" for="search">
         {found !== null &&
-          (place >= 0 ? `${count(place + 1)} of ${count(found.length)}` : `${count(found.length)} found`)}
+          (matchIndex >= 0 ? `${count(matchIndex + 1)} of ${count(found.length)}` : `${count(found.length)} found`)}
       </output>
     </div>
   );
@@ -147,8 +152,8 @@ export function Toolbar({ run, viewModel, found, children }: Properties & { read
   );
 }
 
-/** Signs on the lane of events, as `draw-head.ts` draws them. */
-const marks: readonly (readonly [string, (mark: MarkRecord) => boolean, string])[] = [
+/** The signs that `draw-head.ts` draws for marks, each with a test for its marks and with its meaning. */
+const markSigns: readonly (readonly [string, (mark: MarkRecord) => boolean, string])[] = [
   ["◆", ({ what }) => what === "leader-change", "another leader"],
   ["▽", ({ node, what, expected }) => node !== null && what === "exited" && expected, "node stopped by a fault"],
   ["▲", ({ what }) => what === "started", "node started"],
@@ -183,8 +188,8 @@ export function Legend({ run }: { readonly run: Run }) {
           <Swatch colour="leader" /> claims leadership, with this ballot
         </li>
       )}
-      {marks
-        .filter(([, isIt]) => run.payload.marks.some(isIt))
+      {markSigns
+        .filter(([, matches]) => run.payload.marks.some(matches))
         .map(([sign, , meaning]) => (
           <li key={sign}>
             <span class="mark-sign">{sign}</span> {meaning}

@@ -1,29 +1,34 @@
-// Draws a counterexample of transactions as SVG elements, for the page and for exported pictures.
+// Draws a cycle of transactions that `layout.ts` has laid out, for the report and for exported pictures. Each
+// transaction is a box with a letter and its steps, and each dependency is an arrow with a sentence that gives its reason.
 import type { Dependency, ShownTransaction } from "../../../../checker/index.js";
 import { fitted, mono, textWidth, textShape, type Ink, type Shape } from "../../../picture/shapes.js";
 import { duration, letter, seconds } from "../format.js";
-import type { NamedOperation } from "../load.js";
+import type { NamedOperation } from "../run.js";
 import { linePx, paddingPx, proseStyle, stepStyle } from "./layout.js";
 import type { Arrow, Box, CycleLayout, Paragraph, StepRow } from "./layout.js";
 
 /** Where and when an operation ran, on the page's clock. */
-type Whereabouts = Pick<NamedOperation, "node" | "callNs" | "endNs">;
+type NodeAndTimes = Pick<NamedOperation, "node" | "callNs" | "endNs">;
 
-/** An arrow shares its colour with its two steps, and differs from the next arrow. */
+const arrowInks = ["bad", "put", "good", "unsure"] as const;
+
+/** An arrow shares its colour with the two steps that it joins. An arrow between whole transactions is grey. */
 function inkOf({ from, fromStep }: Dependency): Ink {
-  return fromStep === null ? "muted" : ((["bad", "put", "good", "unsure"] as const)[from % 4] ?? "bad");
+  return fromStep === null ? "muted" : (arrowInks[from % arrowInks.length] ?? "bad");
 }
 
-const outcomes = { ok: ["committed", "muted"], fail: ["failed", "bad"], info: ["indeterminate", "info"] } as const;
+/** The word and the colour for each outcome of a transaction. */
+const outcomeStyles = { ok: ["committed", "muted"], fail: ["failed", "bad"], info: ["indeterminate", "info"] } as const;
 const bold = { "font-weight": 700 };
 const small = { "font-size": 12 };
 const atEnd = { "text-anchor": "end" };
 const centred = { "text-anchor": "middle" };
 
-function linesOf({ x, y, lines }: Pick<Paragraph, "x" | "y" | "lines">, fill: Ink, more?: Shape["attributes"]) {
-  return lines.map((line, place) => textShape(x, y + 13 + place * linePx, line, fill, more));
+function linesOf({ x, y, lines }: Pick<Paragraph, "x" | "y" | "lines">, fill: Ink, attributes?: Shape["attributes"]) {
+  return lines.map((line, index) => textShape(x, y + 13 + index * linePx, line, fill, attributes));
 }
 
+/** A disc with the letter of the transaction at this position. */
 function badge(x: number, y: number, position: number): Shape[] {
   return [
     { tag: "circle", attributes: { cx: x, cy: y, r: 10 }, fill: "text" },
@@ -45,11 +50,17 @@ function drawStep({ x, y, width, height, lines, note, edge }: StepRow): Shape[] 
   ];
 }
 
-function drawHead({ x, y, width }: Box, transaction: ShownTransaction, { node, callNs, endNs }: Whereabouts): Shape[] {
-  const [outcome, ink] = outcomes[transaction.outcome];
-  const who = `Client ${transaction.process}${node === null ? "" : ` on ${node}`}`;
+function drawBoxHeader(
+  { x, y, width }: Box,
+  transaction: ShownTransaction,
+  { node, callNs, endNs }: NodeAndTimes,
+): Shape[] {
+  const [outcome, ink] = outcomeStyles[transaction.outcome];
+  const onNode = node === null ? "" : ` on ${node}`;
+  const who = `Client ${transaction.process}${onNode}`;
   const took = endNs === null || transaction.outcome === "info" ? "" : `, took ${duration(endNs - callNs)}`;
   const when = transaction.callNs === null ? "" : ` at ${seconds(callNs)}${took}`;
+
   return [
     textShape(x + 38, y + 20, fitted(who, width - 56 - textWidth(outcome, proseStyle), { size: 14 }), "text", bold),
     textShape(x + width - paddingPx, y + 20, outcome, ink, { ...small, ...atEnd, ...(ink === "muted" ? {} : bold) }),
@@ -61,12 +72,14 @@ function drawHead({ x, y, width }: Box, transaction: ShownTransaction, { node, c
 
 function drawArrow({ edge, x, turnX, fromY, toY, label }: Arrow): Shape[] {
   const ink = inkOf(edge);
-  // An arrow on the right leads down, so one sign serves both axes.
+  // The radius of the corners. Arrows on the right lead down and those on the left lead up, so one sign serves x and y.
   const bend = Math.sign(turnX - x) * 9;
   const line = `M${x},${fromY} H${turnX - bend} q${bend},0 ${bend},${bend} V${toY - bend} q0,${bend} ${-bend},${bend} H${x + bend}`;
+
   const isLeft = label.x + label.width < Math.min(x, turnX) && bend < 0;
   const textX = isLeft ? label.x + label.width : label.x;
   const middle = textX + (isLeft ? -50 : 50);
+
   return [
     { tag: "path", attributes: { d: line, "stroke-width": 2 }, stroke: ink },
     { tag: "path", attributes: { d: `M${x},${toY} l${bend * 1.3},-6 v12 z` }, fill: ink },
@@ -77,9 +90,10 @@ function drawArrow({ edge, x, turnX, fromY, toY, label }: Arrow): Shape[] {
   ];
 }
 
+/** All shapes of the picture. `lookUp` says where and when the transaction with an index ran. */
 export function drawCycle(
   { boxes, arrows, captions }: CycleLayout,
-  find: (operation: number) => Whereabouts,
+  lookUp: (operation: number) => NodeAndTimes,
 ): readonly Shape[] {
   const drawBox = (box: Box, position: number): Shape[] => {
     const { x, y, width, height, transaction, rows, footer } = box;
@@ -87,11 +101,12 @@ export function drawCycle(
       { tag: "rect", attributes: { x, y, width, height, rx: 7 }, stroke: "muted" },
       ...(transaction === null
         ? []
-        : [...badge(x + 20, y + 22, position), ...drawHead(box, transaction, find(transaction.index))]),
+        : [...badge(x + 20, y + 22, position), ...drawBoxHeader(box, transaction, lookUp(transaction.index))]),
       ...rows.flatMap(drawStep),
       textShape(x + paddingPx, y + height - 10, footer, "muted", small),
     ];
   };
+
   return [
     ...boxes.flatMap(drawBox),
     ...arrows.flatMap(drawArrow),

@@ -1,34 +1,39 @@
-// An anomaly of transactions as a picture, and the isolation levels of the history.
+// The parts of the report about transactions: the picture of an anomaly, which is a cycle of dependencies, and the
+// section "Isolation", which says which isolation levels the history satisfies.
 import { useMemo, useState } from "preact/hooks";
 import type { Counterexample } from "../../../../checker/index.js";
 import { isolationOf } from "../../../verdict-labels.js";
-import { jumpToTimeline, showOperation, showViolation } from "../around.js";
+import { jumpToTimeline, showOperation, showViolation } from "../show-in-timeline.js";
 import { plural } from "../format.js";
-import { operationOf, type Run } from "../load.js";
-import { elementOf, Section, State, Table, useWidth } from "../parts.js";
-import type { Viewed } from "../view.js";
+import { operationOf, type Run } from "../run.js";
+import { Table } from "../table.js";
+import { elementOf, Section, State, useWidth } from "../components.js";
+import type { RunViewProperties } from "../view.js";
 import { drawCycle } from "./drawing.js";
-import { boxesAtFirst, conclusionOf, layOutCycle } from "./layout.js";
+import { initialBoxCount, conclusionOf, layOutCycle } from "./layout.js";
 import { levelMeanings, levelName, levelSets } from "./levels.js";
 
 const states = { true: "holds", false: "fails", unknown: "undecided" } as const;
 
-interface Properties extends Viewed {
+interface Properties extends RunViewProperties {
   readonly example: Counterexample;
 }
 
+/** The drawing of a cycle, with a transparent button over each box. */
 function CyclePicture({ run, viewModel, example }: Properties) {
-  const [holder, room] = useWidth();
-  const [max, setMax] = useState(boxesAtFirst);
-  const width = Math.max(room, 280);
-  const layout = useMemo(() => layOutCycle(example, width, max), [example, width, max]);
+  const [holder, availableWidth] = useWidth();
+  const [maxBoxes, setMaxBoxes] = useState(initialBoxCount);
+  const width = Math.max(availableWidth, 280);
+  const layout = useMemo(() => layOutCycle(example, width, maxBoxes), [example, width, maxBoxes]);
+
   const show = (operation: number): void => {
-    // An allowed anomaly is not among the violations, so only its transaction is shown.
-    const place = run.payload.verdict.violations.findIndex(({ counterexample }) => counterexample === example);
-    showViolation(run, viewModel, place);
+    // An anomaly that the checked level allows is not among the violations. Then only its transaction is shown.
+    const index = run.payload.verdict.violations.findIndex(({ counterexample }) => counterexample === example);
+    showViolation(run, viewModel, index);
     showOperation(viewModel, run, operation);
     jumpToTimeline();
   };
+
   return (
     <div class="cycle" ref={holder}>
       <svg viewBox={`0 0 ${width} ${layout.height}`} role="group" aria-label={example.name}>
@@ -42,7 +47,7 @@ function CyclePicture({ run, viewModel, example }: Properties) {
           title={
             transaction === null ? "Show all transactions" : `Show transaction ${transaction.index} in the timeline`
           }
-          onClick={() => (transaction === null ? setMax(example.transactions.length) : show(transaction.index))}
+          onClick={() => (transaction === null ? setMaxBoxes(example.transactions.length) : show(transaction.index))}
         />
       ))}
     </div>
@@ -66,7 +71,7 @@ export function Anomaly(properties: Properties) {
   );
 }
 
-/** The levels in short, to stand beside a picture. */
+/** The levels that fail and that hold, as short lists that stand beside the picture of an anomaly. */
 export function LevelSets({ run }: { readonly run: Run }) {
   const { level, levels } = isolationOf(run.payload.verdict) ?? {};
   if (level === undefined) return null;
@@ -80,9 +85,9 @@ export function LevelSets({ run }: { readonly run: Run }) {
             <State valid={set.valid} text={`${set.title} in this history`} />
           </h4>
           <ul>
-            {set.levels.map((one) => (
-              <li key={one} title={levelMeanings[one]}>
-                {levelName(one)}
+            {set.levels.map((setLevel) => (
+              <li key={setLevel} title={levelMeanings[setLevel]}>
+                {levelName(setLevel)}
               </li>
             ))}
           </ul>
@@ -93,12 +98,13 @@ export function LevelSets({ run }: { readonly run: Run }) {
   );
 }
 
-/** The section with every level, and the anomalies that break only other levels than the asked. */
-export function Isolation({ run, viewModel }: Viewed) {
+/** The section with a row for every level, and with the anomalies that the checked level allows but others forbid. */
+export function Isolation({ run, viewModel }: RunViewProperties) {
   const { level, levels, allowed = [], assumed = [] } = isolationOf(run.payload.verdict) ?? {};
   if (level === undefined) return null;
-  const rows = levelSets(levels).flatMap((set) => set.levels.map((one) => ({ one, valid: set.valid })));
+  const rows = levelSets(levels).flatMap((set) => set.levels.map((id) => ({ id, valid: set.valid })));
   const holding = rows.filter(({ valid }) => valid === true).length;
+
   return (
     <Section
       id="isolation"
@@ -108,20 +114,20 @@ export function Isolation({ run, viewModel }: Viewed) {
       <Table
         rows={rows}
         columns={[
-          { name: "answer", of: ({ valid }) => <State valid={valid} text={states[`${valid}`]} /> },
+          { name: "answer", cell: ({ valid }) => <State valid={valid} text={states[`${valid}`]} /> },
           {
             name: "level",
             isHead: true,
-            of: ({ one }) => (one === level ? `${levelName(one)} (checked for)` : levelName(one)),
+            cell: ({ id }) => (id === level ? `${levelName(id)} (checked for)` : levelName(id)),
           },
-          { name: "meaning", cssClass: "muted", of: ({ one }) => levelMeanings[one] },
+          { name: "meaning", cssClass: "muted", cell: ({ id }) => levelMeanings[id] },
         ]}
       />
       {assumed.length > 0 && <p class="meanwhile muted value-text">Assumptions: {assumed.join(" ")}</p>}
       {allowed
         .flatMap(({ counterexample }) => counterexample ?? [])
-        .map((example, place) => (
-          <details key={example.class} class="violation allowed" open={place === 0}>
+        .map((example, index) => (
+          <details key={example.class} class="violation allowed" open={index === 0}>
             <summary>
               <h3>
                 Why other levels fail: {example.name} <span class="muted">· class {example.class}</span>

@@ -1,5 +1,13 @@
-// Lays out a counterexample of transactions. The boxes form a column, so a cycle of any length
-// fits. Arrows join the conflicting steps: down on the right side, and back up on the left.
+// Lays out the counterexample of an isolation anomaly, which is usually a cycle of transactions. Each transaction is a
+// box that lists its steps. The boxes form one column, so that a cycle of any length fits. Arrows join the steps that
+// conflict: they lead down on the right side, and back up on the left.
+//
+//        ┌► A  read x = 1   ─┐
+//        │                   │  A comes before B, because …
+//        └─ B  write x = 2  ◄┘
+//
+// The kinds of dependency are Adya's: `wr` (a read saw a write), `ww` (a write replaced another), and `rw` (a read missed
+// a later write). `process` and `realtime` order whole transactions.
 import { asWritten } from "../../../../history/canonical.js";
 import type { Counterexample, Dependency, ShownTransaction } from "../../../../checker/index.js";
 import type { JsonValue, MicroOperation } from "../../../../history/index.js";
@@ -7,18 +15,20 @@ import { textWidth, wrapped } from "../../../picture/shapes.js";
 import { letter, plural } from "../format.js";
 import { stepText, valueText } from "./steps.js";
 
+/** The height of a line of text. */
 export const linePx = 18;
+/** The height of a box's header. */
 const headPx = 46;
 export const paddingPx = 12;
 export const stepStyle = { size: 13, mono: true } as const;
 export const proseStyle = { size: 13 } as const;
-/** The picture folds further transactions into one box. */
-export const boxesAtFirst = 8;
+/** At first the picture shows this many transactions, and folds the rest into one box. */
+export const initialBoxCount = 8;
 
 const gapPx = 26;
 const boxWidthPx = 340;
 /** In a narrower picture, the reasons stand between the boxes. */
-const widePx = 760;
+const minWidePx = 760;
 
 export interface Area {
   readonly x: number;
@@ -34,7 +44,7 @@ export interface Paragraph extends Area {
 export interface StepRow extends Paragraph {
   /** What matters about a read, such as "misses 7". */
   readonly note: string;
-  /** An edge that begins or ends at this step, or that it proves. */
+  /** A dependency that begins or ends at this step, or that this step proves. The step takes its colour. */
   readonly edge: Dependency | null;
 }
 
@@ -42,18 +52,18 @@ export interface Box extends Area {
   /** Null for the box of the folded transactions. */
   readonly transaction: ShownTransaction | null;
   readonly rows: readonly StepRow[];
-  /** What the box leaves out. */
+  /** A line about what the box leaves out, such as "and 3 other steps". */
   readonly footer: string;
 }
 
 export interface Arrow {
   readonly edge: Dependency;
-  /** It leaves a box at `x`, runs along `turnX`, and returns to `x`. */
+  /** The arrow leaves its box at (`x`, `fromY`), runs vertically along `turnX`, and ends at (`x`, `toY`). */
   readonly x: number;
   readonly turnX: number;
   readonly fromY: number;
   readonly toY: number;
-  /** Its first line is free for a heading. */
+  /** The reason for the arrow. The first line of this area stays free for the heading "A before B". */
   readonly label: Paragraph;
 }
 
@@ -64,15 +74,20 @@ export interface CycleLayout {
   readonly height: number;
 }
 
-type Place = Omit<Area, "height">;
+/** Where an area begins and how wide it is. Its content decides its height. */
+type Placement = Omit<Area, "height">;
 const bottomOf = ({ y, height }: Area): number => y + height;
 
-function paragraph(text: string, place: Place): Paragraph {
-  const lines = wrapped(text, place.width, proseStyle, 6);
-  return { ...place, lines, height: lines.length * linePx };
+function paragraph(text: string, placement: Placement): Paragraph {
+  const lines = wrapped(text, placement.width, proseStyle, 6);
+  return { ...placement, lines, height: lines.length * linePx };
 }
 
-function reasonOf({ transactions }: Counterexample, { from, kind, reason }: Dependency, place: Place): Paragraph {
+function reasonOf(
+  { transactions }: Counterexample,
+  { from, kind, reason }: Dependency,
+  placement: Placement,
+): Paragraph {
   const { process, index } = transactions[from] ?? {};
   // The clock may contradict an order that follows from reads, so the labels name their source.
   const subjects = {
@@ -82,60 +97,73 @@ function reasonOf({ transactions }: Counterexample, { from, kind, reason }: Depe
     process: `Transaction ${index}`,
     realtime: `Client ${process}'s transaction`,
   };
-  const text = paragraph(`${subjects[kind]} ${reason}.`, place);
+  const text = paragraph(`${subjects[kind]} ${reason}.`, placement);
   return { ...text, height: text.height + linePx + 6 };
 }
 
-function markOf({ transactions, edges }: Counterexample, position: number, step: number) {
+/** Finds the note and the dependency for one step of the transaction at `position`. A step is [action, key, value]. */
+function annotateStep(
+  { transactions, edges }: Counterexample,
+  position: number,
+  step: number,
+): Pick<StepRow, "note" | "edge"> {
   const leaving = edges.find(({ from, fromStep }) => from === position && fromStep === step);
   const arriving = edges.find(({ to, toStep }) => to === position && toStep === step);
   const written = (writer: number, write: number | null): string =>
     valueText(transactions[writer]?.steps[write ?? -1]?.[2] ?? null);
+
   const notes = [
     ...(arriving?.kind === "wr" ? [`sees ${written(arriving.from, arriving.fromStep)}`] : []),
     ...(leaving?.kind === "rw" ? [`misses ${written(leaving.to, leaving.toStep)}`] : []),
   ];
-  const own = leaving ?? arriving;
-  if (own !== undefined) return { note: notes.join(", "), edge: own };
+  const touching = leaving ?? arriving;
+  if (touching !== undefined) return { note: notes.join(", "), edge: touching };
+
   // A read of a list may be the evidence for an edge between two appends.
   const [action, key, answer] = transactions[position]?.steps[step] ?? [];
   const elements = action === "r" && Array.isArray(answer) ? answer.map(valueText) : [];
-  for (const edge of edges.filter((one) => one.kind === "ww" && one.key === key)) {
+  for (const edge of edges.filter((dependency) => dependency.kind === "ww" && dependency.key === key)) {
     const first = written(edge.from, edge.fromStep);
     const second = written(edge.to, edge.toStep);
     if (elements.find((element) => element === first || element === second) === first)
       return { note: `${first} ${elements.includes(second) ? "before" : "without"} ${second}`, edge };
   }
+
   const writer = transactions.findIndex(({ steps }) =>
-    steps.some((one) => one[0] === "w" && one[1] === key && one[2] === answer),
+    steps.some(([stepAction, stepKey, value]) => stepAction === "w" && stepKey === key && value === answer),
   );
   return { note: action === "r" && writer >= 0 ? `written by ${letter(writer)}` : "", edge: null };
 }
 
-/** The elements that the picture's transactions appended, or a value from nowhere. */
+/**
+ * The elements that must stay visible when a long list in a read is shortened: those that the picture's transactions
+ * wrote to this key. For the class `garbage`, they are the values that nobody wrote, which the message names.
+ */
 function elementsToKeep(example: Counterexample, [, key, list]: MicroOperation): readonly JsonValue[] {
   if (example.class === "garbage" && Array.isArray(list))
     return list.filter((element) => example.message.includes(` ${asWritten(element)} `));
   return example.transactions
     .flatMap(({ steps }) => steps)
-    .filter(([action, other]) => action !== "r" && valueText(other) === valueText(key))
+    .filter(([action, stepKey]) => action !== "r" && valueText(stepKey) === valueText(key))
     .map(([, , value]) => value);
 }
 
-function boxOf(example: Counterexample, transaction: ShownTransaction, place: Place): Box {
-  const room = place.width - 2 * paddingPx;
-  let y = place.y + headPx;
-  const rows = transaction.steps.map((step, at): StepRow => {
+function boxOf(example: Counterexample, transaction: ShownTransaction, placement: Placement): Box {
+  const textWidthPx = placement.width - 2 * paddingPx;
+  let y = placement.y + headPx;
+  const rows = transaction.steps.map((step, index): StepRow => {
     const kept = elementsToKeep(example, step);
-    const mark = markOf(example, example.transactions.indexOf(transaction), at);
-    const lines = wrapped(stepText(step, transaction.outcome === "ok", kept), room, stepStyle, 6);
-    const isNoteBelow = mark.note !== "" && textWidth(`${lines.at(-1)} ${mark.note}`, stepStyle) > room;
-    const row = { ...place, ...mark, y, lines, height: (lines.length + Number(isNoteBelow)) * linePx + 8 };
+    const annotation = annotateStep(example, example.transactions.indexOf(transaction), index);
+    const lines = wrapped(stepText(step, transaction.outcome === "ok", kept), textWidthPx, stepStyle, 6);
+    const isNoteBelow =
+      annotation.note !== "" && textWidth(`${lines.at(-1)} ${annotation.note}`, stepStyle) > textWidthPx;
+    const row = { ...placement, ...annotation, y, lines, height: (lines.length + Number(isNoteBelow)) * linePx + 8 };
     y = bottomOf(row) + 2;
     return row;
   });
+
   const footer = transaction.omittedSteps > 0 ? `and ${plural(transaction.omittedSteps, "other step")}` : "";
-  return { ...place, transaction, rows, footer, height: y - place.y + (footer === "" ? 6 : linePx + 6) };
+  return { ...placement, transaction, rows, footer, height: y - placement.y + (footer === "" ? 6 : linePx + 6) };
 }
 
 /** Sessions and real time order whole transactions, so their arrows meet the head of a box. */
@@ -144,30 +172,33 @@ function anchorY(box: Box | undefined, step: number | null): number {
   return row === undefined ? (box?.y ?? 0) + linePx : row.y + row.height / 2;
 }
 
-/** `between` has the labels that already stand between the boxes. */
+/** Routes the arrows. In a narrow picture, `inlineLabels` has their reasons, which already stand between the boxes. */
 function arrowsOf(
   example: Counterexample,
   edges: readonly Dependency[],
   boxes: readonly Box[],
-  between: ReadonlyMap<Dependency, Paragraph>,
+  inlineLabels: ReadonlyMap<Dependency, Paragraph>,
 ): readonly Arrow[] {
   const { x: margin = 0, width = 0 } = boxes[0] ?? {};
-  const reach = Math.min(44, margin - 2);
+  const trackOffset = Math.min(44, margin - 2);
+  // On each side, the y below the last label, where the next one may begin.
   const freeY = { left: 0, right: 0 };
-  return edges.map((edge, place) => {
+
+  return edges.map((edge, index) => {
     const side = edge.from < edge.to ? "right" : "left";
     const x = side === "right" ? margin + width : margin;
     // Neighbours may overlap in height or share a step, so their tracks and ends differ.
-    const turnX = side === "right" ? x + reach * (place % 2 === 0 ? 1 : 0.7) : x - reach;
+    const turnX = side === "right" ? x + trackOffset * (index % 2 === 0 ? 1 : 0.7) : x - trackOffset;
     const fromY = anchorY(boxes[edge.from] ?? boxes.at(-1), edge.fromStep) + 5;
     const toY = anchorY(boxes[edge.to] ?? boxes.at(-1), edge.toStep) - 5;
     const ends = { edge, x, turnX, fromY, toY };
-    const placed = between.get(edge);
+
+    const placed = inlineLabels.get(edge);
     if (placed !== undefined) return { ...ends, label: placed };
     const text = reasonOf(example, edge, {
-      x: side === "right" ? x + reach + paddingPx : 0,
+      x: side === "right" ? x + trackOffset + paddingPx : 0,
       y: 0,
-      width: margin - reach - paddingPx,
+      width: margin - trackOffset - paddingPx,
     });
     const label = { ...text, y: Math.max(freeY[side], (fromY + toY - text.height) / 2) };
     freeY[side] = bottomOf(label) + paddingPx;
@@ -181,32 +212,36 @@ function cycleLength({ edges }: Counterexample): number {
 }
 
 /** Lays out the first `max` transactions in a picture that is `width` pixels wide. */
-export function layOutCycle(example: Counterexample, width: number, max: number): CycleLayout {
-  const isWide = width >= widePx;
+export function layOutCycle(example: Counterexample, width: number, maxBoxes: number): CycleLayout {
+  const isWide = width >= minWidePx;
   const boxWidth = Math.min(boxWidthPx, width - 52);
   const column = { x: (width - boxWidth) / 2, width: boxWidth };
-  const edges = example.edges.filter(({ from, to }) => Math.min(from, to) < max);
-  const inCycle = cycleLength(example);
+  const edges = example.edges.filter(({ from, to }) => Math.min(from, to) < maxBoxes);
+  const cycleSize = cycleLength(example);
   const boxes: Box[] = [];
   const captions: Paragraph[] = [];
-  const between = new Map<Dependency, Paragraph>();
+  const inlineLabels = new Map<Dependency, Paragraph>();
   let y = 2;
+
+  /** Moves `y` below an area that has just been placed. */
   const stack = <Placed extends Area>(area: Placed): Placed => {
     y = bottomOf(area) + (isWide ? gapPx : paddingPx);
     return area;
   };
-  for (const [position, transaction] of example.transactions.slice(0, max + 1).entries()) {
-    if (position === inCycle && inCycle > 0) {
+  for (const [position, transaction] of example.transactions.slice(0, maxBoxes + 1).entries()) {
+    if (position === cycleSize && cycleSize > 0) {
       captions.push(stack(paragraph("Evidence for the order of the writes:", { ...column, y })));
       if (isWide) y -= linePx;
     }
-    const footer = plural(example.transactions.length - max, "more transaction");
+    const footer = plural(example.transactions.length - maxBoxes, "more transaction");
     const folded = { ...column, y, transaction: null, rows: [], footer, height: 30 };
-    boxes.push(stack(position < max ? boxOf(example, transaction, { ...column, y }) : folded));
+    boxes.push(stack(position < maxBoxes ? boxOf(example, transaction, { ...column, y }) : folded));
     for (const edge of isWide ? [] : edges)
-      if (Math.min(edge.from, max) === position) between.set(edge, stack(reasonOf(example, edge, { ...column, y })));
+      if (Math.min(edge.from, maxBoxes) === position)
+        inlineLabels.set(edge, stack(reasonOf(example, edge, { ...column, y })));
   }
-  const arrows = arrowsOf(example, edges, boxes, between);
+
+  const arrows = arrowsOf(example, edges, boxes, inlineLabels);
   const height = Math.max(0, ...[...boxes, ...arrows.map(({ label }) => label)].map(bottomOf)) + 2;
   return { boxes, arrows, captions, height };
 }

@@ -1,4 +1,5 @@
-// The isolation levels in plain words. They form no chain, so the report shows them as sets.
+// Explains each isolation level in one sentence. Some levels are neither stronger nor weaker than each other, so the
+// report cannot name "the highest level that holds". It shows the set of levels that hold, and the set of those that fail.
 import type { CheckerResult, IsolationLevel, Validity } from "../../../../checker/index.js";
 
 /** Stronger levels come first. */
@@ -33,11 +34,11 @@ export interface LevelSet {
 
 /** The levels that fail, hold and are unknown, without empty sets. */
 export function levelSets(answers: CheckerResult["levels"]): readonly LevelSet[] {
-  const all = Object.keys(levelMeanings) as IsolationLevel[];
+  const allLevels = Object.keys(levelMeanings) as IsolationLevel[];
   const set = (valid: Validity, title: string): LevelSet => ({
     valid,
     title,
-    levels: all.filter((level) => answers?.[level] === valid),
+    levels: allLevels.filter((level) => answers?.[level] === valid),
   });
   return [set(false, "Levels that fail"), set(true, "Levels that hold"), set("unknown", "Undecided levels")].filter(
     ({ levels }) => levels.length > 0,

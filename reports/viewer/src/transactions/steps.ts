@@ -1,10 +1,11 @@
-// The steps of transactions: their text, and the keys that they use.
+// A transaction is one operation whose input is a list of steps, such as `[["r","x",null],["w","y",2]]`. Its output is
+// the same list with the values that were read. This file parses those lists, to print them and to find their keys.
 import { asWritten } from "../../../../history/canonical.js";
 import type { JsonValue, MicroOperation } from "../../../../history/index.js";
 import { transactionFunction } from "../../../../history/transactions/micro-operation.js";
 import { stepFormatter } from "../../../../history/transactions/step-formatter.js";
-import { outcomeOk, type Operations } from "../../../columns.js";
-import { Dictionary } from "../../../recent.js";
+import { outcomeOk, type Operations } from "../../../encoding/columns.js";
+import { Dictionary } from "../../../encoding/dictionary.js";
 
 const maxLetters = 24;
 
@@ -18,13 +19,14 @@ export const valueText = (value: JsonValue): string => shortened(asWritten(value
 export const { stepText } = stepFormatter(valueText);
 
 const isStep = (value: unknown): value is MicroOperation => Array.isArray(value) && value.length >= 3;
-const isCut = (text: string): boolean => text.endsWith(")");
+/** A value that the report has truncated ends with a note in parentheses, which JSON never does. */
+const isTruncated = (text: string): boolean => text.endsWith(")");
 
-/** The whole steps in a JSON text that may be cut for the page, or malformed. */
+/** Parses a list of steps. A truncated list gives its complete steps, and a malformed one gives none. */
 function stepsIn(text: string | null): readonly MicroOperation[] {
   if (text === null) return [];
   try {
-    const steps: unknown = JSON.parse(isCut(text) ? `${text.slice(0, text.lastIndexOf('],["'))}]]` : text);
+    const steps: unknown = JSON.parse(isTruncated(text) ? `${text.slice(0, text.lastIndexOf('],["'))}]]` : text);
     return Array.isArray(steps) ? steps.filter(isStep) : [];
   } catch {
     return [];
@@ -36,15 +38,15 @@ export function transactionText(operations: Operations, row: number): string {
   const input = operations.input(row) ?? "";
   const answered = operations.outcome[row] === outcomeOk ? stepsIn(operations.output(row)) : [];
   const steps = [...answered, ...stepsIn(input).slice(answered.length)];
-  const texts = steps.map((step, place) => stepText(step, place < answered.length));
-  return [...texts, ...(isCut(input) ? ["…"] : [])].join("; ") || transactionFunction;
+  const texts = steps.map((step, index) => stepText(step, index < answered.length));
+  return [...texts, ...(isTruncated(input) ? ["…"] : [])].join("; ") || transactionFunction;
 }
 
 /** Gives transactions the keys of their steps. Other histories stay as they are. */
 export function withStepKeys(operations: Operations): Operations {
   if (operations.functions.join() !== transactionFunction) return operations;
   const keys = new Dictionary();
-  const indexOf = ([, key]: MicroOperation): number => keys.of(JSON.stringify(key));
+  const indexOf = ([, key]: MicroOperation): number => keys.intern(JSON.stringify(key));
   const stepKeys = Array.from({ length: operations.count }, (_, row) => stepsIn(operations.input(row)).map(indexOf));
   return { ...operations, keys: keys.list, stepKeys };
 }

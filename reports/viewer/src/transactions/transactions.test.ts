@@ -3,17 +3,18 @@ import { expect, test } from "vitest";
 import type { Counterexample } from "../../../../checker/index.js";
 import type { MicroOperation } from "../../../../history/index.js";
 import { encodePayload } from "../../../encode-payload.js";
-import { unpackSections } from "../../../pack-sections.js";
+import { unpackSections } from "../../../encoding/pack-sections.js";
 import { textWidth } from "../../../picture/shapes.js";
 import { ring, sampleTransactions } from "../../../testing/sample-transactions.js";
-import { labelOf, runOf } from "../load.js";
+import { labelOf } from "../describe-operation.js";
+import { decodeRun } from "../run.js";
 import { search } from "../search.js";
 import { historyFile } from "../timeline/history-file.js";
 import { operationsInView } from "../timeline/rows.js";
 import { conclusionOf, layOutCycle, stepStyle, type Area } from "./layout.js";
 import { stepText } from "./steps.js";
 
-const loaded = (example: Counterexample) => runOf(unpackSections(encodePayload(sampleTransactions(example))));
+const loaded = (example: Counterexample) => decodeRun(unpackSections(encodePayload(sampleTransactions(example))));
 const upTo = (length: number): number[] => Array.from({ length }, (_, place) => place + 1);
 const overlap = (a: Area, b: Area): boolean =>
   a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;

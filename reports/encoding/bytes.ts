@@ -1,7 +1,10 @@
-// The binary encoding of the report's columns: LEB128, with zigzag for signed integers. It holds
-// all safe integers, because times are nanoseconds. The page imports this file: no Node, no DOM.
+// Writes and reads integers in LEB128: seven bits in each byte, the lowest first, and the top bit set if more bytes
+// follow. Small numbers thus take one byte. Signed integers are first mapped to unsigned ones ("zigzag", as in Protocol
+// Buffers). Every safe integer fits, which times in nanoseconds need. Node.js and the browser both run this file.
 
 const initialCapacity = 1024;
+/** A safe integer has 53 bits, which take eight bytes of seven bits. */
+const maxIntegerBytes = 8;
 
 /** The largest magnitude that `signed` carries: its zigzag form must stay a safe integer. */
 export const signedLimit = Math.floor(Number.MAX_SAFE_INTEGER / 2);
@@ -29,7 +32,8 @@ export class ByteWriter {
 
   unsigned(value: number): void {
     if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} is not an unsigned safe integer`);
-    this.#reserve(8);
+    this.#reserve(maxIntegerBytes);
+
     let rest = value;
     // Shifts work on 32 bits only, so large values are divided down first.
     while (rest > 0x7fffffff) {
@@ -70,7 +74,7 @@ export class ByteWriter {
   }
 }
 
-/** Reads what a ByteWriter wrote; throws rather than read past the end. */
+/** Reads what a `ByteWriter` wrote. Every method throws a RangeError rather than read past the end. */
 export class ByteReader {
   #position = 0;
 
@@ -83,7 +87,7 @@ export class ByteReader {
   unsigned(): number {
     let value = 0;
     let scale = 1;
-    for (let count = 0; count < 8; count++) {
+    for (let count = 0; count < maxIntegerBytes; count++) {
       const byte = this.source[this.#position++];
       if (byte === undefined) throw new RangeError("the report's data ends in the middle of a number");
       value += (byte & 0x7f) * scale;

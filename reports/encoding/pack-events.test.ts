@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { History } from "../history/index.js";
-import { encodePayload } from "./encode-payload.js";
+import { History } from "../../history/index.js";
+import { encodePayload } from "../encode-payload.js";
 import { PackedHistory } from "./pack-events.js";
-import { sampleRun } from "./testing/sample-run.js";
+import { sampleRun } from "../testing/sample-run.js";
 
 test("a report that was packed while its history grew equals the one from the events", () => {
   const run = sampleRun({ outcome: "stale read", loadSeconds: 12 });

@@ -1,22 +1,26 @@
-// Steps through a partial linearization, up to the operation that cannot be placed.
+// Two parts of the section "Why" for a key that is not linearizable. The first lets the reader step through the longest
+// order that the checker found, up to the operation that fits nowhere. The second lists the weaker guarantees that
+// the key still satisfies.
 import { useMemo, useState } from "preact/hooks";
 import type { Explanation, PartialLinearization } from "../../../../checker/index.js";
-import { showOperation } from "../around.js";
-import { phraseOf } from "../core.js";
+import { showOperation } from "../show-in-timeline.js";
+import { operationPhrase } from "../core.js";
 import { plural } from "../format.js";
-import { operationOf, whoOf, type Run } from "../load.js";
-import { orderRows, promisesOf, type OrderRow } from "../orders.js";
-import { Button, PlainButton, State, Table } from "../parts.js";
-import type { Viewed } from "../view.js";
+import { operationOf, describeClient, type Run } from "../run.js";
+import { orderRows, guaranteesOf, type OrderRow } from "../partial-linearization.js";
+import { Table } from "../table.js";
+import { Button, PlainButton, State } from "../components.js";
+import type { RunViewProperties } from "../view.js";
 
-const shownAtFirst = 8;
+const initiallyShown = 8;
 
-interface Properties extends Viewed {
+interface Properties extends RunViewProperties {
   readonly explanation: Explanation;
-  /** The violation's operations by their numbers. */
+  /** For each row of the violation's core, its number in the picture above. */
   readonly numbers: ReadonlyMap<number, number>;
 }
 
+/** The checker may report several partial orders, each of which leaves out other operations. Buttons choose one. */
 export function Orders({ run, viewModel, explanation, numbers }: Properties) {
   const [chosen, setChosen] = useState(0);
   const { partials } = explanation;
@@ -51,23 +55,32 @@ interface OrderProperties extends Omit<Properties, "explanation"> {
 }
 
 function Order({ run, viewModel, partial, numbers }: OrderProperties) {
-  const [max, setMax] = useState(shownAtFirst);
-  const rows = useMemo(() => orderRows(run, partial, max), [run, partial, max]);
+  const [maxRows, setMaxRows] = useState(initiallyShown);
+  const rows = useMemo(() => orderRows(run, partial, maxRows), [run, partial, maxRows]);
   const placed = rows.filter(({ place }) => place !== null).length;
-  /** Counted from the last row, so that it stays where it is when earlier ones are shown. */
-  const [back, setBack] = useState(0);
-  const step = rows.length - back;
+  // The current step is counted from the last row, so that it stays where it is when earlier rows are shown.
+  const [stepsBack, setStepsBack] = useState(0);
+  const step = rows.length - stepsBack;
   const current = rows[step - 1];
-  const more = partial.order.length > placed;
+  const canShowMore = partial.order.length > placed;
   const hidden = partial.before + partial.order.length - placed;
+
+  const cssClassOf = (row: OrderRow): string => {
+    const number = rows.indexOf(row) + 1;
+    const classes = row.place === null ? ["core", "no-place"] : [];
+    if (number === step) classes.push("current");
+    if (number > step) classes.push("later");
+    return classes.join(" ");
+  };
+
   return (
     <>
       <div class="stepper">
         <div class="buttons">
-          <Button disabled={step <= 1} onClick={() => setBack(back + 1)}>
+          <Button disabled={step <= 1} onClick={() => setStepsBack(stepsBack + 1)}>
             ‹ Step back
           </Button>
-          <Button disabled={back === 0} onClick={() => setBack(back - 1)}>
+          <Button disabled={stepsBack === 0} onClick={() => setStepsBack(stepsBack - 1)}>
             Step on ›
           </Button>
         </div>
@@ -76,44 +89,40 @@ function Order({ run, viewModel, partial, numbers }: OrderProperties) {
         </p>
       </div>
       {hidden > 0 && (
-        <PlainButton disabled={!more} onClick={() => setMax(partial.order.length)}>
+        <PlainButton disabled={!canShowMore} onClick={() => setMaxRows(partial.order.length)}>
           {plural(hidden, "step")} before these
         </PlainButton>
       )}
       <Table
-        kind="order"
+        cssClass="order"
         rows={rows}
-        cssClassOf={(row) => {
-          const at = rows.indexOf(row) + 1;
-          const place = at === step ? "current" : at > step ? "later" : "";
-          return row.place === null ? `core no-place ${place}` : place;
-        }}
+        cssClassOf={cssClassOf}
         columns={[
-          { name: "step", cssClass: "number", of: ({ place }) => place ?? "✕" },
+          { name: "step", cssClass: "number", cell: ({ place }) => place ?? "✕" },
           {
             name: "operation",
             cssClass: "value",
-            of: ({ operation }) => (
+            cell: ({ operation }) => (
               <>
                 {numbers.has(operation) && <span class="badge">{numbers.get(operation)}</span>}
                 <PlainButton onClick={() => showOperation(viewModel, run, operation)}>
-                  {phraseOf(run, operation)}
+                  {operationPhrase(run, operation)}
                 </PlainButton>
-                <span class="muted who"> {whoOf(operationOf(run, operation))}</span>
+                <span class="muted who"> {describeClient(operationOf(run, operation))}</span>
               </>
             ),
           },
           {
             name: "model state",
             cssClass: "value",
-            of: ({ place, value }) => (place === null ? "not linearizable" : value),
+            cell: ({ place, value }) => (place === null ? "not linearizable" : value),
           },
           {
             name: "bar: from call to answer · dot: where it may have happened",
             cssClass: "moments",
-            of: (row) => {
-              const at = rows.indexOf(row);
-              return <Moment row={row} before={rows[at - 1]} last={at + 1 >= placed} />;
+            cell: (row) => {
+              const index = rows.indexOf(row);
+              return <IntervalBar row={row} before={rows[index - 1]} last={index + 1 >= placed} />;
             },
           },
         ]}
@@ -123,7 +132,7 @@ function Order({ run, viewModel, partial, numbers }: OrderProperties) {
 }
 
 function StepText({ run, row }: { readonly run: Run; readonly row: OrderRow }) {
-  const phrase = phraseOf(run, row.operation);
+  const phrase = operationPhrase(run, row.operation);
   if (row.place === null)
     return (
       <>
@@ -138,13 +147,13 @@ function StepText({ run, row }: { readonly run: Run; readonly row: OrderRow }) {
   );
 }
 
-/** An operation's interval and linearization point, joined to the point above. */
-function Moment({ row, before, last }: { row: OrderRow; before: OrderRow | undefined; last: boolean }) {
+/** An operation's interval and its linearization point. Lines join the points of all rows into a staircase. */
+function IntervalBar({ row, before, last }: { row: OrderRow; before: OrderRow | undefined; last: boolean }) {
   const from = before?.at ?? row.at;
   return (
     <span class="moment" aria-hidden="true">
       <span
-        class={`interval${row.open ? " open" : ""}`}
+        class={row.open ? "interval open" : "interval"}
         style={{ left: `${row.from}%`, width: `max(4px, ${row.to - row.from}%)` }}
       />
       {row.place !== null && (
@@ -161,29 +170,29 @@ function Moment({ row, before, last }: { row: OrderRow; before: OrderRow | undef
 
 const states = { true: "holds", false: "broken", unknown: "not known" } as const;
 
-/** Which weaker promises the key still kept. */
-export function Promises({ run, explanation }: Pick<Properties, "run" | "explanation">) {
+/** A table of the weaker consistency guarantees, and whether the key's operations satisfy each. */
+export function Guarantees({ run, explanation }: Pick<Properties, "run" | "explanation">) {
   return (
     <section class="promises" aria-label="What still held on this key">
       <h4>
         What still held on this key: <span class="strongest">{explanation.weaker.strongest}</span>
       </h4>
       <Table
-        rows={promisesOf(explanation)}
+        rows={guaranteesOf(explanation)}
         columns={[
-          { name: "state", of: ({ holds }) => <State valid={holds} text={states[`${holds}`]} /> },
-          { name: "promise", isHead: true, of: ({ name }) => name },
+          { name: "state", cell: ({ holds }) => <State valid={holds} text={states[`${holds}`]} /> },
+          { name: "promise", isHead: true, cell: ({ name }) => name },
           {
             name: "meaning",
             cssClass: "muted meaning-of",
-            of: ({ meaning, note, witness }) => (
+            cell: ({ meaning, note, witness }) => (
               <>
                 {meaning}
                 {note !== null && `; ${note}`}
                 {witness.length > 0 && (
                   <span class="value-text">
                     {" "}
-                    · broken by {witness.map((operation) => phraseOf(run, operation)).join(", then ")}
+                    · broken by {witness.map((operation) => operationPhrase(run, operation)).join(", then ")}
                   </span>
                 )}
               </>

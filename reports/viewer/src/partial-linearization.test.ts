@@ -1,13 +1,13 @@
 // Tests that the drawn linearization points are possible, and that a write that did not match sets no value.
 import { expect, test } from "vitest";
 import { encodePayload } from "../../encode-payload.js";
-import { unpackSections } from "../../pack-sections.js";
+import { unpackSections } from "../../encoding/pack-sections.js";
 import { sampleRun } from "../../testing/sample-run.js";
 import { written } from "./core.js";
-import { runOf } from "./load.js";
-import { orderRows } from "./orders.js";
+import { decodeRun } from "./run.js";
+import { orderRows } from "./partial-linearization.js";
 
-const run = runOf(unpackSections(encodePayload(sampleRun({ outcome: "valid", loadSeconds: 12 }))));
+const run = decodeRun(unpackSections(encodePayload(sampleRun({ outcome: "valid", loadSeconds: 12 }))));
 const { operations } = run;
 
 test("an order's moments lie in their intervals and go on in time, and its values are the key's", () => {

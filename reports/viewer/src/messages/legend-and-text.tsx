@@ -1,4 +1,4 @@
-// The diagram's legend, and its events as text.
+// The two texts below the diagram of messages: its legend, and the same events as lines of text for screen readers.
 import type { Diagram } from "../../../trace/diagram.js";
 import { traceText } from "../../../trace/text.js";
 import { stretchStyles } from "./styles.js";
@@ -8,7 +8,8 @@ const maxLines = 400;
 
 /** The visible events as lines of text. */
 function linesOf({ events }: Diagram, { shown, fromNs, toNs }: InView): readonly string[] {
-  const isHidden = (topic: string): boolean => topics.some((one) => one.topic === topic && !shown.has(one.topic));
+  const isHidden = (topic: string): boolean =>
+    topics.some((choice) => choice.topic === topic && !shown.has(choice.topic));
   const lines: string[] = [];
   for (const event of events) {
     if (event.time_ns < fromNs || event.time_ns > toNs) continue;

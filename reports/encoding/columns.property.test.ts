@@ -7,14 +7,14 @@ import {
   type HistoryEvent,
   type InvokeEvent,
   type JsonValue,
-} from "../history/index.js";
-import { outcomes, pairs, type Operations } from "./columns.js";
+} from "../../history/index.js";
+import { outcomes, pairEvents, type Operations } from "./columns.js";
 import { decodeOperations } from "./decode-operations.js";
 import { OperationsEncoder } from "./encode-operations.js";
-import { operationsByKey, readLinearization, writeLinearization, type KeyPlaces } from "./linearizations.js";
+import { operationsByKey, readLinearization, writeLinearization, type KeyPositions } from "./linearizations.js";
 import { ByteReader, ByteWriter } from "./bytes.js";
 import { textLimit } from "./compact-values.js";
-import { cases } from "../test/testing/cases.js";
+import { cases } from "../../test/testing/cases.js";
 
 const value: fc.Arbitrary<JsonValue> = fc.oneof(
   { weight: 4, arbitrary: fc.integer({ min: -5, max: 2000 }) },
@@ -98,7 +98,7 @@ test("every field of every operation survives the columns", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const events = eventsOf(steps);
-      const expected = pairs(events);
+      const expected = pairEvents(events);
       const operations = throughColumns(events);
       expect(operations.count).toBe(steps.length);
       for (const [row, { call, end }] of expected.entries()) {
@@ -165,9 +165,9 @@ test("the order of calls and ends is exact, also of those in one microsecond", (
       const order: { readonly place: number; readonly type: string; readonly process: number | undefined }[] = [];
       for (let row = 0; row < shown.count; row++) {
         const process = shown.process[row];
-        order.push({ place: shown.callPlace[row] ?? -1, type: "invoke", process });
+        order.push({ place: shown.callPosition[row] ?? -1, type: "invoke", process });
         const type = outcomes[shown.outcome[row] ?? -1] ?? "";
-        if (type !== "open") order.push({ place: shown.endPlace[row] ?? -1, type, process });
+        if (type !== "open") order.push({ place: shown.endPosition[row] ?? -1, type, process });
       }
       expect(order.toSorted((a, b) => a.place - b.place)).toEqual(
         events.map((event, place) => ({ place, type: event.type, process: "process" in event ? event.process : -1 })),
@@ -195,7 +195,7 @@ test("times that run backwards and processes that call twice are preserved", () 
             ...(type === "invoke" ? { thread: own.process, node: null, input: null } : { output: 1 }),
           }) as HistoryEvent,
       );
-      const expected = pairs(events);
+      const expected = pairEvents(events);
       const shown = throughColumns(events);
       expect([...shown.process]).toEqual(expected.map(({ call }) => call.process));
       expect([...shown.callNs]).toEqual(expected.map(({ call }) => Math.floor(call.time / 1000) * 1000));
@@ -214,9 +214,9 @@ test("an order of a key's operations comes back, and one that mixes keys as well
       fc.boolean(),
       fc.infiniteStream(fc.nat()),
       (keys, mixed, draws) => {
-        const places: KeyPlaces = {
+        const places: KeyPositions = {
           keyOf: (operation) => keys[operation] ?? null,
-          placeOf: (operation) => keys.slice(0, operation).filter((key) => key === keys[operation]).length,
+          positionOf: (operation) => keys.slice(0, operation).filter((key) => key === keys[operation]).length,
         };
         const chosen = keys.flatMap((key, operation) => (mixed || key === keys[0] ? [operation] : []));
         const order = chosen

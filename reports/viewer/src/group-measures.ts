@@ -1,11 +1,13 @@
-// Sorts measures by subject: the run, a fault or a node. The last two become tables.
+// A measure of test strength is a number that says how much a run has tested, such as its answered operations. Each
+// is about the whole run, one fault or one node. This file splits them by that subject, for the section "Test strength".
 import { byName } from "../../order.js";
 import type { PayloadMeasure } from "../../payload.js";
 
 /** Measures of each fault or each node, as the rows and columns of one table. */
 export interface Pivot {
-  /** One measure of each column, for its name. */
+  /** One measure of each column, from which the column takes its id and its name. */
   readonly columns: readonly PayloadMeasure[];
+  /** Each fault's number or node's name, with its measures by their id. */
   readonly rows: readonly (readonly [string, ReadonlyMap<string, PayloadMeasure>])[];
 }
 
@@ -21,7 +23,7 @@ function pivot(measures: readonly PayloadMeasure[], rowOf: (measure: PayloadMeas
   return { columns: [...columns.values()], rows: [...rows].sort(([a], [b]) => byName(a, b)) };
 }
 
-export function sortMeasures(strength: readonly PayloadMeasure[]) {
+export function groupMeasures(strength: readonly PayloadMeasure[]) {
   return {
     ofRun: strength.filter(({ subject }) => subject === null),
     byFault: pivot(strength, ({ subject }) => (subject !== null && "fault" in subject ? String(subject.fault) : null)),
@@ -29,8 +31,8 @@ export function sortMeasures(strength: readonly PayloadMeasure[]) {
   };
 }
 
-/** On which side of its bound a measure is; empty where it has none. */
-export function standingOf({ bound, enough }: PayloadMeasure): string {
+/** Says on which side of its required bound a measure lies. The text is empty if nothing is required. */
+export function describeStanding({ bound, enough }: PayloadMeasure): string {
   if (bound === null || bound.kind === "not-asked") return "";
   if (bound.kind === "at-least") return enough ? "✓ above" : "▼ below";
   return enough ? "✓ below" : "▲ above";

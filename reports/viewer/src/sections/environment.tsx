@@ -1,8 +1,8 @@
-// Where and how the run happened.
-import { Json, Section } from "../parts.js";
-import type { Viewed } from "../view.js";
+// The section "Run": the run's environment and its plan as raw JSON, for a reader who needs an exact version or option.
+import { Json, Section } from "../components.js";
+import type { RunViewProperties } from "../view.js";
 
-export function Environment({ run }: Pick<Viewed, "run">) {
+export function Environment({ run }: Pick<RunViewProperties, "run">) {
   const { environment, plan } = run.payload;
   return (
     <Section id="environment" title="Run">

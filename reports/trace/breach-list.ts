@@ -1,0 +1,40 @@
+import type { TracedCommand } from "../../cluster/index.js";
+import type { Breach, Rule, Step } from "./steps.js";
+
+/** One bug usually breaks its rule again and again, so only the first breaches of each rule are kept. */
+const maxBreachesPerRule = 3;
+
+/** A breach as a check reports it. */
+export interface BreachReport {
+  readonly rule: Rule;
+  /** When and on which node the rule was broken. Any trace event has this shape. */
+  readonly event: { readonly time_ns: number; readonly node: string | null };
+  readonly commands: readonly TracedCommand[];
+  /** A sentence that says what was wrong. */
+  readonly text: string;
+  /** The steps that led to the breach, in any order. */
+  readonly earlierSteps?: readonly Step[];
+  /** The ids of the messages that broke the rule. */
+  readonly messages?: readonly number[];
+  /** The log entry, counted from 1, whose decision broke the rule. */
+  readonly decides?: number;
+}
+
+/** Collects the breaches of one trace. */
+export class BreachList {
+  readonly found: Breach[] = [];
+
+  /** `requests` names the requests of the violation. A breach that involves one of them is kept beyond the limit. */
+  constructor(private readonly requests: ReadonlySet<string>) {}
+
+  add({ rule, event, commands, text, earlierSteps = [], messages = [], decides }: BreachReport): void {
+    const concernsViolation = commands.some(({ request }) => request !== null && this.requests.has(request));
+    if (!concernsViolation && this.found.filter((breach) => breach.rule === rule).length >= maxBreachesPerRule) return;
+
+    const { time_ns: timeNs, node } = event;
+    const decision = decides === undefined ? {} : { decides };
+    const wrongStep: Step = { timeNs, node, kind: "wrong", text, messages, ...decision };
+    const steps = [...earlierSteps.toSorted((a, b) => a.timeNs - b.timeNs), wrongStep];
+    this.found.push({ rule, timeNs, node, commands, steps });
+  }
+}

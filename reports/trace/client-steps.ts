@@ -1,0 +1,107 @@
+// Connects the operations of a history to a trace. A history knows only when an operation was called and answered.
+// The trace has an `ask` event for each attempt of the client, with the command that then travels through messages and
+// logs. This file finds those attempts, and turns them into the clients' steps of a causal trace (`causal-trace.ts`).
+import type { TracedCommand, TraceEvent } from "../../cluster/index.js";
+import type { OperationEvents } from "../encoding/columns.js";
+import { Replicas, sameRequest } from "./replicas.js";
+import { step, type Step } from "./steps.js";
+
+type AskEvent = Extract<TraceEvent, { readonly command: TracedCommand }>;
+
+/** An operation of the history with its attempts in the trace. */
+export interface TracedOperation {
+  readonly pair: OperationEvents;
+  readonly asks: readonly AskEvent[];
+  /** The command of each attempt. */
+  readonly commands: readonly TracedCommand[];
+}
+
+/** The two records of one run. */
+export interface TraceAndHistory {
+  readonly events: readonly TraceEvent[];
+  readonly operations: readonly OperationEvents[];
+}
+
+/** Where two events of a history coincide, the recorder moves one a few nanoseconds later than the trace has it. */
+const recorderSlackNs = 1000;
+
+/** Finds the attempts of the operations with these indices. */
+export function traceOperations(
+  indices: readonly number[],
+  { events, operations }: TraceAndHistory,
+): readonly TracedOperation[] {
+  const traced: TracedOperation[] = [];
+  for (const index of indices) {
+    const pair = operations[index];
+    if (pair === undefined) continue;
+
+    const next = operations.find(({ call }, later) => later > index && call.thread === pair.call.thread);
+    const asks = attemptsOf(pair, events, next?.call.time ?? Number.POSITIVE_INFINITY);
+    traced.push({ pair, asks, commands: asks.map(({ command }) => command) });
+  }
+  return traced;
+}
+
+/** The attempts of one operation. `nextNs` is when its thread called the next operation. */
+function attemptsOf(
+  { call, end }: OperationEvents,
+  events: readonly TraceEvent[],
+  nextNs: number,
+): readonly AskEvent[] {
+  const untilNs = end?.time ?? nextNs;
+  const asks: AskEvent[] = [];
+  for (const event of events) {
+    if (event.time_ns > untilNs) break;
+    if (event.what !== "ask" || event.thread !== call.thread || event.time_ns < call.time - recorderSlackNs) continue;
+    if (event.command.request !== null && event.command.key === call.key) asks.push(event);
+  }
+  return asks;
+}
+
+/** Up to three steps for each operation: the client asks, the leader decides the command, and the answer arrives. */
+export function clientSteps(traced: readonly TracedOperation[], events: readonly TraceEvent[]): readonly Step[] {
+  const steps: Step[] = [];
+  const replicas = new Replicas();
+  /** The operation that waits for an answer, by client, node and attempt id. */
+  const waiting = new Map<string, TracedOperation | undefined>();
+  const decided = new Set<TracedCommand>();
+
+  const addDecisions = (leader: string, timeNs: number, decidedLength: number): void => {
+    const { log } = replicas.of(leader);
+    for (const { commands } of traced) {
+      const [command] = commands;
+      if (command === undefined || decided.has(command)) continue;
+      const index = log.findIndex((entry) => entry !== null && sameRequest(entry, command));
+      if (index === -1 || index >= decidedLength) continue;
+
+      decided.add(command);
+      const text = `${leader}, the leader, has “${command.text}” decided as entry ${index + 1} of the log.`;
+      steps.push(step(timeNs, leader, text));
+    }
+  };
+
+  for (const event of events) {
+    replicas.follow(event);
+    const { node, time_ns: timeNs } = event;
+    if (node === null) continue;
+    if (event.what === "state" && event.state.role === "leader") addDecisions(node, timeNs, event.state.decided);
+    if (event.what !== "ask" && event.what !== "answered") continue;
+
+    const attempt = `${event.thread} ${node} ${event.command.id ?? ""}`;
+    const operation = event.what === "ask" ? traced.find(({ asks }) => asks.includes(event)) : waiting.get(attempt);
+    waiting.set(attempt, operation);
+    const command = operation?.commands[0];
+    if (operation === undefined || command === undefined) continue;
+    const isRetry = event.what === "ask" && event !== operation.asks[0];
+    if (isRetry) continue;
+
+    const { process, thread } = operation.pair.call;
+    const client = process === thread ? `Client ${thread}` : `Client ${thread} (process ${process})`;
+    const text =
+      event.what === "ask"
+        ? `${client} asks ${node}: “${command.text}”.`
+        : `${client} has its answer to “${command.text}”: ${event.command.text}.`;
+    steps.push({ timeNs, node, kind: "client", text, messages: [], thread });
+  }
+  return steps;
+}

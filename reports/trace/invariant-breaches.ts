@@ -1,0 +1,88 @@
+// The simulation checks invariants of consensus while it runs (`cluster/simulation/invariants.ts`), and writes a
+// `violation` event into the trace when one fails. This file turns those events into breaches, and adds to each the
+// message or the election that led to it.
+import { getOrCreate } from "../../checker/index.js";
+import type { TraceEvent } from "../../cluster/index.js";
+import { electionStep, step, type Breach, type TraceEventOf, type Step } from "./steps.js";
+
+/** Later breaches are usually consequences of the first ones. */
+const maxBreaches = 3;
+/** A node's message counts as a reply only to a message that arrived within this time before it. */
+const maxReplyDelayNs = 100e6;
+
+interface NodeActivity {
+  /** The latest consensus message that the node received. */
+  lastReceived?: TraceEventOf<"receive">;
+  /** The start of the node's latest term as leader. */
+  lastTerm?: { readonly timeNs: number; readonly ballot: string };
+  /** The number of the node's write whose fsync has not returned. */
+  pendingWrite?: number | undefined;
+}
+
+export class InvariantBreaches {
+  readonly found: Breach[] = [];
+  readonly #activity = new Map<string, NodeActivity>();
+  /** The index in `found` of each breach whose message has not appeared in the trace yet, by "time node". */
+  readonly #awaitingMessage = new Map<string, number>();
+
+  /** Processes the next event of the trace. */
+  take(event: TraceEvent): void {
+    if (event.node === null) return;
+    const activity = getOrCreate(this.#activity, event.node, (): NodeActivity => ({}));
+    if (event.what === "send") this.#attachMessage(event);
+    else if (event.what === "violation") this.#report(event, activity);
+    else if (event.what === "receive" && event.message.topic === "agreement") activity.lastReceived = event;
+    else if (event.what === "write") activity.pendingWrite = event.write;
+    else if (event.what === "durable" || event.what === "crash") activity.pendingWrite = undefined;
+    else if (event.what === "state") {
+      const { role, phase, promised: ballot } = event.state;
+      const beginsTerm = role === "leader" && phase === "accept" && activity.lastTerm?.ballot !== ballot;
+      if (beginsTerm) activity.lastTerm = { timeNs: event.time_ns, ballot };
+    }
+  }
+
+  #report({ time_ns: timeNs, node, invariant, text }: TraceEventOf<"violation">, activity: NodeActivity): void {
+    if (this.found.length >= maxBreaches) return;
+
+    const isBrokenByMessage = invariant === "claims are durable" || invariant === "promises are kept";
+    const received = isBrokenByMessage ? lastReceivedStep(activity, timeNs) : [];
+    // The node's crash and restart after its earlier election need no step here, because they appear as faults.
+    const term = invariant === "one leader per ballot" ? activity.lastTerm : undefined;
+    const elected = term === undefined ? [] : [electionStep(term.timeNs, node, term.ballot)];
+
+    const risk = invariant === "claims are durable" ? describeRisk(activity) : "";
+    const wrong: Step = { ...step(timeNs, node, `${respellBallots(text)}.${risk}`), kind: "wrong" };
+    if (isBrokenByMessage) this.#awaitingMessage.set(`${timeNs} ${node ?? ""}`, this.found.length);
+    this.found.push({ rule: "an invariant", timeNs, node, commands: [], steps: [...received, ...elected, wrong] });
+  }
+
+  /** Links a message to its breach. Invariants fail just before the message is sent. */
+  #attachMessage({ id, time_ns: timeNs, node, message }: TraceEventOf<"send">): void {
+    const name = `${timeNs} ${node ?? ""}`;
+    const index = this.#awaitingMessage.get(name);
+    const breach = index === undefined ? undefined : this.found[index];
+    const last = breach?.steps.at(-1);
+    if (index === undefined || breach === undefined || last === undefined || message.topic !== "agreement") return;
+
+    this.#awaitingMessage.delete(name);
+    this.found[index] = { ...breach, steps: [...breach.steps.slice(0, -1), { ...last, messages: [id] }] };
+  }
+}
+
+/** Says what a crash would do to something that a node has claimed to have on its disk. */
+function describeRisk({ pendingWrite }: NodeActivity): string {
+  if (pendingWrite === undefined) return " No write is under way, so a crash now would lose it.";
+  return ` Its write ${pendingWrite} is still under way, so a crash now could lose it.`;
+}
+
+/** The invariants write a ballot as `3.0.2` (number, priority, node), and all other steps write it as `3.n2`. */
+function respellBallots(text: string): string {
+  return text.replaceAll(/\b0\.0\.0\b/g, "no ballot").replaceAll(/\b(\d+)\.0\.(\d+)\b/g, "$1.n$2");
+}
+
+/** A step for the message that a node received just before it replied wrongly, if there is one. */
+function lastReceivedStep({ lastReceived: heard }: NodeActivity, timeNs: number): readonly Step[] {
+  if (heard === undefined || heard.time_ns < timeNs - maxReplyDelayNs) return [];
+  const text = `${heard.node ?? ""} receives from ${heard.from}: ${heard.message.text}.`;
+  return [step(heard.time_ns, heard.node, text, [heard.id])];
+}

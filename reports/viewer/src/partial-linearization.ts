@@ -1,0 +1,110 @@
+// When a key is not linearizable, the checker reports how far it got: a partial linearization, which is an order that
+// explains the operations up to some point, and the operations that could not be placed next. This file turns that into
+// the rows of a table. Each row gets a linearization point (a moment between call and answer at which the operation
+// may have taken effect), and the value of the register after it.
+import type { Explanation, PartialLinearization } from "../../../checker/index.js";
+import { intervalOf, observed, written } from "./core.js";
+import { modelMeanings } from "./facts.js";
+import type { Run } from "./run.js";
+import { shortAxis } from "./short-axis.js";
+
+export interface OrderRow {
+  readonly operation: number;
+  /** The position in the order, from 1, or null if the operation could not be placed. */
+  readonly place: number | null;
+  /** Why the operation could not be placed, or null if it was. */
+  readonly reason: string | null;
+  /** The JSON of the value after the operation took effect, or null if that is unknown. */
+  readonly value: string | null;
+  /** The call, in percent of the time axis. */
+  readonly from: number;
+  /** The answer, in percent of the time axis. */
+  readonly to: number;
+  /** The linearization point, in percent of the time axis. */
+  readonly at: number;
+  /** Whether the outcome is indeterminate, so that the interval has no end. */
+  readonly open: boolean;
+}
+
+/** The value after an operation is shown only for registers, where that operation alone decides it. */
+const registerFunctions = new Set(["get", "read", "put", "write", "cas"]);
+
+/** The last `max` steps of an order, and the operations that cannot be placed. */
+export function orderRows(run: Run, partial: PartialLinearization, max: number): readonly OrderRow[] {
+  const { operations } = run;
+  const { notPlaced } = partial;
+  const order = partial.order.slice(-max);
+  const hiddenSteps = partial.before + partial.order.length - order.length;
+  const placed = order.filter((operation) => operation < operations.count);
+  const unplaced = notPlaced.filter(({ operation }) => operation < operations.count);
+
+  const intervals = [...placed, ...unplaced.map(({ operation }) => operation)].map((operation) =>
+    intervalOf(run, operation),
+  );
+  const axis = shortAxis(intervals, 0, 100);
+  const x = (ns: number): number => Math.min(axis.x(ns), 100);
+  const spanOf = (operation: number) => {
+    const { callNs, endNs } = intervalOf(run, operation);
+    return { from: x(callNs), to: x(endNs), open: !Number.isFinite(endNs) };
+  };
+  const points = linearizationPoints(placed.map(spanOf));
+
+  const isRegister = operations.functions.every((name) => registerFunctions.has(name));
+  let value: string | null = null;
+  const rows = placed.map((operation, index): OrderRow => {
+    value = isRegister ? (written(run, operation) ?? observed(run, operation) ?? value) : null;
+    const at = points[index] ?? 0;
+    return { operation, place: hiddenSteps + index + 1, reason: null, value, ...spanOf(operation), at };
+  });
+
+  const unplacedRows = unplaced.map(({ operation, reason }): OrderRow => {
+    const span = spanOf(operation);
+    return { operation, place: null, reason, value: null, ...span, at: span.from };
+  });
+  return [...rows, ...unplacedRows];
+}
+
+/**
+ * Chooses a point for each interval of an order. It lies midway between the latest call up to this operation and the
+ * earliest answer from this operation on, which keeps the points in order.
+ */
+function linearizationPoints(intervals: readonly Pick<OrderRow, "from" | "to">[]): readonly number[] {
+  const earliestAnswers: number[] = [];
+  for (const { to } of intervals.toReversed()) earliestAnswers.push(Math.min(earliestAnswers.at(-1) ?? 100, to));
+  earliestAnswers.reverse();
+
+  let latestCall = 0;
+  return intervals.map(({ from }, index) => {
+    latestCall = Math.max(latestCall, from);
+    return (latestCall + Math.max(earliestAnswers[index] ?? 0, latestCall)) / 2;
+  });
+}
+
+/** A consistency guarantee, and whether the operations of a key satisfy it. */
+export interface Guarantee {
+  readonly name: string;
+  readonly meaning: string;
+  readonly holds: true | false | "unknown";
+  /** Set if the guarantee was checked only together with others, which the note names. */
+  readonly note: string | null;
+  /** Operations that show by themselves that the guarantee is broken. */
+  readonly witness: readonly number[];
+}
+
+/** The sentence that explains a model, without its full stop. */
+const meaningOf = (model: string): string => modelMeanings[model.replaceAll(" ", "-")]?.slice(0, -1) ?? "";
+
+/** The guarantees that the key's operations keep or break, the strongest first. */
+export function guaranteesOf({ weaker }: Explanation): readonly Guarantee[] {
+  return [
+    { name: "linearizability", meaning: meaningOf("linearizable"), holds: false, note: null, witness: [] },
+    { name: "sequential consistency", meaning: meaningOf("sequential"), note: null, ...weaker.sequential },
+    ...weaker.guarantees.map(({ guarantee, holds, given, witness }) => ({
+      name: guarantee,
+      meaning: meaningOf(guarantee),
+      holds,
+      note: given.length === 0 || holds === true ? null : `not together with ${given.join(", ")}`,
+      witness,
+    })),
+  ];
+}
