@@ -50,7 +50,7 @@ export function fingerprints(runs: readonly CampaignPageRun[], allRuns = runs.le
   );
   if (groups.length === 0) return null;
 
-  const sorted = groups.toSorted((one, other) => other.runs.length - one.runs.length);
+  const sorted = groups.toSorted((a, b) => b.runs.length - a.runs.length);
   const rows = sorted
     .slice(0, maxListed)
     .map((group) => [
@@ -118,7 +118,7 @@ export function extremes(runs: readonly CampaignPageRun[]): Content {
   const topRuns = (title: string, unit: string, figureOf: (run: CampaignPageRun) => number): Content => {
     const highest = ran
       .filter((run) => figureOf(run) > 0)
-      .toSorted((one, other) => figureOf(other) - figureOf(one))
+      .toSorted((a, b) => figureOf(b) - figureOf(a))
       .slice(0, maxExtremeRuns);
     const rows = highest.map((run) => [mark(run), run.title, figureOf(run)]);
     return rows.length > 0 && markup`<div><h3>${title}</h3>${table(["verdict", "run", unit], rows)}</div>`;

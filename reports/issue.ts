@@ -54,7 +54,9 @@ const section = (title: string, parts: readonly string[]) => (parts.some(Boolean
 export const markdownList = (items: readonly string[], isNumbered = false): string =>
   items.map((item, index) => `${isNumbered ? `${index + 1}.` : "-"} ${escapeMarkdown(item)}`).join("\n");
 
-/** The paragraphs about the first violation, if any. `kinds` describes faults, and `logAt` reads more of a node's log. */
+/**
+ * The paragraphs about the first violation, if any. `kinds` describes faults, and `logAt` reads more of a node's log.
+ */
 export function issueParagraphs(input: ReportInput, kinds: FaultKinds, logAt?: LogReader): readonly string[] {
   const run = runOfReport(input);
   const { verdict, logs } = run.payload;
@@ -104,7 +106,7 @@ function describeFaults(run: Run, momentsNs: readonly number[], kinds: FaultKind
   if (earlierFaults.length === 0)
     return isRecorded(run.payload.plan) ? [] : ["No fault was injected before the violation."];
 
-  const closest = earlierFaults.toSorted((one, other) => distance(one) - distance(other)).slice(0, maxListed);
+  const closest = earlierFaults.toSorted((a, b) => distance(a) - distance(b)).slice(0, maxListed);
   const shown = earlierFaults.filter((fault) => closest.includes(fault));
   const steps = shown.map(({ fromNs, toNs, record: { title, begins, ends, state, targets } }) => {
     const end = state === "confirmed" ? `By ${seconds(toNs)}: ${ends}.` : `It was ${state}.`;

@@ -50,7 +50,7 @@ export function sinceLoad<Sample extends Pick<StatusSample, "time_ns" | "node">>
 
 export function gatherNodes(samples: readonly ReportStatusSample[]): readonly NodeSeries[] {
   return [...groupBy(samples, ({ node }) => node)]
-    .toSorted(([one], [other]) => byName(one, other))
+    .toSorted(([a], [b]) => byName(a, b))
     .map(([node, nodeSamples]) => ({ ...seriesOf(node, downsample(nodeSamples)), silences: silencesOf(nodeSamples) }));
 }
 

@@ -19,7 +19,9 @@ export type ReportPlan = Omit<Plan, "version" | "requirements" | "checker">;
 export interface ReportSubject {
   /** The name of the system, if the plan's own is not enough. */
   readonly title?: string | undefined;
-  /** False if Minos cannot see inside the nodes, as with Maelstrom programs. The report then omits leaders and disks. */
+  /**
+   * False if Minos cannot see inside the nodes, as with Maelstrom programs. The report then omits leaders and disks.
+   */
   readonly hasStatus?: boolean | undefined;
 }
 

@@ -206,11 +206,12 @@ export function campaignsPage(campaigns: readonly ListedCampaign[]): string {
 /** All violations in the results folder that share a fingerprint, and so probably a cause. */
 export interface ListedViolation {
   readonly fingerprint: string;
-  /** The system that showed the violation. */
+  /** What was tested: the system, with its mutant or settings. */
   readonly subject: string;
+  /** `new`, `ongoing`, `rare` or `resolved`; see `campaign/browse/triage.ts`. */
   readonly state: string;
   readonly count: number;
-  /** When the violation was first and last seen, as text. */
+  /** The timestamps of the first and of the last run that showed the violation. */
   readonly first: string;
   readonly last: string;
   readonly message: string;

@@ -171,7 +171,7 @@ export function emptyColumns(count: number): OperationColumns {
 export interface Operations extends Dictionaries, OperationColumns {
   /** Only transactions have this column, which replaces `key`. For each row, it lists the key of each step. */
   readonly stepKeys?: readonly (readonly number[])[];
-  // These three return JSON text, or null if the operation has no such field.
+  // `input`, `output` and `error` return JSON text, or null if the operation has no such field.
   input(row: number): string | null;
   output(row: number): string | null;
   error(row: number): string | null;

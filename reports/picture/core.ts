@@ -1,5 +1,5 @@
 // The part of an exported picture that shows the core of a violation: the few operations that contradict each other.
-// It reuses the drawing of the report's section "Why", and adds a heading that explains the arrows.
+// The drawing is that of the section "Why" of the report, below a heading that explains the arrows.
 import { asWritten } from "../../history/index.js";
 import type { ReportInput } from "../build.js";
 import { encodePayload } from "../encode-payload.js";

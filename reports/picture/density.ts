@@ -160,7 +160,7 @@ const labelOf = ({ record }: FaultSpan): string => {
 /** Assigns faults to lanes so that their bars and labels do not overlap. */
 function lanesOf(spans: readonly FaultSpan[], x: (ns: number) => number): readonly Lane[] {
   const lanes: Lane[] = [];
-  for (const span of spans.toSorted((one, other) => one.fromNs - other.fromNs)) {
+  for (const span of spans.toSorted((a, b) => a.fromNs - b.fromNs)) {
     const from = x(span.fromNs);
     const labelPx = Math.min(maxFaultLabelPx, textWidth(labelOf(span), { size: 11 }));
     const end = Math.max(x(span.toNs), from + 10 + labelPx);

@@ -8,7 +8,9 @@ import { findChromium, NoPictureError, writePng } from "./png.js";
 import { drawPicture } from "./picture.js";
 
 let directory = "";
-beforeEach(() => (directory = mkdtempSync(join(tmpdir(), "minos-picture-test-"))));
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "minos-picture-test-"));
+});
 afterEach(() => {
   vi.unstubAllEnvs();
   rmSync(directory, { recursive: true });

@@ -36,7 +36,8 @@ export class TraceWriter {
 
   /** Written and durable at once. */
   disk(at: number, node: string, ...changes: readonly TracedChange[]): this {
-    const write = (this.#writes += 1);
+    this.#writes += 1;
+    const write = this.#writes;
     this.add({ time_ns: at * ms, node, what: "write", write, changes });
     return this.add({ time_ns: at * ms, node, what: "durable", write });
   }
@@ -55,7 +56,8 @@ export class TraceWriter {
     ballot: string,
     more: { readonly commands?: readonly TracedCommand[]; readonly accepted?: number; readonly held?: boolean } = {},
   ): this {
-    const id = (this.#ids += 1);
+    this.#ids += 1;
+    const id = this.#ids;
     const { commands, accepted, held = false } = more;
     const carried = commands === undefined ? {} : { commands, count: commands.length };
     const message = {

@@ -93,6 +93,7 @@ class BreachSearch {
       case "send":
         this.#sends.set(event.id, event);
         if (event.message.accepted !== undefined) this.#recordAcceptClaim(event);
+        // `RoutedReply` carries the answers to requests that another node has forwarded.
         if (event.message.kind === "RoutedReply") this.#checkAnswers(event, event.message.commands ?? [], [event.id]);
         if (event.message.ballot !== undefined) this.#checkNewLeader(event);
         return;
@@ -126,6 +127,7 @@ class BreachSearch {
     addTo(this.#deferredChecks, node, action);
   }
 
+  /** Runs a node's waiting checks when it writes, or when it sends a message and has no write pending. */
   #runDeferredChecks({ node, what }: TraceEvent): void {
     if (node === null || (what === "send" && this.#replicas.of(node).pending !== null)) return;
     for (const action of this.#deferredChecks.get(node)?.splice(0) ?? []) action();
@@ -144,9 +146,9 @@ class BreachSearch {
     const message = this.#sends.get(event.id)?.message;
     if (event.node === null || message?.ballot === undefined || (message.count ?? 0) === 0) return;
     const promised = this.#replicas.of(event.node).state?.promised ?? "none";
-    const brought = this.#deliveriesByNode.get(event.node) ?? [];
-    brought.push({ event, promised });
-    this.#deliveriesByNode.set(event.node, brought.slice(-maxDeliveriesPerNode));
+    const deliveries = this.#deliveriesByNode.get(event.node) ?? [];
+    deliveries.push({ event, promised });
+    this.#deliveriesByNode.set(event.node, deliveries.slice(-maxDeliveriesPerNode));
   }
 
   /** Detects a follower that appends a command sent only under ballots below its promise. */
@@ -179,6 +181,7 @@ class BreachSearch {
   #reportDeposedLeader(node: string, command: TracedCommand, arrival: TraceEventOf<"receive">, promised: string): void {
     const send = this.#sends.get(arrival.id);
     if (send === undefined) return;
+
     const ballot = send.message.ballot ?? "none";
     const fateNote = send.fate === "held by a cut" ? "; the cut holds it back" : "";
     const sent = `${send.node}, leader of ballot ${ballot}, sends ${quoted(command)} to ${node}${fateNote}.`;
@@ -210,9 +213,9 @@ class BreachSearch {
   /** Checks that a newly decided entry is on a quorum's disks, and that all nodes agree on it. */
   #checkDecision({ node, time_ns: timeNs, state }: TraceEventOf<"state">): void {
     if (node === null) return;
-    const before = this.#decidedLength.get(node) ?? 0;
+    const previousLength = this.#decidedLength.get(node) ?? 0;
     this.#decidedLength.set(node, state.decided);
-    if (state.decided <= before) return;
+    if (state.decided <= previousLength) return;
 
     // The disks count as they are at the moment of the decision, although the check runs later.
     const replica = this.#replicas.of(node);
@@ -222,7 +225,7 @@ class BreachSearch {
     this.#deferUntilWritten(node, () => {
       const command = replica.log[state.decided - 1] ?? null;
       const wasDecided = this.#decided.has(`${state.group}/${state.decided - 1}`);
-      this.#checkAgreement(replica, state.group, before, state.decided, timeNs);
+      this.#checkAgreement(replica, state.group, previousLength, state.decided, timeNs);
       if (state.role !== "leader" || wasDecided || command === null || command.id === null) return;
 
       const holders = disks.filter(({ entry }) => mayBe(entry, command)).map(({ name }) => name);
@@ -249,7 +252,7 @@ class BreachSearch {
     this.#acceptClaims.set(link, claims.slice(-maxClaimsPerLink));
   }
 
-  /** Finds nodes that acknowledged an entry to the leader without having it on disk. */
+  /** Steps for the members that told the leader `node` that they had accepted `length` entries, but lack the last. */
   #falseClaims(node: string, ballot: string, length: number, command: TracedCommand, untilNs: number): readonly Step[] {
     return this.#members(node).flatMap((member): Step[] => {
       const send = (this.#acceptClaims.get(`${member} ${node}`) ?? []).find(
@@ -280,7 +283,12 @@ class BreachSearch {
   }
 
   /** Explains a diverged entry: the command that the node missed, and the one it took instead. */
-  #explainDivergence(node: string, index: number, command: TracedCommand, instead: TracedCommand): readonly Step[] {
+  #explainDivergence(
+    node: string,
+    index: number,
+    command: TracedCommand,
+    agreedCommand: TracedCommand,
+  ): readonly Step[] {
     const arrival = this.#deliveriesOf(node, command).at(-1)?.event;
     if (arrival === undefined) return [];
 
@@ -290,10 +298,10 @@ class BreachSearch {
         send.node === arrival.from &&
         send.time_ns <= arrival.time_ns &&
         send.message.ballot !== undefined &&
-        send.message.commands?.some((carried) => sameCommand(carried, instead)) === true,
+        send.message.commands?.some((carried) => sameCommand(carried, agreedCommand)) === true,
     );
 
-    const lost = missed === undefined ? [] : [this.#missedStep(node, missed, instead)];
+    const lost = missed === undefined ? [] : [this.#missedStep(node, missed, agreedCommand)];
     const text = `${node} receives ${quoted(command)} from ${arrival.from} (${arrival.message.text}), and puts it at entry ${index + 1}.`;
     return [...lost, step(arrival.time_ns, node, text, [arrival.id])];
   }
@@ -309,12 +317,14 @@ class BreachSearch {
 
   #reportDiverged(node: string, index: number, command: TracedCommand, earlier: CommandAtNode, timeNs: number): void {
     const first = `${earlier.node} decides ${quoted(earlier.command)} as entry ${index + 1} of the log.`;
+
     const text = `${node} decides ${quoted(command)} as entry ${index + 1}, where ${earlier.node} has ${quoted(earlier.command)}: the logs differ from here on.`;
     const decides = index + 1;
     const steps = [
       { ...step(earlier.timeNs, earlier.node, first), decides },
       ...this.#explainDivergence(node, index, command, earlier.command),
     ];
+
     this.breaches.add({
       rule: "decided two different commands",
       event: { time_ns: timeNs, node },
@@ -383,8 +393,9 @@ class BreachSearch {
     return `: it has decided ${decided(node)} entries, ${furthest} already ${decided(furthest)}`;
   }
 
+  /** The nodes whose disks may hold this request. */
   #holdersOfRequest(command: TracedCommand): readonly string[] {
-    return this.#replicas.all.flatMap(({ node, disk }) => (mayHold(disk, command) ? [node] : []));
+    return this.#replicas.all.filter(({ disk }) => mayHold(disk, command)).map(({ node }) => node);
   }
 
   /** Checks at a leader's first accept message that its log has every acknowledged command. */
@@ -402,19 +413,20 @@ class BreachSearch {
   #checkLeaderLog(event: SendEvent, node: string): void {
     const members = this.#members(node);
     const { log } = this.#replicas.of(node);
-    const gone = this.#acknowledged.find(
-      ({ command, node: by, timeNs }) => timeNs < event.time_ns && members.includes(by) && !mayHold(log, command),
+    const missing = this.#acknowledged.find(
+      ({ command, node: answerer, timeNs }) =>
+        timeNs < event.time_ns && members.includes(answerer) && !mayHold(log, command),
     );
-    if (gone === undefined) return;
+    if (missing === undefined) return;
 
     const ballot = event.message.ballot ?? "";
-    const acknowledges = `${gone.node} answers ${quoted(gone.command)}: it is acknowledged.`;
+    const acknowledges = `${missing.node} answers ${quoted(missing.command)}: it is acknowledged.`;
     this.breaches.add({
       rule: "lost what was acknowledged",
       event,
-      commands: [gone.command],
-      text: `${node} leads ballot ${ballot} with a log that lacks ${quoted(gone.command)}: what was acknowledged is lost.`,
-      earlierSteps: [step(gone.timeNs, gone.node, acknowledges)],
+      commands: [missing.command],
+      text: `${node} leads ballot ${ballot} with a log that lacks ${quoted(missing.command)}: what was acknowledged is lost.`,
+      earlierSteps: [step(missing.timeNs, missing.node, acknowledges)],
       messages: [event.id],
     });
   }

@@ -132,7 +132,9 @@ function contextSteps(input: CausalTraceInput, mainSteps: readonly Step[], fromN
   ];
 }
 
-/** Tells a small opaque run from its start until the violation at `toNs`. Each of its faults and requests may matter. */
+/**
+ * Tells a small opaque run from its start until the violation at `toNs`. Each of its faults and requests may matter.
+ */
 function wholeCausalTrace(violation: Violation, toNs: number, input: CausalTraceInput): CausalTrace {
   const { operations: core, culprit, message } = violation;
   const events = input.events.filter(({ time_ns: ns }) => ns <= toNs);

@@ -6,7 +6,9 @@ import type { TracedLog } from "./replicas.js";
 /** The trace events of one kind. */
 export type TraceEventOf<What extends TraceEvent["what"]> = Extract<TraceEvent, { readonly what: What }>;
 
-/** Whether an event belongs to a request: the client sends it, the node gets it, the node answers, the answer arrives. */
+/**
+ * Whether an event belongs to a request: the client sends it, the node gets it, the node answers, the answer arrives.
+ */
 export const isClientEvent = (event: TraceEvent): event is TraceEventOf<"ask" | "asked" | "answer" | "answered"> =>
   event.what === "ask" || event.what === "asked" || event.what === "answer" || event.what === "answered";
 

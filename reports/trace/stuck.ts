@@ -19,7 +19,10 @@ interface FinalState {
   readonly sinceNs: number;
 }
 
-/** The steps that explain an unavailable group, or none if all nodes seem to work. The last fault ended at `quietSinceNs`. */
+/**
+ * The steps that explain an unavailable group, or none if all nodes seem to work. The last fault ended at
+ * `quietSinceNs`.
+ */
 export function stuckSteps(events: readonly TraceEvent[], groups: Membership, quietSinceNs: number): readonly Step[] {
   const finalStates = lastStates(events);
   // A follower that works is in the phase `accept`.

@@ -77,7 +77,9 @@ export function timeTicks(fromNs: number, toNs: number, wanted: number): readonl
   return ticks;
 }
 
-/** The letters for an index from 0: A, B, … Z, AA. Transactions get letters, as clients, keys and values are numbers. */
+/**
+ * The letters for an index from 0: A, B, … Z, AA. Transactions get letters, as clients, keys and values are numbers.
+ */
 export function letter(position: number): string {
   return (position < 26 ? "" : letter(Math.floor(position / 26) - 1)) + String.fromCharCode(65 + (position % 26));
 }

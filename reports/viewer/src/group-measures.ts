@@ -1,5 +1,6 @@
 // A measure of test strength is a number that says how much a run has tested, such as its answered operations. Each
-// is about the whole run, one fault or one node. This file splits them by that subject, for the section "Test strength".
+// is about the whole run, one fault or one node. This file splits them by that subject, for the section "Test
+// strength".
 import { byName } from "../../order.js";
 import type { PayloadMeasure } from "../../payload.js";
 

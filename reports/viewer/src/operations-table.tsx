@@ -101,7 +101,9 @@ export function OperationsTable(properties: Properties) {
   );
 }
 
-/** Adds to `rows` the operations just before and after the last of them that share a key with it. The result is sorted. */
+/**
+ * Adds to `rows` the operations just before and after the last of them that share a key with it. The result is sorted.
+ */
 export function withNeighbours(
   { operations }: Run,
   rows: readonly number[],

@@ -15,10 +15,10 @@ test("an order's moments lie in their intervals and go on in time, and its value
   const order = [...(first?.linearization ?? [])].slice(0, 60);
   expect(order.length).toBe(60);
   const rows = orderRows(run, { order, before: 0, state: "", notPlaced: [] }, 20);
-  expect(rows.map(({ place }) => place)).toEqual(Array.from({ length: 20 }, (_, index) => 41 + index));
-  for (const [index, { from, to, at, operation, value }] of rows.entries()) {
-    expect(at).toBeGreaterThanOrEqual(Math.max(from, rows[index - 1]?.at ?? 0));
-    expect(at).toBeLessThanOrEqual(to);
+  expect(rows.map(({ position }) => position)).toEqual(Array.from({ length: 20 }, (_, index) => 41 + index));
+  for (const [index, { from, to, point, operation, value }] of rows.entries()) {
+    expect(point).toBeGreaterThanOrEqual(Math.max(from, rows[index - 1]?.point ?? 0));
+    expect(point).toBeLessThanOrEqual(to);
     const isRead = operations.functions[operations.function[operation] ?? 0] === "get";
     if (isRead && operations.outcome[operation] === 0) expect(value).toBe(operations.output(operation));
   }

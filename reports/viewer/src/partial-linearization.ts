@@ -11,7 +11,7 @@ import { shortAxis } from "./short-axis.js";
 export interface OrderRow {
   readonly operation: number;
   /** The position in the order, from 1, or null if the operation could not be placed. */
-  readonly place: number | null;
+  readonly position: number | null;
   /** Why the operation could not be placed, or null if it was. */
   readonly reason: string | null;
   /** The JSON of the value after the operation took effect, or null if that is unknown. */
@@ -21,7 +21,7 @@ export interface OrderRow {
   /** The answer, in percent of the time axis. */
   readonly to: number;
   /** The linearization point, in percent of the time axis. */
-  readonly at: number;
+  readonly point: number;
   /** Whether the outcome is indeterminate, so that the interval has no end. */
   readonly open: boolean;
 }
@@ -53,13 +53,13 @@ export function orderRows(run: Run, partial: PartialLinearization, max: number):
   let value: string | null = null;
   const rows = placed.map((operation, index): OrderRow => {
     value = isRegister ? (written(run, operation) ?? observed(run, operation) ?? value) : null;
-    const at = points[index] ?? 0;
-    return { operation, place: hiddenSteps + index + 1, reason: null, value, ...spanOf(operation), at };
+    const point = points[index] ?? 0;
+    return { operation, position: hiddenSteps + index + 1, reason: null, value, ...spanOf(operation), point };
   });
 
   const unplacedRows = unplaced.map(({ operation, reason }): OrderRow => {
     const span = spanOf(operation);
-    return { operation, place: null, reason, value: null, ...span, at: span.from };
+    return { operation, position: null, reason, value: null, ...span, point: span.from };
   });
   return [...rows, ...unplacedRows];
 }

@@ -1,6 +1,6 @@
 // The cone of an event is everything that can have caused it, or everything that it can have affected: its past or its
-// future under Lamport's happened-before relation, like a light cone in physics. Influence travels forward along a lane,
-// and between lanes only through messages that arrive. So one boundary time for each lane describes a cone.
+// future under Lamport's happened-before relation, like a light cone in physics. Influence travels forward along a
+// lane, and between lanes only through messages that arrive. So one boundary time for each lane describes a cone.
 import type { DrawnMessage, Item, Moment, Shapes } from "./shapes.js";
 
 export type ConeDirection = "causes" | "effects";

@@ -2,7 +2,7 @@
 // causal trace beside it. The diagram has its own span of time, apart from the other charts, because microseconds
 // matter here. Its data passes through these steps:
 //
-//   trace events ─► shapes (`shapes.ts`) ─► those in a cone (`cone.ts`) ─► those in view (`in-view.ts`) ─► `picture.tsx`
+//   events ─► shapes (`shapes.ts`) ─► those in a cone (`cone.ts`) ─► those in view (`in-view.ts`) ─► `picture.tsx`
 import { useMemo, useState } from "preact/hooks";
 import type { Diagram } from "../../../trace/diagram.js";
 import { faultsDuring, type Span } from "../faults.js";

@@ -1,6 +1,6 @@
-// Turns the events of a trace into the shapes of the diagram. A send and its receive become one message, a write and its
-// fsync become one line, and the states of a node become stretches along its lane. A lane is the vertical line of one
-// node or client. The shapes have times and lanes, and `picture.tsx` converts those into pixels.
+// Turns the events of a trace into the shapes of the diagram. A send and its receive become one message, a write and
+// its fsync become one line, and the states of a node become stretches along its lane. A lane is the vertical line of
+// one node or client. The shapes have times and lanes, and `picture.tsx` converts those into pixels.
 import type { TraceEvent, TracedState } from "../../../../cluster/index.js";
 import type { Diagram } from "../../../trace/diagram.js";
 import { isClientEvent, type TraceEventOf } from "../../../trace/steps.js";

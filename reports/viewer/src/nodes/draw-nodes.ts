@@ -7,18 +7,21 @@ export const rowHeight = 36;
 const leaderBarPx = 3;
 
 export interface NodesPicture extends Chart {
-  readonly all: readonly Series[];
+  readonly nodeSeries: readonly Series[];
   readonly metric: Metric;
   /** The moment that the table below the chart shows. The chart marks it with a line. */
   readonly momentNs: number;
 }
 
 export function drawNodes(picture: NodesPicture): void {
-  const { context, height, scale, run, all, metric, colours, momentNs } = picture;
+  const { context, height, scale, run, nodeSeries, metric, colours, momentNs } = picture;
   drawBackground(picture);
-  const highest = Math.max(1, ...all.flatMap((series) => (valuesOf(series, metric) ?? []).map((value) => value ?? 0)));
+  const highest = Math.max(
+    1,
+    ...nodeSeries.flatMap((series) => (valuesOf(series, metric) ?? []).map((value) => value ?? 0)),
+  );
 
-  for (const [index, series] of all.entries()) {
+  for (const [index, series] of nodeSeries.entries()) {
     const top = index * rowHeight;
     context.fillStyle = colours["fault-tint-strong"];
     for (const fault of run.faults)

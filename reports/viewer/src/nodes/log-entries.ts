@@ -96,9 +96,9 @@ function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
 
 const valueText = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
 
-/** These fields of a JSON log line are left out, because the time is already shown beside the line. */
+/** The time fields of a JSON log line are left out, because the time is already shown beside the line. */
 const timeFields = new Set(["time", "ts", "timestamp", "@timestamp"]);
-/** The first of these fields that holds a string is the line's message. */
+/** The fields that may hold the message of a JSON log line. The first that holds a string is taken. */
 const nameFields = ["event", "msg", "message"] as const;
 
 /** Formats a JSON log line as `listening node=n1 pid=8`. Other lines stay unchanged. */

@@ -32,13 +32,15 @@ function initialMomentNs(run: Run): number {
 }
 
 export function Nodes({ run, viewModel }: RunViewProperties) {
-  const all = useMemo(() => readSeries(run.payload.nodes), [run]);
+  const nodeSeries = useMemo(() => readSeries(run.payload.nodes), [run]);
   const [momentNs, setMoment] = useState(() => initialMomentNs(run));
-  const measured = metrics.filter((metric) => all.some((series) => valuesOf(series, metric) !== null));
+  const measured = metrics.filter((metric) => nodeSeries.some((series) => valuesOf(series, metric) !== null));
   const [metric, setMetric] = useState<Metric>(measured[0] ?? "behind");
 
   const about =
-    all.length === 0 ? "no status samples in this run" : "as each node reported; hatched: no answer; dark bar: leader";
+    nodeSeries.length === 0
+      ? "no status samples in this run"
+      : "as each node reported; hatched: no answer; dark bar: leader";
 
   const show = (ns: number): void => {
     setMoment(ns);
@@ -54,7 +56,7 @@ export function Nodes({ run, viewModel }: RunViewProperties) {
 
   return (
     <Section id="nodes" title="Nodes" about={about}>
-      {all.length > 0 && (
+      {nodeSeries.length > 0 && (
         <>
           <div class="node-metrics" role="group" aria-label="What the strips show">
             {measured.map((name) => (
@@ -68,15 +70,15 @@ export function Nodes({ run, viewModel }: RunViewProperties) {
             viewModel={viewModel}
             cssClass="node-strips"
             label={`${metricNames[metric]} of each node over time; the table below shows the same for one moment`}
-            height={all.length * rowHeight}
-            draw={(chart) => drawNodes({ ...chart, all, metric, momentNs })}
+            height={nodeSeries.length * rowHeight}
+            draw={(chart) => drawNodes({ ...chart, nodeSeries, metric, momentNs })}
             attach={chooseMomentOnClick}
           />
-          <Silences all={all} />
+          <Silences nodeSeries={nodeSeries} />
           <StatesAtMoment
             run={run}
             viewModel={viewModel}
-            all={all}
+            nodeSeries={nodeSeries}
             shown={measured}
             momentNs={momentNs}
             onMoment={setMoment}
@@ -89,8 +91,8 @@ export function Nodes({ run, viewModel }: RunViewProperties) {
 }
 
 /** Lists why nodes were silent. A node may be down, or its answers may be unreadable. */
-function Silences({ all }: { readonly all: readonly Series[] }) {
-  const silent = all.filter(({ silences }) => silences.length > 0);
+function Silences({ nodeSeries }: { readonly nodeSeries: readonly Series[] }) {
+  const silent = nodeSeries.filter(({ silences }) => silences.length > 0);
   if (silent.length === 0) return null;
   return (
     <details>
@@ -111,7 +113,7 @@ function Silences({ all }: { readonly all: readonly Series[] }) {
 }
 
 interface MomentProperties extends RunViewProperties {
-  readonly all: readonly Series[];
+  readonly nodeSeries: readonly Series[];
   /** The metrics that this run has measured. */
   readonly shown: readonly Metric[];
   readonly momentNs: number;
@@ -119,7 +121,7 @@ interface MomentProperties extends RunViewProperties {
 }
 
 /** A slider that chooses a moment, and a table of what each node had last reported at that moment. */
-function StatesAtMoment({ run, viewModel, all, shown, momentNs, onMoment }: MomentProperties) {
+function StatesAtMoment({ run, viewModel, nodeSeries, shown, momentNs, onMoment }: MomentProperties) {
   const roleOf = (series: Series) => rolesOf(series, run.payload.groups).findLast(({ timeNs }) => timeNs <= momentNs);
   const missing = (["cpu", "memory"] as const)
     .filter((metric) => !shown.includes(metric))
@@ -154,7 +156,7 @@ function StatesAtMoment({ run, viewModel, all, shown, momentNs, onMoment }: Mome
       </p>
       <Table
         cssClass="fit"
-        rows={all}
+        rows={nodeSeries}
         columns={[
           { name: "node", cssClass: "value", isHead: true, cell: ({ node }) => node },
           { name: "group", cell: ({ group }) => group ?? "–" },

@@ -6,7 +6,9 @@ import type { NodeSeries } from "../../../nodes.js";
 
 export interface Series extends NodeSeries {
   readonly timesNs: readonly number[];
-  /** For each sample, how many decided entries the node is behind its group. Null if the system does not report them. */
+  /**
+   * For each sample, how many decided entries the node is behind its group. Null if the system does not report them.
+   */
   readonly behind: readonly (number | null)[] | null;
 }
 
@@ -36,8 +38,8 @@ function indexAt(sorted: readonly number[], limit: number): number {
   return countWhile(sorted.length, (index) => (sorted[index] ?? 0) <= limit) - 1;
 }
 
-export function readSeries(all: readonly NodeSeries[]): readonly Series[] {
-  const timed = all.map((series) => {
+export function readSeries(nodeSeries: readonly NodeSeries[]): readonly Series[] {
+  const timed = nodeSeries.map((series) => {
     let timeMs = 0;
     const timesNs = series.stepsMs.map((stepMs) => {
       timeMs += stepMs;

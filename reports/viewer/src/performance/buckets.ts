@@ -91,7 +91,9 @@ export function bucketsOf(
   };
 }
 
-/** Computes a figure, such as the latency, for each answered operation that `includes` accepts, and sorts the results. */
+/**
+ * Computes a figure, such as the latency, for each answered operation that `includes` accepts, and sorts the results.
+ */
 export function sortedOfAnswered(
   operations: Operations,
   figure: (operations: Operations, row: number) => number,

@@ -39,7 +39,7 @@ export function ByNode({ run, viewModel }: RunViewProperties) {
         isSlow
       />
       <TextAlternative id="service" title="Answers, waits and latency of each node as a table">
-        <AvailabilityTable run={run} all={nodeSets} />
+        <AvailabilityTable run={run} nodeSets={nodeSets} />
       </TextAlternative>
     </>
   );
@@ -84,10 +84,10 @@ function durationText(ns: number | null): string {
   return Number.isFinite(ns) ? duration(ns) : "to the end of the run";
 }
 
-function AvailabilityTable({ run, all }: { readonly run: Run; readonly all: readonly NodeSet[] }) {
+function AvailabilityTable({ run, nodeSets }: { readonly run: Run; readonly nodeSets: readonly NodeSet[] }) {
   const rows = useMemo(
-    () => all.map(({ name, nodes }) => ({ name, ...availabilityOf(run.operations, nodes) })),
-    [run, all],
+    () => nodeSets.map(({ name, nodes }) => ({ name, ...availabilityOf(run.operations, nodes) })),
+    [run, nodeSets],
   );
   return (
     <Table

@@ -57,7 +57,7 @@ interface OrderProperties extends Omit<Properties, "explanation"> {
 function Order({ run, viewModel, partial, numbers }: OrderProperties) {
   const [maxRows, setMaxRows] = useState(initiallyShown);
   const rows = useMemo(() => orderRows(run, partial, maxRows), [run, partial, maxRows]);
-  const placed = rows.filter(({ place }) => place !== null).length;
+  const placed = rows.filter(({ position }) => position !== null).length;
   // The current step is counted from the last row, so that it stays where it is when earlier rows are shown.
   const [stepsBack, setStepsBack] = useState(0);
   const step = rows.length - stepsBack;
@@ -67,7 +67,7 @@ function Order({ run, viewModel, partial, numbers }: OrderProperties) {
 
   const cssClassOf = (row: OrderRow): string => {
     const number = rows.indexOf(row) + 1;
-    const classes = row.place === null ? ["core", "no-place"] : [];
+    const classes = row.position === null ? ["core", "no-place"] : [];
     if (number === step) classes.push("current");
     if (number > step) classes.push("later");
     return classes.join(" ");
@@ -98,7 +98,7 @@ function Order({ run, viewModel, partial, numbers }: OrderProperties) {
         rows={rows}
         cssClassOf={cssClassOf}
         columns={[
-          { name: "step", cssClass: "number", cell: ({ place }) => place ?? "✕" },
+          { name: "step", cssClass: "number", cell: ({ position }) => position ?? "✕" },
           {
             name: "operation",
             cssClass: "value",
@@ -115,7 +115,7 @@ function Order({ run, viewModel, partial, numbers }: OrderProperties) {
           {
             name: "model state",
             cssClass: "value",
-            cell: ({ place, value }) => (place === null ? "not linearizable" : value),
+            cell: ({ position, value }) => (position === null ? "not linearizable" : value),
           },
           {
             name: "bar: from call to answer · dot: where it may have happened",
@@ -133,7 +133,7 @@ function Order({ run, viewModel, partial, numbers }: OrderProperties) {
 
 function StepText({ run, row }: { readonly run: Run; readonly row: OrderRow }) {
   const phrase = operationPhrase(run, row.operation);
-  if (row.place === null)
+  if (row.position === null)
     return (
       <>
         <strong>{phrase} cannot be linearized:</strong> {row.reason}.
@@ -141,7 +141,7 @@ function StepText({ run, row }: { readonly run: Run; readonly row: OrderRow }) {
     );
   return (
     <>
-      Step {row.place}: {phrase}
+      Step {row.position}: {phrase}
       {row.value === null ? "" : `; the state is now ${row.value}`}.
     </>
   );
@@ -149,19 +149,19 @@ function StepText({ run, row }: { readonly run: Run; readonly row: OrderRow }) {
 
 /** An operation's interval and its linearization point. Lines join the points of all rows into a staircase. */
 function IntervalBar({ row, before, last }: { row: OrderRow; before: OrderRow | undefined; last: boolean }) {
-  const from = before?.at ?? row.at;
+  const from = before?.point ?? row.point;
   return (
     <span class="moment" aria-hidden="true">
       <span
         class={row.open ? "interval open" : "interval"}
         style={{ left: `${row.from}%`, width: `max(4px, ${row.to - row.from}%)` }}
       />
-      {row.place !== null && (
+      {row.position !== null && (
         <>
           {before !== undefined && <span class="rise" style={{ left: `${from}%` }} />}
-          <span class="run" style={{ left: `${from}%`, width: `${row.at - from}%` }} />
-          {!last && <span class="fall" style={{ left: `${row.at}%` }} />}
-          <span class="dot" style={{ left: `${row.at}%` }} />
+          <span class="run" style={{ left: `${from}%`, width: `${row.point - from}%` }} />
+          {!last && <span class="fall" style={{ left: `${row.point}%` }} />}
+          <span class="dot" style={{ left: `${row.point}%` }} />
         </>
       )}
     </span>

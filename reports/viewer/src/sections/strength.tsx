@@ -11,7 +11,9 @@ import { Section, State } from "../components.js";
 import { groupMeasures, describeStanding, type Pivot } from "../group-measures.js";
 import { notTestedSentences } from "./not-tested.js";
 
-/** A table with a row for each fault or node, and a column for each measure. `head` and `name` label the first column. */
+/**
+ * A table with a row for each fault or node, and a column for each measure. `head` and `name` label the first column.
+ */
 function PivotTable({ table, head, name }: Readonly<{ table: Pivot; head: string; name: (row: string) => string }>) {
   return (
     <Table

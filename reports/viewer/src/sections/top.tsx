@@ -175,11 +175,11 @@ function UnknownReasons({ run }: { readonly run: Run }) {
   const { unknown, warnings } = run.payload.verdict;
   const [first, ...others] = unknown;
   const advice = first?.advice === undefined ? [] : { code: "advice", message: first.advice };
-  const all = [first ?? [], advice, others, warnings.map((message) => ({ code: "warning", message }))].flat();
-  if (all.length === 0) return null;
+  const reasons = [first ?? [], advice, others, warnings.map((message) => ({ code: "warning", message }))].flat();
+  if (reasons.length === 0) return null;
   return (
     <ul class="reasons">
-      {all.map(({ code, message }) => (
+      {reasons.map(({ code, message }) => (
         <li key={message} class={code}>
           <span class="code">{code}</span> <span class="value-text">{message}</span>
         </li>

@@ -16,7 +16,9 @@ import { Export } from "./export.js";
 import { calledBefore } from "./rows.js";
 import { Legend, Toolbar, useSearch } from "./toolbar.js";
 
-/** Selects the next or the previous operation in the selected one's row. Without a selection, it selects a first one. */
+/**
+ * Selects the next or the previous operation in the selected one's row. Without a selection, it selects a first one.
+ */
 function selectNeighbour(run: Run, viewModel: ViewModel, controller: TimelineController, direction: 1 | -1): void {
   const { pinned, fromNs } = viewModel.view;
   const row = pinned === null ? undefined : controller.layout.rows[controller.layout.rowOf[pinned] ?? -1];

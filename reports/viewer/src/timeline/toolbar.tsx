@@ -1,4 +1,5 @@
-// The controls above the timeline (the kind of lanes, the key filter, the search and the zoom), and the legend below it.
+// The controls above the timeline (the kind of lanes, the key filter, the search and the zoom), and the legend below
+// it.
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { showOperation, showViolation } from "../show-in-timeline.js";

@@ -1,5 +1,6 @@
 // Draws a cycle of transactions that `layout.ts` has laid out, for the report and for exported pictures. Each
-// transaction is a box with a letter and its steps, and each dependency is an arrow with a sentence that gives its reason.
+// transaction is a box with a letter and its steps, and each dependency is an arrow with a sentence that gives its
+// reason.
 import type { Dependency, ShownTransaction } from "../../../../checker/index.js";
 import { fitted, mono, textWidth, textShape, type Ink, type Shape } from "../../../picture/shapes.js";
 import { duration, letter, seconds } from "../format.js";

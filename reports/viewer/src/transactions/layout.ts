@@ -6,8 +6,8 @@
 //        │                   │  A comes before B, because …
 //        └─ B  write x = 2  ◄┘
 //
-// The kinds of dependency are Adya's: `wr` (a read saw a write), `ww` (a write replaced another), and `rw` (a read missed
-// a later write). `process` and `realtime` order whole transactions.
+// The kinds of dependency are Adya's: `wr` (a read saw a write), `ww` (a write replaced another), and `rw` (a read
+// missed a later write). `process` and `realtime` order whole transactions.
 import { asWritten } from "../../../../history/canonical.js";
 import type { Counterexample, Dependency, ShownTransaction } from "../../../../checker/index.js";
 import type { JsonValue, MicroOperation } from "../../../../history/index.js";

@@ -1,5 +1,6 @@
 // Explains each isolation level in one sentence. Some levels are neither stronger nor weaker than each other, so the
-// report cannot name "the highest level that holds". It shows the set of levels that hold, and the set of those that fail.
+// report cannot name "the highest level that holds". It shows the set of levels that hold, and the set of those that
+// fail.
 import type { CheckerResult, IsolationLevel, Validity } from "../../../../checker/index.js";
 
 /** Stronger levels come first. */
