@@ -1,4 +1,6 @@
-// Rules for all schedules. Minos refuses a plan that breaks one before anything starts.
+// The rules that every schedule must keep, whether a preset drew it or a user wrote it (docs/faults.md#rules-for-schedules).
+// A fault that cannot be injected, or a schedule under which no correct system could serve, would waste a run or accuse
+// the system wrongly. So Minos refuses such a plan before anything starts, and names all its problems at once.
 import type { Capabilities, GroupLayout, NodeName, AdminActions, System } from "../cluster/index.js";
 import { definitionOf, needsOf, type Fault, type FaultKinds, type Target } from "./faults/index.js";
 import { isStep } from "./faults/definition.js";
@@ -13,19 +15,21 @@ import type { Schedule } from "./schedule.js";
 export interface ScheduleLimits {
   readonly system: System;
   readonly workload?: Workload | undefined;
-  /** The cluster runs in virtual time. */
+  /** Whether the cluster runs in virtual time. */
   readonly isVirtual?: boolean | undefined;
   /** The kinds of faults that are loaded. */
   readonly kinds: FaultKinds;
   readonly nodes: readonly NodeName[];
   readonly groups: readonly GroupLayout[];
+  /** The length of the load. All faults must end within it. */
   readonly timeLimitMs: number;
-  /** A fault lasts at least three of these, unless it is a glitch. */
+  /** How long a client waits for an answer. A fault lasts at least three times as long, unless it is a `glitch`. */
   readonly operationTimeoutMs: number;
-  /** Gaps in one group last at least four of these. */
+  /** The system's election timeout. The gap between two disturbances of a group is at least four times as long. */
   readonly electionTimeoutMs: number;
+  /** What the cluster can do, with the reason for each thing that it cannot. */
   readonly capabilities: Capabilities;
-  /** What the cluster offers. Default: none. */
+  /** The admin actions that the cluster offers, such as a compaction. Default: none. */
   readonly adminActions?: AdminActions["offered"];
   /** The versions of `--upgrade-to`. Default: none. */
   readonly upgradeTo?: readonly string[] | undefined;
@@ -36,167 +40,222 @@ export const confirmationMs = 1_200;
 /** The load continues this long after the last drawn fault, so that its end is seen under load. */
 export const lastFaultBeforeEndMs = 600;
 
+/** The least length of a fault that is not marked as a `glitch`. */
 export const shortestFaultMs = (limits: Pick<ScheduleLimits, "operationTimeoutMs">): number =>
   3 * limits.operationTimeoutMs;
+
+/** The least time between two disturbances of one group in a fixed schedule. */
 export const shortestGapMs = (limits: Pick<ScheduleLimits, "electionTimeoutMs">): number =>
   4 * limits.electionTimeoutMs;
 
-const isKnown = (name: string, { nodes, groups }: ScheduleLimits): boolean =>
-  nodes.some((node) => node === name) || groups.some((group) => isMember(name, group));
-
-function checkTarget(target: Target, limits: ScheduleLimits): readonly string[] {
-  if (target.by === "all" || target.by === "name") return [];
-  if (target.by === "random")
-    return target.count > limits.nodes.length ? [`${target.count} of ${limits.nodes.length} nodes`] : [];
-  const problems = checkGroup(target.group, limits);
-  const targeted = limits.groups.filter(({ group }) => target.group === "random" || group === target.group);
-  for (const { group, spares } of targeted)
-    if (target.by === "spare" && spares === undefined) problems.push(`group ${group} has no spare`);
-  if (target.by === "minority" && smallest(target.group, limits) < 3)
-    problems.push("a group of fewer than three has no minority");
-  return problems;
-}
-
-/** The planned end in ms. Some faults begin a while after their request. */
+/** The planned end of a fault, in ms since the load began. Some faults begin a while after their request. */
 export const endOf = (fault: Fault, kinds: FaultKinds): number =>
   fault.at_ms + (definitionOf(fault, kinds).beginsAfterMs?.(fault) ?? 0) + fault.for_ms;
 
-function checkGroup(group: number | "random", limits: ScheduleLimits): string[] {
-  const known = group === "random" || limits.groups.some((layout) => layout.group === group);
-  return known ? [] : [`there is no group ${group}`];
-}
-
-function checkFault(fault: Fault, timing: Schedule["timing"], limits: ScheduleLimits): readonly string[] {
-  const problems: string[] = [];
-  const shortest = shortestFaultMs(limits);
-  if (!(fault.at_ms >= 0)) problems.push(`starts at ${fault.at_ms} ms`);
-  if (!(fault.for_ms > 0)) problems.push(`lasts ${fault.for_ms} ms`);
-  if (fault.glitch !== true && fault.for_ms < shortest)
-    problems.push(
-      `lasts ${fault.for_ms} ms, less than three operation timeouts (${shortest} ms), and is not marked as a glitch`,
-    );
-  if (isStep(fault) && (fault.paced !== true || fault.series === undefined))
-    problems.push('has start_ms, so it is a step: give it "paced: true", and the series of its sequence');
-  if (!isStep(fault) && (fault.when ?? fault.until ?? fault.election_ms) !== undefined)
-    problems.push("only a step takes when, until and election_ms: give it start_ms");
-  const endMs = endOf(fault, limits.kinds);
-  if (endMs > limits.timeLimitMs) problems.push(`ends at ${endMs} ms, after the load (${limits.timeLimitMs} ms)`);
-  for (const name of needsOf(fault, limits.kinds)) {
-    const capability = limits.capabilities[name];
-    if (!capability.able) problems.push(`the cluster cannot do "${name}": ${capability.reason}`);
-  }
-  // The host of overlapping faults names a leader for any system.
-  const part = limits.system.electsLeaders === false && timing !== "overlapping" ? partThatNeedsLeader(fault) : null;
-  if (part !== null) {
-    const other = "scope" in fault ? 'a shape such as "isolate-one"' : "nodes that you name";
-    problems.push(`the system has no leader, so replace "${part}" with ${other}`);
-  }
-  for (const name of new Set(namesOf(fault))) if (!isKnown(name, limits)) problems.push(`there is no node ${name}`);
-  if ("scope" in fault) problems.push(...checkShape(fault, limits));
-  if ("target" in fault) problems.push(...checkTarget(fault.target, limits));
-  return [...problems, ...(definitionOf(fault, limits.kinds).problems?.(fault, limits) ?? [])];
-}
-
-function checkShape(fault: ShapedPartition, limits: ScheduleLimits): readonly string[] {
-  const problems = checkGroup(fault.group, limits);
-  const members = fault.scope === "all" ? limits.nodes.length : smallest(fault.group, limits);
-  const min = shapeNamed(fault.shape).minMembers;
-  if (members < 2) problems.push("a single node has no link to cut");
-  else if (members < min) problems.push(`"${fault.shape}" needs ${min} nodes, and there are ${members}`);
-  return problems;
-}
-
-function smallest(group: number | "random", limits: ScheduleLimits): number {
-  const sizes = limits.groups
-    .filter((layout) => group === "random" || layout.group === group)
-    .map((layout) => layout.members.length);
-  return Math.min(...sizes, Number.MAX_SAFE_INTEGER);
-}
-
-/**
- * Checks that each group has time to elect a leader and to serve between two disturbances.
- * Overlapping faults count as one disturbance.
- */
-function checkGaps(faults: readonly Fault[], limits: ScheduleLimits): readonly string[] {
-  // A fault of all groups is found once per group; one sentence is enough.
-  const problems = new Map<number, string>();
-  const gap = shortestGapMs(limits);
-  for (const { group } of limits.groups) {
-    const here = faults
-      .map((fault, index) => ({ fault, index, disturbed: groupsDisturbed(fault, limits.groups) }))
-      .filter(({ disturbed }) => disturbed === "all" || disturbed.has(group))
-      .sort((one, other) => one.fault.at_ms - other.fault.at_ms);
-    let end = Number.NEGATIVE_INFINITY;
-    let last = -1;
-    const series = new Set<string>();
-    for (const { fault, index } of here) {
-      const quiet = fault.at_ms - end;
-      const goesOn = fault.series !== undefined && series.has(fault.series);
-      if (fault.series !== undefined) series.add(fault.series);
-      if (quiet >= 0 && quiet < gap && !goesOn)
-        problems.set(
-          index,
-          `faults[${index}]: starts ${quiet} ms after faults[${last}] ends in group ${group}, less than four election timeouts (${gap} ms)`,
-        );
-      if (fault.at_ms + fault.for_ms >= end) last = index;
-      end = Math.max(end, fault.at_ms + fault.for_ms);
-    }
-  }
-  return [...problems.values()];
-}
-
-/** A plan keeps the timing `paced` only in its faults, so they must agree with it. */
-function checkPace({ timing, faults }: Schedule): readonly string[] {
-  const odd = faults.findIndex(({ paced = false }) => paced !== (timing === "paced"));
-  if (odd < 0) return [];
-  return timing === "paced"
-    ? [`faults[${odd}]: is not paced, and others are; give "paced: true" to all or to none`]
-    : [`faults[${odd}]: is paced, but the timing of its schedule is "${timing}"`];
-}
-
-function checkExclusions(faults: readonly Fault[], { kinds }: ScheduleLimits): readonly string[] {
-  const present = faults.flatMap((fault) => [fault.kind, ...(definitionOf(fault, kinds).countsAs?.(fault) ?? [])]);
-  const reasons = new Map(present.flatMap((kind) => Object.entries(kinds.get(kind)?.excludes ?? {})));
-  return faults.flatMap(({ kind }, index) => {
-    const reason = reasons.get(kind);
-    return reason === undefined ? [] : [`faults[${index}] (${kind}): ${reason}`];
-  });
-}
-
-/** A damaged node may stay down. One more fault could then leave no majority, which such a system does not survive. */
-function checkSurvivors(faults: readonly Fault[], { system, kinds }: ScheduleLimits): readonly string[] {
-  if (system.needsSurvivor !== true || !faults.some(({ kind }) => kind === "damage-file")) return [];
-  const other = faults.findIndex((one) => one.kind !== "damage-file" && definitionOf(one, kinds).layer !== "clients");
-  return other < 0 ? [] : [`faults[${other}]: this system needs survivors, so give damage-file a run of its own`];
-}
-
-/** A damaged node may refuse its clients. Without another server, a correct system would look unavailable. */
-function checkServers(faults: readonly Fault[], { system, nodes, groups }: ScheduleLimits): readonly string[] {
-  const { servers = nodes } = system;
-  const targets = faults.flatMap((one) => (one.kind === "damage-file" && "target" in one ? one.target : []));
-  // A name that is no node is a role, which any member may get.
-  const mayTarget = (target: Target, server: NodeName): boolean =>
-    target.by !== "name" || target.nodes.some((name) => name === server || nodes.every((node) => node !== name));
-  // Damage never takes more than a minority.
-  const areMinority = groups.some(
-    ({ members }) => 2 * servers.length < members.length && servers.every((server) => members.includes(server)),
-  );
-  if (!areMinority || !servers.every((server) => targets.some((target) => mayTarget(target, server)))) return [];
-  const advice = "name another node, or use --nemesis damage";
-  return [`damage-file may target all nodes that get clients (${servers.join(", ")}): ${advice}`];
-}
-
 /** Returns one sentence for each problem of a schedule. */
 export function checkSchedule({ timing, faults }: Schedule, limits: ScheduleLimits): readonly string[] {
-  const single = faults.flatMap((fault, index) =>
+  const problemsOfSingleFaults = faults.flatMap((fault, index) =>
     checkFault(fault, timing, limits).map((problem) => `faults[${index}] (${fault.kind}): ${problem}`),
   );
   return [
-    ...single,
+    ...problemsOfSingleFaults,
     ...checkExclusions(faults, limits),
     ...checkSurvivors(faults, limits),
     ...checkServers(faults, limits),
     ...checkPace({ timing, faults }),
     ...(timing === "timetable" ? checkGaps(faults, limits) : []),
   ];
+}
+
+function checkFault(fault: Fault, timing: Schedule["timing"], limits: ScheduleLimits): readonly string[] {
+  const problems = checkTimes(fault, limits);
+
+  for (const name of needsOf(fault, limits.kinds)) {
+    const capability = limits.capabilities[name];
+    if (!capability.able) problems.push(`the cluster cannot do "${name}": ${capability.reason}`);
+  }
+
+  // A cluster that takes overlapping faults names a leader for any system.
+  const hasNoLeader = limits.system.electsLeaders === false && timing !== "overlapping";
+  const leaderReference = hasNoLeader ? partThatNeedsLeader(fault) : null;
+  if (leaderReference !== null) {
+    const replacement = "scope" in fault ? 'a shape such as "isolate-one"' : "nodes that you name";
+    problems.push(`the system has no leader, so replace "${leaderReference}" with ${replacement}`);
+  }
+
+  for (const name of new Set(namesOf(fault))) {
+    if (!isNodeOrRole(name, limits)) problems.push(`there is no node ${name}`);
+  }
+  if ("scope" in fault) problems.push(...checkShape(fault, limits));
+  if ("target" in fault) problems.push(...checkTarget(fault.target, limits));
+
+  const problemsOfKind = definitionOf(fault, limits.kinds).problems?.(fault, limits) ?? [];
+  return [...problems, ...problemsOfKind];
+}
+
+function checkTimes(fault: Fault, limits: ScheduleLimits): string[] {
+  const problems: string[] = [];
+  // These comparisons are negated so that NaN fails them too.
+  if (!(fault.at_ms >= 0)) problems.push(`starts at ${fault.at_ms} ms`);
+  if (!(fault.for_ms > 0)) problems.push(`lasts ${fault.for_ms} ms`);
+
+  const shortestMs = shortestFaultMs(limits);
+  if (fault.glitch !== true && fault.for_ms < shortestMs) {
+    problems.push(
+      `lasts ${fault.for_ms} ms, less than three operation timeouts (${shortestMs} ms), and is not marked as a glitch`,
+    );
+  }
+
+  // A step is one of the overlapping faults of a sequence (docs/faults.md#sequences).
+  const hasFieldOfStep = (fault.when ?? fault.until ?? fault.election_ms) !== undefined;
+  if (isStep(fault) && (fault.paced !== true || fault.series === undefined))
+    problems.push('has start_ms, so it is a step: give it "paced: true", and the series of its sequence');
+  if (!isStep(fault) && hasFieldOfStep)
+    problems.push("only a step takes when, until and election_ms: give it start_ms");
+
+  const endMs = endOf(fault, limits.kinds);
+  if (endMs > limits.timeLimitMs) problems.push(`ends at ${endMs} ms, after the load (${limits.timeLimitMs} ms)`);
+  return problems;
+}
+
+const isNodeOrRole = (name: string, { nodes, groups }: ScheduleLimits): boolean =>
+  nodes.some((node) => node === name) || groups.some((group) => isMember(name, group));
+
+function checkTarget(target: Target, limits: ScheduleLimits): readonly string[] {
+  if (target.by === "all" || target.by === "name") return [];
+  if (target.by === "random")
+    return target.count > limits.nodes.length ? [`${target.count} of ${limits.nodes.length} nodes`] : [];
+
+  const problems = checkGroup(target.group, limits);
+  for (const { group, spares } of candidateGroups(target.group, limits)) {
+    if (target.by === "spare" && spares === undefined) problems.push(`group ${group} has no spare`);
+  }
+  if (target.by === "minority" && smallestGroupSize(target.group, limits) < 3)
+    problems.push("a group of fewer than three has no minority");
+  return problems;
+}
+
+function checkGroup(group: number | "random", limits: ScheduleLimits): string[] {
+  const exists = group === "random" || limits.groups.some((layout) => layout.group === group);
+  return exists ? [] : [`there is no group ${group}`];
+}
+
+/** Checks that there are enough nodes for the shape of a partition. */
+function checkShape(fault: ShapedPartition, limits: ScheduleLimits): readonly string[] {
+  const problems = checkGroup(fault.group, limits);
+  const nodeCount = fault.scope === "all" ? limits.nodes.length : smallestGroupSize(fault.group, limits);
+  const { minMembers } = shapeNamed(fault.shape);
+
+  if (nodeCount < 2) problems.push("a single node has no link to cut");
+  else if (nodeCount < minMembers)
+    problems.push(`"${fault.shape}" needs ${minMembers} nodes, and there are ${nodeCount}`);
+  return problems;
+}
+
+/** The groups that a fault may hit if it names this group. */
+const candidateGroups = (group: number | "random", limits: ScheduleLimits): readonly GroupLayout[] =>
+  limits.groups.filter((layout) => group === "random" || layout.group === group);
+
+/** The size of the smallest candidate. A group that does not exist counts as huge, because `checkGroup` reports it. */
+function smallestGroupSize(group: number | "random", limits: ScheduleLimits): number {
+  const sizes = candidateGroups(group, limits).map(({ members }) => members.length);
+  return Math.min(...sizes, Number.MAX_SAFE_INTEGER);
+}
+
+/**
+ * Checks that each group has time to elect a leader and to serve between two disturbances. Faults that overlap, or
+ * that belong to one series, count as one disturbance.
+ */
+function checkGaps(faults: readonly Fault[], limits: ScheduleLimits): readonly string[] {
+  // A fault of all groups is found once for each group, and one sentence about it is enough.
+  const problemsByIndex = new Map<number, string>();
+  const minGapMs = shortestGapMs(limits);
+
+  for (const { group } of limits.groups) {
+    const faultsOfGroup = faults
+      .map((fault, index) => ({ fault, index, disturbed: groupsDisturbed(fault, limits.groups) }))
+      .filter(({ disturbed }) => disturbed === "all" || disturbed.has(group))
+      .sort((one, other) => one.fault.at_ms - other.fault.at_ms);
+
+    // Of the faults so far, this one ends last.
+    let latest = { index: -1, endMs: Number.NEGATIVE_INFINITY };
+    const seenSeries = new Set<string>();
+    for (const { fault, index } of faultsOfGroup) {
+      const continuesSeries = fault.series !== undefined && seenSeries.has(fault.series);
+      if (fault.series !== undefined) seenSeries.add(fault.series);
+
+      const gapMs = fault.at_ms - latest.endMs;
+      if (gapMs >= 0 && gapMs < minGapMs && !continuesSeries) {
+        problemsByIndex.set(
+          index,
+          `faults[${index}]: starts ${gapMs} ms after faults[${latest.index}] ends in group ${group}, less than four election timeouts (${minGapMs} ms)`,
+        );
+      }
+
+      const endMs = fault.at_ms + fault.for_ms;
+      if (endMs >= latest.endMs) latest = { index, endMs };
+    }
+  }
+  return [...problemsByIndex.values()];
+}
+
+/** A plan stores the timing `paced` only as a field of each fault, so all faults must agree with their schedule. */
+function checkPace({ timing, faults }: Schedule): readonly string[] {
+  const isPaced = timing === "paced";
+  const index = faults.findIndex(({ paced = false }) => paced !== isPaced);
+  if (index < 0) return [];
+
+  return isPaced
+    ? [`faults[${index}]: is not paced, and others are; give "paced: true" to all or to none`]
+    : [`faults[${index}]: is paced, but the timing of its schedule is "${timing}"`];
+}
+
+/** Finds the faults whose kind cannot be in the same run as another kind of the schedule. */
+function checkExclusions(faults: readonly Fault[], { kinds }: ScheduleLimits): readonly string[] {
+  const usedKinds = faults.flatMap((fault) => [fault.kind, ...(definitionOf(fault, kinds).countsAs?.(fault) ?? [])]);
+  const reasonsByExcludedKind = new Map(usedKinds.flatMap((kind) => Object.entries(kinds.get(kind)?.excludes ?? {})));
+
+  return faults.flatMap(({ kind }, index) => {
+    const reason = reasonsByExcludedKind.get(kind);
+    return reason === undefined ? [] : [`faults[${index}] (${kind}): ${reason}`];
+  });
+}
+
+/**
+ * A node with a damaged file may stay down. One more fault could then leave no majority running, and a system that
+ * declares `needsSurvivor` does not claim to recover from that.
+ */
+function checkSurvivors(faults: readonly Fault[], { system, kinds }: ScheduleLimits): readonly string[] {
+  if (system.needsSurvivor !== true || !faults.some(({ kind }) => kind === "damage-file")) return [];
+
+  const index = faults.findIndex(
+    (fault) => fault.kind !== "damage-file" && definitionOf(fault, kinds).layer !== "clients",
+  );
+  return index < 0 ? [] : [`faults[${index}]: this system needs survivors, so give damage-file a run of its own`];
+}
+
+/**
+ * A node with a damaged file may refuse its clients. If all *servers*, the nodes that get clients, were damaged, even
+ * a correct system would look unavailable.
+ */
+function checkServers(faults: readonly Fault[], { system, nodes, groups }: ScheduleLimits): readonly string[] {
+  const { servers = nodes } = system;
+
+  // Damage never takes more than a minority of a group, so it can reach all servers only if they are one.
+  const areServersMinority = groups.some(
+    ({ members }) => 2 * servers.length < members.length && servers.every((server) => members.includes(server)),
+  );
+  if (!areServersMinority) return [];
+
+  // A name that is no node is a role, which any member may get.
+  const isRole = (name: string): boolean => nodes.every((node) => node !== name);
+  const mayDamage = (fault: Fault, server: NodeName): boolean => {
+    if (fault.kind !== "damage-file" || !("target" in fault)) return false;
+    const { target } = fault;
+    return target.by !== "name" || target.nodes.some((name) => name === server || isRole(name));
+  };
+  if (!servers.every((server) => faults.some((fault) => mayDamage(fault, server)))) return [];
+
+  const advice = "name another node, or use --nemesis damage";
+  return [`damage-file may target all nodes that get clients (${servers.join(", ")}): ${advice}`];
 }

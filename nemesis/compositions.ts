@@ -1,49 +1,59 @@
-// Compositions are shorthand in plan files for several faults, such as a crash loop. Resolving the
-// plan expands them into single faults, and each is confirmed separately.
-// The parser and the JSON Schema follow from the fields.
+// A *composition* is shorthand in a plan file for several faults, such as a crash loop. For example,
+//
+//   { composition: crash-loop, target: { by: leader, group: 0 }, at_ms: 3000, on_ms: 200, off_ms: 300, times: 3 }
+//
+// stands for three kills of 200 ms, at 3000, 3500 and 4000 ms. Parsing a plan expands each composition into its single
+// faults, so executors and reports know only those, and each is confirmed separately. The parser and the JSON Schema
+// of a composition follow from its fields.
 import * as v from "valibot";
 import type { JsonValue } from "../history/index.js";
 import { name, names, oneOf, read, target, number, object, whole, type Frozen } from "./faults/fields.js";
 import { cutModes } from "./faults/partitions.js";
 
 /** A fault or composition from a plan file, not yet validated. */
-type Item = { readonly [name: string]: JsonValue };
+type PlanEntry = { readonly [name: string]: JsonValue };
 
 interface Composition<F = unknown> {
+  /** The name by which a plan file chooses the composition. */
   readonly composition: string;
   readonly schema: v.GenericSchema<unknown, F>;
+  /** The description and the example appear in docs/faults.md. */
   readonly description: string;
-  /** As a plan file holds it. */
-  readonly example: Item;
-  /** Single faults, not yet checked. `where` locates the composition in errors. `series` is a name that is unique in the schedule. */
+  readonly example: PlanEntry;
+  /**
+   * Returns the single faults, which are not yet validated. `where` locates the composition in errors. `series` is a
+   * name that is unique in the schedule. Faults that carry it keep the targets of the first of them.
+   */
   expand(fields: F, where: string, series: string): readonly JsonValue[];
 }
 
-const start = v.pipe(number(0), v.description("Start, milliseconds after load began."));
-const length = number(1);
-/** No composition makes more faults than this. */
+const startField = v.pipe(number(0), v.description("Start, milliseconds after load began."));
+const durationField = number(1);
+/** The number of repetitions. No composition makes more than a thousand faults. */
 const times = whole(1, 1_000);
 
 /** A nested fault. It is validated later, when its times are known. */
-const inner = v.looseObject({ kind: v.string() }, "expected a fault without at_ms and for_ms");
+const nestedFault = v.looseObject({ kind: v.string() }, "expected a fault without at_ms and for_ms");
 
-type Read<K extends string, E extends v.ObjectEntries> = Frozen<
+/** The parsed fields of the composition with the name `K` and the schemas `E`. */
+type ParsedFields<K extends string, E extends v.ObjectEntries> = Frozen<
   v.InferOutput<v.StrictObjectSchema<E & { composition: v.LiteralSchema<K, undefined> }, undefined>>
 >;
 
 function defineComposition<const K extends string, E extends v.ObjectEntries>(
   composition: K,
-  { fields, ...definition }: { readonly fields: E } & Omit<Composition<Read<K, E>>, "composition" | "schema">,
-): Composition<Read<K, E>> {
+  { fields, ...definition }: { readonly fields: E } & Omit<Composition<ParsedFields<K, E>>, "composition" | "schema">,
+): Composition<ParsedFields<K, E>> {
   const schema = object({ composition: v.literal(composition), ...fields });
   // The compiler cannot infer the output of a schema with generic entries.
-  return { composition, schema, ...definition } as unknown as Composition<Read<K, E>>;
+  return { composition, schema, ...definition } as unknown as Composition<ParsedFields<K, E>>;
 }
 
-const repeats = { at_ms: start, on_ms: length, off_ms: length, times };
-type Repeats = { readonly [name in keyof typeof repeats]: number };
+/** The timing of repeated faults: each lasts `on_ms`, and the next begins `off_ms` after its end. */
+const repeatFields = { at_ms: startField, on_ms: durationField, off_ms: durationField, times };
+type Repeats = { readonly [name in keyof typeof repeatFields]: number };
 
-/** Repeats `times` short faults. `faultOf` gives the fault of each time, counted from 0. */
+/** Makes `times` short faults in a row. `faultOf` gives the fault of each repetition, counted from 0. */
 export const repeated = <F extends object>(
   { at_ms, on_ms, off_ms, times }: Repeats,
   faultOf: (time: number) => F,
@@ -66,16 +76,21 @@ export const rolling = (
   return repeated({ ...timing, times: nodes.length }, faultOf, series);
 };
 
-const swizzle = {
+const swizzleFields = {
   mode: oneOf(cutModes),
+  /** All nodes that take part, such as the members of a group. */
   among: names(),
+  /** The nodes to cut off, in that order. */
   nodes: names(),
+  /** The same nodes, in the order in which they are reconnected. */
   release: names(),
-  at_ms: start,
-  step_ms: length,
-  hold_ms: length,
+  at_ms: startField,
+  /** The time from one cut to the next, and from one reconnection to the next. */
+  step_ms: durationField,
+  /** The further time for which all of them stay cut off. */
+  hold_ms: durationField,
 };
-type Swizzle = Frozen<v.InferOutput<v.ObjectSchema<typeof swizzle, undefined>>>;
+type Swizzle = Frozen<v.InferOutput<v.ObjectSchema<typeof swizzleFields, undefined>>>;
 
 /**
  * Cuts nodes off one by one and reconnects them in another order (FoundationDB's swizzle-clogging).
@@ -83,20 +98,21 @@ type Swizzle = Frozen<v.InferOutput<v.ObjectSchema<typeof swizzle, undefined>>>;
  */
 export function swizzled({ mode, among, nodes, release, at_ms: atMs, step_ms: stepMs, hold_ms: holdMs }: Swizzle) {
   return nodes.flatMap((node, index) => {
-    const before = nodes.slice(0, index);
-    const others = among.filter((other) => other !== node && !before.includes(other));
-    if (others.length === 0) return [];
+    const cutEarlier = nodes.slice(0, index);
+    const peers = among.filter((other) => other !== node && !cutEarlier.includes(other));
+    if (peers.length === 0) return [];
+
     const startMs = atMs + index * stepMs;
     const endMs = atMs + nodes.length * stepMs + holdMs + release.indexOf(node) * stepMs;
-    const links = others.flatMap((other) => [`${node}>${other}`, `${other}>${node}`]);
-    const what = { kind: "partition", shape: "custom", mode, links } as const;
-    return [{ ...what, at_ms: startMs, for_ms: endMs - startMs, glitch: true }];
+    const links = peers.flatMap((other) => [`${node}>${other}`, `${other}>${node}`]);
+    const partition = { kind: "partition", shape: "custom", mode, links } as const;
+    return [{ ...partition, at_ms: startMs, for_ms: endMs - startMs, glitch: true }];
   });
 }
 
 export const compositions: readonly Composition[] = [
   defineComposition("flapping", {
-    fields: { fault: inner, ...repeats },
+    fields: { fault: nestedFault, ...repeatFields },
     description: "Repeats one fault, always at the same targets.",
     example: {
       composition: "flapping",
@@ -106,10 +122,10 @@ export const compositions: readonly Composition[] = [
       off_ms: 300,
       times: 5,
     },
-    expand: (fields, _, series) => repeated(fields, () => fields.fault as Item, series),
+    expand: (fields, _, series) => repeated(fields, () => fields.fault as PlanEntry, series),
   }),
   defineComposition("interval", {
-    fields: { fault: inner, ...repeats },
+    fields: { fault: nestedFault, ...repeatFields },
     description: "Repeats one fault and resolves its target each time, so that it follows the leader.",
     example: {
       composition: "interval",
@@ -119,10 +135,10 @@ export const compositions: readonly Composition[] = [
       off_ms: 3000,
       times: 4,
     },
-    expand: (fields) => repeated(fields, () => fields.fault as Item, null),
+    expand: (fields) => repeated(fields, () => fields.fault as PlanEntry, null),
   }),
   defineComposition("crash-loop", {
-    fields: { target, ...repeats },
+    fields: { target, ...repeatFields },
     description: "Kills the same nodes repeatedly, each time soon after they restart.",
     example: {
       composition: "crash-loop",
@@ -135,7 +151,13 @@ export const compositions: readonly Composition[] = [
     expand: (fields, _, series) => repeated(fields, () => ({ kind: "kill", target: fields.target }), series),
   }),
   defineComposition("rolling-restart", {
-    fields: { kind: oneOf(["kill", "terminate"]), nodes: names(), at_ms: start, on_ms: length, off_ms: length },
+    fields: {
+      kind: oneOf(["kill", "terminate"]),
+      nodes: names(),
+      at_ms: startField,
+      on_ms: durationField,
+      off_ms: durationField,
+    },
     description: "Stops (`kill` or `terminate`) and restarts the nodes one by one, in the given order.",
     example: {
       composition: "rolling-restart",
@@ -148,7 +170,7 @@ export const compositions: readonly Composition[] = [
     expand: (fields, _, series) => rolling(fields, series),
   }),
   defineComposition("black-hole", {
-    fields: { from: name, to: name, at_ms: start, for_ms: length },
+    fields: { from: name, to: name, at_ms: startField, for_ms: durationField },
     description: "Drops what `from` sends to `to`. Connections stay open, and the other direction works.",
     example: { composition: "black-hole", from: "n1", to: "n2", at_ms: 3000, for_ms: 2000 },
     expand: ({ from, to, at_ms, for_ms }) => [
@@ -156,7 +178,7 @@ export const compositions: readonly Composition[] = [
     ],
   }),
   defineComposition("swizzle", {
-    fields: swizzle,
+    fields: swizzleFields,
     description:
       "Cuts `nodes` off from the others in `among`, one every `step_ms`. Then reconnects them at the same pace, in the order of `release`.",
     example: {
@@ -181,17 +203,17 @@ export const compositions: readonly Composition[] = [
   }),
 ];
 
-export const isComposition = (value: unknown): value is Item =>
+export const isComposition = (value: unknown): value is PlanEntry =>
   value !== null && typeof value === "object" && !Array.isArray(value) && "composition" in value;
 
-const named = v.looseObject({ composition: oneOf(compositions.map(({ composition }) => composition)) });
+const compositionName = v.looseObject({ composition: oneOf(compositions.map(({ composition }) => composition)) });
 
 /**
  * Expands a composition into faults. `label` must be unique in the schedule. Throws an Error that
  * names the wrong field.
  */
 export function expandComposition(value: JsonValue, where: string, label: string): readonly JsonValue[] {
-  const { composition } = read(named, value, where);
-  const entry = compositions.find((one) => one.composition === composition);
+  const { composition } = read(compositionName, value, where);
+  const entry = compositions.find((candidate) => candidate.composition === composition);
   return entry?.expand(read(entry.schema, value, where), where, `${composition} ${label}`) ?? [];
 }

@@ -1,4 +1,4 @@
-// Validates faults from plan files and from a workload's own schedule.
+// Validates the faults of a plan file, or of a workload's own schedule, and expands the compositions among them.
 import * as v from "valibot";
 import type { JsonValue } from "../history/index.js";
 import { expandComposition, isComposition } from "./compositions.js";
@@ -6,11 +6,13 @@ import { timed } from "./faults/definition.js";
 import { name, read, target } from "./faults/fields.js";
 import { builtInKinds, definitionOf, type Fault, type FaultKinds } from "./faults/index.js";
 
+/** The most faults that one plan may hold. */
 export const maxFaults = 10_000;
 
-const named = v.looseObject({ kind: name }, "expected an object with a kind");
+const withKind = v.looseObject({ kind: name }, "expected an object with a kind");
 
-const notYetLoaded = v.looseObject({ kind: name, ...timed, target });
+/** What a fault must have if its kind is not known yet, because the system may bring it. */
+const ofUnknownKind = v.looseObject({ kind: name, ...timed, target });
 
 /**
  * Reads a list of faults and compositions from JSON, and returns single faults. Throws an Error
@@ -18,18 +20,24 @@ const notYetLoaded = v.looseObject({ kind: name, ...timed, target });
  * which may bring more: an unknown kind then passes if it has times and a target.
  */
 export function parseFaults(value: JsonValue, kinds: FaultKinds | null): readonly Fault[] {
-  function parseFault(entry: JsonValue, where: string): Fault {
-    const { kind } = read(named, entry, where);
-    if (kinds === null && !builtInKinds.has(kind) && v.is(notYetLoaded, entry)) return entry;
-    return read(definitionOf({ kind }, kinds ?? builtInKinds, `${where}.kind: `).schema, entry, where);
-  }
   if (!Array.isArray(value)) throw new Error("faults: expected a list");
+
   const faults: Fault[] = [];
   for (const [index, entry] of (value as readonly JsonValue[]).entries()) {
     const where = `faults[${index}]`;
-    const single = isComposition(entry) ? expandComposition(entry, where, String(index)) : [entry];
-    if (faults.length + single.length > maxFaults) throw new Error(`faults: more than ${maxFaults}`);
-    faults.push(...single.map((fault) => parseFault(fault, where)));
+    const expanded = isComposition(entry) ? expandComposition(entry, where, String(index)) : [entry];
+    if (faults.length + expanded.length > maxFaults) throw new Error(`faults: more than ${maxFaults}`);
+    faults.push(...expanded.map((fault) => parseFault(fault, kinds, where)));
   }
   return faults;
+}
+
+/** Validates one fault by the schema of its kind. `where` locates it in errors. */
+function parseFault(entry: JsonValue, kinds: FaultKinds | null, where: string): Fault {
+  const { kind } = read(withKind, entry, where);
+  const mayBeLoadedLater = kinds === null && !builtInKinds.has(kind);
+  if (mayBeLoadedLater && v.is(ofUnknownKind, entry)) return entry;
+
+  const { schema } = definitionOf({ kind }, kinds ?? builtInKinds, `${where}.kind: `);
+  return read(schema, entry, where);
 }

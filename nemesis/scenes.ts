@@ -1,13 +1,17 @@
-// Scenes are faults of several steps that follow the protocol. Random faults rarely reach these
-// situations. There are two kinds.
+// A *scene* is a script of several faults in the simulation. Its steps wait for events of the protocol, such as a
+// decision, and so reach situations that random faults rarely do. There are two kinds.
 //
-// Partial connectivity (Ng, Haridi, Carbone: Omni-Paxos, EuroSys 2023, section 2): quorum loss,
-// constrained election, chained. Some node still hears a majority, so the group must keep serving.
+// Partial connectivity cuts some links between the nodes, and not all (Ng, Haridi, Carbone: Omni-Paxos, EuroSys 2023,
+// section 2). Some node still reaches a majority, so the group must keep serving. There are three cases:
+// - `quorum-loss`: all nodes reach only one follower. The leader is alive, but has no majority.
+// - `constrained-election`: likewise, but the leader is cut off from all, and that follower has an outdated log.
+// - `chained`: the leader and one follower lose their link, and a node between them still hears both.
 //
-// Hand-over: after each new decision, a leader or follower is isolated, paused or killed, and the
-// previous target returns. `leads-twice` continues until the first leader leads again.
+// A hand-over passes an outage from node to node. After a few new decisions, a leader or a follower is isolated, paused
+// or killed, and the previous target returns. Its variant `leads-twice` continues until the first leader leads again.
 //
-// Scenes name protocol events, never a mutant. `nemesis/generators/hunt/scenes.ts` draws them.
+// No scene is written for one particular bug. This file defines their fields in a plan, and
+// `nemesis/generators/hunt/scenes.ts` draws them.
 import * as v from "valibot";
 import type { JsonValue } from "../history/index.js";
 import * as fields from "./faults/fields.js";
@@ -19,7 +23,7 @@ export const stepTargets = ["leader", "follower"] as const;
 export const maxScenes = 20;
 const maxSteps = 12;
 
-const timed = {
+const commonFields = {
   group: fields.number(0),
   /** Earliest start, in ms since the load began. The scene waits for a healthy group. */
   at_ms: fields.number(0),
@@ -29,7 +33,7 @@ const timed = {
 
 const connectivity = fields.object({
   scene: v.picklist(connectivityCases),
-  ...timed,
+  ...commonFields,
   mode: fields.oneOf(cutModes),
   /** For `constrained-election`: how long one node lags before the other links are cut. */
   lag_ms: fields.number(0),
@@ -37,6 +41,7 @@ const connectivity = fields.object({
 
 const step = fields.object({
   target: fields.oneOf(stepTargets),
+  /** The fault that the target gets. `cut` isolates it, in the given `mode`. */
   do: fields.oneOf(stepActions),
   mode: fields.oneOf(cutModes),
   /** The next step starts after this many new decisions. */
@@ -45,13 +50,17 @@ const step = fields.object({
   overlap_ms: fields.number(0),
 });
 
-const handOvers = ["hand-over", "leads-twice"] as const;
-const handOver = fields.object({ scene: v.picklist(handOvers), ...timed, steps: fields.listOf(step, maxSteps) });
+const handOverCases = ["hand-over", "leads-twice"] as const;
+const handOver = fields.object({
+  scene: v.picklist(handOverCases),
+  ...commonFields,
+  steps: fields.listOf(step, maxSteps),
+});
 
 const scene = v.variant(
   "scene",
   [connectivity, handOver],
-  `expected one of ${[...connectivityCases, ...handOvers].join(", ")}`,
+  `expected one of ${[...connectivityCases, ...handOverCases].join(", ")}`,
 );
 
 export type ConnectivityScene = fields.Frozen<v.InferOutput<typeof connectivity>>;
@@ -59,7 +68,7 @@ export type HandOverStep = fields.Frozen<v.InferOutput<typeof step>>;
 export type HandOverScene = fields.Frozen<v.InferOutput<typeof handOver>>;
 export type Scene = ConnectivityScene | HandOverScene;
 
-export const isConnectivity = (one: Scene): one is ConnectivityScene => "lag_ms" in one;
+export const isConnectivity = (candidate: Scene): candidate is ConnectivityScene => "lag_ms" in candidate;
 
 /** Parses a plan's scenes. Errors name the wrong field. */
 export function parseScenes(value: JsonValue = []): readonly Scene[] {

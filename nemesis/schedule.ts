@@ -1,5 +1,5 @@
-// A schedule is what a nemesis draws and an executor carries out. This file also stores one in a plan, and reads it
-// again.
+// A *schedule* is what a nemesis draws and an executor carries out: all faults of a run, and when they begin. This file
+// also stores a schedule as the field `nemesis` of a plan, and reads it again.
 import type { Plan } from "../cluster/index.js";
 import type { JsonValue } from "../history/index.js";
 import type { Fault } from "./faults/index.js";
@@ -12,9 +12,9 @@ export const timings = ["timetable", "paced", "overlapping"] as const;
 export interface Schedule {
   /**
    * When the faults begin.
-   * - `timetable`: on a fixed schedule. They begin at their times, with gaps between those of one group.
+   * - `timetable`: at their fixed times, with gaps between the faults of one group.
    * - `paced`: in the order of the list, each when the system has served again. Each has `paced: true`.
-   * - `overlapping`: at their times, whatever else is on. Only the simulation and Maelstrom programs act that fast.
+   * - `overlapping`: at their times, even during other faults. Only the simulation and Maelstrom programs are that fast.
    */
   readonly timing: (typeof timings)[number];
   readonly faults: readonly Fault[];
@@ -26,26 +26,32 @@ export interface Schedule {
   readonly options?: { readonly [name: string]: JsonValue };
 }
 
-/** The name of a hunt's nemesis in a plan, after swarm testing. */
+/** The name of a simulated hunt's nemesis in a plan. It refers to swarm testing, where each seed has its own mix. */
 export const huntNemesisName = "swarm";
 
-type Stored = Plan["nemesis"];
+type StoredNemesis = Plan["nemesis"];
 
-/** The `nemesis` of a plan. It has no field for the timing, so an overlapping schedule always lists its triggers. */
-export function storedSchedule(name: string, schedule: Schedule): Stored {
+/**
+ * Turns a schedule into the `nemesis` of a plan. That has no field for the timing, so an overlapping schedule is
+ * marked by its list of triggers, even if the list is empty.
+ */
+export function storedSchedule(name: string, schedule: Schedule): StoredNemesis {
   const { timing, faults, triggers = [], scenes = [], options } = schedule;
-  const overlapping = timing === "overlapping" ? { triggers, ...(scenes.length === 0 ? {} : { scenes }) } : {};
-  return { name, options: { ...overlapping, ...options }, faults };
+  if (timing !== "overlapping") return { name, options: { ...options }, faults };
+
+  const storedScenes = scenes.length === 0 ? {} : { scenes };
+  return { name, options: { triggers, ...storedScenes, ...options }, faults };
 }
 
-/** The timing of a stored schedule, or of a plain list of faults. Nothing else may infer it. */
-export function timingOf({ name, options = {}, faults }: Pick<Stored, "faults"> & Partial<Stored>): Schedule["timing"] {
+/** Infers the timing of a stored schedule, or of a plain list of faults. No other code may infer it. */
+export function timingOf(stored: Pick<StoredNemesis, "faults"> & Partial<StoredNemesis>): Schedule["timing"] {
+  const { name, options = {}, faults } = stored;
   if (name === huntNemesisName || "triggers" in options) return "overlapping";
   return faults.some(({ paced }) => paced === true) ? "paced" : "timetable";
 }
 
 /** Reads the `nemesis` of a plan. Throws an Error that names the wrong field of a trigger or a scene. */
-export function readSchedule(stored: Stored): Required<Schedule> {
+export function readSchedule(stored: StoredNemesis): Required<Schedule> {
   const { triggers, scenes, ...options } = stored.options;
   const { faults } = stored;
   return { timing: timingOf(stored), faults, scenes: parseScenes(scenes), triggers: parseTriggers(triggers), options };

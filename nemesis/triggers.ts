@@ -1,5 +1,9 @@
-// Triggers are faults that wait for a kind of message and then target its sender or receiver. They
-// never name a mutant. `nemesis/generators/hunt/triggers.ts` and `nemesis/generators/rough/patterns.ts` draw them.
+// A *trigger* is a fault that waits for a kind of message, and then hits its sender or its receiver. For example, it
+// kills a node right after it has sent a promise, to see whether the promise was on disk. Such a window lasts about a
+// millisecond, so a fault at a random time would miss it.
+//
+// No trigger is written for one particular bug. `nemesis/generators/hunt/triggers.ts` draws them for the simulation,
+// and `nemesis/generators/rough/patterns.ts` for Maelstrom programs.
 import * as v from "valibot";
 import { diskFaults, type DirectedLink, type NodeName } from "../cluster/index.js";
 import type { JsonValue } from "../history/index.js";
@@ -7,99 +11,118 @@ import * as fields from "./faults/fields.js";
 import { cutModes } from "./faults/partitions.js";
 import { linksBetween } from "./faults/view.js";
 
+/** The most triggers that one plan may hold. */
 export const maxTriggers = 50;
-/** A trigger may wait for this like for a sent message: a node begins to sync a file that has grown. */
+/** An event that a trigger can wait for as if it were a sent message: a node begins to sync a file that has grown. */
 export const newFile = "new file";
 
-/** A node sends a type of message that it has not sent for a while. That often marks a change of its role. */
+/**
+ * Describes a message without knowing the protocol: a node sends a type of message that it has not sent for a while.
+ * That often marks a change of its role.
+ */
 const rareMessage = fields.object({
-  /** The type's place among all types of the run, in the order of their first use, from 1. With 0, any type. */
+  /** The type's rank among all types of the run, in the order of their first use, from 1. With 0, any type. */
   place: fields.whole(0),
+  /** The node has not sent this type for at least so long. */
   quiet_ms: fields.number(0),
 });
 
-const trigger = fields.object({
+const triggerSchema = fields.object({
   /** The kind of message, as the system names it, or a rare message. */
   on: v.union([v.string(), rareMessage], "expected a kind of message, or place and quiet_ms"),
+  /** Whether the trigger fires when the message leaves, or when it arrives. */
   what: fields.oneOf(["sent", "received"]),
+  /** Which end of the message gets the fault. */
   target: fields.oneOf(["sender", "receiver"]),
   /** Earliest time, in ms since the load began. */
   from_ms: fields.number(0),
   /** Latest time. Default: the end of the load. */
   to_ms: v.exactOptional(fields.number(0)),
-  /** How many such events it lets pass each time. */
+  /** How many matching messages pass before each fault. */
   skips: fields.number(0),
-  /** From the event to the fault. */
+  /** The time from the message to the fault. */
   delay_ms: fields.number(0),
+  /** The fault to inject. `cut` isolates the node. */
   do: fields.oneOf(["kill", "pause", "cut", ...diskFaults, "power-cut"]),
-  /** For `cut`, which isolates the node. */
+  /** For `cut`: how the links are cut. */
   mode: fields.oneOf(cutModes),
   /** For `cut`: only what the node sends, or only what it gets. Default: both. */
   way: v.exactOptional(fields.oneOf(["out", "in"])),
   /** How many of the next members get the fault too. A cut leaves them on the node's side. Default: 0. */
   companions: v.exactOptional(fields.whole(0)),
+  /** How long the fault lasts. */
   for_ms: fields.number(0),
-  /** Its fault ends early when the trigger targets another node. */
+  /** The fault ends early when the trigger hits another node. */
   until_next: v.exactOptional(fields.flag),
-  /** How often it injects its fault in one run. */
+  /** How often the trigger may inject its fault in one run. */
   times: fields.number(0),
 });
-export type Trigger = fields.Frozen<v.InferOutput<typeof trigger>>;
+export type Trigger = fields.Frozen<v.InferOutput<typeof triggerSchema>>;
 
 /** Parses a plan's triggers. Errors name the wrong field. */
 export function parseTriggers(value: JsonValue = []): readonly Trigger[] {
-  return fields.read(fields.listOf(trigger, maxTriggers), value, "triggers");
+  return fields.read(fields.listOf(triggerSchema, maxTriggers), value, "triggers");
 }
 
-/** The node that a trigger targets, with its companions. */
+/** The node that a trigger hits, and its companions: the members that follow it in the list, wrapping around. */
 export function targetsOfTrigger({ companions = 0 }: Trigger, node: NodeName, members: readonly NodeName[]) {
-  const next = members.indexOf(node) + 1;
-  return [node, ...[...members, ...members].slice(next, next + companions)];
+  const nextIndex = members.indexOf(node) + 1;
+  const membersTwice = [...members, ...members];
+  return [node, ...membersTwice.slice(nextIndex, nextIndex + companions)];
 }
 
-/** The links that a trigger cuts. */
+/** The links that a trigger cuts: those between its targets and the other members, in one direction or both. */
 export function linksCutBy(trigger: Trigger, node: NodeName, members: readonly NodeName[]): readonly DirectedLink[] {
-  const { way } = trigger;
-  const side = targetsOfTrigger(trigger, node, members);
-  const others = members.filter((member) => !side.includes(member));
-  return linksBetween(side, others).filter(({ from }) => way === undefined || side.includes(from) === (way === "out"));
+  const targets = targetsOfTrigger(trigger, node, members);
+  const others = members.filter((member) => !targets.includes(member));
+  const links = linksBetween(targets, others);
+
+  if (trigger.way === "out") return links.filter(({ from }) => targets.includes(from));
+  if (trigger.way === "in") return links.filter(({ from }) => !targets.includes(from));
+  return links;
 }
 
-/** Takes a message that is sent or arrives. `nameIf` names it if it is what a trigger waits for, and else gives null. */
+/**
+ * The function that a network calls for each message when it is sent, and when it arrives. `nameIfMatches` is asked
+ * with what a trigger waits for. It returns the message's name if the message is such a one, and else null.
+ */
 export type Notice = (
-  what: Trigger["what"],
+  event: Trigger["what"],
   from: NodeName,
   to: NodeName,
-  nameIf: (on: Trigger["on"]) => string | null,
+  nameIfMatches: (awaited: Trigger["on"]) => string | null,
 ) => void;
 
-/** Calls `inject` at each message that a trigger waits for. Times count from now. */
+/** Returns a listener for messages, which calls `inject` whenever a trigger fires. The triggers' times count from now. */
 export function watchTriggers(
   triggers: readonly Trigger[],
   nowNs: () => number,
   inject: (trigger: Trigger, node: NodeName, message: string) => void,
 ): Notice {
   const originNs = nowNs();
-  const states = triggers.map((one) => ({
-    one,
-    fromNs: one.from_ms * 1e6,
-    toNs: (one.to_ms ?? Infinity) * 1e6,
-    skipped: 0,
-    injected: 0,
+  const states = triggers.map((trigger) => ({
+    trigger,
+    fromNs: trigger.from_ms * 1e6,
+    toNs: (trigger.to_ms ?? Infinity) * 1e6,
+    matchesSinceFault: 0,
+    faultCount: 0,
   }));
-  return (what, from, to, nameIf) => {
-    const sinceNs = nowNs() - originNs;
+
+  return (event, from, to, nameIfMatches) => {
+    const elapsedNs = nowNs() - originNs;
     for (const state of states) {
-      const { one, fromNs, toNs } = state;
-      if (sinceNs < fromNs || sinceNs > toNs) continue;
-      if (one.what !== what || state.injected >= one.times) continue;
-      const message = nameIf(one.on);
+      const { trigger, fromNs, toNs } = state;
+      if (elapsedNs < fromNs || elapsedNs > toNs) continue;
+      if (trigger.what !== event || state.faultCount >= trigger.times) continue;
+      const message = nameIfMatches(trigger.on);
       if (message === null) continue;
-      state.skipped += 1;
-      if (state.skipped <= one.skips) continue;
-      state.skipped = 0;
-      state.injected += 1;
-      inject(one, one.target === "sender" ? from : to, message);
+
+      state.matchesSinceFault += 1;
+      if (state.matchesSinceFault <= trigger.skips) continue;
+
+      state.matchesSinceFault = 0;
+      state.faultCount += 1;
+      inject(trigger, trigger.target === "sender" ? from : to, message);
     }
   };
 }

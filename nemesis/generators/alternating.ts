@@ -1,85 +1,114 @@
-// Draws faults and quiet times in turn, as Maelstrom does. A program's clients wait seconds for an
-// answer, so the presets would fit no fault into a short run.
+// The nemesis of a Maelstrom program. It alternates between one fault and a quiet time of about the same length, as
+// Maelstrom does. The presets do not suit such a program: their faults last three operation timeouts, and its clients
+// wait seconds for an answer, so no fault would fit into a short run.
 import { createRandom, type Random } from "../../common/index.js";
 import { parseListed, type Nemesis } from "./nemesis.js";
 
-const oneNode = { by: "random", count: 1 };
+const oneRandomNode = { by: "random", count: 1 };
 
-/** These leave the greater side whole. In a ring, a correct consensus protocol may stand still. */
-const splits = ["isolate-one", "minority-third", "halves"];
-const partition = (shape: string) => ({ shape, mode: "drop", group: 0, scope: "group" });
+/** Shapes of partitions that leave the larger side fully connected. In a ring, even a correct protocol may stall. */
+const cleanSplits = ["isolate-one", "minority-third", "halves"];
+const partitionFields = (shape: string) => ({ shape, mode: "drop", group: 0, scope: "group" });
 
-/** The fields of each kind of fault, and the nodes that it needs. */
-export const programKinds: Readonly<
-  Record<string, { readonly minNodes: number; draw(random: Random, nodes: number): object }>
-> = {
+/** A kind of fault that a Maelstrom program can get. */
+interface ProgramFaultKind {
+  /** The least number of nodes for such a fault. A fault of links needs two. */
+  readonly minNodes: number;
+  /** Draws the fields of a fault, except its kind and its times. */
+  draw(random: Random, nodeCount: number): object;
+}
+
+/** The kinds of faults that a Maelstrom program can get, by name. */
+export const programKinds: Readonly<Record<string, ProgramFaultKind>> = {
   partition: {
     minNodes: 2,
-    draw: (random, nodes) => partition(random.pick([...splits, ...(nodes < 3 ? [] : ["majorities-ring"])])),
+    draw(random, nodeCount) {
+      const shapes = nodeCount < 3 ? cleanSplits : [...cleanSplits, "majorities-ring"];
+      return partitionFields(random.pick(shapes));
+    },
   },
-  latency: { minNodes: 2, draw: () => ({ target: oneNode, latency_ms: 300, jitter_ms: 200 }) },
-  "packet-loss": { minNodes: 2, draw: () => ({ target: oneNode, percent: 50 }) },
-  pause: { minNodes: 1, draw: () => ({ target: oneNode }) },
-  kill: { minNodes: 1, draw: () => ({ target: oneNode }) },
-  "power-cut": { minNodes: 1, draw: () => ({ target: oneNode }) },
+  latency: { minNodes: 2, draw: () => ({ target: oneRandomNode, latency_ms: 300, jitter_ms: 200 }) },
+  "packet-loss": { minNodes: 2, draw: () => ({ target: oneRandomNode, percent: 50 }) },
+  pause: { minNodes: 1, draw: () => ({ target: oneRandomNode }) },
+  kill: { minNodes: 1, draw: () => ({ target: oneRandomNode }) },
+  "power-cut": { minNodes: 1, draw: () => ({ target: oneRandomNode }) },
 };
 
 /** Maelstrom's mean time between the start and the end of a partition, and until the next. */
 const defaultIntervalMs = 10_000;
 const shortestIntervalMs = 400;
-/** A run must also show what the nodes do without a fault. */
-const longestShare = 0.8;
+/** One partition takes at most this share of the load, because a run must also show the nodes without a fault. */
+const maxPartitionShare = 0.8;
 
 interface FaultTiming {
-  /** The mean length of a fault, and of the time between two; 0 lets the time limit decide. */
+  /** The mean length of a fault, and of the time between two. With 0, the time limit decides. */
   readonly intervalMs: number;
   /** The longest partition ends with the load, so no later request helps the nodes to converge. */
   readonly endsInPartition: boolean;
 }
 
-/** Takes turns with these `kinds`, which must be among `programKinds`. */
+interface DrawContext extends FaultTiming {
+  readonly random: Random;
+  readonly nodeCount: number;
+}
+
+/** A fault before it is validated. It also has the fields of its kind. */
+interface DrawnFault {
+  readonly kind: string;
+  readonly at_ms: number;
+  readonly for_ms: number;
+}
+
+/** A nemesis that takes turns with these `kinds`, which must be among `programKinds`. */
 export const alternating = (name: string, kinds: readonly string[], timing: FaultTiming): Nemesis => ({
   name,
   draw(seed, limits) {
-    const drawing = { ...timing, random: createRandom(seed, "faults of a program"), nodes: limits.nodes.length };
-    const { timeLimitMs } = limits;
-    const drawn = kinds.join() === "partition" ? partitions(drawing, timeLimitMs) : inTurn(kinds, drawing, timeLimitMs);
-    const glitches = drawn.map((fault) => ({ ...fault, glitch: true }));
+    const { timeLimitMs, nodes } = limits;
+    const context = { ...timing, random: createRandom(seed, "faults of a program"), nodeCount: nodes.length };
+    const hasOnlyPartitions = kinds.join() === "partition";
+    const faults = hasOnlyPartitions ? drawPartitions(context, timeLimitMs) : drawInTurn(kinds, context, timeLimitMs);
+
+    // A glitch is exempt from the rule that a fault lasts three operation timeouts.
+    const glitches = faults.map((fault) => ({ ...fault, glitch: true }));
     return { timing: "timetable", faults: parseListed(glitches, limits) };
   },
 });
 
-interface Drawing extends FaultTiming {
-  readonly random: Random;
-  readonly nodes: number;
-}
-
-function inTurn(asked: readonly string[], { random, nodes, intervalMs }: Drawing, timeLimitMs: number) {
-  const wantedMs = intervalMs || Math.min(defaultIntervalMs, timeLimitMs / (2 * asked.length + 2));
+/** Fills the load with a quiet time, a fault, a quiet time, and so on. The kinds repeat in one random order. */
+function drawInTurn(kinds: readonly string[], context: DrawContext, timeLimitMs: number): DrawnFault[] {
+  const { random, nodeCount, intervalMs } = context;
+  // Unless the user chose an interval, it is short enough that each kind gets its turn.
+  const wantedMs = intervalMs || Math.min(defaultIntervalMs, timeLimitMs / (2 * kinds.length + 2));
   // Even a short run gets a fault.
   const meanMs = Math.max(shortestIntervalMs, Math.min(wantedMs, timeLimitMs / 2.5));
-  const drawMs = (): number => Math.round(meanMs * (0.5 + random.unit()));
-  const order = random.shuffle(asked);
-  const faults: { readonly kind: string; readonly at_ms: number; readonly for_ms: number }[] = [];
-  for (let atMs = drawMs(); order.length > 0 && atMs + meanMs / 2 <= timeLimitMs; atMs += drawMs()) {
+  const drawIntervalMs = (): number => Math.round(meanMs * (0.5 + random.unit()));
+  const order = random.shuffle(kinds);
+
+  const faults: DrawnFault[] = [];
+  let atMs = drawIntervalMs();
+  while (order.length > 0 && atMs + meanMs / 2 <= timeLimitMs) {
     const kind = order[faults.length % order.length] ?? "";
-    const forMs = Math.min(drawMs(), timeLimitMs - atMs);
-    faults.push({ kind, at_ms: atMs, for_ms: forMs, ...programKinds[kind]?.draw(random, nodes) });
-    atMs += forMs;
+    const forMs = Math.min(drawIntervalMs(), timeLimitMs - atMs);
+    faults.push({ kind, at_ms: atMs, for_ms: forMs, ...programKinds[kind]?.draw(random, nodeCount) });
+    atMs += forMs + drawIntervalMs();
   }
   return faults;
 }
 
-/** A partition of Maelstrom lasts up to twice the interval. Each run gets one from the upper half of that range. */
-function partitions(drawing: Drawing, timeLimitMs: number) {
-  const { random, intervalMs, endsInPartition } = drawing;
+/**
+ * Draws one long partition, followed by ordinary ones. A partition of Maelstrom lasts up to twice the interval, and
+ * the long one is from the upper half of that range.
+ */
+function drawPartitions(context: DrawContext, timeLimitMs: number): DrawnFault[] {
+  const { random, intervalMs, endsInPartition } = context;
   const wantedMs = Math.max(shortestIntervalMs, intervalMs || defaultIntervalMs) * (1 + random.unit());
-  const longMs = Math.round(Math.min(wantedMs, longestShare * timeLimitMs));
-  const faults = [
-    { kind: "partition", at_ms: 0, for_ms: longMs, ...partition(random.pick(splits)) },
-    ...inTurn(["partition"], drawing, timeLimitMs - longMs).map((one) => ({ ...one, at_ms: longMs + one.at_ms })),
-  ];
-  return endsInPartition
-    ? faults.map((one) => ({ ...one, at_ms: timeLimitMs - one.at_ms - one.for_ms })).toReversed()
-    : faults;
+  const longMs = Math.round(Math.min(wantedMs, maxPartitionShare * timeLimitMs));
+  const longPartition = { kind: "partition", at_ms: 0, for_ms: longMs, ...partitionFields(random.pick(cleanSplits)) };
+
+  const laterPartitions = drawInTurn(["partition"], context, timeLimitMs - longMs);
+  const faults = [longPartition, ...laterPartitions.map((fault) => ({ ...fault, at_ms: longMs + fault.at_ms }))];
+  if (!endsInPartition) return faults;
+
+  // Mirror the schedule in time, so that the long partition comes last.
+  return faults.map((fault) => ({ ...fault, at_ms: timeLimitMs - fault.at_ms - fault.for_ms })).toReversed();
 }

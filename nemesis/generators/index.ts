@@ -1,4 +1,11 @@
-// All generators of faults. Each is a `Nemesis`, and keeps its own draws, which are tuned to find bugs.
+// All generators of faults. Each is a `Nemesis`, which draws a schedule from a seed. They share no algorithm, because
+// the draws of each are tuned to find bugs in its own setting:
+//
+// - `timetable/`: most presets, such as `standard`. One disturbance at a time, at fixed times.
+// - `paced/`: `deep`, `explore` and others. Each fault begins as soon as the system serves again. A hunt on real nodes
+//   uses `explore`, whose sequences (`paced/sequences.ts`) provoke stale reads and lost writes.
+// - `hunt/`: a hunt in the simulation, with many faults that overlap.
+// - `alternating.ts` and `rough/`: Maelstrom programs.
 import type { JsonValue } from "../../history/index.js";
 import type { FaultDefinition } from "../faults/index.js";
 import { timingOf } from "../schedule.js";
@@ -13,7 +20,7 @@ import { explore } from "./paced/explore.js";
 import { members } from "./paced/members.js";
 import { upgrade } from "./paced/upgrade.js";
 import { rough } from "./rough/rounds.js";
-import { ofKinds, timetablePresets } from "./timetable/nemesis.js";
+import { nemesisOfKinds, timetablePresets } from "./timetable/nemesis.js";
 
 /** The nemeses that `--nemesis` knows by name, gentlest first. */
 export const presets: readonly Nemesis[] = [
@@ -32,12 +39,20 @@ export const presetNames = presets.map(({ name }) => name);
  * A nemesis that carries out a list of faults and compositions (docs/faults.md). To repeat the faults
  * of a run, give it `nemesis.faults` of the stored plan. `kinds` are those of your own that the list
  * names. `run` refuses a list with an unknown kind or a wrong field before anything starts.
+ *
+ * @example
+ * ```ts
+ * import { schedule } from "minos-suite";
+ *
+ * // Kills the leader 3 s after the load begins, and starts it again 5 s later.
+ * const nemesis = schedule([{ kind: "kill", target: { by: "leader", group: 0 }, at_ms: 3000, for_ms: 5000 }]);
+ * ```
  */
 export const schedule = (list: readonly JsonValue[], ...kinds: readonly FaultDefinition[]): Nemesis => ({
   name: "listed",
   keepsTimes: true,
   kinds,
-  draw(_, limits) {
+  draw(_seed, limits) {
     const listed = parseListed(list, limits);
     return { timing: timingOf({ faults: listed }), faults: listed };
   },
@@ -47,15 +62,28 @@ export const schedule = (list: readonly JsonValue[], ...kinds: readonly FaultDef
  * A nemesis that draws faults from the run's seed. Give it one preset, as in `faults("standard")`, or
  * kinds of faults, as in `faults("kill", "partition", myFault)`; docs/faults.md lists both. `run`
  * refuses a kind that is unknown or that the cluster cannot do, and a load too short for your own kinds.
+ *
+ * @example
+ * ```ts
+ * import { faults } from "minos-suite";
+ *
+ * const preset = faults("standard");
+ * const killsAndPartitions = faults("kill", "partition");
+ * ```
  */
 export function faults(...asked: readonly (string | FaultDefinition)[]): Nemesis {
-  const names = asked.map((one) => (typeof one === "string" ? one : one.kind));
-  const name = names.join(",");
+  const names = asked.map((entry) => (typeof entry === "string" ? entry : entry.kind));
+  // The names after `explore` are its families of faults.
   if (names[0] === "explore") return explore(...names.slice(1));
-  const preset = presets.find((one) => asked.includes(one.name));
-  if (names.length === 0 || (preset !== undefined && names.length > 1))
-    throw new Error(`faults(${name}): expected one preset, such as "none", or kinds of faults`);
-  return preset ?? { ...ofKinds(names), kinds: asked.filter((one) => typeof one !== "string") };
+
+  const preset = presets.find(({ name }) => asked.includes(name));
+  const combinesPreset = preset !== undefined && names.length > 1;
+  if (names.length === 0 || combinesPreset)
+    throw new Error(`faults(${names.join(",")}): expected one preset, such as "none", or kinds of faults`);
+  if (preset !== undefined) return preset;
+
+  const userKinds = asked.filter((entry) => typeof entry !== "string");
+  return { ...nemesisOfKinds(names), kinds: userKinds };
 }
 
 /** Every way to make a nemesis. */

@@ -1,80 +1,100 @@
-// Draws the clock faults of a seed. A system with leases gets only those that it claims to survive.
+// The faults of clocks in a simulated hunt.
+//
+// A system with leases states how wrong a clock may be. Most of its seeds get faults of clocks, which go right up to
+// that bound and never beyond it. A lease matters most when its holder is cut off, so many of these faults begin just
+// after another fault has hit a leader. A system that trusts no clock gets them in fewer seeds, but of up to a day.
 import { createRandom, type Random } from "../../../common/index.js";
-import type { HuntInput } from "./random-faults.js";
 import type { BuiltInFault, Target } from "../../faults/index.js";
-import { cutInGroup } from "../../faults/partitions.js";
+import type { FaultTimes, HuntInput } from "./input.js";
 
-/** The least offset and drift that a fault may have. */
+/** The least offset that a jump or a strobe may have. */
 const minOffsetMs = 100;
-const minMsPerS = 20;
+/** The least and the greatest drift that a fault may have, in milliseconds per second. */
+const minDriftMsPerS = 20;
+const maxDriftMsPerS = 900;
 const dayMs = 86_400_000;
 
-type Timed = Pick<BuiltInFault, "at_ms" | "for_ms" | "glitch"> & { readonly target: Target };
+/** When and in which group a fault begins. */
+interface Start {
+  readonly atMs: number;
+  readonly group: number | "random";
+}
 
 /**
- * Draws faults at random times, and faults that begin just after one of `others` has hit a leader:
- * a lease matters most when its holder is cut off. `boundMs`: how wrong a clock may be; null: any.
+ * Draws faults of clocks at random times, and just after those of `otherFaults` that hit a leader. `maxClockErrorMs`
+ * is how wrong a clock may be, or null if the system trusts no clock.
  */
-export function drawClocks(input: HuntInput, others: readonly BuiltInFault[], boundMs: number | null): BuiltInFault[] {
+export function drawClocks(
+  input: HuntInput,
+  otherFaults: readonly BuiltInFault[],
+  maxClockErrorMs: number | null,
+): BuiltInFault[] {
   const { seed, groups, timeLimitMs, electionTimeoutMs } = input;
   const random = createRandom(seed, "clocks");
   const endMs = timeLimitMs - electionTimeoutMs;
-  if (!random.chance(boundMs === null ? 0.25 : 0.9)) return [];
-  const anyTimes = Array.from({ length: random.integer(1, 3) }, () => ({
+  const trustsClocks = maxClockErrorMs !== null;
+  if (!random.chance(trustsClocks ? 0.9 : 0.25)) return [];
+
+  /** Takes each fault that hits a leader with this chance, and draws a moment just after its start. */
+  function drawStartsAfterLeaderFaults(chance: number): Start[] {
+    const starts: Start[] = [];
+    for (const fault of otherFaults) {
+      const group = groupWhoseLeaderIsHit(fault);
+      const atMs = fault.at_ms + 1 + random.unit() * 0.1 * electionTimeoutMs;
+      if (group !== null && atMs < endMs && random.chance(chance)) starts.push({ atMs, group });
+    }
+    return starts;
+  }
+
+  const randomStarts = Array.from({ length: random.integer(1, 3) }, () => ({
     atMs: random.unit() * endMs,
     group: random.integer(0, groups - 1),
   }));
-  const afterLeaders = (chance: number) =>
-    others.flatMap((fault) => {
-      const group = leaderHitBy(fault);
-      const atMs = fault.at_ms + 1 + random.unit() * 0.1 * electionTimeoutMs;
-      return group !== null && atMs < endMs && random.chance(chance) ? [{ atMs, group }] : [];
-    });
-  // A lease must also outlast the processes that granted it.
-  const restarts = afterLeaders(boundMs === null ? 0 : 0.4).map(({ atMs, group }): BuiltInFault => {
+
+  // Followers must honour a lease that they have granted even after a restart.
+  const restarts = drawStartsAfterLeaderFaults(trustsClocks ? 0.4 : 0).map(({ atMs, group }): BuiltInFault => {
     const target = { by: "followers", group } as const;
     return { at_ms: Math.round(atMs), for_ms: 1, glitch: true, kind: "restart", how: "kill", target };
   });
-  const clocks = [...anyTimes, ...afterLeaders(boundMs === null ? 0.2 : 0.8)].flatMap(({ atMs, group }) => {
-    const lastsMs = Math.floor(Math.min(electionTimeoutMs * 10 ** random.unit(), endMs - atMs));
+
+  const starts = [...randomStarts, ...drawStartsAfterLeaderFaults(trustsClocks ? 0.8 : 0.2)];
+  const clockFaults: BuiltInFault[] = [];
+  for (const { atMs, group } of starts) {
+    const forMs = Math.floor(Math.min(electionTimeoutMs * 10 ** random.unit(), endMs - atMs));
     const target = random.pickWeighted<Target>([
       [{ by: "leader", group }, 4],
       [{ by: "followers", group }, 1],
       [{ by: "random", count: 1 }, 1],
     ]);
-    const timed = { at_ms: Math.round(atMs), for_ms: lastsMs, glitch: true, target };
-    return lastsMs < 1 ? [] : drawKind(random, timed, boundMs ?? dayMs ** random.unit() + minOffsetMs);
-  });
-  return [...clocks, ...restarts];
+    if (forMs < 1) continue;
+
+    const errorMs = maxClockErrorMs ?? dayMs ** random.unit() + minOffsetMs;
+    const fault = drawClockFault(random, { at_ms: Math.round(atMs), for_ms: forMs, glitch: true }, target, errorMs);
+    if (fault !== null) clockFaults.push(fault);
+  }
+  return [...clockFaults, ...restarts];
 }
 
-function leaderHitBy(fault: BuiltInFault): number | "random" | null {
-  if (fault.kind === "partition") return fault.shape === "isolate-leader" ? (fault.group ?? 0) : null;
-  return fault.kind === "pause" && fault.target.by === "leader" ? (fault.target.group ?? 0) : null;
+/** The group whose leader the fault isolates or pauses. Null for any other fault. */
+function groupWhoseLeaderIsHit(fault: BuiltInFault): number | "random" | null {
+  if (fault.kind === "partition" && fault.shape === "isolate-leader") return fault.group ?? 0;
+  if (fault.kind === "pause" && fault.target.by === "leader") return fault.target.group ?? 0;
+  return null;
 }
 
-/** A fault that makes a clock wrong by up to `maxMs`; none if each fault would exceed that. */
-function drawKind(random: Random, timed: Timed, maxMs: number): readonly BuiltInFault[] {
-  // A lease seems too long if its holder's clock goes back, or if the others' go forward.
-  const sign = (timed.target.by === "leader" ? -1 : 1) * random.pick([1, 1, 1, -1]);
-  const kind = maxMs < minOffsetMs ? "drift" : random.pick(["jump", "jump", "strobe", "drift"] as const);
-  const offset_ms = sign * Math.floor(maxMs);
-  if (kind === "jump") return [{ ...timed, kind: "clock-jump", offset_ms }];
-  if (kind === "strobe") return [{ ...timed, kind: "clock-strobe", offset_ms, period_ms: random.integer(100, 400) }];
-  const msPerS = Math.min(900, Math.floor((1000 * maxMs) / timed.for_ms));
-  return msPerS < minMsPerS ? [] : [{ ...timed, kind: "clock-drift", ms_per_s: sign * msPerS }];
-}
+/** Draws a fault that makes a clock wrong by up to `errorMs`. Null if even the slowest drift would exceed that. */
+function drawClockFault(random: Random, times: FaultTimes, target: Target, errorMs: number): BuiltInFault | null {
+  // A lease lasts too long if its holder's clock goes back, or if the others' go forward. Most faults go that way.
+  const harmfulDirection = target.by === "leader" ? -1 : 1;
+  const direction = harmfulDirection * random.pick([1, 1, 1, -1]);
+  const kind = errorMs < minOffsetMs ? "drift" : random.pick(["jump", "jump", "strobe", "drift"] as const);
 
-/** Cuts off one leader after another, each for longer than its lease can seem to last. */
-export function drawDuels({ seed, timeLimitMs, electionTimeoutMs }: HuntInput, boundMs: number): BuiltInFault[] {
-  const random = createRandom(seed, "duels");
-  const forMs = Math.round(1.5 * electionTimeoutMs + boundMs);
-  const everyMs = forMs + electionTimeoutMs + 2 * boundMs;
-  return Array.from({ length: Math.max(0, Math.floor((timeLimitMs - electionTimeoutMs) / everyMs)) }, (_, at) => ({
-    at_ms: Math.round((at + 1) * everyMs - forMs),
-    for_ms: forMs,
-    glitch: true,
-    kind: "partition",
-    ...cutInGroup("isolate-leader", random.pick(["reset", "drop", "stall"] as const)),
-  }));
+  const offset_ms = direction * Math.floor(errorMs);
+  if (kind === "jump") return { ...times, target, kind: "clock-jump", offset_ms };
+  if (kind === "strobe")
+    return { ...times, target, kind: "clock-strobe", offset_ms, period_ms: random.integer(100, 400) };
+
+  const driftMsPerS = Math.min(maxDriftMsPerS, Math.floor((1000 * errorMs) / times.for_ms));
+  if (driftMsPerS < minDriftMsPerS) return null;
+  return { ...times, target, kind: "clock-drift", ms_per_s: direction * driftMsPerS };
 }

@@ -1,146 +1,175 @@
-// The nemesis of a hunt in the simulation. Each part has a random stream of its own, so a new part leaves the others as
-// they are.
+// The nemesis of a hunt in the simulation. A seed gets one of three sorts of schedules:
+//
+// - Most seeds get random faults that overlap (`random-faults.ts`), perhaps with wrong clocks (`clocks.ts`), damaged
+//   disks, membership changes (`members.ts`) and quiet periods (`quiet-periods.ts`).
+// - Some get *scenes*: scripts of several faults, whose steps follow the protocol (nemesis/scenes.ts).
+// - Some get a *directed* schedule, which repeats one rare situation (`directed.ts`).
+//
+// Many seeds also get *triggers*, which are faults that wait for a message (nemesis/triggers.ts). Each of these parts
+// has a random stream of its own, so a change to one part leaves the draws of the others as they are.
 import type { DeterministicSystem } from "../../../cluster/index.js";
 import { drawSettings } from "../../../cluster/simulation/index.js";
-import { createRandom, type Random } from "../../../common/index.js";
+import { createRandom } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
-import { builtInKinds, type Fault } from "../../faults/index.js";
+import { builtInKinds, type BuiltInFault } from "../../faults/index.js";
 import { parseFaults } from "../../parse.js";
-import { isConnectivity } from "../../scenes.js";
-import { huntNemesisName } from "../../schedule.js";
-import type { HuntNemesis } from "../nemesis.js";
-import { drawClocks, drawDuels } from "./clocks.js";
+import { isConnectivity, type Scene } from "../../scenes.js";
+import { huntNemesisName, type Schedule } from "../../schedule.js";
+import type { HuntLimits, HuntNemesis } from "../nemesis.js";
+import { drawClocks } from "./clocks.js";
 import {
-  drawDamage,
   drawLateAnswers,
-  drawRandomFaults,
+  drawLeaseDuels,
   drawSlowLeaders,
   drawSplits,
-  flakyWorld,
-  longAbsence,
-  minFaultsOf,
-} from "./random-faults.js";
-import { drawChanges, drawChangeTriggers, drawSpares } from "./members.js";
+  flakyNetworkSettings,
+  longFollowerOutage,
+  type DirectedSchedule,
+} from "./directed.js";
+import type { HuntInput } from "./input.js";
+import { drawChangeTriggers, drawMemberChanges, drawSpares } from "./members.js";
+import { drawQuietPeriods, insertQuietPeriods, totalQuietMs } from "./quiet-periods.js";
+import { drawDamage, drawRandomFaults, minFaultsOf } from "./random-faults.js";
 import { drawScenes } from "./scenes.js";
 import { drawFileTriggers, drawTriggers } from "./triggers.js";
 
-/** What the faults of a seed depend on, of the cluster and the load that it has drawn. */
+/** What a hunt has drawn for a seed before it asks for the faults (campaign/hunt/hunt-plan.ts). */
 export interface HuntShape {
+  /** The number of groups in the cluster. */
   readonly groups: number;
-  /** A schedule that replaces the random one. It repeats a situation that chance seldom reaches. */
-  readonly directed: "absence" | "duels" | "late-answers" | "splits" | "flaky-links" | null;
-  /** How wrong a clock may be; null if the system trusts none. */
+  /** The directed schedule that replaces the random faults, or null. */
+  readonly directed: DirectedSchedule | null;
+  /** The bound on how wrong a clock may be, or null if the system trusts no clock. */
   readonly boundMs: number | null;
 }
 
 export interface HuntOptions extends HuntShape {
+  /** The simulated nodes of the system, which tell its messages, its storage and its leases. */
   readonly deterministic: DeterministicSystem;
   /** The system's settings, as `NAME=VALUE,NAME=VALUE`. */
   readonly settings: string;
+  /** The number of nodes that belong to no group at first, and can join one. */
   readonly spares: number;
 }
 
-/**
- * Draws the scenes of a seed, and what follows from them. `wantedSpares` is null unless the seed changes
- * members. A hunt asks for it before it decides the number of nodes.
- */
+/** The first decisions about the faults of a seed, on which the size of its cluster depends. */
+export interface HuntOutline {
+  readonly scenes: readonly Scene[];
+  /** Whether the schedule is spoilt if a group loses a member for good, or loses one to a trigger on a message. */
+  readonly needsAllMembers: boolean;
+  /** Whether the seed's scenes or its directed schedule run without random faults. */
+  readonly skipsRandomFaults: boolean;
+  /** How many spare nodes the seed wants, or null if it changes no members. */
+  readonly wantedSpares: number | null;
+}
+
+/** Draws the scenes of a seed, and what follows from them. A hunt calls this before it decides the number of nodes. */
 export function outlineOfHunt(
   seed: number,
   { groups, directed }: HuntShape,
   { system, timeLimitMs }: Pick<ScheduleLimits, "system" | "timeLimitMs">,
-) {
+): HuntOutline {
   const input = { groups, timeLimitMs, electionTimeoutMs: system.timing.electionTimeoutMs };
   const scenes = directed === null ? drawScenes(createRandom(seed, "scenes"), input) : [];
-  // Connectivity scenes require service, so the group needs all its members.
+
+  // A scene of partial connectivity requires the group to keep serving, and for that it needs all its members.
   const needsAllMembers = directed !== null || scenes.some(isConnectivity);
   // Other faults would ruin a scene's setup, so most scenes run alone.
-  const isAlone = needsAllMembers || (scenes.length > 0 && createRandom(seed, "hunt").fork("alone").chance(0.7));
-  const wantedSpares = isAlone || system.membership === undefined ? null : drawSpares(seed);
-  return { scenes, needsAllMembers, isAlone, wantedSpares };
+  const runsScenesAlone = scenes.length > 0 && createRandom(seed, "hunt").fork("alone").chance(0.7);
+  const skipsRandomFaults = needsAllMembers || runsScenesAlone;
+
+  const mayChangeMembers = !skipsRandomFaults && system.membership !== undefined;
+  return { scenes, needsAllMembers, skipsRandomFaults, wantedSpares: mayChangeMembers ? drawSpares(seed) : null };
 }
 
 export const hunt = (options: HuntOptions): HuntNemesis => ({
   name: huntNemesisName,
-  draw(seed, limits) {
-    const { deterministic, settings, spares, groups, directed, boundMs } = options;
-    const { timeLimitMs } = limits;
-    const { electionTimeoutMs } = limits.system.timing;
-    const { scenes, needsAllMembers, isAlone, wantedSpares } = outlineOfHunt(seed, options, limits);
-    const rests = isAlone ? [] : drawRests(createRandom(seed, "rests"), timeLimitMs);
-    const busyMs = timeLimitMs - restMs(rests);
-    const input = { seed, groups, timeLimitMs: busyMs, electionTimeoutMs, minFaults: minFaultsOf(timeLimitMs) };
-    const hasStorage = deterministic.storage !== undefined;
-    const onFiles =
-      isAlone || !hasStorage ? [] : drawFileTriggers(createRandom(seed, "files"), timeLimitMs, electionTimeoutMs);
-    const hasFiles = hasStorage && (onFiles.length > 0 || drawSettings(seed).usesFiles === 1);
-    const damaged = deterministic.survivesLostDisks === true && !needsAllMembers ? drawDamage(input, hasFiles) : [];
-    const directedFaults = {
-      absence: () => longAbsence(input),
-      duels: () => drawDuels(input, boundMs ?? 0),
-      "late-answers": () => drawLateAnswers(input, deterministic.leaseOf?.(settings)?.waitMs ?? 0),
-      splits: () => drawSplits(input),
-      "flaky-links": () => drawSlowLeaders(input),
-    };
-    const main = directed !== null ? directedFaults[directed]() : isAlone ? [] : drawRandomFaults(input);
-    const clocks = isAlone && directed !== "duels" ? [] : drawClocks(input, main, boundMs);
-    const changes = wantedSpares === null ? [] : drawChanges(input, spares);
-    const drawn = putRests([...main, ...damaged, ...clocks, ...changes], rests);
-    const faults = parseFaults(
-      drawn.toSorted((one, other) => one.at_ms - other.at_ms),
-      builtInKinds,
-    );
-    const names = needsAllMembers || deterministic.nameOf === undefined ? [] : (deterministic.messageNames ?? []);
-    return {
-      timing: "overlapping",
-      faults,
-      triggers: [
-        ...drawTriggers(createRandom(seed, "triggers"), names, timeLimitMs, electionTimeoutMs),
-        ...onFiles,
-        ...drawChangeTriggers(input, faults, deterministic.changeMessageNames ?? []),
-      ],
-      scenes,
-      options: {
-        ...(onFiles.length === 0 ? {} : { settings: { usesFiles: 1, keptAtCrashChance: 0.2, tornAtCrashChance: 0.6 } }),
-        ...(directed === "flaky-links" ? { settings: flakyWorld(input) } : {}),
-      },
-    };
-  },
+  draw: (seed, limits) => drawHuntSchedule(seed, options, limits),
 });
 
-// Inserts rests into a long schedule. Under constant faults a store answers little, and some bugs
-// show only after a quiet period.
+/** The settings of simulated disks in a seed with triggers on files. Most crashes then tear what was not synced. */
+const fragileFileSettings = { usesFiles: 1, keptAtCrashChance: 0.2, tornAtCrashChance: 0.6 };
 
-/** A period without faults. `atMs` is a time of the original schedule. */
-interface Rest {
-  readonly atMs: number;
-  readonly lastsMs: number;
+function drawHuntSchedule(seed: number, options: HuntOptions, limits: HuntLimits): Schedule {
+  const { deterministic, directed } = options;
+  const { timeLimitMs } = limits;
+  const { electionTimeoutMs } = limits.system.timing;
+  const outline = outlineOfHunt(seed, options, limits);
+  const { skipsRandomFaults, needsAllMembers } = outline;
+
+  const quietPeriods = skipsRandomFaults ? [] : drawQuietPeriods(createRandom(seed, "rests"), timeLimitMs);
+  const input: HuntInput = {
+    seed,
+    groups: options.groups,
+    timeLimitMs: timeLimitMs - totalQuietMs(quietPeriods),
+    electionTimeoutMs,
+    minFaults: minFaultsOf(timeLimitMs),
+  };
+
+  const hasStorage = deterministic.storage !== undefined;
+  const mayTriggerOnFiles = hasStorage && !skipsRandomFaults;
+  const fileTriggers = mayTriggerOnFiles
+    ? drawFileTriggers(createRandom(seed, "files"), timeLimitMs, electionTimeoutMs)
+    : [];
+  const hasFiles = hasStorage && (fileTriggers.length > 0 || drawSettings(seed).usesFiles === 1);
+
+  const timedFaults = insertQuietPeriods(drawTimedFaults(input, options, outline, hasFiles), quietPeriods);
+  const sortedFaults = timedFaults.toSorted((one, other) => one.at_ms - other.at_ms);
+  const faults = parseFaults(sortedFaults, builtInKinds);
+
+  const mayTriggerOnMessages = !needsAllMembers && deterministic.nameOf !== undefined;
+  const messageNames = mayTriggerOnMessages ? (deterministic.messageNames ?? []) : [];
+  return {
+    timing: "overlapping",
+    faults,
+    triggers: [
+      ...drawTriggers(createRandom(seed, "triggers"), messageNames, timeLimitMs, electionTimeoutMs),
+      ...fileTriggers,
+      ...drawChangeTriggers(input, faults, deterministic.changeMessageNames ?? []),
+    ],
+    scenes: outline.scenes,
+    options: {
+      ...(fileTriggers.length > 0 ? { settings: { ...fragileFileSettings } } : {}),
+      ...(directed === "flaky-links" ? { settings: flakyNetworkSettings(input) } : {}),
+    },
+  };
 }
 
-/** Shorter loads have no rest. */
-const loadMs = 30_000;
-const shortestMs = 10_000;
-const longestMs = 12_000;
+/** Draws all faults that begin at a fixed time, unsorted. */
+function drawTimedFaults(
+  input: HuntInput,
+  options: HuntOptions,
+  { skipsRandomFaults, needsAllMembers, wantedSpares }: HuntOutline,
+  hasFiles: boolean,
+): readonly BuiltInFault[] {
+  const { deterministic, directed } = options;
 
-/** Draws one rest of 10 to 12 s for each full 30 s of load. */
-export function drawRests(random: Random, timeLimitMs: number): readonly Rest[] {
-  const count = Math.floor(timeLimitMs / loadMs);
-  const lengths = Array.from({ length: count }, () => random.integer(shortestMs, longestMs));
-  const busyMs = timeLimitMs - lengths.reduce((sum, length) => sum + length, 0);
-  return lengths.map((lastsMs, at) => ({ atMs: Math.floor((busyMs * (at + random.unit())) / count), lastsMs }));
+  let mainFaults: readonly BuiltInFault[] = [];
+  if (directed !== null) mainFaults = drawDirected(directed, input, options);
+  else if (!skipsRandomFaults) mainFaults = drawRandomFaults(input);
+
+  const mayDamageDisks = deterministic.survivesLostDisks === true && !needsAllMembers;
+  // Duels test leases, so they are the one directed schedule that gets wrong clocks.
+  const mayChangeClocks = !skipsRandomFaults || directed === "duels";
+  return [
+    ...mainFaults,
+    ...(mayDamageDisks ? drawDamage(input, hasFiles) : []),
+    ...(mayChangeClocks ? drawClocks(input, mainFaults, options.boundMs) : []),
+    ...(wantedSpares === null ? [] : drawMemberChanges(input, options.spares)),
+  ];
 }
 
-export const restMs = (rests: readonly Rest[]): number => rests.reduce((sum, { lastsMs }) => sum + lastsMs, 0);
-
-/** Inserts rests, which must be sorted. A fault that would overlap a rest ends early. */
-export function putRests<Timed extends Pick<Fault, "at_ms" | "for_ms">>(
-  faults: readonly Timed[],
-  rests: readonly Rest[],
-): readonly Timed[] {
-  return faults.map((fault) => {
-    const endMs = fault.at_ms + fault.for_ms;
-    const next = rests.find(({ atMs }) => atMs > fault.at_ms);
-    const shiftMs = restMs(rests.filter(({ atMs }) => atMs <= fault.at_ms));
-    const for_ms = next === undefined ? fault.for_ms : Math.min(endMs, next.atMs) - fault.at_ms;
-    return { ...fault, at_ms: fault.at_ms + shiftMs, for_ms };
-  });
+function drawDirected(name: DirectedSchedule, input: HuntInput, options: HuntOptions): readonly BuiltInFault[] {
+  switch (name) {
+    case "absence":
+      return longFollowerOutage(input);
+    case "duels":
+      return drawLeaseDuels(input, options.boundMs ?? 0);
+    case "late-answers":
+      return drawLateAnswers(input, options.deterministic.leaseOf?.(options.settings)?.waitMs ?? 0);
+    case "splits":
+      return drawSplits(input);
+    case "flaky-links":
+      return drawSlowLeaders(input);
+  }
 }

@@ -1,54 +1,74 @@
-// Draws the triggers of a seed: faults that wait for an event of the protocol.
+// Draws the triggers of a simulated hunt. A trigger is a fault that waits for a message, such as "kill the node that
+// has just sent a promise" (nemesis/triggers.ts). It hits windows of a millisecond, which a random time would miss.
 import type { Random } from "../../../common/index.js";
-import { logUniform } from "./random-faults.js";
 import { cutModes } from "../../faults/partitions.js";
 import { newFile, type Trigger } from "../../triggers.js";
+import { logUniform } from "../distributions.js";
 
-/** Draws triggers; most seeds have none. `names`: the protocol's messages, rare ones first. */
+/** The faults that a trigger injects, with their weights. */
+const actionWeights = [
+  ["kill", 3],
+  ["cut", 2],
+  ["pause", 1],
+  ["fail-fsync", 1],
+  ["fill-disk", 0.5],
+  ["slow-disk", 1],
+] as const;
+
+/** Draws the time from a message to its fault: none with the chance `immediateChance`, and else 0.01 to 20 ms. */
+export function drawTriggerDelayMs(random: Random, immediateChance: number): number {
+  if (random.chance(immediateChance)) return 0;
+  return Number(logUniform(random, 0.01, 20).toPrecision(3));
+}
+
+/** Draws triggers on messages; most seeds get none. `messageNames` are the protocol's kinds, the rare ones first. */
 export function drawTriggers(
   random: Random,
-  names: readonly string[],
+  messageNames: readonly string[],
   timeLimitMs: number,
   electionTimeoutMs: number,
 ): readonly Trigger[] {
-  if (names.length === 0 || !random.chance(0.4)) return [];
-  const drawOne = (): Trigger => {
-    const at = random.integer(0, names.length - 1);
-    // The first half of the messages occur once per election, the others many times per second.
-    const common = at >= names.length / 2;
+  if (messageNames.length === 0 || !random.chance(0.4)) return [];
+
+  function drawTrigger(): Trigger {
+    const index = random.integer(0, messageNames.length - 1);
+    // The first half of the kinds occur once for each election, and the others many times in a second.
+    const isFrequent = index >= messageNames.length / 2;
     return {
-      on: names[at] ?? "",
+      on: messageNames[index] ?? "",
       what: random.pick(["sent", "received"] as const),
       target: random.pick(["sender", "receiver"] as const),
       from_ms: Math.round(random.unit() * 0.8 * timeLimitMs),
-      skips: random.integer(0, common ? 200 : 3),
-      delay_ms: random.chance(0.4) ? 0 : Number(logUniform(random, 0.01, 20).toPrecision(3)),
-      do: random.pickWeighted([
-        ["kill", 3],
-        ["cut", 2],
-        ["pause", 1],
-        ["fail-fsync", 1],
-        ["fill-disk", 0.5],
-        ["slow-disk", 1],
-      ] as const),
+      skips: random.integer(0, isFrequent ? 200 : 3),
+      delay_ms: drawTriggerDelayMs(random, 0.4),
+      do: random.pickWeighted(actionWeights),
       mode: random.pick(cutModes),
       for_ms: Math.round(logUniform(random, 0.1, 10) * electionTimeoutMs),
       times: random.pick([1, 1, 3, 10]),
     };
-  };
-  return Array.from({ length: random.integer(1, 3) }, drawOne).flatMap((trigger) => {
-    if (!random.chance(0.4)) return [trigger];
-    // A twin targets the other node of the event, for example a crash and a cut in one round trip.
-    const { do: action, mode, delay_ms, for_ms } = drawOne();
-    const otherEnd = trigger.target === "sender" ? ("receiver" as const) : ("sender" as const);
-    return [trigger, { ...trigger, target: otherEnd, do: action, mode, delay_ms, for_ms }];
-  });
+  }
+
+  /** A trigger on the same message that hits its other end. For example, the sender dies and the receiver is cut off. */
+  function drawCounterpart(trigger: Trigger): Trigger {
+    const { do: action, mode, delay_ms, for_ms } = drawTrigger();
+    const target = trigger.target === "sender" ? "receiver" : "sender";
+    return { ...trigger, target, do: action, mode, delay_ms, for_ms };
+  }
+
+  const triggers = Array.from({ length: random.integer(1, 3) }, drawTrigger);
+  return triggers.flatMap((trigger) => (random.chance(0.4) ? [trigger, drawCounterpart(trigger)] : [trigger]));
 }
 
-/** For a seed in five: faults in the middle of a snapshot or a new segment. Chance rarely hits those. */
+/**
+ * Draws two triggers for one seed in five. They hit a node while it writes a snapshot or begins a new segment of its
+ * log, which chance rarely does. The first kills the node, and the second may also fail its fsync or fill its disk.
+ */
 export function drawFileTriggers(random: Random, timeLimitMs: number, electionTimeoutMs: number): readonly Trigger[] {
   if (!random.chance(0.2)) return [];
-  return (["kill", random.pick(["kill", "fail-fsync", "fail-fsync", "fill-disk"] as const)] as const).map((action) => ({
+
+  const secondAction = random.pick(["kill", "fail-fsync", "fail-fsync", "fill-disk"] as const);
+  const actions = ["kill", secondAction] as const;
+  return actions.map((action) => ({
     on: newFile,
     what: "sent",
     target: "sender",

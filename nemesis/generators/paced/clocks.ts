@@ -1,4 +1,5 @@
-// The preset `clocks`: wrong clocks alone, and together with the absence of a leader, when leases matter.
+// The preset `clocks`. It makes clocks wrong in each way that the system claims to tolerate: first while the leader is
+// cut off, which is when a lease matters, and then in a healthy group. `wrongClock` in `sequences.ts` has the timeline.
 import type { GroupLayout } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
@@ -8,45 +9,57 @@ import { withoutLeader } from "../../faults/leaderless.js";
 import { maxFaults } from "../../parse.js";
 import type { Nemesis } from "../nemesis.js";
 import { assertDrawable, whyUnable } from "../timetable/nemesis.js";
-import { countToOutlast, droppableAfter, requirementsBeyondPace } from "./common.js";
-import { Sequence } from "./sequences.js";
-import { byTiers } from "./tiers.js";
+import { droppableAfter, faultCountToFillRun, waivedForPacedFaults, type Disturbance } from "./common.js";
+import { SequenceBuilder } from "./sequence-builder.js";
+import { wrongClock } from "./sequences.js";
+import { drawAcrossTiers } from "./tiers.js";
 
-/** One round, in which each of the kinds that the cluster can do comes twice. Each inner list is one sequence. */
-export function ofClocks(
+/** No system gets through a fault and its recovery faster than this. */
+const minMsPerFault = 400;
+
+/** Draws one round, in which each of the `kinds` that the cluster can inject comes with a partition and without. */
+export function drawClockRound(
   limits: ScheduleLimits,
   group: GroupLayout,
-  number: number,
+  roundIndex: number,
   random: Random,
   kinds = toleratedKinds(limits.system.clockTolerance),
-): (readonly Fault[])[] {
-  const able = random.shuffle(kinds.filter((kind) => whyUnable(kind, limits) === null));
-  return [true, false].flatMap((isWithAbsence) =>
-    able.map((kind) => {
-      const series = `${kind} ${number}.${Number(isWithAbsence)} of ${group.members[0]}`;
-      const steps = new Sequence(limits, group, series, random).wrongClock(kind, isWithAbsence);
-      return limits.system.electsLeaders === false ? withoutLeader(steps, group, random) : steps;
-    }),
-  );
+): Disturbance[] {
+  const supportedKinds = random.shuffle(kinds.filter((kind) => whyUnable(kind, limits) === null));
+
+  const round: Disturbance[] = [];
+  for (const withPartition of [true, false]) {
+    for (const kind of supportedKinds) {
+      const series = `${kind} ${roundIndex}.${Number(withPartition)} of ${group.members[0]}`;
+      const steps = wrongClock(new SequenceBuilder(limits, group, series, random), kind, withPartition);
+      round.push(limits.system.electsLeaders === false ? withoutLeader(steps, group, random) : steps);
+    }
+  }
+  return round;
 }
 
 export const clocks = {
   name: "clocks",
   description:
     "Makes the [clocks](#faults-of-clocks) of nodes wrong, alone and while the leader is cut off. It stays within `clockTolerance`. Without that, it changes only the time of day.",
-  requirementsBeyond: { ...requirementsBeyondPace, cut_links_proved: "a short run may cut no link" },
+  requirementsBeyond: { ...waivedForPacedFaults, cut_links_proved: "a short run may cut no link" },
   draw(seed, limits: ScheduleLimits) {
     const kinds = toleratedKinds(limits.system.clockTolerance ?? { offsetMs: Infinity });
     if (kinds.length === 0) throw new Error("--nemesis clocks: the system tolerates no fault of clocks: name a kind");
     assertDrawable(kinds, limits);
+
     const random = createRandom(seed, "nemesis");
+    // The last round is not cut short, so the count leaves room for it in the plan.
+    const count = Math.min(maxFaults / 2, faultCountToFillRun("clocks", limits, minMsPerFault));
     const faults: Fault[] = [];
-    const wanted = Math.min(maxFaults / 2, countToOutlast("clocks", limits, 400));
-    for (let round = 0; faults.length < wanted; round += 1)
-      for (const group of limits.groups)
-        faults.push(
-          ...byTiers(limits, group, random, (own, tier, one) => ofClocks(own, tier, round, one, kinds)).flat(),
+    for (let roundIndex = 0; faults.length < count; roundIndex += 1) {
+      for (const group of limits.groups) {
+        const round = drawAcrossTiers(limits, group, random, (tierLimits, tier, tierRandom) =>
+          drawClockRound(tierLimits, tier, roundIndex, tierRandom, kinds),
         );
+        faults.push(...round.flat());
+      }
+    }
     return { timing: "paced", faults: droppableAfter(kinds.length, faults) };
   },
 } as const satisfies Nemesis;

@@ -1,32 +1,46 @@
-// What the presets without a fixed schedule share. `pace.ts` carries out their faults.
+// What the paced presets share.
+//
+// A *paced* fault has no fixed time. It begins as soon as the system serves again after the fault before it
+// (nemesis/executors/pace.ts), so a system that recovers fast gets more faults. No generator knows how many will fit
+// into a run. Each draws more than can fit, and marks most of them as `droppable`: the run may end without them.
+import type { RequirementsBeyond } from "../../../checker/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { needsOf, type Fault } from "../../faults/index.js";
 import { maxFaults } from "../../parse.js";
-import { keepsLeaders } from "../timetable/presets.js";
+import { waiveLeaderChanges } from "../timetable/presets.js";
 
-/** The timing of a fault that begins when the system has served. */
+/** What the system must recover from before the next one begins: one fault, or all steps of one sequence. */
+export type Disturbance = readonly Fault[];
+
+/** The timing fields of a paced fault that lasts `forMs`. `glitch` allows it to be shorter than schedules usually do. */
 export const pacedFor = (forMs: number) => ({ at_ms: 0, for_ms: forMs, glitch: true, paced: true }) as const;
 
-const brief = "each fault is brief, and reads follow it";
+const faultsAreBrief = "each fault is brief, and reads follow it";
 
-export const requirementsBeyondPace = {
-  ...keepsLeaders("a restarted leader may lead again"),
-  in_flight_at_fault: brief,
-  called_during_fault: brief,
+/** The test-strength requirements that no paced run can promise to meet, each with the reason. */
+export const waivedForPacedFaults = {
+  ...waiveLeaderChanges("a restarted leader may lead again"),
+  in_flight_at_fault: faultsAreBrief,
+  called_during_fault: faultsAreBrief,
   exposing_read_share: "indeterminate writes stay open, so only the number of exposing reads counts",
-} as const;
+} as const satisfies RequirementsBeyond;
 
-/** How many faults outlast the time limit, if each takes `minMeanMs`. Throws an Error if a plan cannot hold them. */
-export function countToOutlast(preset: string, { timeLimitMs }: ScheduleLimits, minMeanMs: number): number {
-  const count = Math.ceil(timeLimitMs / minMeanMs);
+/**
+ * How many faults fill the whole time limit even on the fastest system, which needs `minMsPerFault` for a fault and
+ * its recovery. Throws an Error that names the `preset` if a plan cannot hold so many.
+ */
+export function faultCountToFillRun(preset: string, { timeLimitMs }: ScheduleLimits, minMsPerFault: number): number {
+  const count = Math.ceil(timeLimitMs / minMsPerFault);
   if (count <= maxFaults) return count;
-  const minutes = Math.floor((maxFaults * minMeanMs) / 60_000);
+
+  const minutes = Math.floor((maxFaults * minMsPerFault) / 60_000);
   throw new Error(`--nemesis ${preset}: one run lasts at most ${minutes} minutes; make several with minos campaign`);
 }
 
-/** Lets the time limit drop all faults except the first `required`. */
-export const droppableAfter = (required: number, faults: readonly Fault[]): readonly Fault[] =>
-  faults.map((fault, index) => (index < required ? fault : { ...fault, droppable: true }));
+/** Marks all faults except the first `requiredCount` as droppable, so that the time limit may cut them off. */
+export const droppableAfter = (requiredCount: number, faults: readonly Fault[]): readonly Fault[] =>
+  faults.map((fault, index) => (index < requiredCount ? fault : { ...fault, droppable: true }));
 
-export const canDo = (fault: Fault, { kinds, capabilities }: ScheduleLimits): boolean =>
-  needsOf(fault, kinds).every((name) => capabilities[name].able);
+/** Whether the cluster has every capability that the fault needs. */
+export const canInject = (fault: Fault, { kinds, capabilities }: ScheduleLimits): boolean =>
+  needsOf(fault, kinds).every((capability) => capabilities[capability].able);

@@ -1,4 +1,6 @@
-// The preset `connections`: the faults between clients and servers, one after the other, on a healthy cluster.
+// The preset `connections`. The cluster stays healthy, and only the connections between the clients and the servers
+// break. That exposes a client library that retries a write which has already happened, or that takes a late answer
+// for the answer to its next request. The four kinds of such faults come in rounds, each round in a random order.
 import type { GroupLayout } from "../../../cluster/index.js";
 import { createRandom } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
@@ -6,9 +8,12 @@ import { connectionFaults, type ConnectionFault } from "../../faults/client-cont
 import type { Fault } from "../../faults/index.js";
 import type { Nemesis } from "../nemesis.js";
 import { assertDrawable } from "../timetable/nemesis.js";
-import { countToOutlast, droppableAfter, requirementsBeyondPace, pacedFor } from "./common.js";
+import { droppableAfter, faultCountToFillRun, pacedFor, waivedForPacedFaults } from "./common.js";
 
-/** A mistake after a lost answer or a reconnect shows only if another client uses the key just then, so these last longer. */
+/**
+ * How long each kind lasts. The first two last longest, because a mistake after a lost answer or a reconnect shows
+ * only if another client uses the same key just then.
+ */
 const lengthsMs: Readonly<Record<ConnectionFault, number>> = {
   "lost-answers": 3_000,
   "closed-connections": 3_000,
@@ -16,8 +21,11 @@ const lengthsMs: Readonly<Record<ConnectionFault, number>> = {
   "silent-connections": 500,
 };
 
-/** One fault for the clients of a whole group. In some systems only the leader has any. */
-export const ofConnections = (kind: ConnectionFault, nodes: GroupLayout["members"], forMs: number): Fault => ({
+/** The mean of `lengthsMs`. */
+const meanLengthMs = 2_000;
+
+/** A paced fault for the clients of all these nodes. It names them all, because perhaps only the leader has clients. */
+export const connectionFault = (kind: ConnectionFault, nodes: GroupLayout["members"], forMs: number): Fault => ({
   kind,
   ...pacedFor(forMs),
   target: { by: "name", nodes },
@@ -28,16 +36,19 @@ export const connections = {
   description:
     "Breaks the connections of the clients in each way, and nothing else. It tests a [client library](client-libraries.md), and how a system treats requests that come twice or late.",
   maxKeys: 8,
-  requirementsBeyond: { ...requirementsBeyondPace, cut_links_proved: "no link is cut" },
+  requirementsBeyond: { ...waivedForPacedFaults, cut_links_proved: "no link is cut" },
   draw(seed, limits: ScheduleLimits) {
     assertDrawable(connectionFaults, limits);
     const random = createRandom(seed, "nemesis");
     const members = limits.groups.flatMap((group) => group.members);
-    const rounds = Array.from({ length: countToOutlast("connections", limits, 2_000) }, () =>
-      random.shuffle(connectionFaults),
-    );
-    const faults = rounds.flat().slice(0, Math.max(rounds.length, connectionFaults.length));
-    const drawn = faults.map((kind) => ofConnections(kind, members, Math.min(lengthsMs[kind], limits.timeLimitMs)));
-    return { timing: "paced", faults: droppableAfter(connectionFaults.length, drawn) };
+
+    // Even the shortest run gets one whole round.
+    const requiredCount = connectionFaults.length;
+    const count = faultCountToFillRun("connections", limits, meanLengthMs);
+    const rounds = Array.from({ length: count }, () => random.shuffle(connectionFaults));
+    const kinds = rounds.flat().slice(0, Math.max(count, requiredCount));
+
+    const faults = kinds.map((kind) => connectionFault(kind, members, Math.min(lengthsMs[kind], limits.timeLimitMs)));
+    return { timing: "paced", faults: droppableAfter(requiredCount, faults) };
   },
 } as const satisfies Nemesis;

@@ -1,20 +1,30 @@
-// The preset `damage`: rounds of paced faults. Each damages the same minority, and then gives it chances to lead.
+// The preset `damage`. It tests whether a system notices corrupt files, or spreads their content.
+//
+// The seed chooses one minority in each group, and only its files are ever damaged, so a healthy majority always has
+// all the data. A round damages each node of that minority twice. Then it takes the leader or the healthy nodes down
+// for a moment, which gives a damaged node a chance to lead. A correct node repairs its files or refuses to serve.
 import type { GroupLayout, NodeName } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import { itemAt } from "../../../history/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { damageModes } from "../../faults/damage-file.js";
 import type { BuiltInFault, Fault } from "../../faults/index.js";
-import { countToOutlast, droppableAfter, requirementsBeyondPace, pacedFor } from "./common.js";
 import { majoritySize, tiersOf } from "../../faults/view.js";
 import type { Nemesis } from "../nemesis.js";
+import { droppableAfter, faultCountToFillRun, pacedFor, waivedForPacedFaults } from "./common.js";
 
 /** The system serves for this long before each fault, so that the files have new data. */
 const quietMs = 1_000;
-const paced = { ...pacedFor(1), quiet_before_ms: quietMs } as const;
-/** One bit seldom hits a value that a client can see, so a node without checksums needs many. */
-const ways = [...damageModes.map((how) => ({ how })), { how: "flip", bits: 256 } as const];
-type Way = (typeof ways)[number];
+const pacedAfterQuiet = { ...pacedFor(1), quiet_before_ms: quietMs } as const;
+
+/** Each mode of damage, and a flip of many bits: a single bit seldom hits a value that a client can see. */
+const damageVariants = [...damageModes.map((mode) => ({ how: mode })), { how: "flip", bits: 256 } as const];
+type DamageVariant = (typeof damageVariants)[number];
+
+interface DamagedGroup extends GroupLayout {
+  /** The members whose files are damaged during the run. */
+  readonly minority: readonly NodeName[];
+}
 
 export const damage = {
   name: "damage",
@@ -23,69 +33,85 @@ export const damage = {
   timeLimitMs: 120_000,
   drawsThresholds: true,
   draw: (seed, limits) => ({ timing: "paced", faults: drawRounds(limits, createRandom(seed, "nemesis")) }),
-  requirementsBeyond: { ...requirementsBeyondPace, node_share: "a damaged node may refuse to serve" },
+  requirementsBeyond: { ...waivedForPacedFaults, node_share: "a damaged node may refuse to serve" },
 } as const satisfies Nemesis;
 
-/** Draws more faults than the time limit has room for. Throws an Error if the cluster cannot take them. */
+/** Draws more faults than the time limit has room for. Throws an Error if the cluster cannot inject them. */
 function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
-  const ability = limits.capabilities["damage-file"];
-  if (!ability.able) throw new Error(`--nemesis damage: ${ability.reason}`);
+  const capability = limits.capabilities["damage-file"];
+  if (!capability.able) throw new Error(`--nemesis damage: ${capability.reason}`);
+
   const groups = limits.groups
     .flatMap((layout) => tiersOf(layout, limits.system.services))
     .filter(({ members }) => members.length >= 3)
-    .map((layout) => ({ ...layout, minority: minorityOf(layout, limits, random) }));
+    .map((layout): DamagedGroup => ({ ...layout, minority: drawMinority(layout, limits, random) }));
   if (groups.length === 0) throw new Error("--nemesis damage targets only a minority: use groups of three or more");
-  const count = countToOutlast("damage", limits, quietMs);
+
+  const count = faultCountToFillRun("damage", limits, quietMs);
+  const variants = random.shuffle(damageVariants);
   const faults: Fault[] = [];
-  const order = random.shuffle(ways);
-  let turn = 0;
-  const next = (node: NodeName) => damageOf(node, itemAt(order, turn++ % order.length), limits, random);
-  for (let round = 0; faults.length < count; round += 1)
-    for (const group of groups)
-      faults.push(...[...group.minority, ...group.minority].map(next), ...restartsOf(group, round, limits));
-  // A run without any damage must not pass.
+  let damageCount = 0;
+  for (let roundIndex = 0; faults.length < count; roundIndex += 1) {
+    for (const group of groups) {
+      for (const node of [...group.minority, ...group.minority]) {
+        faults.push(drawFileDamage(node, itemAt(variants, damageCount % variants.length), limits, random));
+        damageCount += 1;
+      }
+      faults.push(...restartsThatForceElections(group, roundIndex, limits));
+    }
+  }
+
+  // The first fault is required, because a run without any damage must not pass.
   return droppableAfter(1, faults.slice(0, count));
 }
 
-/** One node that gets clients stays healthy. */
-function minorityOf(
-  { members }: GroupLayout,
-  { system: { servers = members } }: ScheduleLimits,
-  random: Random,
-): readonly NodeName[] {
-  const order = random.shuffle(members);
-  const undamaged = order.find((node) => servers.includes(node));
-  return order.filter((node) => node !== undamaged).slice(majoritySize(members.length) - members.length);
+/** Draws the largest minority of a group. At least one of the nodes that get clients is not in it. */
+function drawMinority({ members }: GroupLayout, { system }: ScheduleLimits, random: Random): readonly NodeName[] {
+  const { servers = members } = system;
+  const minoritySize = members.length - majoritySize(members.length);
+
+  const shuffled = random.shuffle(members);
+  const sparedServer = shuffled.find((node) => servers.includes(node));
+  return shuffled.filter((node) => node !== sparedServer).slice(-minoritySize);
 }
 
-function damageOf(node: NodeName, way: Way, { system, capabilities }: ScheduleLimits, random: Random): BuiltInFault {
+/** Draws the fault that stops a node, damages one of its files, and starts it again. */
+function drawFileDamage(node: NodeName, variant: DamageVariant, limits: ScheduleLimits, random: Random): BuiltInFault {
+  // If the system does not say which files hold its data, the files that it was seen to change are taken.
+  const usesObservedFiles = limits.system.dataFiles === undefined && limits.capabilities["crash-points"].able;
   return {
     kind: "damage-file",
-    ...paced,
+    ...pacedAfterQuiet,
     target: { by: "name", nodes: [node] },
-    ...way,
+    ...variant,
     bytes: random.pick([16, 512, 4096]),
     // Many systems write a snapshot when they stop, and trust their files more afterwards.
     stop: random.pick(["kill", "terminate"] as const),
     undo: true,
-    ...(system.dataFiles === undefined && capabilities["crash-points"].able ? { point: "* *" } : {}),
+    ...(usesObservedFiles ? { point: "* *" } : {}),
   };
 }
 
-/** Gives a damaged node a chance to lead. Each fault ends after a fixed time, so the group recovers even if that node refuses. */
-function restartsOf(
-  { group, members, minority }: GroupLayout & { readonly minority: readonly NodeName[] },
-  round: number,
+/**
+ * The faults that give a damaged node a chance to lead. Even rounds stop the leader twice, and odd rounds kill all
+ * healthy members at once. Each fault ends after a fixed time, so the group recovers even if that node refuses to lead.
+ */
+function restartsThatForceElections(
+  { group, members, minority }: DamagedGroup,
+  roundIndex: number,
   { system, electionTimeoutMs, timeLimitMs }: ScheduleLimits,
 ): readonly BuiltInFault[] {
   if (system.needsSurvivor === true) return [];
-  // Some systems tidy up a while after a start, so every third round first leaves the damaged nodes alone.
-  const restMs = round % 3 === 1 ? Math.min(8 * electionTimeoutMs, timeLimitMs / 3) : 0;
-  const away = { ...paced, for_ms: Math.min(2 * electionTimeoutMs, 2_000, timeLimitMs) };
-  const leader = { kind: "terminate", ...away, target: { by: "leader", group } } as const;
-  const healthy = { by: "name", nodes: members.filter((node) => !minority.includes(node)) } as const;
-  const rested = { quiet_before_ms: Math.max(quietMs, restMs) };
-  return round % 2 === 0 && system.electsLeaders !== false
-    ? [{ ...leader, ...rested }, leader]
-    : [{ kind: "kill", ...away, ...rested, target: healthy }];
+
+  // Some systems tidy up their files a while after a start, so every third round first leaves them time for that.
+  const tidyUpMs = roundIndex % 3 === 1 ? Math.min(8 * electionTimeoutMs, timeLimitMs / 3) : 0;
+  const waitBefore = { quiet_before_ms: Math.max(quietMs, tidyUpMs) };
+  const timing = { ...pacedAfterQuiet, for_ms: Math.min(2 * electionTimeoutMs, 2_000, timeLimitMs) };
+
+  if (roundIndex % 2 === 0 && system.electsLeaders !== false) {
+    const stopLeader = { kind: "terminate", ...timing, target: { by: "leader", group } } as const;
+    return [{ ...stopLeader, ...waitBefore }, stopLeader];
+  }
+  const healthyNodes = members.filter((node) => !minority.includes(node));
+  return [{ kind: "kill", ...timing, ...waitBefore, target: { by: "name", nodes: healthyNodes } }];
 }

@@ -1,28 +1,37 @@
-// The preset `deep`: rounds of paced faults. It knows a system only by its description (docs/deep.md).
+// The preset `deep` (docs/deep.md). A kill at a random time seldom lands between two writes that belong together, so
+// this preset aims its faults: at crash points, at the system's admin actions, and at its recovery. A *crash point* is
+// a place where a node changes a file or writes a log line. Minos holds the call there, and then kills the node.
+//
+// The faults are paced (see `common.ts`), and come in rounds. A round has each sort of injection once, against one
+// group. The preset knows a system only by its description, and leaves out what the system does not claim to survive.
 import { needsLeader, type CapabilityName, type GroupLayout } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import { itemAt } from "../../../history/index.js";
+import { hasWatchers } from "../../../workloads/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
+import { connectionFaults } from "../../faults/client-control.js";
 import { needsOf, type BuiltInFault, type Fault, type Target } from "../../faults/index.js";
 import { maxUpMs } from "../../faults/kill-again.js";
 import { withoutLeader } from "../../faults/leaderless.js";
-import { connectionFaults } from "../../faults/client-control.js";
-import { ofConnections } from "./connections.js";
-import { countToOutlast, requirementsBeyondPace, pacedFor } from "./common.js";
-import { hasWatchers } from "../../../workloads/index.js";
 import { tiersOf } from "../../faults/view.js";
-import { byTiers } from "./tiers.js";
 import type { Nemesis } from "../nemesis.js";
+import { faultCountToFillRun, pacedFor, waivedForPacedFaults } from "./common.js";
+import { connectionFault } from "./connections.js";
+import { drawAcrossTiers } from "./tiers.js";
 
-type CrashPoint = Extract<BuiltInFault, { readonly kind: "crash-point" }>;
+type CrashPointFault = Extract<BuiltInFault, { readonly kind: "crash-point" }>;
 
-/** No system gets through a round faster than this for each fault, so the list outlasts the time limit. */
-const minMeanMs = 400;
-/** Only few compactions end at the edge of a batch, so the first round has many. */
-const firstCompactions = 24;
+/** No system gets through a fault and its recovery faster than this, on average. */
+const minMsPerFault = 400;
+/** Only few compactions end at the edge of a batch, so the first round has many. Later rounds have fewer and fewer. */
+const compactionsInFirstRound = 24;
 const killsPerRound = 4;
-const cutsPerRound = 3;
-const atOnce = { ...pacedFor(1), droppable: true } as const;
+const powerCutsPerRound = 3;
+const adminActionsPerRound = 2;
+/** A round alternates between one slow fault and this many quick ones. */
+const quickFaultsPerSlowFault = 3;
+/** The timing of a fault that ends as soon as it has taken effect. A killed node starts again at once. */
+const instant = { ...pacedFor(1), droppable: true } as const;
 
 export const deep = {
   name: "deep",
@@ -31,62 +40,86 @@ export const deep = {
   timeLimitMs: 180_000,
   drawsThresholds: true,
   draw: (seed, limits) => ({ timing: "paced", faults: drawRounds(limits, createRandom(seed, "nemesis")) }),
-  requirementsBeyond: requirementsBeyondPace,
+  requirementsBeyond: waivedForPacedFaults,
 } as const satisfies Nemesis;
 
-/** Draws more faults than the time limit has room for. Throws without interceptors, or if a plan cannot hold them. */
+/**
+ * Draws more faults than the time limit has room for. The groups take turns at rounds. Throws an Error if the cluster
+ * has no crash points, if a group cannot lose any member, or if a plan cannot hold the faults.
+ */
 function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
-  const interceptors = limits.capabilities["crash-points"];
-  if (!interceptors.able) throw new Error(`--nemesis deep needs crash points: ${interceptors.reason}`);
-  const count = countToOutlast("deep", limits, minMeanMs);
-  if (limits.groups.some((group) => tiersOf(group, limits.system.services).every((tier) => isFragile(limits, tier))))
+  const { groups, system } = limits;
+  const capability = limits.capabilities["crash-points"];
+  if (!capability.able) throw new Error(`--nemesis deep needs crash points: ${capability.reason}`);
+  const count = faultCountToFillRun("deep", limits, minMsPerFault);
+
+  const hasNoTarget = (group: GroupLayout): boolean =>
+    tiersOf(group, system.services).every((tier) => cannotLoseMember(limits, tier));
+  if (groups.some(hasNoTarget))
     throw new Error("--nemesis deep kills nodes, and this system needs survivors: give each group three or more");
+
   const faults: Fault[] = [];
-  for (let number = 0; faults.length < count; number += 1) {
-    const turn = number % limits.groups.length;
-    const lap = Math.floor(number / limits.groups.length);
-    const group = limits.groups[turn];
+  for (let turn = 0; faults.length < count; turn += 1) {
+    const group = groups[turn % groups.length];
     if (group === undefined) break;
-    const round = byTiers(limits, group, random.fork(`round ${number}`), (own, tier, ofRound) =>
-      fitToSystem(new Round(own, tier, lap, ofRound).draw(), own, tier, random).map((fault) => [fault]),
-    );
+    const roundIndex = Math.floor(turn / groups.length);
+
+    const round = drawAcrossTiers(limits, group, random.fork(`round ${turn}`), (tierLimits, tier, tierRandom) => {
+      const drawn = new DeepRound(tierLimits, tier, roundIndex, tierRandom).drawAll();
+      return fitToSystem(drawn, tierLimits, tier, random).map((fault) => [fault]);
+    });
     faults.push(...round.flat());
   }
   return faults.slice(0, count);
 }
 
-/** Whether the loss of one member may be too much for a system that needs survivors. */
-const isFragile = ({ system }: ScheduleLimits, { members }: GroupLayout): boolean =>
+/** A system that needs survivors must keep a majority alive, and in a group of one or two that is every member. */
+const cannotLoseMember = ({ system }: ScheduleLimits, { members }: GroupLayout): boolean =>
   system.needsSurvivor === true && members.length < 3;
 
-/** The faults that the cluster can inject and the system must survive, with targets that the system has. */
+/**
+ * Keeps the faults that the cluster can inject and the system must survive. In a system without a leader, a random
+ * member stands in for it as a target.
+ */
 export function fitToSystem(
   faults: readonly Fault[],
   limits: ScheduleLimits,
   group: GroupLayout,
   random: Random,
 ): readonly Fault[] {
-  if (isFragile(limits, group)) return [];
-  const isAble = (name: CapabilityName): boolean =>
-    limits.capabilities[name].able && (name !== "power-cut" || limits.system.claimsDurability === true);
-  const isAllowed = (one: Fault): boolean =>
-    one.for_ms <= limits.timeLimitMs &&
-    !(limits.system.needsSurvivor === true && (one.kind === "kill-again" || "behind_ms" in one));
-  const able = faults.filter((one) => needsOf(one, limits.kinds).every(isAble) && isAllowed(one));
-  return limits.system.electsLeaders === false ? able.flatMap((one) => withoutLeader([one], group, random)) : able;
+  const { system } = limits;
+  if (cannotLoseMember(limits, group)) return [];
+
+  const mayUse = (capability: CapabilityName): boolean =>
+    limits.capabilities[capability].able && (capability !== "power-cut" || system.claimsDurability === true);
+  const killsWholeGroup = (fault: Fault): boolean => fault.kind === "kill-again" || "behind_ms" in fault;
+  const fitting = faults
+    .filter((fault) => needsOf(fault, limits.kinds).every(mayUse))
+    .filter((fault) => fault.for_ms <= limits.timeLimitMs)
+    .filter((fault) => system.needsSurvivor !== true || !killsWholeGroup(fault));
+
+  if (system.electsLeaders !== false) return fitting;
+  return fitting.flatMap((fault) => withoutLeader([fault], group, random));
 }
 
-/** Each kind of injection once, against one group. */
-export class Round {
+/**
+ * Draws one round against one group. `deep` takes the whole round from `drawAll`. The other public methods draw parts
+ * of it, which the preset `explore` uses one by one.
+ *
+ * The field `how` of a fault at a crash point says what happens to the call before the kill: it hangs, is held, is
+ * released just before, or fails with an error. `any` takes the least tried of these (docs/deep.md#crash-points).
+ */
+export class DeepRound {
   readonly #leader: Target;
   readonly #follower: Target;
-  /** The group serves on without one member. */
+  /** Whether the group serves on without one of its members. */
   readonly #hasMinority: boolean;
 
+  /** `roundIndex` counts the rounds of this group from 0. Some injections take turns by it. */
   constructor(
     private readonly limits: ScheduleLimits,
     private readonly layout: GroupLayout,
-    private readonly number: number,
+    private readonly roundIndex: number,
     private readonly random: Random,
   ) {
     const { group, members } = layout;
@@ -95,125 +128,171 @@ export class Round {
     this.#hasMinority = members.length >= 3;
   }
 
-  /** A slow system may not get through one round, so the faults that end in an election come early in it. */
-  draw(): readonly Fault[] {
-    const quick = [...this.random.shuffle([...this.#atPoints(), ...this.inAdminActions(), this.#ofConnections()])];
-    const recovery = [this.#killAll(), ...this.#inCatchUp()];
-    const absence = this.#pastLease();
-    // Where safety rests on a lease, that is the first thing to try.
-    const slow = [
-      ...(this.limits.system.timing.leaseMs === undefined ? [...recovery, ...absence] : [...absence, ...recovery]),
-      ...this.#inTurn(),
+  /** A slow system may not get through one round, so the slow faults, which end in an election, come early in it. */
+  drawAll(): readonly Fault[] {
+    const quickFaults = this.random.shuffle([
+      ...this.#crashesAtPoints(),
+      ...this.drawDuringAdminActions(),
+      this.#brokenConnections(),
+    ]);
+
+    const recoveryFaults = [this.#repeatedKillOfGroup(), ...this.#crashDuringCatchUp()];
+    const leaderOutages = this.#leaderOutages();
+    // Where safety rests on a lease, an outage of the leader is the first thing to try.
+    const hasLease = this.limits.system.timing.leaseMs !== undefined;
+    const slowFaults = hasLease ? [...leaderOutages, ...recoveryFaults] : [...recoveryFaults, ...leaderOutages];
+    slowFaults.push(...this.#failedSyncOrLateAnswers());
+
+    const round = [...this.drawAgainstWatchers()];
+    for (const fault of slowFaults) round.push(fault, ...quickFaults.splice(0, quickFaultsPerSlowFault));
+    return [...round, ...quickFaults];
+  }
+
+  /** Crashes at the points of normal service, and one fault of the clients' connections. */
+  drawWhileServing(): readonly Fault[] {
+    return [...this.#crashesAtPoints(), this.#brokenConnections()];
+  }
+
+  /** Crashes of nodes that are starting or catching up. */
+  drawDuringRecovery(): readonly Fault[] {
+    const hangAtFileCall = this.#crashAtPoint("hang", { starting: true });
+    const hangAtLogLine = this.#crashAtPoint("hang", { starting: true, point: "log *" });
+    const leastTriedFailure = this.#crashAtPoint("any", { starting: true });
+    return [
+      hangAtFileCall,
+      hangAtLogLine,
+      ...this.#crashDuringCatchUp(),
+      this.#repeatedKillOfGroup(),
+      leastTriedFailure,
+      ...this.#failedSyncOrLateAnswers(),
     ];
-    return [...this.atWatchers(), ...slow.flatMap((fault) => [fault, ...quick.splice(0, 3)]), ...quick];
   }
 
-  /** This and the next three are the parts of a round that `explore` draws apart. */
-  whileServing(): readonly Fault[] {
-    return [...this.#atPoints(), this.#ofConnections()];
-  }
-
-  inRecovery(): readonly Fault[] {
-    const atStarts = [{}, { point: "log *" }].map((at) => this.#atPoint("hang", { starting: true, ...at }));
-    const anyWay = this.#atPoint("any", { starting: true });
-    return [...atStarts, ...this.#inCatchUp(), this.#killAll(), anyWay, ...this.#inTurn()];
-  }
-
-  /** Snapshots and compactions change the past that watchers read. The snapshot comes first, because a compaction may end them. */
-  atWatchers(): readonly Fault[] {
+  /**
+   * Faults for a workload whose clients watch a stream of changes. A snapshot or a compaction changes the past that
+   * they read. The catch-up from a snapshot comes first, because a compaction may end the watches.
+   */
+  drawAgainstWatchers(): readonly Fault[] {
     const { workload, adminActions = [] } = this.limits;
     if (workload === undefined || !hasWatchers(workload)) return [];
+
     const target = this.#follower;
-    const snapshot: readonly Fault[] = this.#hasMinority
-      ? [{ kind: "left-behind", ...atOnce, target, writes: 300 }]
-      : [];
-    if (!adminActions.some(({ name }) => name === "compact")) return snapshot;
-    const kill: Fault = { kind: "kill-after", ...atOnce, target, operation: "compact" };
-    return [...snapshot, ...Array.from({ length: Math.ceil(firstCompactions / (1 + this.number)) }, () => kill)];
+    const faults: Fault[] = [];
+    if (this.#hasMinority) faults.push({ kind: "left-behind", ...instant, target, writes: 300 });
+    if (!adminActions.some(({ name }) => name === "compact")) return faults;
+
+    const killAfterCompaction: Fault = { kind: "kill-after", ...instant, target, operation: "compact" };
+    const compactionCount = Math.ceil(compactionsInFirstRound / (1 + this.roundIndex));
+    return [...faults, ...Array.from({ length: compactionCount }, () => killAfterCompaction)];
   }
 
-  /** A system with a lease may serve before it has named a successor. Its leader cannot be replaced until then. */
-  #withSuccessor() {
+  /**
+   * Runs two admin actions, each once undisturbed and then with crashes in its middle. Each round takes the next two
+   * in the order of the system's description, so an early find has few possible causes. When all have had their
+   * turn, the rounds take random ones, and add a crash with the least tried failure.
+   */
+  drawDuringAdminActions(): readonly Fault[] {
+    const { adminActions = [] } = this.limits;
+    const firstIndex = adminActionsPerRound * this.roundIndex;
+    const untried = adminActions.slice(firstIndex, firstIndex + adminActionsPerRound);
+    const isRepetition = untried.length === 0;
+    const actions = isRepetition ? this.random.shuffle(adminActions).slice(0, adminActionsPerRound) : untried;
+
+    const faults: Fault[] = [];
+    for (const { name, on } of actions) {
+      const target = needsLeader[on] ? this.#leader : this.#follower;
+      const failures: CrashPointFault["how"][] = needsLeader[on] ? ["hang"] : ["hang", "release", "release"];
+      if (isRepetition) failures.push("any");
+
+      faults.push({ kind: "operation", ...this.#timingForLeaderChange(), target, name });
+      for (const failure of failures) faults.push(this.#crashAtPoint(failure, { target, operation: name }));
+    }
+    return faults;
+  }
+
+  /**
+   * The timing of a fault that may replace the leader. A system with a lease may serve before it has named a
+   * successor, and cannot replace its leader until then. So such a system first serves for longer than its lease.
+   */
+  #timingForLeaderChange() {
     const { leaseMs } = this.limits.system.timing;
-    return leaseMs === undefined ? atOnce : { ...atOnce, quiet_before_ms: 1.5 * leaseMs };
+    return leaseMs === undefined ? instant : { ...instant, quiet_before_ms: 1.5 * leaseMs };
   }
 
   /** An election takes longer than an injection, so most injections avoid the leader. */
-  #member(): Target {
+  #drawTarget(): Target {
     return this.random.chance(0.2) ? this.#leader : this.#follower;
   }
 
-  #atPoint(how: CrashPoint["how"], more: Partial<CrashPoint> = {}): CrashPoint {
-    const release = how === "release" || how === "any" ? { release_ms: this.random.integer(10, 60) } : {};
-    return { kind: "crash-point", ...atOnce, target: this.#member(), how, ...release, ...more };
+  #crashAtPoint(failure: CrashPointFault["how"], overrides: Partial<CrashPointFault> = {}): CrashPointFault {
+    const mayRelease = failure === "release" || failure === "any";
+    const release = mayRelease ? { release_ms: this.random.integer(10, 60) } : {};
+    return { kind: "crash-point", ...instant, target: this.#drawTarget(), how: failure, ...release, ...overrides };
   }
 
-  #atPoints(): readonly Fault[] {
-    // A record may take several calls, so some faults let the first ones pass.
-    const any = (more: Partial<CrashPoint>) =>
-      this.#atPoint("any", { skip: this.random.pick([0, 0, 1, 1, 2]), ...more });
-    const atStart = this.number % 4 === 2 ? "any" : "hang";
-    return [
-      ...Array.from({ length: killsPerRound }, () => any({})),
-      ...Array.from({ length: cutsPerRound }, () => any({ power_cut: true })),
-      this.#atPoint(atStart, { starting: true, ...(this.number % 2 === 1 ? { point: "log *" } : {}) }),
-    ];
+  /** Several kills and power cuts at the least tried points, and one crash of a node that is starting. */
+  #crashesAtPoints(): readonly Fault[] {
+    // A record may take several calls, so some faults let the first calls pass.
+    const drawSkip = (): number => this.random.pick([0, 0, 1, 1, 2]);
+    const kills = Array.from({ length: killsPerRound }, () => this.#crashAtPoint("any", { skip: drawSkip() }));
+    const powerCuts = Array.from({ length: powerCutsPerRound }, () =>
+      this.#crashAtPoint("any", { skip: drawSkip(), power_cut: true }),
+    );
+
+    const failureAtStart = this.roundIndex % 4 === 2 ? "any" : "hang";
+    const pointAtStart = this.roundIndex % 2 === 1 ? { point: "log *" } : {};
+    return [...kills, ...powerCuts, this.#crashAtPoint(failureAtStart, { starting: true, ...pointAtStart })];
   }
 
-  /** Each round adds two admin actions, in the order of the description. So an early find has few possible causes. */
-  inAdminActions(): readonly Fault[] {
-    const { adminActions = [] } = this.limits;
-    const fresh = adminActions.slice(2 * this.number, 2 * this.number + 2);
-    return (fresh.length > 0 ? fresh : this.random.shuffle(adminActions).slice(0, 2)).flatMap(({ name, on }) => {
-      const target = needsLeader[on] ? this.#leader : this.#follower;
-      const ways = needsLeader[on] ? (["hang"] as const) : (["hang", "release", "release"] as const);
-      return [
-        { kind: "operation", ...this.#withSuccessor(), target, name },
-        ...ways.map((how) => this.#atPoint(how, { target, operation: name })),
-        ...(fresh.length > 0 ? [] : [this.#atPoint("any", { target, operation: name })]),
-      ];
-    });
+  /** A brief fault of the clients' connections. The rounds take turns with its four kinds. */
+  #brokenConnections(): Fault {
+    const kind = itemAt(connectionFaults, this.roundIndex % connectionFaults.length);
+    return { ...connectionFault(kind, this.layout.members, 300), droppable: true };
   }
 
-  /** The rounds take turns with the four kinds. */
-  #ofConnections(): Fault {
-    const kind = itemAt(connectionFaults, this.number % connectionFaults.length);
-    return { ...ofConnections(kind, this.layout.members, 300), droppable: true };
+  /** Kills all members three times in a row, each time before they can have elected a leader. */
+  #repeatedKillOfGroup(): Fault {
+    const percentOfTimeout = this.random.integer(50, 75);
+    const upMs = Math.min(maxUpMs, Math.ceil((this.limits.electionTimeoutMs * percentOfTimeout) / 100));
+    const target = { by: "name", nodes: this.layout.members } as const;
+    return { kind: "kill-again", ...instant, target, times: 2, up_ms: upMs };
   }
 
-  #killAll(): Fault {
-    const upMs = Math.min(maxUpMs, Math.ceil((this.limits.electionTimeoutMs * this.random.integer(50, 75)) / 100));
-    return { kind: "kill-again", ...atOnce, target: { by: "name", nodes: this.layout.members }, times: 2, up_ms: upMs };
-  }
-
-  #inCatchUp(): readonly Fault[] {
+  /** Lets a follower miss some writes, and crashes it while it fetches them. */
+  #crashDuringCatchUp(): readonly Fault[] {
     if (!this.#hasMinority) return [];
-    // After a short absence, a node catches up from the log. After a long one, it may need a snapshot.
-    const behindMs = this.number % 3 === 2 ? this.random.integer(2_000, 4_000) : this.random.integer(200, 600);
-    return [this.#atPoint("hold", { target: this.#follower, starting: true, behind_ms: behindMs })];
+
+    // After a short outage, a node catches up from the log. After a long one, it may need a snapshot.
+    const isLongOutage = this.roundIndex % 3 === 2;
+    const behindMs = isLongOutage ? this.random.integer(2_000, 4_000) : this.random.integer(200, 600);
+    return [this.#crashAtPoint("hold", { target: this.#follower, starting: true, behind_ms: behindMs })];
   }
 
-  /** The leader is away until another one has written. If it holds a lease, it gets both kinds of absence. */
-  #pastLease(): readonly Fault[] {
+  /** Pauses or isolates the leader for long enough that another one is elected. A leader with a lease gets both. */
+  #leaderOutages(): readonly Fault[] {
     if (!this.#hasMinority) return [];
+
     const { leaseMs } = this.limits.system.timing;
-    const { electionTimeoutMs } = this.limits;
-    const long = { ...this.#withSuccessor(), for_ms: 2 * Math.max(leaseMs ?? 0, electionTimeoutMs) };
+    const forMs = 2 * Math.max(leaseMs ?? 0, this.limits.electionTimeoutMs);
+    const timing = { ...this.#timingForLeaderChange(), for_ms: forMs };
     const mode = this.random.pick(["stall", "drop"] as const);
-    const both: readonly Fault[] = [
-      { kind: "pause", ...long, target: this.#leader },
-      { kind: "partition", ...long, shape: "isolate-leader", mode, group: this.layout.group, scope: "group" },
+    const outages: readonly Fault[] = [
+      { kind: "pause", ...timing, target: this.#leader },
+      { kind: "partition", ...timing, shape: "isolate-leader", mode, group: this.layout.group, scope: "group" },
     ];
-    return leaseMs === undefined ? [this.random.pick(both)] : this.random.shuffle(both);
+    return leaseMs === undefined ? [this.random.pick(outages)] : this.random.shuffle(outages);
   }
 
-  /** Two slow faults share one slot. */
-  #inTurn(): readonly Fault[] {
-    if (this.number % 2 === 1)
-      return this.#hasMinority && this.limits.system.electsLeaders !== false
-        ? [{ kind: "late-answers", ...this.#withSuccessor(), for_ms: 100, target: this.#leader }]
-        : [];
+  /**
+   * Two faults that are too slow for every round. In even rounds, a follower's fsync fails before a power cut. In odd
+   * rounds, the leader gets its followers' answers only after it has been replaced.
+   */
+  #failedSyncOrLateAnswers(): readonly Fault[] {
     if (!this.#hasMinority) return [];
-    return [this.#atPoint("EIO", { target: this.#follower, point: "sync *", power_cut: true, behind_ms: 300 })];
+
+    if (this.roundIndex % 2 === 0)
+      return [this.#crashAtPoint("EIO", { target: this.#follower, point: "sync *", power_cut: true, behind_ms: 300 })];
+    if (this.limits.system.electsLeaders === false) return [];
+    return [{ kind: "late-answers", ...this.#timingForLeaderChange(), for_ms: 100, target: this.#leader }];
   }
 }

@@ -1,5 +1,9 @@
-// The preset `explore`: the faults of one run of a hunt in real nodes. A run takes only some families of faults, since
-// a constant mix lets one kind repair what another has broken (Groce et al., "Swarm Testing", 2012).
+// The preset `explore`, which draws the faults of one run of a hunt on real nodes (docs/hunt.md).
+//
+// Its faults belong to *families*, such as `absence` (a leader that is deposed without knowing it) or `crash-points`.
+// A run takes only one or two families, since in a constant mix one kind of fault repairs what another has broken
+// (Groce et al., "Swarm Testing", 2012). A hunt makes many short runs, which together cover the combinations.
+// The families come from `sequences.ts`, from the rounds of `deep.ts`, and from `connections.ts` and `clocks.ts`.
 import type { GroupLayout } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
@@ -8,104 +12,179 @@ import type { Fault } from "../../faults/index.js";
 import { withoutLeader } from "../../faults/leaderless.js";
 import { maxFaults } from "../../parse.js";
 import type { Nemesis } from "../nemesis.js";
-import { ofClocks } from "./clocks.js";
-import { canDo, droppableAfter, requirementsBeyondPace } from "./common.js";
-import { ofConnections } from "./connections.js";
-import { fitToSystem, Round } from "./deep.js";
-import { Sequence } from "./sequences.js";
-import { byTiers } from "./tiers.js";
+import { drawClockRound } from "./clocks.js";
+import { canInject, droppableAfter, waivedForPacedFaults, type Disturbance } from "./common.js";
+import { connectionFault } from "./connections.js";
+import { DeepRound, fitToSystem } from "./deep.js";
+import { SequenceBuilder } from "./sequence-builder.js";
+import { churn, memberChangeDuringOutage, staleLeader } from "./sequences.js";
+import { drawAcrossTiers } from "./tiers.js";
 
-/** Draws one round of a family. Each inner list is one fault, or the steps of one sequence. */
-type Draw = (limits: ScheduleLimits, group: GroupLayout, number: number, random: Random) => (readonly Fault[])[];
+/** What a hunt needs to know of a family of faults to choose among them. */
+export interface FaultFamily {
+  /** The name that `--nemesis explore,NAME` takes. */
+  readonly name: string;
+  /** How often the family is worth a run, relative to the others. */
+  readonly weight: number;
+  /** Whether its faults restart nodes, and so take as long as the system needs to start. */
+  readonly restarts: boolean;
+}
 
-/** The rounds of `deep` take turns with their faults and admin actions. A short run gets through few, so it begins at any. */
-const differentRounds = 6;
+/** Draws one round of a family against one group. The round is empty if the test cannot take the family. */
+type DrawRound = (limits: ScheduleLimits, group: GroupLayout, roundIndex: number, random: Random) => Disturbance[];
 
-const ofDeep =
-  (part: "whileServing" | "inAdminActions" | "inRecovery" | "atWatchers"): Draw =>
-  (limits, group, lap, random) => {
-    const number = part === "atWatchers" ? lap : random.integer(0, differentRounds - 1);
-    return fitToSystem(new Round(limits, group, number, random)[part](), limits, group, random).map((one) => [one]);
+interface DrawableFamily extends FaultFamily {
+  readonly drawRound: DrawRound;
+}
+
+/** The rounds of `deep` take turns with their faults and admin actions. So many of them differ from each other. */
+const distinctDeepRounds = 6;
+
+/** A family that is one part of the rounds of `deep`. */
+function partOfDeep(part: Exclude<keyof DeepRound, "drawAll">): DrawRound {
+  return (limits, group, roundIndex, random) => {
+    // A short run gets through few rounds, so it takes random ones. Only the faults against watchers go in order.
+    const deepIndex = part === "drawAgainstWatchers" ? roundIndex : random.integer(0, distinctDeepRounds - 1);
+    const faults = new DeepRound(limits, group, deepIndex, random)[part]();
+    return fitToSystem(faults, limits, group, random).map((fault) => [fault]);
   };
+}
 
-/** These take about as long as a round of one of the other families. */
+/** So many sequences take about as long as a round of one of the other families. */
 const sequencesPerRound = 3;
 
-const ofSteps =
-  (part: "absence" | "churn" | "change"): Draw =>
-  (limits, group, number, random) => {
-    // Two members serve only together, so neither can be away while the other goes on.
-    if (group.members.length < 3 || (part === "change" && !limits.capabilities["change-members"].able)) return [];
-    return Array.from({ length: sequencesPerRound }, (_, at) => {
-      const steps = new Sequence(limits, group, `${part} ${number}.${at} of ${group.group}`, random)[part]();
+/** A family of sequences. Plans store `seriesPrefix` as the first word of each step's `series`. */
+function sequencesOf(seriesPrefix: string, drawSequence: (builder: SequenceBuilder) => readonly Fault[]): DrawRound {
+  return (limits, group, roundIndex, random) => {
+    // Two members serve only together, so neither can be out while the other goes on.
+    if (group.members.length < 3) return [];
+
+    const sequences = Array.from({ length: sequencesPerRound }, (_, index) => {
+      const series = `${seriesPrefix} ${roundIndex}.${index} of ${group.group}`;
+      const steps = drawSequence(new SequenceBuilder(limits, group, series, random));
       return limits.system.electsLeaders === false ? withoutLeader(steps, group, random) : steps;
-    }).filter(({ length }) => length > 0);
+    });
+    return sequences.filter((steps) => steps.length > 0);
   };
+}
 
-const ofClients: Draw = (limits, group, _, random) =>
-  random.shuffle(connectionFaults).flatMap((kind) => {
-    const fault = ofConnections(kind, group.members, 1_000);
-    return canDo(fault, limits) ? [[fault]] : [];
-  });
+const drawMemberChangeRound: DrawRound = (limits, group, roundIndex, random) => {
+  if (!limits.capabilities["change-members"].able) return [];
+  return sequencesOf("change", memberChangeDuringOutage)(limits, group, roundIndex, random);
+};
 
-const families = [
-  { name: "absence", weight: 4, restarts: false, draw: ofSteps("absence") },
-  { name: "churn", weight: 5, restarts: false, draw: ofSteps("churn") },
-  { name: "member-changes", weight: 1, restarts: true, draw: ofSteps("change") },
-  { name: "crash-points", weight: 1.5, restarts: true, draw: ofDeep("whileServing") },
-  { name: "admin-actions", weight: 1.5, restarts: true, draw: ofDeep("inAdminActions") },
-  { name: "recovery", weight: 1.5, restarts: true, draw: ofDeep("inRecovery") },
-  { name: "connections", weight: 1, restarts: false, draw: ofClients },
-  { name: "clocks", weight: 1, restarts: false, draw: ofClocks },
-  // Only a load with watchers can take this one, and little else changes what they see.
-  { name: "compactions", weight: 30, restarts: true, draw: ofDeep("atWatchers") },
-] as const;
+const drawConnectionRound: DrawRound = (limits, group, _roundIndex, random) =>
+  random
+    .shuffle(connectionFaults)
+    .map((kind) => connectionFault(kind, group.members, 1_000))
+    .filter((fault) => canInject(fault, limits))
+    .map((fault) => [fault]);
+
+const families: readonly DrawableFamily[] = [
+  { name: "absence", weight: 4, restarts: false, drawRound: sequencesOf("absence", staleLeader) },
+  { name: "churn", weight: 5, restarts: false, drawRound: sequencesOf("churn", churn) },
+  { name: "member-changes", weight: 1, restarts: true, drawRound: drawMemberChangeRound },
+  { name: "crash-points", weight: 1.5, restarts: true, drawRound: partOfDeep("drawWhileServing") },
+  { name: "admin-actions", weight: 1.5, restarts: true, drawRound: partOfDeep("drawDuringAdminActions") },
+  { name: "recovery", weight: 1.5, restarts: true, drawRound: partOfDeep("drawDuringRecovery") },
+  { name: "connections", weight: 1, restarts: false, drawRound: drawConnectionRound },
+  { name: "clocks", weight: 1, restarts: false, drawRound: drawClockRound },
+  // Only a load with watchers can take this family. Its weight is high, because little else changes what they see.
+  { name: "compactions", weight: 30, restarts: true, drawRound: partOfDeep("drawAgainstWatchers") },
+];
+
 export const familyNames: readonly string[] = families.map(({ name }) => name);
 
-const roundOf = (draw: Draw, ...[limits, group, number, random]: Parameters<Draw>) =>
-  byTiers(limits, group, random, (own, tier, ofTier) => draw(own, tier, number, ofTier));
+/** Draws one round of a family against all tiers of a group. */
+function drawFamilyRound(
+  family: DrawableFamily,
+  limits: ScheduleLimits,
+  group: GroupLayout,
+  roundIndex: number,
+  random: Random,
+): readonly Disturbance[] {
+  return drawAcrossTiers(limits, group, random, (tierLimits, tier, tierRandom) =>
+    family.drawRound(tierLimits, tier, roundIndex, tierRandom),
+  );
+}
 
-/** The families of faults that a test can take. A weight says how often one is worth a run, and `restarts` that its faults wait for a start. */
-export const exploredFamilies = (limits: ScheduleLimits): readonly Omit<(typeof families)[number], "draw">[] =>
-  families.filter(({ draw }) => limits.groups.some((one) => roundOf(draw, limits, one, 0, createRandom(0)).length > 0));
+/** The families that a test can take: those for which a trial round against some group is not empty. */
+export function exploredFamilies(limits: ScheduleLimits): readonly FaultFamily[] {
+  return families.filter((family) =>
+    limits.groups.some((group) => drawFamilyRound(family, limits, group, 0, createRandom(0)).length > 0),
+  );
+}
 
-/** No system gets through a fault, or through a sequence, faster than this. So the list outlasts the time limit. */
-const minMs = 400;
+/** No system gets through a fault, or through a sequence, faster than this. */
+const minMsPerDisturbance = 400;
 /** The time limit does not drop the first faults, so that a slow system gets some too. */
-const requiredFaults = 3;
+const minRequiredFaults = 3;
 
-/** Without `names`, the seed draws one or two families. */
+const familyListInMarkdown = familyNames.map((name) => `\`${name}\``).join(", ");
+
+/** The nemesis that takes the families with these `names`. Without names, the seed draws one or two families. */
 export const explore = (...names: readonly string[]): Nemesis => ({
   name: ["explore", ...names].join(","),
-  description: `The faults of one run of a [hunt](hunt.md). The seed draws some of the families ${familyNames.map((name) => `\`${name}\``).join(", ")}; \`explore,churn\` names them.`,
+  description: `The faults of one run of a [hunt](hunt.md). The seed draws some of the families ${familyListInMarkdown}; \`explore,churn\` names them.`,
   timeLimitMs: 60_000,
   drawsThresholds: true,
-  requirementsBeyond: requirementsBeyondPace,
+  requirementsBeyond: waivedForPacedFaults,
   draw(seed, limits) {
     const random = createRandom(seed, "nemesis");
-    const able = exploredFamilies(limits);
-    const unable = names.find((name) => !able.some((one) => one.name === name));
-    if (unable !== undefined || able.length === 0)
-      throw new Error(
-        `--nemesis explore: this test cannot take ${unable ?? "any fault"}; it can take ${able.map(({ name }) => name).join(", ") || "more with three nodes"}`,
-      );
-    const drawn = () => random.pickWeighted(able.map(({ name, weight }) => [name, weight] as const));
-    const chosen = names.length > 0 ? names : [drawn(), drawn()];
-    const taken = families.filter(({ name }) => chosen.includes(name));
-    const units: (readonly Fault[])[] = [];
-    for (let round = 0; units.length * minMs < limits.timeLimitMs && units.flat().length < maxFaults / 2; round += 1) {
-      const group = limits.groups[round % limits.groups.length];
-      const lap = Math.floor(round / limits.groups.length);
-      if (group === undefined) break;
-      // The families take turns within a round, because a slow system may not get through one.
-      const placed = taken
-        .map(({ name, draw }) => roundOf(draw, limits, group, lap, random.fork(`${name} ${round}`)))
-        .flatMap((all) => all.map((unit, at) => ({ unit, place: at / all.length })));
-      units.push(...placed.toSorted((one, other) => one.place - other.place).map(({ unit }) => unit));
-    }
-    const faults = units.flat().map(({ droppable: _droppable, ...one }) => one);
-    // A run that was to test crash points is unknown without one.
-    const required = Math.max(requiredFaults, 1 + faults.findIndex(({ kind }) => kind === "crash-point"));
-    return { timing: "paced", faults: droppableAfter(required, faults) };
+    const chosen = chooseFamilies(names, limits, random);
+    // The rounds of `deep` mark all their faults as droppable, but here the first faults are required.
+    const faults = drawRounds(chosen, limits, random).map(({ droppable: _droppable, ...fault }) => fault);
+
+    // A run that was to test crash points is unknown without one, so the first of them is required too.
+    const firstCrashPoint = faults.findIndex(({ kind }) => kind === "crash-point");
+    const requiredCount = Math.max(minRequiredFaults, firstCrashPoint + 1);
+    return { timing: "paced", faults: droppableAfter(requiredCount, faults) };
   },
 });
+
+/** The named families, or else two draws by weight, which may agree. Throws an Error if the test cannot take them. */
+function chooseFamilies(names: readonly string[], limits: ScheduleLimits, random: Random): readonly DrawableFamily[] {
+  const possible = exploredFamilies(limits);
+  const possibleNames = possible.map(({ name }) => name);
+  const impossibleName = names.find((name) => !possibleNames.includes(name));
+  if (impossibleName !== undefined || possible.length === 0) {
+    const refused = impossibleName ?? "any fault";
+    const alternatives = possibleNames.join(", ") || "more with three nodes";
+    throw new Error(`--nemesis explore: this test cannot take ${refused}; it can take ${alternatives}`);
+  }
+
+  const weights = possible.map(({ name, weight }) => [name, weight] as const);
+  const chosenNames = names.length > 0 ? names : [random.pickWeighted(weights), random.pickWeighted(weights)];
+  return families.filter(({ name }) => chosenNames.includes(name));
+}
+
+/** Draws rounds until they outlast the time limit, or fill half of a plan. The groups take turns. */
+function drawRounds(chosen: readonly DrawableFamily[], limits: ScheduleLimits, random: Random): readonly Fault[] {
+  const { groups, timeLimitMs } = limits;
+  const disturbances: Disturbance[] = [];
+  const needsMore = (): boolean =>
+    disturbances.length * minMsPerDisturbance < timeLimitMs && disturbances.flat().length < maxFaults / 2;
+
+  for (let turn = 0; needsMore(); turn += 1) {
+    const group = groups[turn % groups.length];
+    if (group === undefined) break;
+    const roundIndex = Math.floor(turn / groups.length);
+
+    const rounds = chosen.map((family) =>
+      drawFamilyRound(family, limits, group, roundIndex, random.fork(`${family.name} ${turn}`)),
+    );
+    disturbances.push(...mergeEvenly(rounds));
+  }
+  return disturbances.flat();
+}
+
+/**
+ * Merges the rounds of several families so that all advance at the same rate, because a slow system may not get
+ * through one round. For example, `a1 a2` and `b1 b2 b3 b4` become `a1 b1 b2 a2 b3 b4`.
+ */
+function mergeEvenly(rounds: readonly (readonly Disturbance[])[]): readonly Disturbance[] {
+  return rounds
+    .flatMap((round) => round.map((disturbance, index) => ({ disturbance, progress: index / round.length })))
+    .toSorted((one, other) => one.progress - other.progress)
+    .map(({ disturbance }) => disturbance);
+}

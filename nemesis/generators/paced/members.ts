@@ -1,20 +1,27 @@
-// The preset `members`: rounds of paced changes, with kills and partitions between and during them.
+// The preset `members`, which changes the members of each group in paced rounds (see `common.ts`).
+//
+// A round replaces the leader, shrinks the group to one member, and adds a spare node if there is one. Then it makes
+// four removals or replacements that a kill or a partition interrupts, with plain kills and a partition between them.
+// The end of each such fault undoes its change, so every fault begins with the same members.
 import { UnsupportedFault, type GroupLayout } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { maxNestedFaultMs } from "../../faults/during-member-change.js";
-import type { Fault } from "../../faults/index.js";
+import type { Fault, Target } from "../../faults/index.js";
 import { withoutLeader } from "../../faults/leaderless.js";
-import { canDo, countToOutlast, droppableAfter, requirementsBeyondPace, pacedFor } from "./common.js";
-import { keepsLeaders } from "../timetable/presets.js";
-import type { Nemesis } from "../nemesis.js";
 import { cutInGroup } from "../../faults/partitions.js";
+import type { Nemesis } from "../nemesis.js";
+import { waiveLeaderChanges } from "../timetable/presets.js";
+import { canInject, droppableAfter, faultCountToFillRun, pacedFor, waivedForPacedFaults } from "./common.js";
 
-/** No system gets through a round faster than this for each fault, so the list outlasts the time limit. */
-const minMeanMs = 300;
-/** The time limit does not drop the first faults of a run. They replace the leader, leave one member, and come during a change. */
+/** No system gets through a fault and its recovery faster than this, on average. */
+const minMsPerFault = 300;
+/** The time limit does not drop the first faults: a replaced leader, a group of one, and an interrupted change. */
 const requiredFaults = 3;
-/** A system may refuse changes until its members have been connected for a while. An earlier fault would miss the change. */
+/**
+ * The longest wait before an interrupted change. A system may refuse changes until its members have been connected
+ * for a while, and the kill or partition would then miss the change.
+ */
 const maxQuietMs = 5_000;
 
 export const members = {
@@ -24,72 +31,79 @@ export const members = {
   timeLimitMs: 120_000,
   draw: (seed, limits) => ({ timing: "paced", faults: drawRounds(limits, createRandom(seed, "nemesis")) }),
   requirementsBeyond: {
-    ...requirementsBeyondPace,
-    ...keepsLeaders("a removed leader may hand over, and stops"),
+    ...waivedForPacedFaults,
+    ...waiveLeaderChanges("a removed leader may hand over, and stops"),
     cut_links_proved: "the time limit may drop each partition between the changes",
   },
 } as const satisfies Nemesis;
 
-/** Throws an Error if the members cannot change. */
+/** Draws more faults than the time limit has room for. Throws UnsupportedFault if the members cannot change. */
 function drawRounds(limits: ScheduleLimits, random: Random): readonly Fault[] {
-  const { capabilities, timeLimitMs } = limits;
-  const changes = capabilities["change-members"];
-  if (!changes.able) throw new UnsupportedFault(`--nemesis members: the cluster cannot do it: ${changes.reason}`);
+  const capability = limits.capabilities["change-members"];
+  if (!capability.able) throw new UnsupportedFault(`--nemesis members: the cluster cannot do it: ${capability.reason}`);
+
   const groups = limits.groups.filter((group) => group.members.length >= 3);
-  const count = Math.max(requiredFaults, countToOutlast("members", limits, minMeanMs));
+  const count = Math.max(requiredFaults, faultCountToFillRun("members", limits, minMsPerFault));
   const faults: Fault[] = [];
-  for (let number = 0; faults.length < count; number += 1) {
-    const group = groups[number % groups.length];
+  for (let turn = 0; faults.length < count; turn += 1) {
+    const group = groups[turn % groups.length];
     if (group === undefined) break;
-    const round = drawRound(limits, group, random.fork(`round ${number}`))
-      .filter((one) => canDo(one, limits))
-      .map((one) => ({ ...one, for_ms: Math.min(one.for_ms, timeLimitMs) }));
-    faults.push(
-      ...(limits.system.electsLeaders === false ? round.flatMap((one) => withoutLeader([one], group, random)) : round),
-    );
+
+    const round = drawRound(limits, group, random.fork(`round ${turn}`))
+      .filter((fault) => canInject(fault, limits))
+      .map((fault) => ({ ...fault, for_ms: Math.min(fault.for_ms, limits.timeLimitMs) }));
+    for (const fault of round) {
+      if (limits.system.electsLeaders === false) faults.push(...withoutLeader([fault], group, random));
+      else faults.push(fault);
+    }
   }
   return droppableAfter(requiredFaults, faults.slice(0, count));
 }
 
 function drawRound(limits: ScheduleLimits, layout: GroupLayout, random: Random): readonly Fault[] {
   const { group } = layout;
-  const electedMs = Math.min(maxNestedFaultMs, 2 * limits.electionTimeoutMs);
-  const anyone = () => ({ by: random.pick(["leader", "follower"] as const), group });
-  const kill = { amid: "kill" } as const;
-  const cut = { amid: "partition", amid_ms: electedMs } as const;
-  const disturbed = random
-    .shuffle([kill, cut, { ...kill, amid_end: true }, { ...cut, amid_end: true }])
-    .map((amid): Fault => ({
-      kind: random.pick(["member-remove", "member-replace"] as const),
-      ...pacedFor(500),
-      target: anyone(),
-      quiet_before_ms: Math.min(maxQuietMs, 5 * limits.electionTimeoutMs),
-      ...amid,
-    }));
-  const between = random.shuffle<Fault>([
-    { kind: "kill", ...pacedFor(200), target: anyone() },
-    // After that, the members are known only from the disks.
-    {
-      kind: "kill",
-      ...pacedFor(200),
-      target: limits.system.needsSurvivor === true ? anyone() : { by: "name", nodes: layout.members },
-    },
-    {
-      kind: "partition",
-      ...pacedFor(electedMs),
-      ...cutInGroup(random.pick(["isolate-leader", "halves"]), "drop", group),
-    },
-  ]);
-  const grow: Fault = {
+  // A fault of this length gives the other members time to elect a leader.
+  const electionMs = Math.min(maxNestedFaultMs, 2 * limits.electionTimeoutMs);
+  const drawMember = (): Target => ({ by: random.pick(["leader", "follower"] as const), group });
+
+  // The field `amid` injects a fault during the change. With `amid_end`, it comes while the change is undone.
+  const withKill = { amid: "kill" } as const;
+  const withPartition = { amid: "partition", amid_ms: electionMs } as const;
+  const interruptions = [
+    withKill,
+    withPartition,
+    { ...withKill, amid_end: true },
+    { ...withPartition, amid_end: true },
+  ];
+  const interruptedChanges = random.shuffle(interruptions).map((interruption): Fault => ({
+    kind: random.pick(["member-remove", "member-replace"] as const),
+    ...pacedFor(500),
+    target: drawMember(),
+    quiet_before_ms: Math.min(maxQuietMs, 5 * limits.electionTimeoutMs),
+    ...interruption,
+  }));
+
+  const killOfMember: Fault = { kind: "kill", ...pacedFor(200), target: drawMember() };
+  // After a kill of the whole group, the members are known only from the disks.
+  const widestTarget: Target =
+    limits.system.needsSurvivor === true ? drawMember() : { by: "name", nodes: layout.members };
+  const killOfGroup: Fault = { kind: "kill", ...pacedFor(200), target: widestTarget };
+  const shape = random.pick(["isolate-leader", "halves"] as const);
+  const partition: Fault = { kind: "partition", ...pacedFor(electionMs), ...cutInGroup(shape, "drop", group) };
+  const faultsBetweenChanges = random.shuffle([killOfMember, killOfGroup, partition]);
+
+  const additionOfSpare: Fault = {
     kind: "member-add",
     ...pacedFor(500),
     target: { by: "spare", group },
-    ...random.pick([kill, cut]),
+    ...random.pick([withKill, withPartition]),
   };
-  return [
+
+  const round: Fault[] = [
     { kind: "member-replace", ...pacedFor(500), target: { by: "leader", group } },
-    { kind: "member-shrink", ...pacedFor(electedMs), target: anyone() },
-    ...(layout.spares === undefined ? [] : [grow]),
-    ...disturbed.flatMap((fault, at) => [fault, ...between.slice(at, at + 1)]),
+    { kind: "member-shrink", ...pacedFor(electionMs), target: drawMember() },
   ];
+  if (layout.spares !== undefined) round.push(additionOfSpare);
+  for (const change of interruptedChanges) round.push(change, ...faultsBetweenChanges.splice(0, 1));
+  return round;
 }

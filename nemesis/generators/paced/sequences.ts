@@ -1,260 +1,393 @@
-// Draws sequences of small steps that overlap, on nodes that mostly stay alive. All lengths are in elections, and the
-// executor scales them to those that it sees. No draw names a system, but we tuned their ranges and chances on the
-// published bugs of bench/YARDSTICK.md.
-import { needsLeader, type CutMode, type GroupLayout } from "../../../cluster/index.js";
-import type { Random } from "../../../common/index.js";
+// The sequences with which a hunt provokes bugs in real nodes.
+//
+// Many bugs need a second fault before the system has recovered from the first. A *sequence* is a group of short
+// faults, its *steps*, that overlap at drawn times (docs/faults.md#sequences). The system has to serve again only
+// after the last step. Most steps leave the nodes alive, because a restart is slow and wipes the state in memory.
+//
+//   sequence                  what it does                                    the bug that it aims at
+//   staleLeader               deposes a leader without letting it know        stale reads
+//   churn                     takes nodes out while others still catch up     lost writes, replicas that diverge
+//   memberChangeDuringOutage  changes the members while a node is out         quorums of the wrong members
+//   wrongClock                makes a lease seem longer than it is            two holders of a lease, stale reads
+//
+// All times in this file are in elections: 1 is the time in which the group replaces a leader. `sequence-builder.ts`
+// explains this unit, and the roles by which steps name nodes. No draw names a system, but we tuned the ranges and
+// the chances on the published bugs of bench/YARDSTICK.md. The order of the draws decides what a seed means.
+import { needsLeader } from "../../../cluster/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
-import type { BuiltInFault, Fault } from "../../faults/index.js";
 import { offsetWithin, rateWithin } from "../../faults/clocks.js";
-import { minStepMs } from "../../faults/definition.js";
+import type { Fault } from "../../faults/index.js";
 import { cutModes } from "../../faults/partitions.js";
-import { roleName } from "../../faults/roles.js";
-import { logUniform } from "../hunt/random-faults.js";
-import { canDo, pacedFor } from "./common.js";
+import { logUniform } from "../distributions.js";
+import {
+  currentLeader,
+  cutStep,
+  type OutageKind,
+  type SequenceBuilder,
+  type UntimedStep,
+  type WeightedOutages,
+} from "./sequence-builder.js";
 
-/** A step without its times. */
-type Move<F = BuiltInFault> = F extends unknown ? Omit<F, "at_ms" | "for_ms"> : never;
-
-/** The ways for a part of a node to stand still, with their weights. `pause` serves a cluster that lacks the others. */
-const partialHalts = [
+/** Outages in which only a part of a node hangs. `pause` is the fallback for a cluster that cannot inject the others. */
+const partialPauses: WeightedOutages = [
   ["pause", 0.1],
   ["pause-program", 1],
   ["slow-call", 2],
-] as const;
-/** The ways for a node to stand still or to stop, with their weights. A restart is slow, and `deep` has many. */
-const halts = [
+];
+
+/** Outages of a node's processes. Restarts are rare here, because they are slow and the preset `deep` has many. */
+const processOutages: WeightedOutages = [
   ["pause", 8],
   ["pause-program", 2],
   ["slow-call", 1],
   ["terminate", 1],
-] as const;
-/** Closed connections bring elections and catch-ups at once, without a time-out. */
-const ways = [["reset", 24], ["stall", 3], ["drop", 2], ["one-way", 2], ["kill", 1], ...halts] as const;
-type Way = (typeof ways)[number][0];
+];
 
-/** Until a run has seen an election, it expects the time-out, and half as much for the votes. */
-const timeoutsPerElection = 1.5;
-/** Some sequences meet a system that has finished all its writes. */
-const idle = { chance: 0.6, ms: 200 } as const;
+/** All outages. `reset` is the most common, because closed connections start elections and catch-ups without a timeout. */
+const allOutages: WeightedOutages = [
+  ["reset", 24],
+  ["stall", 3],
+  ["drop", 2],
+  ["one-way", 2],
+  ["kill", 1],
+  ...processOutages,
+];
 
+/** Whether the system's leaders hold leases, or the workload's clients do. */
 const hasLeases = ({ system, workload }: ScheduleLimits): boolean =>
   system.timing.leaseMs !== undefined || workload?.functions.includes("lease-acquire") === true;
 
-/** Draws one sequence against one group. */
-export class Sequence {
-  readonly #steps: Fault[] = [];
-  /** The leader at the start of the sequence comes first. */
-  readonly #roles: readonly string[];
+/**
+ * Deposes a node, usually the leader, without letting it know. This is how a hunt provokes a stale read.
+ *
+ *   time             0            0.5                          2
+ *   outbound links   |--- held ---|
+ *   process                       |---------- paused ----------|
+ *   inbound links     |------- delayed by more than the pause -------|
+ *   other nodes                       elect a leader, accept writes
+ *
+ * 1. The leader's messages are held back. Among them are the heartbeats with which it confirms that it still leads.
+ * 2. The leader is paused, and the held messages arrive. The followers answer them, but the answers are delayed.
+ * 3. The followers miss the leader and elect a new one, which accepts writes.
+ * 4. The old leader resumes. Its inbound links lag by more than the pause, so it first receives old messages, such as
+ *    the answers to its heartbeats, and learns of the election only later.
+ *
+ * The clients' connections stay intact all the time. If the old leader takes the old answers as proof that it still
+ * leads, or trusts a lease that expired during the pause, it answers a read from its own state. That read misses the
+ * writes of step 3, so it is stale.
+ *
+ * The timeline shows the most likely draw. Each of its three lines has variants, and two simpler cases come first.
+ */
+export function staleLeader(sequence: SequenceBuilder): readonly Fault[] {
+  const { random, roles } = sequence;
+  const targetsLeader = random.chance(0.9);
+  const [node = "", ...peers] = targetsLeader ? roles : roles.toReversed();
 
-  constructor(
-    private readonly limits: ScheduleLimits,
-    private readonly layout: GroupLayout,
-    private readonly series: string,
-    private readonly random: Random,
-  ) {
-    this.#roles = layout.members.map((_, at) => roleName({ group: layout.group, place: at + 1 }));
+  // Only the node's disk or one of its programs hangs. The rest goes on talking, and its timers go on too.
+  const isPartialPause = random.chance(hasLeases(sequence.limits) ? 0.7 : 0.1);
+  if (isPartialPause) {
+    const length = sequence.between(2, 4);
+    sequence.add(0, length, sequence.outageStep(sequence.drawOutageKind(partialPauses), node));
+    return sequence.finish();
   }
 
-  /**
-   * One node is away until it is replaced. What it sends, what it gets and its process each fail in a way of
-   * their own, at a time of their own. So the node may lose touch before it stands still, and wake up in its own past.
-   * Its messages are mostly late and not lost, because a plain cut is a case of its own.
-   */
-  absence(): readonly Fault[] {
-    const { random } = this;
-    const [node = "", ...peers] = random.chance(0.9) ? this.#roles : this.#roles.toReversed();
-    // With its links intact, a node whose disk or agent stands still goes on talking, and its timers go on too.
-    if (random.chance(hasLeases(this.limits) ? 0.7 : 0.1)) {
-      this.#add(0, this.#between(2, 4), this.#away(random.pickWeighted<Way>(this.#able(partialHalts)), node));
-      return this.#inOrder();
+  // A plain partition is a case of its own, so below, messages are mostly late and not lost.
+  const isPlainPartition = random.chance(0.2);
+  if (isPlainPartition) {
+    const length = sequence.between(1.3, 1.9);
+    sequence.add(0, length, sequence.outageStep(random.pick(cutModes), node));
+    return sequence.finish();
+  }
+
+  const pauseAt = sequence.between(0.36, 0.55);
+  const resumeAt = pauseAt + sequence.between(1.4, 1.9);
+  const pause = { node, peers, pauseAt, resumeAt };
+  disturbOutboundLinks(sequence, pause);
+  disturbInboundLinks(sequence, pause);
+
+  // One in ten of these sequences disturbs only the links.
+  if (sequence.isEmpty || random.chance(0.9)) {
+    const step = sequence.outageStep(sequence.drawOutageKind(processOutages), node);
+    sequence.add(pauseAt, resumeAt - pauseAt, step);
+  }
+  return sequence.finish();
+}
+
+/** The pause in the middle of `staleLeader`, around which the faults of the links are timed. */
+interface PlannedPause {
+  /** The role of the node that is paused. */
+  readonly node: string;
+  /** The roles of the other members. */
+  readonly peers: readonly string[];
+  readonly pauseAt: number;
+  readonly resumeAt: number;
+}
+
+/** Holds back, delays or cuts what the node sends from the start of the sequence. Seldom it leaves those links intact. */
+function disturbOutboundLinks(sequence: SequenceBuilder, { node, peers, pauseAt, resumeAt }: PlannedPause): void {
+  const { random } = sequence;
+  const links = peers.map((peer) => `${node}>${peer}`);
+  const variant = random.pickWeighted([
+    ["held", 7],
+    ["delayed", 2],
+    ["cut", 1],
+    ["intact", 1],
+  ] as const);
+
+  if (variant === "held") {
+    sequence.add(0, pauseAt, cutStep(links, "stall"));
+  } else if (variant === "delayed") {
+    sequence.add(0, resumeAt, { kind: "link-latency", links, latency_ms: sequence.toMs(pauseAt) });
+  } else if (variant === "cut") {
+    const length = resumeAt + sequence.between(0, 0.5);
+    sequence.add(0, length, cutStep(links, random.pick(cutModes)));
+  }
+}
+
+/**
+ * Delays what the node receives by a little more than its pause, so that it resumes with the messages that were sent
+ * just before the pause. Each further peer lags more, so news of the election reaches the node from one peer at a
+ * time. Seldom the links are cut instead, or stay intact.
+ */
+function disturbInboundLinks(sequence: SequenceBuilder, { node, peers, pauseAt, resumeAt }: PlannedPause): void {
+  const { random } = sequence;
+  const isDelayed = random.chance(0.85);
+  const startAt = sequence.between(0.02, 0.1);
+  const extraDelayPerPeer = sequence.between(0.15, 0.3);
+  // The mode applies only if the links are not delayed. Null leaves them intact.
+  const cutMode = random.pick([...cutModes, "stall", null] as const);
+
+  const pauseLength = resumeAt - pauseAt;
+  const shortestDelay = pauseLength + sequence.between(0.05, 0.25);
+  // The delay stays on until even the slowest link has delivered what was sent at the start of the pause.
+  const delayedFor = shortestDelay + pauseAt + peers.length * extraDelayPerPeer - startAt;
+
+  for (const [index, peer] of random.shuffle(peers).entries()) {
+    const links = [`${peer}>${node}`];
+    const extraDelay = index * extraDelayPerPeer;
+    if (isDelayed) {
+      const latencyMs = sequence.toMs(shortestDelay + extraDelay);
+      sequence.add(startAt, delayedFor, { kind: "link-latency", links, latency_ms: latencyMs });
+    } else if (cutMode !== null) {
+      sequence.add(startAt, resumeAt + extraDelay, cutStep(links, cutMode));
     }
-    if (random.chance(0.2)) {
-      this.#add(0, this.#between(1.3, 1.9), this.#away(random.pick(cutModes), node));
-      return this.#inOrder();
-    }
-    const haltsAt = this.#between(0.36, 0.55);
-    const backAt = haltsAt + this.#between(1.4, 1.9);
-    const sent = peers.map((peer) => `${node}>${peer}`);
-    const out = random.pickWeighted([
-      ["held", 7],
-      ["late", 2],
-      ["cut", 1],
-      ["intact", 1],
-    ] as const);
-    if (out === "held") this.#add(0, haltsAt, this.#cut(sent, "stall"));
-    if (out === "late") this.#add(0, backAt, { kind: "link-latency", links: sent, latency_ms: this.#ms(haltsAt) });
-    if (out === "cut") this.#add(0, backAt + this.#between(0, 0.5), this.#cut(sent, random.pick(cutModes)));
-    const isLate = random.chance(0.85);
-    const deafAt = this.#between(0.02, 0.1);
-    const spread = this.#between(0.15, 0.3);
-    const mode = random.pick([...cutModes, "stall", null] as const);
-    // It wakes up just before the moment at which it stopped, and each further peer is further in its past.
-    const delay = backAt - haltsAt + this.#between(0.05, 0.25);
-    const lasts = delay + haltsAt + peers.length * spread - deafAt;
-    for (const [place, peer] of random.shuffle(peers).entries()) {
-      const links = [`${peer}>${node}`];
-      const latencyMs = this.#ms(delay + place * spread);
-      if (isLate) this.#add(deafAt, lasts, { kind: "link-latency", links, latency_ms: latencyMs });
-      else if (mode !== null) this.#add(deafAt, backAt + place * spread, this.#cut(links, mode));
-    }
-    if (this.#steps.length === 0 || random.chance(0.9))
-      this.#add(haltsAt, backAt - haltsAt, this.#away(random.pickWeighted<Way>(this.#able(halts)), node));
-    return this.#inOrder();
   }
+}
 
-  /** Nodes leave and return while the last recovery still runs. Admin actions come in between. */
-  churn(): readonly Fault[] {
-    const { random, limits } = this;
-    const able = this.#able(ways);
-    // Few ways at a time go deeper than a constant mix (Groce et al., "Swarm Testing", 2012).
-    const chosen = Array.from({ length: random.integer(1, 2) }, () => random.pickWeighted<Way>(able));
-    const minority = Math.max(1, Math.floor((this.#roles.length - 1) / 2));
-    const isFragile = limits.system.needsSurvivor === true;
-    if (!isFragile && limits.system.electsLeaders !== false && random.chance(0.75)) return this.#relay(chosen);
-    // A node that is back has yet to catch up, so such a system must have a majority that never leaves.
-    const victims = isFragile ? random.shuffle(this.#roles).slice(0, minority) : this.#roles.slice(1);
-    const maxAway = minority + (!isFragile && random.chance(0.2) ? 1 : 0);
-    const pace = random.pick([0.2, 0.2, 0.35, 0.7]);
-    const leaderShare = isFragile ? 0 : random.pick([0.4, 0.6]);
-    let away: (readonly [node: string | null, until: number])[] = [];
-    let hasDeposed = false;
-    for (let at = 0, end = 1.5 + 3 * pace; at < end; at += pace * logUniform(random, 0.1, 0.6)) {
-      const backAt = Math.min(...away.map(([, until]) => until));
-      const wasFull = away.filter(([, until]) => until > at).length >= maxAway;
-      if (wasFull) at = Math.min(...away.flatMap(([, until]) => (until > at ? until : [])));
-      away = away.filter(([, until]) => until > at);
-      const isLeader =
-        (at === 0 || backAt <= at) && !away.some(([node]) => node === null) && random.chance(leaderShare);
-      const free = victims.filter((role) => !away.some(([node]) => node === role));
-      const node = isLeader ? null : random.pick(free);
-      const way = random.pick(chosen);
-      // In some systems, closed connections end a leadership at once.
-      const ofLeader =
-        way === "reset" && at > 0 && random.chance(0.7) ? this.#between(0.2, 0.4) : this.#between(1.1, 2);
-      // If two can be away, one of them mostly misses what happens to the other, and an election too.
-      const isLong = maxAway > 1 && !away.some(([, until]) => until > at + 0.4);
-      const lasts = isLeader ? ofLeader : isLong ? this.#between(0.6, 1.4) : pace * logUniform(random, 0.4, 2);
-      // No step waits for what no earlier one brings about.
-      const event = hasDeposed ? "new-leader" : backAt <= at ? "catch-up" : null;
-      const when = event !== null && random.chance(0.3) ? ({ when: event } as const) : {};
-      hasDeposed = isLeader && limits.system.electsLeaders !== false;
-      this.#add(at, lasts, { ...this.#away(way, node), ...when });
-      away.push([node, at + lasts]);
-      if (random.chance(0.3)) this.#addAdminAction(at + this.#between(0, 0.2));
-    }
-    return this.#inOrder();
+/**
+ * Takes nodes out and lets them return in quick succession, so that each outage begins while the group still recovers
+ * from the last one. Elections then happen among nodes whose logs differ, and catch-ups are interrupted. A system that
+ * picks the wrong log, or mixes two of them, loses acknowledged writes or lets its replicas diverge.
+ *
+ * Most of these sequences are `successiveElections`, and the rest are `overlappingOutages`.
+ */
+export function churn(sequence: SequenceBuilder): readonly Fault[] {
+  const { random } = sequence;
+  const { system } = sequence.limits;
+
+  // Few kinds at a time go deeper than a constant mix (Groce et al., "Swarm Testing", 2012).
+  const supported = sequence.supported(allOutages);
+  const kindCount = random.integer(1, 2);
+  const kinds = Array.from({ length: kindCount }, () => random.pickWeighted(supported));
+
+  const canLoseEachLeader = system.needsSurvivor !== true && system.electsLeaders !== false;
+  if (canLoseEachLeader && random.chance(0.75)) return successiveElections(sequence, kinds);
+  return overlappingOutages(sequence, kinds);
+}
+
+/**
+ * Forces six to ten elections in a row. Each leader is out only until it is replaced. As soon as it begins to catch
+ * up, a random node is taken out, and then the new leader. So nodes vote and lead with logs that are half repaired.
+ *
+ *   first leader    |-- out --| catches up
+ *   random node                 |-- out --|
+ *   second leader                 |-- out --| catches up
+ *   random node                               |-- out --|   and so on
+ */
+function successiveElections(sequence: SequenceBuilder, kinds: readonly OutageKind[]): readonly Fault[] {
+  const { random, roles } = sequence;
+  // A group of five can elect a leader while two nodes are out, so the second outage may last longer there.
+  const canMissElection = roles.length >= 5;
+  const canReset = sequence.supported([["reset", 1]]).length > 0;
+  const electionCount = random.integer(6, 10);
+
+  let startAt = 0;
+  for (let election = 0; election < electionCount; election += 1) {
+    // With any other kind than `reset`, each election would first wait for a timeout.
+    const leaderOutageKind = random.chance(0.7) && canReset ? "reset" : random.pick(kinds);
+    sequence.add(startAt, 2, { ...sequence.outageStep(leaderOutageKind, currentLeader), until: "new-leader" });
+
+    const secondLength = canMissElection ? logUniform(random, 0.15, 0.8) : sequence.between(0.1, 0.2);
+    const secondOutage = sequence.outageStep(random.pick(kinds), random.pick(roles));
+    sequence.add(startAt, secondLength, { ...secondOutage, when: "catch-up" });
+
+    startAt += logUniform(random, 0.02, 0.2);
   }
+  return sequence.finish();
+}
 
-  /** Each leader is away only until it is replaced. While it catches up, another node leaves, and then its successor. */
-  #relay(chosen: readonly Way[]): readonly Fault[] {
-    const { random } = this;
-    const canMissElection = this.#roles.length >= 5;
-    const canReset = this.#able([["reset", 1]]).length > 0;
-    for (let at = 0, left = random.integer(6, 10); left > 0; left -= 1, at += logUniform(random, 0.02, 0.2)) {
-      // Any other way takes a time-out for each election.
-      const way = random.chance(0.7) && canReset ? "reset" : random.pick(chosen);
-      this.#add(at, 2, { ...this.#away(way, null), until: "new-leader" });
-      const lasts = canMissElection ? logUniform(random, 0.15, 0.8) : this.#between(0.1, 0.2);
-      const next = this.#away(random.pick(chosen), random.pick(this.#roles));
-      this.#add(at, lasts, { ...next, when: "catch-up" });
-    }
-    return this.#inOrder();
+/** An outage that `overlappingOutages` has drawn. */
+interface Outage {
+  /** A role, or `currentLeader`. */
+  readonly role: string;
+  readonly endAt: number;
+}
+
+/**
+ * Takes out followers and leaders at random times, for two to four elections. At most a minority is out at once, or
+ * seldom one node more. Admin actions of the system, such as a compaction, come in between.
+ *
+ *   follower A   |------- out -------|      |- out -|
+ *   leader         |---------- out ----------|
+ *   follower B                        |-out-|        |- out -|
+ */
+function overlappingOutages(sequence: SequenceBuilder, kinds: readonly OutageKind[]): readonly Fault[] {
+  const { random, roles } = sequence;
+  const { system } = sequence.limits;
+  const minoritySize = Math.max(1, Math.floor((roles.length - 1) / 2));
+
+  // A node that is back has yet to catch up. So a system that needs survivors keeps a majority that never leaves.
+  const needsSurvivor = system.needsSurvivor === true;
+  const candidates = needsSurvivor ? random.shuffle(roles).slice(0, minoritySize) : roles.slice(1);
+  const mayLoseMajority = !needsSurvivor && random.chance(0.2);
+  const maxOutages = mayLoseMajority ? minoritySize + 1 : minoritySize;
+  // This factor stretches the gaps between the outages, and the lengths of the short ones.
+  const timeScale = random.pick([0.2, 0.2, 0.35, 0.7]);
+  const leaderChance = needsSurvivor ? 0 : random.pick([0.4, 0.6]);
+  const lastStartAt = 1.5 + 3 * timeScale;
+
+  let outages: Outage[] = [];
+  let lastStepDeposedLeader = false;
+  let now = 0;
+  while (now < lastStartAt) {
+    // If no further node may be out, wait for the next one to return.
+    const ongoing = outages.filter(({ endAt }) => endAt > now);
+    if (ongoing.length >= maxOutages) now = Math.min(...ongoing.map(({ endAt }) => endAt));
+    const hasNodeReturned = outages.some(({ endAt }) => endAt <= now);
+    outages = outages.filter(({ endAt }) => endAt > now);
+
+    // The leader is a target only at the start, or while a node that has just returned catches up from it.
+    const isOut = (role: string): boolean => outages.some((outage) => outage.role === role);
+    const mayTargetLeader = (now === 0 || hasNodeReturned) && !isOut(currentLeader);
+    const targetsLeader = mayTargetLeader && random.chance(leaderChance);
+    const role = targetsLeader ? currentLeader : random.pick(candidates.filter((candidate) => !isOut(candidate)));
+    const kind = random.pick(kinds);
+
+    // In some systems, closed connections end a leadership at once, so a brief reset is enough.
+    const isBriefReset = kind === "reset" && now > 0 && random.chance(0.7);
+    const lengthForLeader = isBriefReset ? sequence.between(0.2, 0.4) : sequence.between(1.1, 2);
+    // If two nodes can be out, one of them mostly stays out for long. It misses the other's outages, and an election.
+    const needsLongOutage = maxOutages > 1 && !outages.some(({ endAt }) => endAt > now + 0.4);
+    let length: number;
+    if (targetsLeader) length = lengthForLeader;
+    else if (needsLongOutage) length = sequence.between(0.6, 1.4);
+    else length = timeScale * logUniform(random, 0.4, 2);
+
+    const event = expectedEvent(lastStepDeposedLeader, hasNodeReturned);
+    const waitsForEvent = event !== null && random.chance(0.3);
+    const step = sequence.outageStep(kind, role);
+    sequence.add(now, length, waitsForEvent ? { ...step, when: event } : step);
+    outages.push({ role, endAt: now + length });
+    lastStepDeposedLeader = targetsLeader && system.electsLeaders !== false;
+
+    if (random.chance(0.3)) addAdminAction(sequence, now + sequence.between(0, 0.2));
+    now += timeScale * logUniform(random, 0.1, 0.6);
   }
+  return sequence.finish();
+}
 
-  /** A member leaves and joins again, while another one is away. */
-  change(): readonly Fault[] {
-    const { random } = this;
-    const [leaving = "", other = ""] = random.shuffle(this.#roles);
-    const kind = random.pick(["member-remove", "member-replace"] as const);
-    const way = random.pickWeighted<Way>(this.#able(ways));
-    const at = this.#between(0, 0.6);
-    this.#add(at, this.#between(0.3, 1), { kind, target: { by: "name", nodes: [leaving] } });
-    if (this.limits.system.needsSurvivor !== true)
-      this.#add(at * this.#between(0, 2), this.#between(0.5, 2), this.#away(way, other));
-    return this.#inOrder();
+/** The event that the earlier steps bring about, so that the next step can wait for it. Null if they cause none. */
+function expectedEvent(isLeaderDeposed: boolean, hasNodeReturned: boolean): "new-leader" | "catch-up" | null {
+  if (isLeaderDeposed) return "new-leader";
+  return hasNodeReturned ? "catch-up" : null;
+}
+
+/** Adds a step that runs one of the system's admin actions, if it offers any. */
+function addAdminAction(sequence: SequenceBuilder, startAt: number): void {
+  const { adminActions = [], system } = sequence.limits;
+  // An admin action may take a node down, which is too much for a system that needs survivors.
+  if (adminActions.length === 0 || system.needsSurvivor === true) return;
+
+  const action = sequence.random.pick(adminActions);
+  const target = { by: needsLeader[action.on] ? "leader" : "follower", group: sequence.layout.group } as const;
+  sequence.add(startAt, 0.5, { kind: "operation", name: action.name, target });
+}
+
+/**
+ * Removes or replaces one member while another one is out. The node that is out may miss the change, so the nodes
+ * disagree on who the members are. A system that then counts a quorum among the wrong members can elect two leaders,
+ * or lose writes.
+ *
+ *   one member        |-- removed or replaced --|
+ *   another member  |------------ out ------------|    begins before or after the change
+ */
+export function memberChangeDuringOutage(sequence: SequenceBuilder): readonly Fault[] {
+  const { random } = sequence;
+  const [leavingRole = "", outageRole = ""] = random.shuffle(sequence.roles);
+  const changeKind = random.pick(["member-remove", "member-replace"] as const);
+  const outageKind = sequence.drawOutageKind(allOutages);
+
+  const changeAt = sequence.between(0, 0.6);
+  const changeLength = sequence.between(0.3, 1);
+  sequence.add(changeAt, changeLength, { kind: changeKind, target: { by: "name", nodes: [leavingRole] } });
+
+  if (sequence.limits.system.needsSurvivor !== true) {
+    const outageAt = changeAt * sequence.between(0, 2);
+    const outageLength = sequence.between(0.5, 2);
+    sequence.add(outageAt, outageLength, sequence.outageStep(outageKind, outageRole));
   }
+  return sequence.finish();
+}
 
-  /**
-   * A clock is wrong, perhaps while the leader is cut off. Its lease seems too long if its own clock goes back or is
-   * slow, or if those of the others go forward or are fast. An offset shortly after the cut meets a lease that has begun.
-   */
-  wrongClock(kind: string, isWithAbsence: boolean): readonly Fault[] {
-    const { random, limits } = this;
-    const [leader = "", ...others] = this.#roles;
-    const isAway = isWithAbsence && others.length >= 2;
-    const sign = isAway && limits.system.needsSurvivor === true ? -1 : random.pick([-1, 1]);
-    const nodes = !isAway ? [random.pick(this.#roles)] : sign < 0 ? [leader] : others;
-    const target = { by: "name", nodes } as const;
-    const { clockTolerance, timing } = limits.system;
-    const lease = (timing.leaseMs ?? 0) / this.#ms(1);
-    const second = 1_000 / this.#ms(1);
-    // A slow clock stretches the lease. Hours would only end sessions and expire data.
-    const lasts = Math.max(this.#between(2.2, 3), 2.5 * lease, second);
-    const offset_ms = sign * offsetWithin(this.#ms(lasts) * logUniform(random, 1, 30) + 100, clockTolerance);
-    const moves: Readonly<Record<string, Move>> = {
-      "clock-jump": { kind: "clock-jump", target, offset_ms },
-      "clock-strobe": { kind: "clock-strobe", target, offset_ms, period_ms: random.integer(150, 250) },
-      "clock-drift": { kind: "clock-drift", target, ms_per_s: sign * random.integer(500, 900) },
-    };
-    const isAfterCut = isAway && kind === "clock-jump" && random.chance(0.7);
-    const [movedAt, cutAt] = isAfterCut ? [this.#between(0.03, 0.15), 0] : [0, this.#between(0.2, 0.5)];
-    this.#add(
-      movedAt,
-      cutAt + lasts,
-      moves[kind] ?? { kind: "clock-rate", target, rate: rateWithin(sign, clockTolerance) },
-    );
-    if (isAway) this.#add(cutAt, lasts, this.#away(random.pick(cutModes), leader));
-    return this.#inOrder();
-  }
+/**
+ * Makes clocks wrong with a fault of this `kind`. With `withPartition`, the leader is also cut off, if its group has
+ * three members or more. Otherwise one random node gets the wrong clock, and nothing else happens.
+ *
+ *   clocks          |--------------- wrong ---------------|
+ *   leader's links      |-------------- cut --------------|
+ *
+ * A lease seems too long to the leader if its own clock goes back or is slow. It ends too early for the followers if
+ * their clocks go forward or are fast. Either way they may elect a new leader while the old one still trusts its
+ * lease, and serves stale reads. A jump mostly comes just after the cut, because it misleads only about a lease that
+ * has already begun.
+ */
+export function wrongClock(sequence: SequenceBuilder, kind: string, withPartition: boolean): readonly Fault[] {
+  const { random, roles } = sequence;
+  const { system } = sequence.limits;
+  const [leader = "", ...followers] = roles;
+  const cutsOffLeader = withPartition && followers.length >= 2;
 
-  #addAdminAction(at: number): void {
-    const { adminActions = [], system } = this.limits;
-    // A system that needs survivors may take a node down for such an action.
-    if (adminActions.length === 0 || system.needsSurvivor === true) return;
-    const { name, on } = this.random.pick(adminActions);
-    const target = { by: needsLeader[on] ? "leader" : "follower", group: this.layout.group } as const;
-    this.#add(at, 0.5, { kind: "operation", name, target });
-  }
+  // -1 sets a clock back or slows it, and 1 does the opposite. If survivors are needed, the followers are spared.
+  const direction = cutsOffLeader && system.needsSurvivor === true ? -1 : random.pick([-1, 1]);
+  let nodes: string[];
+  if (!cutsOffLeader) nodes = [random.pick(roles)];
+  else if (direction < 0) nodes = [leader];
+  else nodes = followers;
+  const target = { by: "name", nodes } as const;
 
-  /** The step that takes a role away. Null stands for whoever leads then. */
-  #away(way: Way, role: string | null): Move {
-    const { group } = this.layout;
-    const { random } = this;
-    const target = role === null ? ({ by: "leader", group } as const) : ({ by: "name", nodes: [role] } as const);
-    if (way === "pause-program") return { kind: way, target, program: random.integer(0, 5) };
-    if (way === "slow-call") return { kind: way, target, point: random.chance(0.8) ? "sync *" : "write *" };
-    if (way === "pause" || way === "kill" || way === "terminate") return { kind: way, target };
-    const mode = way === "one-way" ? random.pick(cutModes) : way;
-    if (role === null) return { kind: "partition", shape: "isolate-leader", mode, group, scope: "group" };
-    const peers = this.#roles.filter((peer) => peer !== role);
-    const both = [peers.map((peer) => `${role}>${peer}`), peers.map((peer) => `${peer}>${role}`)];
-    return this.#cut(way === "one-way" ? random.pick(both) : both.flat(), mode);
-  }
+  // A slow clock stretches the lease, so the fault lasts for several leases.
+  const leaseLength = (system.timing.leaseMs ?? 0) / sequence.toMs(1);
+  const oneSecond = 1_000 / sequence.toMs(1);
+  const length = Math.max(sequence.between(2.2, 3), 2.5 * leaseLength, oneSecond);
 
-  #able<W extends readonly [Way, number]>(all: readonly W[]): readonly W[] {
-    return all.filter(([way]) => canDo({ ...this.#away(way, null), ...pacedFor(1) }, this.limits));
-  }
+  // The offset is 1 to 30 times that length. An offset of hours would only end sessions and expire data.
+  const wantedOffsetMs = sequence.toMs(length) * logUniform(random, 1, 30) + 100;
+  const offset_ms = direction * offsetWithin(wantedOffsetMs, system.clockTolerance);
+  const stepsByKind: Readonly<Record<string, UntimedStep>> = {
+    "clock-jump": { kind: "clock-jump", target, offset_ms },
+    "clock-strobe": { kind: "clock-strobe", target, offset_ms, period_ms: random.integer(150, 250) },
+    "clock-drift": { kind: "clock-drift", target, ms_per_s: direction * random.integer(500, 900) },
+  };
+  const clockStep = stepsByKind[kind] ?? {
+    kind: "clock-rate",
+    target,
+    rate: rateWithin(direction, system.clockTolerance),
+  };
 
-  readonly #cut = (links: string[], mode: CutMode): Move => ({ kind: "partition", shape: "custom", mode, links });
-  readonly #between = (low: number, high: number): number => low + (high - low) * this.random.unit();
-  readonly #ms = (elections: number): number =>
-    Math.min(this.limits.timeLimitMs, Math.ceil(elections * timeoutsPerElection * this.limits.electionTimeoutMs));
-
-  #add(at: number, lasts: number, move: Move): void {
-    const times = { ...pacedFor(Math.max(minStepMs, this.#ms(lasts))), start_ms: this.#ms(at) };
-    const step = {
-      ...move,
-      ...times,
-      series: this.series,
-      election_ms: timeoutsPerElection * this.limits.electionTimeoutMs,
-    };
-    if (canDo(step, this.limits)) this.#steps.push(step);
-  }
-
-  #inOrder(): readonly Fault[] {
-    const steps = this.#steps.toSorted((one, other) => (one.start_ms ?? 0) - (other.start_ms ?? 0));
-    return this.random.chance(idle.chance)
-      ? steps.map((step, at) => (at === 0 ? { ...step, idle_ms: idle.ms } : step))
-      : steps;
-  }
+  const jumpsAfterCut = cutsOffLeader && kind === "clock-jump" && random.chance(0.7);
+  const clockFaultAt = jumpsAfterCut ? sequence.between(0.03, 0.15) : 0;
+  const cutAt = jumpsAfterCut ? 0 : sequence.between(0.2, 0.5);
+  sequence.add(clockFaultAt, cutAt + length, clockStep);
+  if (cutsOffLeader) sequence.add(cutAt, length, sequence.outageStep(random.pick(cutModes), leader));
+  return sequence.finish();
 }

@@ -9,7 +9,7 @@ import { whyDisksMustBeSpared } from "../../faults/planning.js";
 import { namesOf, avoidFinishedJobs } from "../../faults/roles.js";
 import { drawn, limitsOf, parseBuiltIn, problemsOf, systemWith } from "../../testing/schedule-limits.js";
 import { drawTimetable } from "../timetable/slots.js";
-import { one as template } from "../timetable/templates.js";
+import { singleFault as template } from "../timetable/templates.js";
 
 const tiers = ["master", "master", "master", "volume", "volume", "volume", "filer", "s3"];
 const services = Object.fromEntries(tiers.map((tier, at) => [`n${at + 1}`, tier]));

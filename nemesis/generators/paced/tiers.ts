@@ -1,43 +1,83 @@
-// Services of different tiers are no replicas of each other. So each tier gets rounds of faults of its own.
+// Spreads a round of faults over the tiers of a system.
+//
+// A compose file may hold services of different sorts, such as three metadata servers and six storage servers. Each
+// sort is a *tier*, and only the nodes of one tier are replicas of each other. Faults with random targets would mostly
+// hit the largest tier, and a minority of all nodes might be a whole tier. So each tier gets a round of its own, and
+// one more round has the faults that concern the whole group, such as those against its leader. The rounds take turns.
 import { needsLeader, type GroupLayout } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { definitionOf, type Fault } from "../../faults/index.js";
 import { tiersOf } from "../../faults/view.js";
+import type { Disturbance } from "./common.js";
 
-/** Draws one round against a group. Each inner list is one fault, or the steps of one sequence. */
-type DrawRound = (limits: ScheduleLimits, group: GroupLayout, random: Random) => readonly (readonly Fault[])[];
+/** Draws one round against a group, or against one tier as if that were a group. */
+type DrawRound = (limits: ScheduleLimits, group: GroupLayout, random: Random) => readonly Disturbance[];
 
-/** A slow system gets only a few faults in each tier, so power cuts and crash points come first. */
-const rankOf = ([first]: readonly Fault[]): number =>
-  first?.kind === "crash-point" ? ("power_cut" in first ? 0 : 1) : 2;
+/** Draws the round of a group. If the group has only one tier, that is just what `drawRound` returns. */
+export function drawAcrossTiers(
+  limits: ScheduleLimits,
+  group: GroupLayout,
+  random: Random,
+  drawRound: DrawRound,
+): readonly Disturbance[] {
+  const tiers = tiersOf(group, limits.system.services);
+  if (tiers.length === 1) return drawRound(limits, group, random);
 
-/** The round of a group. If it has tiers, they take turns with each other, and with faults that span all of them. */
-export function byTiers(limits: ScheduleLimits, group: GroupLayout, random: Random, draw: DrawRound) {
+  const rounds = random.shuffle(tiers).map((tier) => drawForTier(limits, tier, random, drawRound));
+
+  // A minority of all nodes may be a whole tier, which a system that needs survivors must not lose.
+  if (limits.system.needsSurvivor !== true) {
+    const { adminActions = [] } = limits;
+    const actionsOfGroup = adminActions.filter(({ on, nodes }) => needsLeader[on] || !nodes);
+    const round = drawRound({ ...limits, adminActions: actionsOfGroup }, group, random);
+    rounds.push(round.filter((faults) => faults.every((fault) => concernsWholeGroup(fault, tiers))));
+  }
+  return interleave(rounds);
+}
+
+function drawForTier(limits: ScheduleLimits, tier: GroupLayout, random: Random, drawRound: DrawRound): Disturbance[] {
   const { system, adminActions = [] } = limits;
-  const tiers = tiersOf(group, system.services);
-  if (tiers.length === 1) return draw(limits, group, random);
-  const ofTiers = random.shuffle(tiers).map((tier) => {
-    const offered = adminActions.filter(
-      ({ on, nodes }) => !needsLeader[on] && tier.members.every((one) => nodes?.includes(one)),
-    );
-    // No plan knows which tier has the leader, so these faults name their nodes.
-    const own = { ...limits, system: { ...system, electsLeaders: false }, adminActions: offered };
-    const round = draw(own, tier, random.fork(`tier of ${tier.members[0]}`));
-    return round
-      .filter((unit) => !unit.some((one) => definitionOf(one, limits.kinds).layer === "clients"))
-      .map((unit) => unit.map((one) => (one.series ? { ...one, series: `${one.series}, ${tier.members[0]}` } : one)))
-      .toSorted((one, other) => rankOf(one) - rankOf(other));
-  });
-  const spansTiers = (fault: Fault): boolean =>
-    fault.kind === "late-answers"
-      ? tiers.some(({ members }) => members.length >= 3)
-      : !["crash-point", "left-behind"].includes(fault.kind) ||
-        "operation" in fault ||
-        ("target" in fault && fault.target.by === "leader");
-  const whole = { ...limits, adminActions: adminActions.filter(({ on, nodes }) => needsLeader[on] || !nodes) };
-  // A minority of all nodes may be a whole tier.
-  const ofAll = system.needsSurvivor === true ? [] : draw(whole, group, random).filter((one) => one.every(spansTiers));
-  const placed = [...ofTiers, ofAll].flatMap((round) => round.map((unit, place) => ({ unit, place })));
-  return placed.toSorted((one, other) => one.place - other.place).map(({ unit }) => unit);
+  const [firstNode] = tier.members;
+
+  const actionsOfTier = adminActions.filter(
+    ({ on, nodes }) => !needsLeader[on] && tier.members.every((member) => nodes?.includes(member)),
+  );
+  // No plan knows which tier has the leader. So the tier is treated as leaderless, and its faults name their nodes.
+  const tierLimits = { ...limits, system: { ...system, electsLeaders: false }, adminActions: actionsOfTier };
+  const round = drawRound(tierLimits, tier, random.fork(`tier of ${firstNode}`));
+
+  const targetsClients = (fault: Fault): boolean => definitionOf(fault, limits.kinds).layer === "clients";
+  // Each tier draws the same names for its sequences, so the name of a node tells them apart.
+  const withUniqueSeries = (fault: Fault): Fault =>
+    fault.series ? { ...fault, series: `${fault.series}, ${firstNode}` } : fault;
+  return round
+    .filter((faults) => !faults.some(targetsClients))
+    .map((faults) => faults.map(withUniqueSeries))
+    .toSorted((one, other) => rankOf(one) - rankOf(other));
+}
+
+/** A slow system gets only a few faults in each tier. So power cuts at crash points come first, and then kills there. */
+function rankOf([firstFault]: Disturbance): number {
+  if (firstFault?.kind !== "crash-point") return 2;
+  return "power_cut" in firstFault ? 0 : 1;
+}
+
+/** Whether a fault belongs in the round of the whole group. The tiers' own rounds cover the crashes of single nodes. */
+function concernsWholeGroup(fault: Fault, tiers: readonly GroupLayout[]): boolean {
+  // Late answers need a leader that the other nodes of its tier can replace.
+  if (fault.kind === "late-answers") return tiers.some(({ members }) => members.length >= 3);
+  if (fault.kind !== "crash-point" && fault.kind !== "left-behind") return true;
+
+  const isDuringAdminAction = "operation" in fault;
+  const targetsLeader = "target" in fault && fault.target.by === "leader";
+  return isDuringAdminAction || targetsLeader;
+}
+
+/** Takes the first disturbance of each round, then the second of each, and so on. */
+function interleave(rounds: readonly (readonly Disturbance[])[]): readonly Disturbance[] {
+  return rounds
+    .flatMap((round) => round.map((disturbance, index) => ({ disturbance, index })))
+    .toSorted((one, other) => one.index - other.index)
+    .map(({ disturbance }) => disturbance);
 }

@@ -1,74 +1,97 @@
-// The preset `upgrade`: a rolling upgrade, with paced faults while the versions are mixed (docs/upgrades.md).
+// The preset `upgrade`: a rolling upgrade with paced faults (docs/upgrades.md).
+//
+// The nodes get the new version one by one, in a random order. Bugs of an upgrade show while the versions are mixed,
+// when a node must follow a leader of the other version, or catch up from one. So after each node but the last, kills,
+// pauses and partitions force elections and catch-ups. With three nodes:
+//
+//   upgrade n2, faults, upgrade n3, faults, upgrade n1, one last restart
 import { UnsupportedFault, type NodeName } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import type { Fault, Target } from "../../faults/index.js";
 import { withoutLeader } from "../../faults/leaderless.js";
-import { canDo, requirementsBeyondPace, pacedFor } from "./common.js";
-import type { Nemesis } from "../nemesis.js";
 import { cutInGroup } from "../../faults/partitions.js";
+import type { Nemesis } from "../nemesis.js";
+import { canInject, pacedFor, waivedForPacedFaults } from "./common.js";
 
 export const upgrade = {
   name: "upgrade",
   description:
     "Replaces the nodes one by one with each version of `--upgrade-to`. Kills, pauses and partitions happen while the versions are mixed. See [upgrades](upgrades.md).",
-  // Snapshots then pass between the versions.
+  // With small thresholds the system takes snapshots often, so snapshots pass between the versions too.
   drawsThresholds: true,
   draw: (seed, limits) => ({ timing: "paced", faults: drawUpgrade(limits, createRandom(seed, "nemesis")) }),
-  requirementsBeyond: requirementsBeyondPace,
+  requirementsBeyond: waivedForPacedFaults,
 } as const satisfies Nemesis;
 
-/** Each mix of versions serves for a moment. The time limit drops none of these faults. */
-const paced = { ...pacedFor(500), quiet_before_ms: 500 } as const;
+/** Each mix of versions serves for a moment before the next fault. No fault of this preset is droppable. */
+const timing = { ...pacedFor(500), quiet_before_ms: 500 } as const;
 
-const named = (...nodes: readonly NodeName[]): Target => ({ by: "name", nodes });
+const targetNode = (node: NodeName): Target => ({ by: "name", nodes: [node] });
 
 function drawUpgrade(limits: ScheduleLimits, random: Random): readonly Fault[] {
-  const { upgradeTo: steps = [], nodes, groups, capabilities, timeLimitMs, system } = limits;
-  if (steps.length === 0) throw new Error("--nemesis upgrade needs a version: add --upgrade-to VERSION");
+  const { upgradeTo: versions = [], nodes, groups, capabilities, timeLimitMs, system } = limits;
+  if (versions.length === 0) throw new Error("--nemesis upgrade needs a version: add --upgrade-to VERSION");
   if (!capabilities.upgrade.able)
     throw new UnsupportedFault(`--upgrade-to: the cluster cannot do it: ${capabilities.upgrade.reason}`);
   if (system.needsSurvivor === true && groups.some(({ members }) => members.length < 3))
     throw new Error("an upgrade stops nodes, and this system needs survivors: give each group three or more");
-  const mixes = steps.length * (nodes.length - 1);
+
   // A fault and its recovery take about twice its length and a second. So does the upgrade of a node.
-  const perMix = Math.max(1, Math.floor(timeLimitMs / mixes / (2 * absenceMs(limits) + 1_000)) - 1);
-  const rolled = steps.flatMap((to) =>
-    random.shuffle(nodes).flatMap((node, at, order): readonly Fault[] => {
-      const old: readonly NodeName[] = order.slice(at + 1);
-      const between: Fault[] = [];
-      while (old.length > 0 && between.length < perMix) between.push(...disturbances(node, old, limits, random));
-      return [{ kind: "upgrade-node", ...paced, target: named(node), to }, ...between.slice(0, perMix)];
-    }),
-  );
-  // The new version must also read what it has made of the old files.
-  return [...rolled, { kind: "kill", ...paced, target: named(random.pick(nodes)) }];
+  const msPerFault = 2 * leaderOutageMs(limits) + 1_000;
+  const mixedPhaseCount = versions.length * (nodes.length - 1);
+  const faultsPerPhase = Math.max(1, Math.floor(timeLimitMs / mixedPhaseCount / msPerFault) - 1);
+
+  const faults: Fault[] = [];
+  for (const version of versions) {
+    const order = random.shuffle(nodes);
+    for (const [index, node] of order.entries()) {
+      faults.push({ kind: "upgrade-node", ...timing, target: targetNode(node), to: version });
+
+      const oldNodes = order.slice(index + 1);
+      const whileMixed: Fault[] = [];
+      while (oldNodes.length > 0 && whileMixed.length < faultsPerPhase)
+        whileMixed.push(...drawFaultsWhileMixed(node, oldNodes, limits, random));
+      faults.push(...whileMixed.slice(0, faultsPerPhase));
+    }
+  }
+
+  // After a restart, the new version must also read what it has made of the old files.
+  faults.push({ kind: "kill", ...timing, target: targetNode(random.pick(nodes)) });
+  return faults;
 }
 
-/** A leader that is away for this long is replaced. */
-const absenceMs = ({ system, electionTimeoutMs, timeLimitMs }: ScheduleLimits): number =>
+/** A leader that is out for this long is replaced. */
+const leaderOutageMs = ({ system, electionTimeoutMs, timeLimitMs }: ScheduleLimits): number =>
   Math.min(timeLimitMs, 2 * Math.max(system.timing.leaseMs ?? 0, electionTimeoutMs));
 
-/** Makes the versions elect each other, and catch up from each other. The first fault targets a leader. */
-function disturbances(
-  fresh: NodeName,
-  old: readonly NodeName[],
+/**
+ * Makes the versions elect each other, and catch up from each other. Outages of the leader alternate with kills of
+ * the node that was just upgraded and of an old one. A group of one or two gets only those kills.
+ */
+function drawFaultsWhileMixed(
+  upgradedNode: NodeName,
+  oldNodes: readonly NodeName[],
   limits: ScheduleLimits,
   random: Random,
 ): readonly Fault[] {
   const kills = random
-    .shuffle([fresh, random.pick(old)])
-    .map((node): Fault => ({ kind: "kill", ...paced, target: named(node) }));
-  const layout = limits.groups.find(({ members }) => members.includes(fresh));
+    .shuffle([upgradedNode, random.pick(oldNodes)])
+    .map((node): Fault => ({ kind: "kill", ...timing, target: targetNode(node) }));
+  const layout = limits.groups.find(({ members }) => members.includes(upgradedNode));
   if (layout === undefined || layout.members.length < 3) return kills;
+
   const { group } = layout;
-  const long = { ...paced, for_ms: absenceMs(limits) };
-  const ofLeader: readonly Fault[] = [
-    { kind: "kill", ...long, target: { by: "leader", group } },
-    { kind: "pause", ...long, target: { by: "leader", group } },
-    { kind: "partition", ...long, ...cutInGroup("isolate-leader", random.pick(["stall", "drop"]), group) },
+  const outageTiming = { ...timing, for_ms: leaderOutageMs(limits) };
+  const leaderOutages: readonly Fault[] = [
+    { kind: "kill", ...outageTiming, target: { by: "leader", group } },
+    { kind: "pause", ...outageTiming, target: { by: "leader", group } },
+    { kind: "partition", ...outageTiming, ...cutInGroup("isolate-leader", random.pick(["stall", "drop"]), group) },
   ];
-  const able = ofLeader.filter((one) => canDo(one, limits));
-  const inTurn = [...random.shuffle(able).flatMap((one) => [one, ...kills.splice(0, 1)]), ...kills];
-  return limits.system.electsLeaders === false ? withoutLeader(inTurn, layout, random) : inTurn;
+  const supportedOutages = random.shuffle(leaderOutages.filter((fault) => canInject(fault, limits)));
+
+  const faults: Fault[] = [];
+  for (const outage of supportedOutages) faults.push(outage, ...kills.splice(0, 1));
+  faults.push(...kills);
+  return limits.system.electsLeaders === false ? withoutLeader(faults, layout, random) : faults;
 }

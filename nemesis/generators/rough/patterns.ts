@@ -1,308 +1,241 @@
-// Rough faults come in rounds. Each round is a pattern that is hard for any protocol with leaders and
-// votes, and names no type of message. "Leader" means the node that sends most.
-//
-// Durations come from lists, because powers differ between releases of Node.js.
-import type { Random } from "../../../common/index.js";
-import { roleName } from "../../faults/roles.js";
-import { shapeNamed } from "../../faults/partition-shapes.js";
-import type { Fault, PartitionShape, Target } from "../../faults/index.js";
+// The patterns of rough faults (docs/maelstrom.md#rough-faults). A pattern fills one round with faults that are hard
+// for any protocol with leaders and votes, without naming any of its messages. Some patterns add a *trigger*, a fault
+// that waits for a message (nemesis/triggers.ts). `round.ts` has the building blocks, and `rounds.ts` deals the
+// patterns to the rounds. A pattern that needs a kind of fault which the run may not use falls back to another.
+import type { Fault } from "../../faults/index.js";
 import type { Trigger } from "../../triggers.js";
+import {
+  cutOffLeader,
+  deposeLeader,
+  drawAllowedKind,
+  drawElectionsMs,
+  drawFaultOfKind,
+  drawHopsMs,
+  drawPartition,
+  fillRound,
+  leaderTarget,
+  minoritySize,
+  onRareMessage,
+  slowLinks,
+  splitCluster,
+  timesWithin,
+  type Round,
+} from "./round.js";
 
-export interface Round {
-  readonly random: Random;
-  readonly nodes: number;
-  /** The kinds of faults that it may use; at least one. */
-  readonly kinds: readonly string[];
-  readonly fromMs: number;
-  readonly toMs: number;
-  /** A guess of the time that the program needs to replace a leader. */
-  readonly electionMs: number;
-  /** The time of one message. */
-  readonly hopMs: number;
-}
-
-interface Drawn {
+/** What a pattern draws for one round: at least one fault, and at most one trigger. */
+interface RoundSchedule {
   readonly faults: readonly Fault[];
   readonly triggers: readonly Trigger[];
 }
 
-/** Draws at least one fault, and at most one trigger. */
-type Pattern = (round: Round) => Drawn;
-type Times = Pick<Fault, "at_ms" | "for_ms" | "glitch">;
+type Pattern = (round: Round) => RoundSchedule;
 
-const leader: Target = { by: "leader", group: 0 };
-const latestMessageMs = 3_000;
-
-/** From 0.7 to 1.4 times one of these numbers of election times, in ms. */
-const elections = ({ random, electionMs }: Round, ...counts: readonly number[]): number =>
-  Math.max(1, Math.round(random.pick(counts) * electionMs * (0.7 + 0.7 * random.unit())));
-
-const during = ({ toMs }: Round, atMs: number, forMs: number): Times => ({
-  at_ms: atMs,
-  for_ms: Math.min(forMs, toMs - atMs),
-  glitch: true,
-});
-
-/** Fills the round with faults. `gapMs` gives the time from the start of one to the start of the next. */
-function repeated(round: Round, faultAt: (atMs: number) => Fault, gapMs: (last: Fault) => number): readonly Fault[] {
-  const faults: Fault[] = [];
-  for (let atMs = round.fromMs; atMs < round.toMs;) {
-    const fault = faultAt(atMs);
-    faults.push(fault);
-    atMs += gapMs(fault);
-  }
-  return faults;
-}
-
-/** One of the wanted kinds that the round may use. */
-const oneOf = <Kind extends string>({ random, kinds }: Round, ...wanted: readonly Kind[]): Kind | undefined =>
-  random.shuffle(wanted).find((kind) => kinds.includes(kind));
-
-const modeOf = ({ random }: Round) => (random.chance(0.7) ? "drop" : "stall");
-const minorityOf = ({ nodes }: Round): number => Math.max(1, Math.floor((nodes - 1) / 2));
-
-function partition(round: Round, times: Times, ...shapes: readonly PartitionShape[]): Fault {
-  const shape = round.random.shuffle(shapes).find((one) => shapeNamed(one).minMembers <= round.nodes) ?? "halves";
-  return { kind: "partition", ...times, shape, mode: modeOf(round), group: 0, scope: "group" };
-}
-
-/** Leaves the leader alone, or more often just one node short of a majority. */
-function cutOffLeader(round: Round, times: Times): Fault {
-  const size = round.random.chance(0.7) ? Math.floor(round.nodes / 2) : 1;
-  return size === 1 ? partition(round, times, "isolate-leader") : split(round, times, size);
-}
-
-/** A partition with `size` nodes on the leader's side. */
-function split(round: Round, times: Times, size: number): Fault {
-  const roles = Array.from({ length: round.nodes }, (_, at) => roleName({ group: 0, place: at + 1 }));
-  const links = roles
-    .slice(0, size)
-    .flatMap((one) => roles.slice(size).flatMap((other) => [`${one}>${other}`, `${other}>${one}`]));
-  return { kind: "partition", ...times, series: `at ${times.at_ms}`, shape: "custom", mode: modeOf(round), links };
-}
-
-/** The messages overtake each other, and some arrive long after the fault. */
-function slowLinks(times: Times, meanMs: number, target: Target = { by: "all" }): Fault {
-  const latencyMs = Math.min(meanMs, latestMessageMs / 2);
-  return { kind: "latency", ...times, target, latency_ms: latencyMs, jitter_ms: latencyMs - 1 };
-}
-
-/** A fault of this kind. Most target the leader. */
-export function anyFault(round: Round, kind: string, atMs: number, forMs: number): Fault {
-  const { random, nodes } = round;
-  const times = during(round, atMs, forMs);
-  const targetsLeader = random.chance(0.55);
-  if (kind === "partition")
-    return targetsLeader
-      ? cutOffLeader(round, times)
-      : partition(
-          round,
-          times,
-          "isolate-one",
-          "halves",
-          "bridge",
-          "random-graph",
-          "one-way-in",
-          "one-way-out",
-          "majorities-ring",
-        );
-  const target: Target = targetsLeader ? leader : { by: "random", count: random.integer(1, nodes) };
-  if (kind === "packet-loss") return { kind, ...times, target, percent: random.pick([10, 30, 60]) };
-  if (kind !== "latency") return { kind, ...times, target };
-  return slowLinks(times, elections(round, 0.1, 0.5, 1, 3), target);
-}
-
-/** Takes the leader away for long enough that the others elect a new one. It leaves the links intact, for triggers. */
-function depose(round: Round, atMs: number): Fault {
-  const kind = oneOf(round, "pause", "kill", "power-cut");
-  const times = during(round, atMs, elections(round, 1.2));
-  return kind === undefined ? cutOffLeader(round, times) : { kind, ...times, target: leader };
-}
-
-/** A trigger for the whole round. An election comes first in a run, so its messages have the first places. */
-const onRareMessage = (round: Round, ...places: readonly number[]) =>
-  ({
-    on: { place: round.random.pick(places), quiet_ms: elections(round, 0.45) },
-    what: "sent",
-    target: "sender",
-    from_ms: round.fromMs,
-    to_ms: round.toMs,
-    skips: 0,
-    mode: modeOf(round),
-    times: Math.ceil((3 * (round.toMs - round.fromMs)) / round.electionMs),
-  }) as const;
-
-const hops = ({ random, hopMs }: Round, ...counts: readonly number[]): number => random.pick(counts) * hopMs;
-
-/** Faults of a few kinds that overlap, and perhaps a trigger of any sort. */
-function storm(round: Round): Drawn {
+/** Random faults of a few kinds that overlap, and perhaps a trigger on any rare message. */
+function randomOverlaps(round: Round): RoundSchedule {
   const { random } = round;
   const kinds = random.shuffle(round.kinds).slice(0, random.integer(2, 5));
-  const gap = random.pick([0.5, 1, 2]);
-  const faults = repeated(
+  const typicalGapInElections = random.pick([0.5, 1, 2]);
+  const faults = fillRound(
     round,
-    (atMs) => anyFault(round, random.pick(kinds), atMs, elections(round, 0, 0.1, 0.5, 1, 2, 2, 4, 10)),
-    () => elections(round, gap / 4, gap, 2 * gap),
+    (atMs) => drawFaultOfKind(round, random.pick(kinds), atMs, drawElectionsMs(round, 0, 0.1, 0.5, 1, 2, 2, 4, 10)),
+    () => drawElectionsMs(round, typicalGapInElections / 4, typicalGapInElections, 2 * typicalGapInElections),
   );
-  const kind = oneOf(round, "partition", "partition", "pause", "kill", "power-cut");
-  if (kind === undefined || random.chance(0.5)) return { faults, triggers: [] };
+
+  const triggerKind = drawAllowedKind(round, "partition", "partition", "pause", "kill", "power-cut");
+  if (triggerKind === undefined || random.chance(0.5)) return { faults, triggers: [] };
+
   const trigger: Trigger = {
     ...onRareMessage(round, 0, 1, 2, 3, 4, 5, 6, 7, 8),
     target: random.pick(["sender", "sender", "receiver"]),
     skips: random.integer(0, 2),
-    delay_ms: hops(round, 0, 0, 1.5, 4),
-    ...(kind === "partition" ? { do: "cut", way: random.pick(["out", "in"] as const) } : { do: kind }),
-    for_ms: elections(round, 0, 0.5, 1, 2),
+    delay_ms: drawHopsMs(round, 0, 0, 1.5, 4),
+    ...(triggerKind === "partition" ? { do: "cut", way: random.pick(["out", "in"] as const) } : { do: triggerKind }),
+    for_ms: drawElectionsMs(round, 0, 0.5, 1, 2),
   };
   return { faults, triggers: [trigger] };
 }
 
 /** Cuts off one leader after the other, so that an old and a new one both get requests. */
-function flips(round: Round): Drawn {
-  if (!round.kinds.includes("partition")) return storm(round);
-  const faults = repeated(
+function repeatedLeaderCuts(round: Round): RoundSchedule {
+  if (!round.kinds.includes("partition")) return randomOverlaps(round);
+
+  const faults = fillRound(
     round,
-    (atMs) => cutOffLeader(round, during(round, atMs, elections(round, 1.5, 3, 5))),
-    (last) => last.for_ms + elections(round, 0, 0.3, 1),
+    (atMs) => cutOffLeader(round, timesWithin(round, atMs, drawElectionsMs(round, 1.5, 3, 5))),
+    (previous) => previous.for_ms + drawElectionsMs(round, 0, 0.3, 1),
   );
   return { faults, triggers: [] };
 }
 
 /**
- * Cuts off each node a few messages after it takes a new role, and lets the one before it return.
- * So leaders take turns, and each leaves work half done.
+ * Cuts off each node a few messages after it takes a new role, and lets the one before it return. So leaders take
+ * turns, and each leaves entries that only a minority has.
  */
-function handOver(round: Round): Drawn {
+function handOver(round: Round): RoundSchedule {
   if (!round.kinds.includes("partition")) return restartAfterMessage(round);
+
   const trigger: Trigger = {
     ...onRareMessage(round, 2, 3, 3, 3, 3, 4, 5),
-    delay_ms: hops(round, 0, 1.5, 2.5, 4.5, 6.5, 10, 15, 25),
+    delay_ms: drawHopsMs(round, 0, 1.5, 2.5, 4.5, 6.5, 10, 15, 25),
     do: "cut",
-    companions: round.random.integer(0, minorityOf(round) - 1),
-    for_ms: elections(round, 4),
+    companions: round.random.integer(0, minoritySize(round) - 1),
+    for_ms: drawElectionsMs(round, 4),
     until_next: true,
   };
-  return { faults: [depose(round, round.fromMs)], triggers: [trigger] };
+  // One fault brings about the first election, and the trigger keeps them going.
+  return { faults: [deposeLeader(round, round.fromMs)], triggers: [trigger] };
 }
 
 /**
- * Restarts each node just after a rare message, which may have been a promise. The leader restarts too,
- * again and again. Its rivals hear each other late or never, so they ask for the same promise.
+ * Restarts each node just after a rare message, which may have been a vote. The leader restarts too, again and again.
+ * The candidates hear each other late or never, so they ask for the same vote. A node that has forgotten its vote
+ * then gives it twice.
  */
-function restartAfterMessage(round: Round): Drawn {
+function restartAfterMessage(round: Round): RoundSchedule {
   const { random, fromMs, toMs } = round;
-  const kind = oneOf(round, "kill", "power-cut");
-  if (kind === undefined) return storm(round);
-  const restarts = repeated(
+  const kind = drawAllowedKind(round, "kill", "power-cut");
+  if (kind === undefined) return randomOverlaps(round);
+
+  const leaderRestarts = fillRound(
     round,
-    (atMs) => ({ kind, ...during(round, atMs, elections(round, 0, 0.2, 0.4)), target: leader }),
-    () => elections(round, 3),
+    (atMs) => ({ kind, ...timesWithin(round, atMs, drawElectionsMs(round, 0, 0.2, 0.4)), target: leaderTarget }),
+    () => drawElectionsMs(round, 3),
   );
-  const trigger = { ...onRareMessage(round, 1, 2, 2, 2, 2, 3, 4), delay_ms: hops(round, 0, 0.5), do: kind, for_ms: 1 };
-  const times = during(round, fromMs, toMs - fromMs);
-  const apart = random.chance(0.7)
-    ? partition(round, times, "quorum-loss", "bridge")
-    : slowLinks(times, elections(round, 0.1, 0.2));
-  return { faults: [...(round.kinds.includes(apart.kind) ? [apart] : []), ...restarts], triggers: [trigger] };
+  const trigger: Trigger = {
+    ...onRareMessage(round, 1, 2, 2, 2, 2, 3, 4),
+    delay_ms: drawHopsMs(round, 0, 0.5),
+    do: kind,
+    for_ms: 1,
+  };
+
+  const wholeRound = timesWithin(round, fromMs, toMs - fromMs);
+  const linkFault = random.chance(0.7)
+    ? drawPartition(round, wholeRound, "quorum-loss", "bridge")
+    : slowLinks(wholeRound, drawElectionsMs(round, 0.1, 0.2));
+  const faults = round.kinds.includes(linkFault.kind) ? [linkFault, ...leaderRestarts] : leaderRestarts;
+  return { faults, triggers: [trigger] };
 }
 
-/** Leaders change while messages are late, so answers arrive when their question is out of date. */
-function lateAnswers(round: Round): Drawn {
+/** Changes leaders while messages are late, so that answers arrive when their request is out of date. */
+function lateAnswers(round: Round): RoundSchedule {
   const { random, kinds, fromMs, toMs } = round;
-  if (!kinds.includes("partition") || !kinds.includes("latency")) return storm(round);
-  const changes = repeated(
+  if (!kinds.includes("partition") || !kinds.includes("latency")) return randomOverlaps(round);
+
+  const leaderChanges = fillRound(
     round,
-    (atMs) => depose(round, atMs),
-    () => elections(round, 5),
+    (atMs) => deposeLeader(round, atMs),
+    () => drawElectionsMs(round, 5),
   );
-  if (random.chance(0.3))
-    return {
-      faults: [slowLinks(during(round, fromMs, toMs - fromMs), elections(round, 0.2, 0.4)), ...changes],
-      triggers: [],
-    };
-  // The node that has asked hears nothing, until the others have gone on without it.
-  const holds = {
+  if (random.chance(0.3)) {
+    const latency = slowLinks(timesWithin(round, fromMs, toMs - fromMs), drawElectionsMs(round, 0.2, 0.4));
+    return { faults: [latency, ...leaderChanges], triggers: [] };
+  }
+
+  // The receiver of an answer hears nothing, until the others have gone on without it.
+  const heldForMs = drawElectionsMs(round, 1.5, 3, 4);
+  const trigger: Trigger = {
+    ...onRareMessage(round, 2, 2, 4),
     target: "receiver",
     delay_ms: 0,
     do: "cut",
     mode: "stall",
-    for_ms: elections(round, 1.5, 3, 4),
-  } as const;
-  return { faults: changes, triggers: [{ ...onRareMessage(round, 2, 2, 4), ...holds, times: random.pick([1, 1, 3]) }] };
+    for_ms: heldForMs,
+    times: random.pick([1, 1, 3]),
+  };
+  return { faults: leaderChanges, triggers: [trigger] };
 }
 
-/** Some messages are very late, but too few for an election. So a request arrives long after its repetition. */
-function stragglers(round: Round): Drawn {
-  if (!round.kinds.includes("latency")) return storm(round);
-  const faults = repeated(
+/** Makes some messages very late, but too few to cause an election. So a request arrives long after its retry. */
+function stragglers(round: Round): RoundSchedule {
+  if (!round.kinds.includes("latency")) return randomOverlaps(round);
+
+  const faults = fillRound(
     round,
-    (atMs) => slowLinks(during(round, atMs, elections(round, 0.35)), elections(round, 2, 4)),
-    (last) => last.for_ms + elections(round, 0.35),
+    (atMs) => slowLinks(timesWithin(round, atMs, drawElectionsMs(round, 0.35)), drawElectionsMs(round, 2, 4)),
+    (previous) => previous.for_ms + drawElectionsMs(round, 0.35),
   );
   return { faults, triggers: [] };
 }
 
-/** A minority misses much, once or several times. Whenever it returns, the others lose their leader. */
-function absences(round: Round): Drawn {
+/**
+ * Lets a minority miss many writes, once or twice. Just as it returns, the others lose their leader, so a node with a
+ * short log may be elected.
+ */
+function laggingMinority(round: Round): RoundSchedule {
   const { random, nodes, fromMs, toMs } = round;
-  const kind = oneOf(round, "partition", "partition", "kill", "power-cut");
-  if (kind === undefined) return storm(round);
-  const everyMs = Math.ceil((toMs - fromMs) / random.pick([1, 2, 2]));
-  const awayAt = (atMs: number): Fault => {
-    const times = during(round, atMs, Math.ceil(0.6 * everyMs));
-    return kind === "partition"
-      ? split(round, times, nodes - minorityOf(round))
-      : { kind, ...times, target: { by: "random", count: minorityOf(round) } };
+  const kind = drawAllowedKind(round, "partition", "partition", "kill", "power-cut");
+  if (kind === undefined) return randomOverlaps(round);
+
+  const periodMs = Math.ceil((toMs - fromMs) / random.pick([1, 2, 2]));
+  const drawOutageAt = (atMs: number): Fault => {
+    const times = timesWithin(round, atMs, Math.ceil(0.6 * periodMs));
+    if (kind === "partition") return splitCluster(round, times, nodes - minoritySize(round));
+    return { kind, ...times, target: { by: "random", count: minoritySize(round) } };
   };
-  const aways = repeated(round, awayAt, () => everyMs);
-  const backMs = ({ at_ms, for_ms }: Fault): number =>
-    Math.min(toMs, at_ms + for_ms + Math.round(hops(round, 0, 0, 3))) - 1;
-  return { faults: aways.flatMap((away) => [away, depose(round, backMs(away))]), triggers: [] };
+
+  const faults: Fault[] = [];
+  for (const outage of fillRound(round, drawOutageAt, () => periodMs)) {
+    const returnMs = outage.at_ms + outage.for_ms + Math.round(drawHopsMs(round, 0, 0, 3));
+    faults.push(outage, deposeLeader(round, Math.min(toMs, returnMs) - 1));
+  }
+  return { faults, triggers: [] };
 }
 
 /**
- * Leaves the leader alone for most of the round, so that it collects requests which the others never see. Nothing else
- * happens, because some programs need long to recover. At its return, the new leader may fail, or all nodes may restart.
+ * Isolates the leader for most of the round, so that it collects requests which the others never see. Nothing else
+ * happens meanwhile, because some programs need long to recover. At its return, the new leader may fail, or all nodes
+ * may restart.
  */
-export function exile(round: Round): Drawn {
+export function longLeaderIsolation(round: Round): RoundSchedule {
   const { random, kinds, fromMs, toMs } = round;
-  if (!kinds.includes("partition")) return storm(round);
-  const away = partition(round, during(round, fromMs, Math.ceil(0.7 * (toMs - fromMs))), "isolate-leader");
-  const backMs = fromMs + away.for_ms;
-  if (random.chance(0.35)) return { faults: [away, depose(round, backMs - 1)], triggers: [] };
-  const kind = oneOf(round, "kill", "power-cut");
-  const atMs = backMs + elections(round, 0.2, 0.5);
-  if (kind === undefined || atMs >= toMs || random.chance(0.2)) return { faults: [away], triggers: [] };
-  return { faults: [away, { kind, ...during(round, atMs, 1), target: { by: "all" } }], triggers: [] };
+  if (!kinds.includes("partition")) return randomOverlaps(round);
+
+  const times = timesWithin(round, fromMs, Math.ceil(0.7 * (toMs - fromMs)));
+  const isolation = drawPartition(round, times, "isolate-leader");
+  const returnMs = fromMs + isolation.for_ms;
+  if (random.chance(0.35)) return { faults: [isolation, deposeLeader(round, returnMs - 1)], triggers: [] };
+
+  const kind = drawAllowedKind(round, "kill", "power-cut");
+  const restartAtMs = returnMs + drawElectionsMs(round, 0.2, 0.5);
+  if (kind === undefined || restartAtMs >= toMs || random.chance(0.2)) return { faults: [isolation], triggers: [] };
+
+  const restartOfAll: Fault = { kind, ...timesWithin(round, restartAtMs, 1), target: { by: "all" } };
+  return { faults: [isolation, restartOfAll], triggers: [] };
 }
 
-/** Often ends a round with a kill of most or all nodes, just after a message: what they acknowledged must be stored. */
-const withBlackout =
-  (pattern: Pattern): Pattern =>
-  (round) => {
+/**
+ * Extends a pattern, so that a round without a trigger often ends with a kill of most or all nodes, just after a
+ * message. Whatever they have acknowledged by then must be in their files.
+ */
+function withFinalCrash(pattern: Pattern): Pattern {
+  return (round) => {
     const { random, nodes, fromMs, toMs, electionMs } = round;
-    const drawn = pattern(round);
-    const kind = oneOf(round, "kill", "power-cut");
-    if (kind === undefined || drawn.triggers.length > 0 || random.chance(0.4)) return drawn;
-    const blackout: Trigger = {
+    const schedule = pattern(round);
+    const kind = drawAllowedKind(round, "kill", "power-cut");
+    if (kind === undefined || schedule.triggers.length > 0 || random.chance(0.4)) return schedule;
+
+    const finalCrash: Trigger = {
       ...onRareMessage(round, 0),
+      // Without a quiet time, a message of everyday traffic fires the trigger too.
       on: { place: random.pick([0, 4, 5, 6]), quiet_ms: 0 },
       from_ms: Math.max(fromMs, toMs - electionMs),
-      delay_ms: hops(round, 1.5, 2.5, 3.5),
+      delay_ms: drawHopsMs(round, 1.5, 2.5, 3.5),
       do: kind,
       companions: random.pick([Math.floor(nodes / 2), nodes - 1, nodes - 1]),
       for_ms: 1,
       times: 1,
     };
-    return { ...drawn, triggers: [blackout] };
+    return { ...schedule, triggers: [finalCrash] };
   };
+}
 
+/** The patterns with which the rounds of a run take turns. */
 export const patterns: readonly Pattern[] = [
-  storm,
-  flips,
+  randomOverlaps,
+  repeatedLeaderCuts,
   handOver,
   restartAfterMessage,
   lateAnswers,
   stragglers,
-  absences,
-].map(withBlackout);
+  laggingMinority,
+].map(withFinalCrash);

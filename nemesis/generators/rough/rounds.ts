@@ -1,12 +1,16 @@
-// Fills a load with rounds of rough faults. After each round the nodes get a quiet period, to show what it has done to
-// them.
-import { createRandom } from "../../../common/index.js";
-import { anyFault, exile, patterns, type Round } from "./patterns.js";
+// The nemesis of *rough faults* for Maelstrom programs (docs/maelstrom.md#rough-faults). Maelstrom's own faults are
+// slow and come one at a time. Rough faults are timed in elections and single messages, and they overlap.
+//
+// The load is divided into rounds. Each round is filled by one of the patterns of `patterns.ts`, and is followed by a
+// quiet period, in which the nodes can show what the faults have done to them.
+import { createRandom, type Random } from "../../../common/index.js";
+import type { Schedule } from "../../schedule.js";
 import { maxTriggers } from "../../triggers.js";
 import type { HuntNemesis } from "../nemesis.js";
-import type { Schedule } from "../../schedule.js";
+import { longLeaderIsolation, patterns } from "./patterns.js";
+import { drawFaultOfKind, type Round } from "./round.js";
 
-/** The `options` of a schedule that a cluster of programs reads. */
+/** The keys in the `options` of a schedule that a cluster of programs reads. */
 export const roughOptions = {
   /** If true, a kill becomes a pause until some node keeps state in a file. */
   killsNeedFiles: "kills_need_files",
@@ -15,15 +19,15 @@ export const roughOptions = {
 } as const;
 
 export interface RoughOptions extends Pick<Round, "kinds" | "hopMs"> {
-  /** Its label in the plan. */
+  /** The label of the nemesis in the plan. */
   readonly name: string;
-  /** Each round takes one of these that is short enough, or else the first. */
+  /** Guesses of the program's election time. Each round draws one that is short enough for the load, or the first. */
   readonly electionTimesMs: readonly [number, ...number[]];
   /** The kinds that the user has named. Each is drawn at least once. */
   readonly named: readonly string[];
   /** The last round ends with the load, so no later request helps the nodes to converge. */
   readonly endsInFault: boolean;
-  /** Each round is an exile. */
+  /** Each round only isolates the leader for a long time (`longLeaderIsolation`). */
   readonly isPlain?: boolean;
 }
 
@@ -31,42 +35,62 @@ export interface RoughOptions extends Pick<Round, "kinds" | "hopMs"> {
 export const defaultElectionMs = 300;
 /** A round with the quiet period after it, in election times. A run of 20 s then has room for every pattern. */
 export const electionsPerRound = 9.5;
+/** The share of that time which is quiet. */
 const quietShare = 0.25;
 /** In a very long run the election times get longer, because a plan holds only so many faults. */
-const maxElections = 4_000;
+const maxElectionsPerRun = 4_000;
 
 export const rough = (options: RoughOptions): HuntNemesis => ({
   name: options.name,
-  draw: (seed, { nodes, timeLimitMs }) => drawRough(seed, { ...options, nodes: nodes.length }, timeLimitMs),
+  draw: (seed, { nodes, timeLimitMs }) => drawRoughSchedule(seed, options, nodes.length, timeLimitMs),
 });
 
-function drawRough(seed: number, input: RoughOptions & Pick<Round, "nodes">, timeLimitMs: number): Schedule {
-  const { electionTimesMs, kinds, named, endsInFault } = input;
+function drawRoughSchedule(seed: number, options: RoughOptions, nodeCount: number, timeLimitMs: number): Schedule {
+  const { kinds, named } = options;
   if (kinds.length === 0) return { timing: "timetable", faults: [] };
+
   const random = createRandom(seed, "rough faults");
-  const rounds: Round[] = [];
-  for (let fromMs = Math.round(Math.min(2 * electionTimesMs[0], timeLimitMs / 5)); fromMs < timeLimitMs;) {
-    const fitting =
-      random.shuffle(electionTimesMs).find((ms) => 3 * electionsPerRound * ms <= timeLimitMs) ?? electionTimesMs[0];
-    const electionMs = Math.max(fitting, timeLimitMs / maxElections);
-    const wantedMs = Math.ceil(Math.max(electionsPerRound * electionMs, timeLimitMs / maxTriggers));
-    const isLast = fromMs + 1.5 * wantedMs > timeLimitMs;
-    const lengthMs = isLast ? timeLimitMs - fromMs : wantedMs;
-    const toMs = fromMs + (isLast && endsInFault ? lengthMs : Math.ceil(lengthMs * (1 - quietShare)));
-    rounds.push({ ...input, random: random.fork(`round ${rounds.length}`), fromMs, toMs, electionMs });
-    fromMs += lengthMs;
-  }
-  const order = input.isPlain === true ? [exile] : random.shuffle(patterns);
-  const drawn = rounds.flatMap((round, at) => order[at % order.length]?.(round) ?? []);
-  const faults = drawn.flatMap((one) => one.faults);
-  for (const kind of named.filter((one) => faults.every((fault) => fault.kind !== one))) {
+  const rounds = divideIntoRounds(random, options, nodeCount, timeLimitMs);
+  const order = options.isPlain === true ? [longLeaderIsolation] : random.shuffle(patterns);
+  const roundSchedules = rounds.flatMap((round, index) => order[index % order.length]?.(round) ?? []);
+  const faults = roundSchedules.flatMap((schedule) => schedule.faults);
+
+  const missingKinds = named.filter((kind) => faults.every((fault) => fault.kind !== kind));
+  for (const kind of missingKinds) {
     const round = random.pick(rounds);
-    faults.push(anyFault(round, kind, round.fromMs - 1, Math.ceil(round.electionMs)));
+    faults.push(drawFaultOfKind(round, kind, round.fromMs - 1, Math.ceil(round.electionMs)));
   }
+
   return {
     timing: "overlapping",
     faults: faults.toSorted((one, other) => one.at_ms - other.at_ms),
-    triggers: drawn.flatMap((one) => one.triggers),
+    triggers: roundSchedules.flatMap((schedule) => schedule.triggers),
     options: { [roughOptions.killsNeedFiles]: kinds.includes("kill") && !named.includes("kill") },
   };
+}
+
+/** Lays out the rounds of a load. The first begins when the nodes have had time to elect a leader. */
+function divideIntoRounds(random: Random, options: RoughOptions, nodeCount: number, timeLimitMs: number): Round[] {
+  const { electionTimesMs, kinds, hopMs, endsInFault } = options;
+  const [firstGuessMs] = electionTimesMs;
+  const allowsThreeRounds = (electionMs: number): boolean => 3 * electionsPerRound * electionMs <= timeLimitMs;
+
+  const rounds: Round[] = [];
+  let fromMs = Math.round(Math.min(2 * firstGuessMs, timeLimitMs / 5));
+  while (fromMs < timeLimitMs) {
+    const guessMs = random.shuffle(electionTimesMs).find(allowsThreeRounds) ?? firstGuessMs;
+    const electionMs = Math.max(guessMs, timeLimitMs / maxElectionsPerRun);
+
+    // Each round may add a trigger, so there are no more rounds than a plan has room for triggers.
+    const wantedMs = Math.ceil(Math.max(electionsPerRound * electionMs, timeLimitMs / maxTriggers));
+    // The last round takes all the remaining time, if less than half a round would be left after it.
+    const isLast = fromMs + 1.5 * wantedMs > timeLimitMs;
+    const lengthMs = isLast ? timeLimitMs - fromMs : wantedMs;
+    const busyMs = isLast && endsInFault ? lengthMs : Math.ceil(lengthMs * (1 - quietShare));
+
+    const roundRandom = random.fork(`round ${rounds.length}`);
+    rounds.push({ random: roundRandom, nodes: nodeCount, kinds, fromMs, toMs: fromMs + busyMs, electionMs, hopMs });
+    fromMs += lengthMs;
+  }
+  return rounds;
 }

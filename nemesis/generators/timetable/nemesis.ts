@@ -1,125 +1,158 @@
-// The nemeses that fill a fixed schedule from fault templates: most presets, and kinds that are asked for by name.
-import { createRandom, type Random } from "../../../common/index.js";
+// The nemeses whose faults begin at fixed times: most presets, and the kinds that a user names, as in
+// `--nemesis kill,partition`.
+//
+// Such a nemesis has a *mix*, a list of templates that each draw one disturbance (`templates.ts`, `presets.ts`). It
+// keeps those that the cluster can inject, and `slots.ts` deals them into the load. If the result is too weak to be
+// worth a run, it draws again from another random stream of the same seed.
 import { UnsupportedFault } from "../../../cluster/index.js";
-import { kindsOn, type Template } from "./templates.js";
+import { createRandom, type Random } from "../../../common/index.js";
 import type { ScheduleLimits } from "../../check-schedule.js";
 import { toleratedKinds } from "../../faults/clocks.js";
-import { builtInKinds, definitionOf, unseatsLeader, type Fault } from "../../faults/index.js";
-import { mixOfKinds, hasTemplate, keepsLeaders, presets, type Preset } from "./presets.js";
+import { builtInKinds, definitionOf, unseatsLeader, type Fault, type FaultDefinition } from "../../faults/index.js";
+import { ampleTimeLimitMs, type Nemesis } from "../nemesis.js";
+import { hasTemplate, mixOfKinds, presets, waiveLeaderChanges, type Preset } from "./presets.js";
 import { drawTimetable, fitsFewElections } from "./slots.js";
-import { amplyMs, type Nemesis } from "../nemesis.js";
+import { kindsOf, type Template } from "./templates.js";
 
 type Faults = readonly Fault[];
 
-/** Draws faults of these kinds. */
-export function ofKinds(names: readonly string[]): Nemesis {
+/** The nemesis that draws only faults of these kinds. */
+export function nemesisOfKinds(kinds: readonly string[]): Nemesis {
   return {
-    name: names.join(","),
+    name: kinds.join(","),
     requirementsBeyond: {
-      ...keepsLeaders(`only faults of kind ${names.join(", ")} were asked for`),
-      ...(names.includes("partition") ? {} : { cut_links_proved: "no fault that cuts links was asked for" }),
+      ...waiveLeaderChanges(`only faults of kind ${kinds.join(", ")} were asked for`),
+      ...(kinds.includes("partition") ? {} : { cut_links_proved: "no fault that cuts links was asked for" }),
     },
-    draw(seed, limits) {
-      assertDrawable(names, limits);
-      // A run without the fault that its author is trying out must not pass for one with it.
-      const own = names.filter((kind) => !builtInKinds.has(kind));
-      const hasOwn = (drawn: Faults): boolean => own.every((kind) => drawn.some((fault) => fault.kind === kind));
-      const mix = supported(mixOfKinds(names, limits.groups), limits);
-      const isGood = (drawn: Faults): boolean => drawn.length > 0 && hasOwn(drawn);
-      const drawn = drawUntil(isGood, seed, (random) => drawTimetable(mix, limits, random));
-      // The other kinds must not cover for one that no seed and no time limit would give this cluster.
-      const isMissing = (kind: string): boolean => drawn.length > 0 && !drawn.some((one) => one.kind === kind);
-      const unfit = names.filter((kind) => isMissing(kind) && !canDraw(kind, limits));
-      if (unfit.length > 0)
-        throw new Error(
-          `--nemesis: ${unfit.join(", ")} cannot be injected into groups of this size: use more nodes, or leave it out`,
-        );
-      if (hasOwn(drawn)) return { timing: "timetable", faults: drawn };
-      throw new Error(`a load of ${limits.timeLimitMs} ms has no room for ${own.join(", ")}: raise the time limit`);
-    },
+    draw: (seed, limits) => ({ timing: "timetable", faults: drawKinds(kinds, seed, limits) }),
   };
 }
 
-function canDraw(kind: string, limits: ScheduleLimits): boolean {
-  const mix = supported(mixOfKinds([kind], limits.groups), limits);
-  const ample = { ...limits, timeLimitMs: amplyMs(limits) };
-  const hasAny = (drawn: Faults): boolean => drawn.length > 0;
-  return hasAny(drawUntil(hasAny, 0, (random) => drawTimetable(mix, ample, random)));
+/** Throws an Error if a kind can never be drawn for this cluster, or if a user-defined kind finds no room. */
+function drawKinds(kinds: readonly string[], seed: number, limits: ScheduleLimits): Faults {
+  assertDrawable(kinds, limits);
+
+  // A run without the fault that its author is trying out must not pass for one with it.
+  const userKinds = kinds.filter((kind) => !builtInKinds.has(kind));
+  const hasUserKinds = (drawn: Faults): boolean => userKinds.every((kind) => containsKind(drawn, kind));
+  const isAcceptable = (drawn: Faults): boolean => drawn.length > 0 && hasUserKinds(drawn);
+  const mix = supportedTemplates(mixOfKinds(kinds, limits.groups), limits);
+  const faults = drawUntil(isAcceptable, seed, (random) => drawTimetable(mix, limits, random));
+
+  // The other kinds must not cover for one that no seed and no time limit would give this cluster.
+  const missingKinds = faults.length === 0 ? [] : kinds.filter((kind) => !containsKind(faults, kind));
+  const impossibleKinds = missingKinds.filter((kind) => !canEverDraw(kind, limits));
+  if (impossibleKinds.length > 0) {
+    const list = impossibleKinds.join(", ");
+    throw new Error(`--nemesis: ${list} cannot be injected into groups of this size: use more nodes, or leave it out`);
+  }
+
+  if (hasUserKinds(faults)) return faults;
+  throw new Error(`a load of ${limits.timeLimitMs} ms has no room for ${userKinds.join(", ")}: raise the time limit`);
 }
 
-const maxDraws = 200;
+const containsKind = (faults: Faults, kind: string): boolean => faults.some((fault) => fault.kind === kind);
 
-/** The first schedule of a seed that is good, or else its first one. */
-function drawUntil(isGood: (drawn: Faults) => boolean, seed: number, draw: (random: Random) => Faults): Faults {
-  for (let attempt = 0; attempt < maxDraws; attempt += 1) {
-    const drawn = draw(createRandom(seed, attempt === 0 ? "nemesis" : `nemesis ${attempt}`));
-    if (isGood(drawn)) return drawn;
+/** Whether this cluster would get a fault of the kind, given enough time. */
+function canEverDraw(kind: string, limits: ScheduleLimits): boolean {
+  const mix = supportedTemplates(mixOfKinds([kind], limits.groups), limits);
+  const ampleLimits = { ...limits, timeLimitMs: ampleTimeLimitMs(limits) };
+  const hasFaults = (drawn: Faults): boolean => drawn.length > 0;
+  return hasFaults(drawUntil(hasFaults, 0, (random) => drawTimetable(mix, ampleLimits, random)));
+}
+
+const maxAttempts = 200;
+
+/** Draws schedules from a seed until one is acceptable. If none is, it returns the first. */
+function drawUntil(isAcceptable: (drawn: Faults) => boolean, seed: number, draw: (random: Random) => Faults): Faults {
+  for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
+    const faults = draw(createRandom(seed, attempt === 0 ? "nemesis" : `nemesis ${attempt}`));
+    if (isAcceptable(faults)) return faults;
   }
   return draw(createRandom(seed, "nemesis"));
 }
 
-const ofPreset = (
-  name: string,
-  { description, mix, marks = [], deposes = false, suitsFew, requirementsBeyond }: Preset,
-): Nemesis => ({
+/** A nemesis for each preset of `presets.ts`, gentlest first. */
+export const timetablePresets: readonly Nemesis[] = Object.entries(presets).map(([name, preset]) => ({
   name,
-  description,
-  requirementsBeyond,
-  draw(seed, limits) {
-    assertDrawable(marks, limits);
-    // A simulated system that states nothing is taken to trust no clock, as in its hunts.
-    const tolerated = toleratedKinds(
-      limits.system.clockTolerance ?? { offsetMs: limits.isVirtual === true ? Infinity : 0 },
-    );
-    const able = [...limits.kinds.values()].filter(
-      ({ kind, layer }) => whyUnable(kind, limits) === null && (layer !== "clocks" || tolerated.includes(kind)),
-    );
-    // A smaller group cannot lose a member, so it gets only faults that are asked for by name.
-    const large = limits.groups.filter(({ members }) => members.length >= 3);
-    // A system without a leader may have no majority to keep, such as an application and its database.
-    const isFew = suitsFew === true && limits.system.electsLeaders === false && large.length === 0;
-    const groups = isFew ? limits.groups : large;
-    const fits = (template: Template): boolean =>
-      !isFew || (template.essential === true && kindsOn(template).length === 1);
-    // A few templates may all leave the leader as it is, and such a run is too weak to be valid.
-    const isStrong = (drawn: Faults): boolean =>
-      deposes && fitsFewElections(limits)
-        ? drawn.some((fault) => unseatsLeader(fault, limits.kinds))
-        : drawn.length > 0 || name === "none";
-    const faults = drawUntil(isStrong, seed, (random) => {
-      const templates = typeof mix === "function" ? mix(random.fork("features"), able) : mix;
-      return drawTimetable(supported(templates.filter(fits), limits), { ...limits, groups }, random);
-    });
-    return { timing: "timetable", faults };
-  },
-});
+  description: preset.description,
+  requirementsBeyond: preset.requirementsBeyond,
+  draw: (seed, limits) => ({ timing: "timetable", faults: drawPreset(name, preset, seed, limits) }),
+}));
 
-export const timetablePresets = Object.entries(presets).map(([name, preset]) => ofPreset(name, preset));
+function drawPreset(name: string, preset: Preset, seed: number, limits: ScheduleLimits): Faults {
+  const { mix, requiredKinds = [], mustDeposeLeader = false, suitsSmallGroups = false } = preset;
+  assertDrawable(requiredKinds, limits);
+  const kinds = injectableKinds(limits);
 
-/** Why the cluster cannot run some mode of the kind; null if it can run all. */
-export function whyUnable(kind: string, { kinds, capabilities }: ScheduleLimits): string | null {
-  const reasons = definitionOf({ kind }, kinds).needs.flatMap((name) => {
-    const capability = capabilities[name];
-    return capability.able ? [] : [capability.reason];
+  // A group of one or two cannot lose a member, so it usually gets only faults that are asked for by name.
+  const largeGroups = limits.groups.filter(({ members }) => members.length >= 3);
+  // But a system without a leader may have no majority to keep, such as an application and its database.
+  const targetsSmallGroups = suitsSmallGroups && limits.system.electsLeaders === false && largeGroups.length === 0;
+  const groups = targetsSmallGroups ? limits.groups : largeGroups;
+  const suitsGroups = (template: Template): boolean =>
+    !targetsSmallGroups || (template.essential === true && kindsOf(template).length === 1);
+
+  // If only a few templates fit, they may all leave the leader as it is, and such a run is too weak to be valid.
+  const needsLeaderChange = mustDeposeLeader && fitsFewElections(limits);
+  const isStrongEnough = (faults: Faults): boolean => {
+    if (needsLeaderChange) return faults.some((fault) => unseatsLeader(fault, limits.kinds));
+    return faults.length > 0 || name === "none";
+  };
+
+  return drawUntil(isStrongEnough, seed, (random) => {
+    const templates = typeof mix === "function" ? mix(random.fork("features"), kinds) : mix;
+    return drawTimetable(supportedTemplates(templates.filter(suitsGroups), limits), { ...limits, groups }, random);
   });
-  return reasons.length === 0 ? null : [...new Set(reasons)].join("; ");
 }
 
-const supported = (mix: readonly Template[], limits: ScheduleLimits): readonly Template[] =>
+/** The kinds that the cluster can inject, without the faults of clocks that the system does not claim to tolerate. */
+function injectableKinds(limits: ScheduleLimits): readonly FaultDefinition[] {
+  // A simulated system that states nothing is taken to trust no clock, as in its hunts.
+  const defaultTolerance = { offsetMs: limits.isVirtual === true ? Infinity : 0 };
+  const toleratedClockKinds = toleratedKinds(limits.system.clockTolerance ?? defaultTolerance);
+  return [...limits.kinds.values()].filter(
+    ({ kind, layer }) => whyUnable(kind, limits) === null && (layer !== "clocks" || toleratedClockKinds.includes(kind)),
+  );
+}
+
+/** Why the cluster cannot inject some variant of a kind of fault. Null if it can inject all of them. */
+export function whyUnable(kind: string, { kinds, capabilities }: ScheduleLimits): string | null {
+  const reasons = new Set<string>();
+  for (const name of definitionOf({ kind }, kinds).needs) {
+    const capability = capabilities[name];
+    if (!capability.able) reasons.add(capability.reason);
+  }
+  return reasons.size === 0 ? null : [...reasons].join("; ");
+}
+
+/** The templates whose faults the cluster can inject. */
+const supportedTemplates = (mix: readonly Template[], limits: ScheduleLimits): readonly Template[] =>
   mix.filter(
     (template) =>
-      kindsOn(template).every((kind) => whyUnable(kind, limits) === null) &&
+      kindsOf(template).every((kind) => whyUnable(kind, limits) === null) &&
       (template.needs ?? []).every((name) => limits.capabilities[name].able),
   );
 
-/** Throws an Error with one sentence for each of the kinds that no schedule would contain. */
+/**
+ * Throws an error with one sentence for each of the kinds that no schedule would contain. The error is an
+ * UnsupportedFault if the cluster cannot inject one of them.
+ */
 export function assertDrawable(kinds: readonly string[], limits: ScheduleLimits): void {
-  const missing = kinds.flatMap((kind) => {
-    const isDrawn = hasTemplate(kind) || definitionOf({ kind }, limits.kinds).draw !== undefined;
-    const unable = whyUnable(kind, limits);
-    if (unable !== null) return `${kind}: the cluster cannot do it: ${unable}`;
-    return isDrawn ? [] : `${kind}: this kind is never drawn; list it under faults in a plan file`;
-  });
-  const isUnsupported = kinds.some((kind) => whyUnable(kind, limits) !== null);
-  if (missing.length > 0) throw new (isUnsupported ? UnsupportedFault : Error)(`--nemesis: ${missing.join("; ")}`);
+  const problems: string[] = [];
+  let isUnsupported = false;
+  for (const kind of kinds) {
+    const isDrawable = hasTemplate(kind) || definitionOf({ kind }, limits.kinds).draw !== undefined;
+    const reason = whyUnable(kind, limits);
+    if (reason !== null) {
+      problems.push(`${kind}: the cluster cannot do it: ${reason}`);
+      isUnsupported = true;
+    } else if (!isDrawable) {
+      problems.push(`${kind}: this kind is never drawn; list it under faults in a plan file`);
+    }
+  }
+  if (problems.length === 0) return;
+
+  const message = `--nemesis: ${problems.join("; ")}`;
+  throw isUnsupported ? new UnsupportedFault(message) : new Error(message);
 }

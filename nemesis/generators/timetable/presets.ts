@@ -1,7 +1,9 @@
-// A preset is a mix of fault templates, and says which test-strength requirements its faults cannot meet.
+// The presets with a fixed schedule, such as `standard`. A preset is a *mix*: a list of templates, each of which draws
+// one disturbance (`templates.ts`). It also says which test-strength requirements its faults cannot meet, so that a run
+// of `gentle` is not called too weak because no leader changed. The order of a mix decides what a seed means.
 import type { CutMode, GroupLayout } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
-import { again, kindsOn, one, type Template, type DrawFaults } from "./templates.js";
+import { flapping, kindsOf, singleFault, type Template, type DrawFaults } from "./templates.js";
 import type { FaultDefinition, Role } from "../../faults/definition.js";
 import type { PartitionShape } from "../../faults/index.js";
 import type { RequirementsBeyond } from "../../../checker/index.js";
@@ -9,108 +11,129 @@ import * as sequence from "./sequences.js";
 import { drawEnabled, variedTemplates } from "./varied.js";
 
 export interface Preset {
+  /** What the preset does, in Markdown for docs/faults.md. */
   readonly description: string;
-  /** `able`: the kinds that the cluster can do. Schedules depend on the order of the templates. */
-  readonly mix: readonly Template[] | ((random: Random, able: readonly FaultDefinition[]) => readonly Template[]);
-  /** It must not quietly go without these kinds, which set it apart. */
-  readonly marks?: readonly string[];
+  /** The templates, or a function that draws them from the seed and the kinds that the cluster can inject. */
+  readonly mix: readonly Template[] | ((random: Random, kinds: readonly FaultDefinition[]) => readonly Template[]);
+  /** The kinds that set the preset apart. It is refused if the cluster lacks one, where other kinds are left out. */
+  readonly requiredKinds?: readonly string[];
   /** Even if slow elections leave room for only a few faults, one of them deposes a leader. */
-  readonly deposes?: boolean;
-  /** Its essential templates of one kind also suit one or two nodes without a leader. */
-  readonly suitsFew?: true;
+  readonly mustDeposeLeader?: boolean;
+  /** The preset also serves one or two nodes without a leader, with those essential templates that have one kind. */
+  readonly suitsSmallGroups?: true;
+  /** The test-strength requirements that its faults cannot meet, each with the reason. */
   readonly requirementsBeyond: RequirementsBeyond;
 }
 
-const always = (template: Template): Template => ({ ...template, essential: true });
-const targeting = (kind: string, ...roles: readonly Role[]): Template => one(kind, { roles });
-const cut = (shapes: readonly PartitionShape[], ...modes: readonly CutMode[]): Template =>
-  one("partition", modes.length === 0 ? { shapes } : { shapes, modes });
-const several = (draw: DrawFaults, kind: string, ...others: string[]): Template => ({ kind, with: others, draw });
+/** Marks a template as one that every schedule gets, if it has room. */
+const essential = (template: Template): Template => ({ ...template, essential: true });
+/** One fault of this kind, at a target with one of these roles. */
+const targeting = (kind: string, ...roles: readonly Role[]): Template => singleFault(kind, { roles });
+/** One partition with one of these shapes and modes. Without modes, it may have any. */
+const partition = (shapes: readonly PartitionShape[], ...modes: readonly CutMode[]): Template =>
+  singleFault("partition", modes.length === 0 ? { shapes } : { shapes, modes });
+/** A template from `sequences.ts`, with all the kinds of faults that it draws. */
+const sequenceOf = (draw: DrawFaults, kind: string, ...otherKinds: string[]): Template => ({ kind, otherKinds, draw });
 
-const leftBehind = several(sequence.leftBehind, "partition", "kill");
-const twoElections = several(sequence.twoElections, "partition", "pause", "kill");
-const restartsAfterPromise = several(sequence.restartsAfterPromise, "partition", "kill");
-const onSlowLinks = (draw: DrawFaults, other: string): Template => ({
-  ...several(draw, "latency", other),
+const leftBehind = sequenceOf(sequence.leftBehind, "partition", "kill");
+const twoElections = sequenceOf(sequence.twoElections, "partition", "pause", "kill");
+const restartsAfterPromise = sequenceOf(sequence.restartsAfterPromise, "partition", "kill");
+/** A sequence that slows the links of a node, and adds faults of another kind. */
+const onSlowLinks = (draw: DrawFaults, otherKind: string): Template => ({
+  ...sequenceOf(draw, "latency", otherKind),
   needs: ["count-lost-bytes"],
 });
 
+// Most bugs show when a leader is cut off, paused or killed, so those templates are essential in the lists below.
+
 /**
- * Most bugs show when a leader is cut off, paused or killed, so `standard` draws these templates first.
- * `stall` delivers a deposed leader's messages late. With `drop` it takes longest to notice that it
+ * The mode `stall` delivers a deposed leader's messages late. With `drop`, the leader takes longest to notice that it
  * is deposed.
  */
-const cuts: readonly Template[] = [
-  { ...always(cut(["isolate-leader"], "stall")), late: true },
-  always(cut(["isolate-leader"], "drop")),
-  cut(["isolate-one", "isolate-leader"], "reset"),
-  cut(["halves", "isolate-one"]),
-  cut(["majorities-ring"]),
-  cut(["one-way-in", "one-way-out"]),
+const partitions: readonly Template[] = [
+  { ...essential(partition(["isolate-leader"], "stall")), late: true },
+  essential(partition(["isolate-leader"], "drop")),
+  partition(["isolate-one", "isolate-leader"], "reset"),
+  partition(["halves", "isolate-one"]),
+  partition(["majorities-ring"]),
+  partition(["one-way-in", "one-way-out"]),
 ];
-const stops: readonly Template[] = [
-  always(targeting("kill", "leader")),
+
+const killsAndPauses: readonly Template[] = [
+  essential(targeting("kill", "leader")),
   targeting("kill", "minority", "follower"),
-  always(targeting("pause", "leader")),
+  essential(targeting("pause", "leader")),
   targeting("pause", "minority", "follower"),
 ];
-const crashes = [...stops, targeting("terminate", "leader", "minority")];
-const mixed: readonly Template[] = [
-  ...[leftBehind, twoElections, restartsAfterPromise].map(always),
+
+const crashes = [...killsAndPauses, targeting("terminate", "leader", "minority")];
+
+const standardSequences: readonly Template[] = [
+  ...[leftBehind, twoElections, restartsAfterPromise].map(essential),
   // On a slow link clients retry and both attempts arrive: the hardest test of deduplication.
-  always(onSlowLinks(sequence.slowAndCutShort, "limit-data")),
+  essential(onSlowLinks(sequence.slowAndCutShort, "limit-data")),
   onSlowLinks(sequence.slowAndRestarted, "kill"),
   { kind: "partition", draw: sequence.briefResets, closing: true },
-  { kind: "limit-data", draw: sequence.shortLives, closing: true },
-  one("latency"),
+  { kind: "limit-data", draw: sequence.shortLivedConnections, closing: true },
+  singleFault("latency"),
 ];
+
 /** With a one-way cut only some nodes follow the leader. Slow or narrow links fill buffers. */
-const links: readonly Template[] = [
-  always(cut(["one-way-out"], "drop", "stall")),
-  always(cut(["one-way-in"], "drop", "stall")),
-  always(several(sequence.swizzle, "partition")),
-  always(one("bandwidth")),
+const linkFaults: readonly Template[] = [
+  essential(partition(["one-way-out"], "drop", "stall")),
+  essential(partition(["one-way-in"], "drop", "stall")),
+  essential(sequenceOf(sequence.swizzle, "partition")),
+  essential(singleFault("bandwidth")),
   targeting("latency", "leader"),
   targeting("latency", "follower"),
-  ...["limit-data", "slicing", "reset"].map((kind) => one(kind)),
+  ...["limit-data", "slicing", "reset"].map((kind) => singleFault(kind)),
 ];
+
 const gentle: readonly Template[] = [
-  ...["kill", "pause"].map((kind) => always(targeting(kind, "follower"))),
+  ...["kill", "pause"].map((kind) => essential(targeting(kind, "follower"))),
   ...["terminate", "latency"].map((kind) => targeting(kind, "follower")),
 ];
+
 const elections: readonly Template[] = [
-  always(several(sequence.restartsBetweenTwoLeaders, "partition", "kill")),
-  always(several(sequence.leaderDiesAmidWrites, "kill", "duplicate-requests")),
-  always(onSlowLinks(sequence.slowAndRestarted, "kill")),
+  essential(sequenceOf(sequence.restartsBetweenTwoLeaders, "partition", "kill")),
+  essential(sequenceOf(sequence.leaderDiesAmidWrites, "kill", "duplicate-requests")),
+  essential(onSlowLinks(sequence.slowAndRestarted, "kill")),
   restartsAfterPromise,
   leftBehind,
   twoElections,
 ];
+
 const brutal: readonly Template[] = [
-  always(again(cut(["isolate-leader"]))),
-  always(again(targeting("kill", "leader"))),
-  always(cut(["quorum-loss", "constrained-election", "chained"])),
-  always(cut(["isolate-leader"], "stall", "drop")),
-  cut(["random-graph", "random-halves", "bridge", "minority-third", "majorities-ring"]),
-  several(sequence.rollingRestart, "kill"),
+  essential(flapping(partition(["isolate-leader"]))),
+  essential(flapping(targeting("kill", "leader"))),
+  essential(partition(["quorum-loss", "constrained-election", "chained"])),
+  essential(partition(["isolate-leader"], "stall", "drop")),
+  partition(["random-graph", "random-halves", "bridge", "minority-third", "majorities-ring"]),
+  sequenceOf(sequence.rollingRestart, "kill"),
   targeting("kill", "majority"),
   targeting("pause", "majority", "leader"),
   ...["bandwidth", "limit-data", "slicing", "reset", "latency"].map((kind) => targeting(kind, "leader")),
-  ...["client-death", "duplicate-requests", "retry-storm"].map((kind) => one(kind)),
+  ...["client-death", "duplicate-requests", "retry-storm"].map((kind) => singleFault(kind)),
 ];
-const powerCut = (...how: Parameters<typeof sequence.powerCut>): Template =>
-  several(sequence.powerCut(...how), "power-cut");
+
+const powerCut = (...options: Parameters<typeof sequence.powerCut>): Template =>
+  sequenceOf(sequence.powerCut(...options), "power-cut");
 const powerCuts: readonly Template[] = [
-  ...[powerCut("follower", "works"), powerCut("all", "works"), powerCut("follower", "hangs")].map(always),
+  ...[powerCut("follower", "works"), powerCut("all", "works"), powerCut("follower", "hangs")].map(essential),
   powerCut("leader", "tears"),
   powerCut("all", "hangs"),
   powerCut("leader", "hangs"),
 ];
 
-const broken = "nothing is broken";
+const nothingIsBroken = "nothing is broken";
 const noLinkIsCut = { cut_links_proved: "no link is cut" };
-export const keepsLeaders = (why: string): RequirementsBeyond => ({ leader_changes_open: why, sent_to_deposed: why });
-const mayKeepLeaders = keepsLeaders("a seed may draw no fault that deposes a leader");
+
+/** Waives the test-strength requirements that need a change of leader, for faults that may cause none. */
+export const waiveLeaderChanges = (reason: string): RequirementsBeyond => ({
+  leader_changes_open: reason,
+  sent_to_deposed: reason,
+});
+const mayKeepLeaders = waiveLeaderChanges("a seed may draw no fault that deposes a leader");
 
 /** Named mixes of faults, gentlest first. */
 export const presets = {
@@ -118,45 +141,50 @@ export const presets = {
     description: "No faults, for control runs.",
     mix: [],
     requirementsBeyond: {
-      exposing_reads_near_faults: broken,
-      in_flight_at_fault: broken,
-      called_during_fault: broken,
-      ...keepsLeaders(broken),
-      cut_links_proved: broken,
+      exposing_reads_near_faults: nothingIsBroken,
+      in_flight_at_fault: nothingIsBroken,
+      called_during_fault: nothingIsBroken,
+      ...waiveLeaderChanges(nothingIsBroken),
+      cut_links_proved: nothingIsBroken,
     },
   },
   gentle: {
     description: "One follower at a time is killed, stopped, paused or slow. A group should hardly notice.",
     mix: gentle,
-    suitsFew: true,
-    requirementsBeyond: { ...keepsLeaders("only followers are disturbed"), ...noLinkIsCut },
+    suitsSmallGroups: true,
+    requirementsBeyond: { ...waiveLeaderChanges("only followers are disturbed"), ...noLinkIsCut },
   },
-  partitions: { description: "Only the partitions of `standard`.", mix: cuts, suitsFew: true, requirementsBeyond: {} },
+  partitions: {
+    description: "Only the partitions of `standard`.",
+    mix: partitions,
+    suitsSmallGroups: true,
+    requirementsBeyond: {},
+  },
   crashes: {
     description: "Only the kills and pauses of `standard`, and the system's own stop signal.",
     mix: crashes,
-    suitsFew: true,
+    suitsSmallGroups: true,
     requirementsBeyond: { sent_to_deposed: "a killed leader cannot receive requests", ...noLinkIsCut },
   },
   links: {
     description:
       "Faults of links only: slow, narrow and broken links of a leader, nodes that hear no other or are not heard, and nodes that are cut off one by one.",
-    mix: links,
+    mix: linkFaults,
     requirementsBeyond: {},
   },
   standard: {
     description:
       "Kills, pauses, partitions and latency. Long runs contain sequences around elections, such as a leader that misses two. A group loses its majority only for moments.",
-    mix: [...cuts, ...stops, ...mixed],
-    deposes: true,
-    suitsFew: true,
+    mix: [...partitions, ...killsAndPauses, ...standardSequences],
+    mustDeposeLeader: true,
+    suitsSmallGroups: true,
     requirementsBeyond: {},
   },
   varied: {
     description:
       "Each seed chooses a few kinds, modes, shapes and targets, and how severe they are. Many seeds together cover combinations that no fixed preset has (swarm testing).",
-    mix: (random, able) => variedTemplates(drawEnabled(random, able)),
-    requirementsBeyond: keepsLeaders("a seed may disable all faults that depose leaders"),
+    mix: (random, kinds) => variedTemplates(drawEnabled(random, kinds)),
+    requirementsBeyond: waiveLeaderChanges("a seed may disable all faults that depose leaders"),
   },
   elections: {
     description:
@@ -173,35 +201,58 @@ export const presets = {
   all: {
     description:
       "The faults of all presets except `varied`, `members`, `upgrade`, `damage` and `deep`, and [power cuts](durability.md#power-cuts). It suits long runs.",
-    mix: [...cuts, ...crashes, ...mixed, ...links, ...gentle, ...elections, ...brutal, ...powerCuts],
-    marks: ["power-cut"],
+    mix: [
+      ...partitions,
+      ...crashes,
+      ...standardSequences,
+      ...linkFaults,
+      ...gentle,
+      ...elections,
+      ...brutal,
+      ...powerCuts,
+    ],
+    requiredKinds: ["power-cut"],
     requirementsBeyond: mayKeepLeaders,
   },
 } as const satisfies Readonly<Record<string, Preset>>;
 
-/** The templates of the other presets take a group's majority, or repeat these. */
-const byKind = [...cuts, ...crashes, ...mixed, ...powerCuts, always(several(sequence.unsyncedNames, "unsynced-names"))];
-const templatesOf = (kinds: readonly string[]): readonly Template[] =>
-  byKind.filter((template) => kindsOn(template).every((kind) => kinds.includes(kind)));
+/**
+ * The templates that `--nemesis KIND,…` takes from the presets. Those of the other presets are left out, because they
+ * take a group's majority, or repeat these.
+ */
+const templatesForNamedKinds = [
+  ...partitions,
+  ...crashes,
+  ...standardSequences,
+  ...powerCuts,
+  essential(sequenceOf(sequence.unsyncedNames, "unsynced-names")),
+];
 
-/** Whether a preset draws the kind alone, in any slot of a schedule. */
-export const hasTemplate = (kind: string): boolean => templatesOf([kind]).some(({ closing }) => closing !== true);
+/** The templates that draw no other kinds than these. */
+const templatesWithin = (kinds: readonly string[]): readonly Template[] =>
+  templatesForNamedKinds.filter((template) => kindsOf(template).every((kind) => kinds.includes(kind)));
 
-/** Groups of one or two get no other templates. */
-const hasEssentialTemplate = (kind: string): boolean => templatesOf([kind]).some(({ essential }) => essential === true);
+/** Whether a preset has a template that draws only this kind, and that may fill any slot. */
+export const hasTemplate = (kind: string): boolean => templatesWithin([kind]).some(({ closing }) => closing !== true);
 
-/** No majority; a small group has no minority, and perhaps no follower. */
-const namedRoles: readonly Role[] = ["leader", "follower", "minority"];
+/** Whether an essential template draws only this kind. Groups of one or two get only essential templates. */
+const hasEssentialTemplate = (kind: string): boolean =>
+  templatesWithin([kind]).some(({ essential }) => essential === true);
+
+/** The targets of a kind that the user named. A group of one takes only the first, and a group of two the first two. */
+const rolesForNamedKinds: readonly Role[] = ["leader", "follower", "minority"];
+
+/** An essential template that draws one fault of the kind, and never takes the majority of a group of three or more. */
+const plainTemplate = (kind: string): Template => ({
+  kind,
+  essential: true,
+  draw: (slot) => targeting(kind, ...rolesForNamedKinds.slice(0, slot.members.length)).draw(slot),
+});
 
 /** The mix of kinds that were asked for by name: their templates in presets, and a plain one for each other kind. */
-export const mixOfKinds = (kinds: readonly string[], groups: readonly GroupLayout[]): readonly Template[] => [
-  ...templatesOf(kinds),
-  ...kinds
-    .filter(
-      (kind) =>
-        !hasTemplate(kind) || (groups.every(({ members }) => members.length < 3) && !hasEssentialTemplate(kind)),
-    )
-    .map((kind) =>
-      always(several((slot) => targeting(kind, ...namedRoles.slice(0, slot.members.length)).draw(slot), kind)),
-    ),
-];
+export function mixOfKinds(kinds: readonly string[], groups: readonly GroupLayout[]): readonly Template[] {
+  const hasOnlySmallGroups = groups.every(({ members }) => members.length < 3);
+  const lacksTemplate = (kind: string): boolean =>
+    !hasTemplate(kind) || (hasOnlySmallGroups && !hasEssentialTemplate(kind));
+  return [...templatesWithin(kinds), ...kinds.filter(lacksTemplate).map(plainTemplate)];
+}

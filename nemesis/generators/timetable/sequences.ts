@@ -1,5 +1,9 @@
-// Templates that draw several faults in a fixed order on one group. Independent draws would hardly ever
-// produce these combinations. In most of them the group briefly loses its majority.
+// Templates that draw several faults in a fixed order on one group. Each aims at one mistake in a consensus protocol,
+// which independent draws would hardly ever reach. In most of them the group briefly loses its majority.
+//
+// The comments use the terms of Paxos. A *ballot* is a leader's term, and a *promise* is a vote: the node will accept
+// nothing from an earlier ballot. The fixed times suit the elections of the included store. For sequences whose times
+// scale with a system's elections, see nemesis/generators/paced/sequences.ts.
 import type { Slot, DrawFaults } from "./templates.js";
 import { repeated, rolling, swizzled } from "../../compositions.js";
 import type { Fault } from "../../faults/index.js";
@@ -8,49 +12,66 @@ import { roleName } from "../../faults/roles.js";
 
 /** Much shorter than an election timeout, so that the restart matters and the downtime does not. */
 const briefMs = 50;
-/** How much of a slot's reserve for confirmations a sequence may use. */
-const tailMs = 900;
+/** How long a sequence may outlast its slot. It takes this from the time that is reserved for confirmations. */
+const overtimeMs = 900;
 
 /** About how long two reconnected nodes need to elect a leader. */
-const electionsMs = 600;
+const electionMs = 600;
 
 /** After this time a cut is confirmed on every link, but the leader is not missed yet. */
-const heldAfterMs = 250;
+const cutConfirmedAfterMs = 250;
 
-const isolation = (group: number, mode: "drop" | "reset") =>
+const isolateLeader = (group: number, mode: "drop" | "reset") =>
   ({ kind: "partition", shape: "isolate-leader", mode, group, scope: "group" }) as const;
 
-const minorityOf = (members: number): number => Math.ceil(members / 2) - 1;
+/** The size of the largest minority of a group. */
+const minoritySize = (memberCount: number): number => Math.ceil(memberCount / 2) - 1;
 
 /**
- * Makes a lagging member lead. It is cut off while the others continue. Then the others stop, and
- * just enough return to form a majority with it. It wins half of these elections, and must learn
- * all decisions from the others' promises.
+ * Makes a lagging member lead. It is cut off while the others continue. Then the others are killed, and just enough
+ * return to form a majority with it. It wins half of these elections, and must then learn all decisions from the
+ * others' promises.
+ *
+ *   laggard            |-------- cut off --------|
+ *   a minority                        |------------ down ------------|
+ *   the other members                 |restart|
  */
 export function leftBehind({ members, atMs, forMs, random }: Slot): readonly Fault[] {
-  const [behind, ...others] = random.shuffle(members);
-  if (behind === undefined) return [];
-  const away = others.slice(0, minorityOf(members.length));
-  const links = others.flatMap((other) => bothWays([behind], [other]));
+  const [laggard, ...others] = random.shuffle(members);
+  if (laggard === undefined) return [];
+
+  const longDown = others.slice(0, minoritySize(members.length));
+  const links = others.flatMap((other) => bothWays([laggard], [other]));
   const stopMs = Math.round(forMs * 0.4);
+
   return [
     cut({ atMs }, "drop", links, 0, Math.round(forMs * 0.6)),
-    kill({ atMs }, away, stopMs, forMs + tailMs - stopMs),
-    kill({ atMs }, others.slice(away.length), stopMs),
+    kill({ atMs }, longDown, stopMs, forMs + overtimeMs - stopMs),
+    kill({ atMs }, others.slice(longDown.length), stopMs),
   ];
 }
 
 /**
- * Makes a leader miss two elections and return with commands from a stale ballot. While it is cut
- * off, the others are paused, so its log grows longer than theirs. Then they elect a leader, that
- * leader restarts, and they elect again.
+ * Makes a leader miss two elections and return with commands from a stale ballot. While it is cut off, the others are
+ * paused, so its log grows longer than theirs. Then they elect a leader, that leader restarts, and they elect again.
+ *
+ *   old leader   |-------------------- cut off --------------------|
+ *   followers       |-- paused --| elect        elect again
+ *   new leader                          |restart|
  */
 export function twoElections({ group, atMs, forMs }: Slot): readonly Fault[] {
-  const heldMs = Math.round(forMs * 0.5);
-  const restart = { at_ms: atMs + heldAfterMs + heldMs + electionsMs, for_ms: briefMs, glitch: true } as const;
+  const pauseMs = Math.round(forMs * 0.5);
+  const restart = { at_ms: atMs + cutConfirmedAfterMs + pauseMs + electionMs, for_ms: briefMs, glitch: true } as const;
+
   return [
-    { ...isolation(group, "drop"), at_ms: atMs, for_ms: forMs + tailMs, glitch: true },
-    { kind: "pause", target: { by: "followers", group }, at_ms: atMs + heldAfterMs, for_ms: heldMs, glitch: true },
+    { ...isolateLeader(group, "drop"), at_ms: atMs, for_ms: forMs + overtimeMs, glitch: true },
+    {
+      kind: "pause",
+      target: { by: "followers", group },
+      at_ms: atMs + cutConfirmedAfterMs,
+      for_ms: pauseMs,
+      glitch: true,
+    },
     { kind: "kill", target: { by: "leader", group }, ...restart },
   ];
 }
@@ -62,17 +83,18 @@ export function twoElections({ group, atMs, forMs }: Slot): readonly Fault[] {
 export function slowAndRestarted({ members, atMs, shortestMs = 0, random }: Slot): readonly Fault[] {
   const nodes = [random.pick(members)];
   // The second stop comes about three link delays later, while the first catch-up still arrives.
-  const firstMs = 800;
-  const secondMs = 1_350;
+  const firstKillMs = 800;
+  const secondKillMs = 1_350;
   const slow = { latency_ms: random.integer(170, 210), jitter_ms: random.integer(0, 20) };
-  const timed = { at_ms: atMs, for_ms: Math.max(secondMs + 650, shortestMs) };
-  const kills = [firstMs, secondMs].map((afterMs) => kill({ atMs }, nodes, afterMs));
+
+  const timed = { at_ms: atMs, for_ms: Math.max(secondKillMs + 650, shortestMs) };
+  const kills = [firstKillMs, secondKillMs].map((afterMs) => kill({ atMs }, nodes, afterMs));
   return [{ kind: "latency", target: { by: "name", nodes }, ...slow, ...timed }, ...kills];
 }
 
 /**
- * Slows a follower's links and keeps ending the connections on which it sends. It starts over each
- * time, while the answers to its earlier requests are still under way. A tear may keep unsynced writes, so it has a template of its own.
+ * Slows a follower's links, and keeps ending the connections on which it sends. It starts its catch-up over each time,
+ * while the answers to its earlier requests are still under way.
  */
 export function slowAndCutShort({ group, atMs, forMs, random }: Slot): readonly Fault[] {
   return [
@@ -81,8 +103,8 @@ export function slowAndCutShort({ group, atMs, forMs, random }: Slot): readonly 
       target: { by: "follower", group },
       latency_ms: random.integer(170, 200),
       jitter_ms: random.integer(0, 10),
-      // A little more than it sends under load during a handshake. It sends less once it starts
-      // over.
+      // The limit is a little more than the follower sends under load during a handshake. It sends less once it has
+      // started over.
       sent_limit_bytes: random.integer(1_000, 1_300),
       at_ms: atMs,
       for_ms: forMs,
@@ -96,83 +118,98 @@ export function slowAndCutShort({ group, atMs, forMs, random }: Slot): readonly 
  */
 export function restartsAfterPromise(slot: Slot): readonly Fault[] {
   const { forMs } = slot;
-  const { leader, few, rest } = castOf(slot);
-  if (few.length === 0) return [];
+  const { leader, minority, rest } = rolesOf(slot);
+  if (minority.length === 0) return [];
+
   const others = [leader, ...rest];
-  const toTheEnd = (links: readonly string[], afterMs: number): Fault =>
-    cut(slot, "drop", links, afterMs, forMs + tailMs - afterMs);
+  const cutUntilEnd = (links: readonly string[], afterMs: number): Fault =>
+    cut(slot, "drop", links, afterMs, forMs + overtimeMs - afterMs);
+
   return [
-    toTheEnd(linksOf(few, others), 0),
-    kill(slot, [leader], heldAfterMs),
+    cutUntilEnd(linksFromTo(minority, others), 0),
+    kill(slot, [leader], cutConfirmedAfterMs),
     // Messages after the restart would renew the promise and hide what the node remembered.
-    toTheEnd(linksOf(others, few), forMs - 300),
-    kill(slot, few, forMs),
+    cutUntilEnd(linksFromTo(others, minority), forMs - 300),
+    kill(slot, minority, forMs),
   ];
 }
 
 /**
- * Cuts the power of all members, or of one whose disk alone has to bring the last writes into the
- * next majority. Any other node would just fetch what it lost. A disk that hangs first exposes a
- * node that answers while its fsync is still under way. A tear may keep unsynced writes, so it has a template of its own.
+ * Cuts the power of all members, or of one whose disk alone has to bring the last writes into the next majority
+ * (`behind_ms` arranges that). Any other node would just fetch what it lost. `disk` says what the disk does:
+ * - `works`: it loses all that was not synced.
+ * - `hangs`: it first takes no writes for a while. That exposes a node that answers while its fsync is under way.
+ * - `tears`: it keeps parts of what was not synced. That may hide a missing fsync, so it is a template of its own.
  */
-export const powerCut =
-  (by: "all" | "leader" | "follower", disk: "works" | "hangs" | "tears") =>
-  ({ group, members, atMs, forMs, random }: Slot): readonly Fault[] => [
-    {
-      kind: "power-cut",
-      ...(by === "all" || minorityOf(members.length) === 0
-        ? { target: { by: "name", nodes: members } }
-        : { target: { by, group }, behind_ms: Math.min(1_000, Math.ceil(forMs / 2)) }),
-      ...(disk === "hangs"
-        ? { hang_ms: 400 }
-        : { unsynced: disk === "tears" ? "tear" : random.fork(`cut at ${atMs}`).pick(["drop", "zero"] as const) }),
-      flush: false,
-      ...partOf({ atMs }, 0, briefMs),
-    },
-  ];
+export function powerCut(victim: "all" | "leader" | "follower", disk: "works" | "hangs" | "tears"): DrawFaults {
+  return ({ group, members, atMs, forMs, random }) => {
+    const targetFields =
+      victim === "all" || minoritySize(members.length) === 0
+        ? { target: { by: "name", nodes: members } as const }
+        : { target: { by: victim, group }, behind_ms: Math.min(1_000, Math.ceil(forMs / 2)) };
 
-/** A node whose names went back would fetch the loss from the others, so all lose their power. */
+    const unsynced = disk === "tears" ? "tear" : random.fork(`cut at ${atMs}`).pick(["drop", "zero"] as const);
+    const diskFields = disk === "hangs" ? { hang_ms: 400 } : ({ unsynced } as const);
+    return [{ kind: "power-cut", ...targetFields, ...diskFields, flush: false, ...timesOf({ atMs }, 0, briefMs) }];
+  };
+}
+
+/**
+ * A power cut that undoes the creations and renames of files whose folder was not synced. A single node would fetch
+ * what it lost from the others, so all lose their power.
+ */
 export const unsyncedNames = ({ members, atMs }: Slot): readonly Fault[] => [
-  { kind: "unsynced-names", target: { by: "name", nodes: members }, ...partOf({ atMs }, 0, briefMs) },
+  { kind: "unsynced-names", target: { by: "name", nodes: members }, ...timesOf({ atMs }, 0, briefMs) },
 ];
 
-/** The start of a sequence, and its series if it has one. */
-type Part = Pick<Slot, "atMs"> & Partial<Pick<Slot, "series">>;
+/** The start of a sequence. Faults that name roles also need its `series`, in which a role keeps its node. */
+type SequenceStart = Pick<Slot, "atMs"> & Partial<Pick<Slot, "series">>;
 
-const partOf = ({ atMs, series }: Part, afterMs: number, forMs: number) => ({
-  at_ms: atMs + afterMs,
+/** The timing fields of a fault that begins `offsetMs` after the start of its sequence. */
+const timesOf = ({ atMs, series }: SequenceStart, offsetMs: number, forMs: number) => ({
+  at_ms: atMs + offsetMs,
   for_ms: forMs,
   glitch: true,
   ...(series === undefined ? {} : { series }),
 });
 
-const cut = (part: Part, mode: "drop" | "stall", links: readonly string[], afterMs: number, forMs: number): Fault => ({
-  kind: "partition",
-  shape: "custom",
-  mode,
-  links,
-  ...partOf(part, afterMs, forMs),
-});
+/** Cuts these directed links, each written as `from>to`. */
+const cut = (
+  start: SequenceStart,
+  mode: "drop" | "stall",
+  links: readonly string[],
+  offsetMs: number,
+  forMs: number,
+): Fault => ({ kind: "partition", shape: "custom", mode, links, ...timesOf(start, offsetMs, forMs) });
 
 /** Kills nodes. By default they restart almost at once. */
-const kill = (part: Part, nodes: readonly string[], afterMs: number, forMs = briefMs): Fault => ({
+const kill = (start: SequenceStart, nodes: readonly string[], offsetMs: number, forMs = briefMs): Fault => ({
   kind: "kill",
   target: { by: "name", nodes },
-  ...partOf(part, afterMs, forMs),
+  ...timesOf(start, offsetMs, forMs),
 });
 
-const linksOf = (from: readonly string[], to: readonly string[]): readonly string[] =>
-  from.flatMap((one) => to.map((other) => `${one}>${other}`));
-const bothWays = (some: readonly string[], others: readonly string[]): readonly string[] => [
-  ...linksOf(some, others),
-  ...linksOf(others, some),
+const linksFromTo = (senders: readonly string[], receivers: readonly string[]): readonly string[] =>
+  senders.flatMap((sender) => receivers.map((receiver) => `${sender}>${receiver}`));
+
+const bothWays = (side: readonly string[], otherSide: readonly string[]): readonly string[] => [
+  ...linksFromTo(side, otherSide),
+  ...linksFromTo(otherSide, side),
 ];
 
-/** Splits the roles into the leader, a minority, and the rest (a majority with the leader). */
-function castOf({ group, members }: Slot): { leader: string; few: readonly string[]; rest: readonly string[] } {
-  const [leader = "", ...others] = members.map((_, index) => roleName({ group, place: index + 1 }));
-  const few = others.slice(0, minorityOf(members.length));
-  return { leader, few, rest: others.slice(few.length) };
+/** The members of a group as roles, which get their nodes when the sequence begins (nemesis/faults/roles.ts). */
+interface Roles {
+  readonly leader: string;
+  /** The largest minority of followers. */
+  readonly minority: readonly string[];
+  /** The other followers. They form a majority with the leader. */
+  readonly rest: readonly string[];
+}
+
+function rolesOf({ group, members }: Slot): Roles {
+  const [leader = "", ...followers] = members.map((_, index) => roleName({ group, place: index + 1 }));
+  const minority = followers.slice(0, minoritySize(members.length));
+  return { leader, minority, rest: followers.slice(minority.length) };
 }
 
 /**
@@ -180,31 +217,35 @@ function castOf({ group, members }: Slot): { leader: string; few: readonly strin
  * up-to-date followers die next. The leader returns with the nodes that were down and know less.
  */
 export function leaderDiesAmidWrites(slot: Slot): readonly Fault[] {
-  const { leader, few: upToDate, rest: down } = castOf(slot);
+  const { leader, minority: upToDate, rest: down } = rolesOf(slot);
   if (upToDate.length === 0) return [];
-  const diesMs = 650;
-  const repeated = { target: { by: "name", nodes: [leader] }, copies: 20, every_ms: 1 } as const;
+
+  const leaderKillMs = 650;
+  const duplicates = { target: { by: "name", nodes: [leader] }, copies: 20, every_ms: 1 } as const;
+
   return [
-    kill(slot, down, 0, diesMs),
-    { kind: "duplicate-requests", ...repeated, ...partOf(slot, 100, 700) },
-    kill(slot, [leader], diesMs),
-    kill(slot, upToDate, diesMs + 60, slot.forMs + tailMs - diesMs),
+    kill(slot, down, 0, leaderKillMs),
+    { kind: "duplicate-requests", ...duplicates, ...timesOf(slot, 100, 700) },
+    kill(slot, [leader], leaderKillMs),
+    kill(slot, upToDate, leaderKillMs + 60, slot.forMs + overtimeMs - leaderKillMs),
   ];
 }
 
 /**
- * Makes a node promise to follow a new leader, restart, and then hear the old leader first. Its
- * messages stall just before the old leader is missed. They are released once no answer can arrive.
+ * Makes a node promise to follow a new leader, restart, and then hear the old leader first. If it has forgotten its
+ * promise, it accepts the old leader's commands, and two leaders each have a majority. Its promise is held back from
+ * just before the old leader is missed, and is released once no answer can reach the node.
  */
 export function restartsBetweenTwoLeaders(slot: Slot): readonly Fault[] {
-  const { leader, few: between, rest } = castOf(slot);
-  if (between.length === 0) return [];
+  const { leader, minority: voters, rest } = rolesOf(slot);
+  if (voters.length === 0) return [];
+
   return [
-    cut(slot, "drop", bothWays([leader], between), 0, 800),
+    cut(slot, "drop", bothWays([leader], voters), 0, 800),
     cut(slot, "drop", bothWays([leader], rest), 0, 1_500),
-    cut(slot, "stall", linksOf(between, rest), 240, 200),
-    cut(slot, "drop", linksOf(rest, between), 425, 1_400),
-    kill(slot, between, 450),
+    cut(slot, "stall", linksFromTo(voters, rest), 240, 200),
+    cut(slot, "drop", linksFromTo(rest, voters), 425, 1_400),
+    kill(slot, voters, 450),
   ];
 }
 
@@ -215,11 +256,11 @@ export function restartsBetweenTwoLeaders(slot: Slot): readonly Fault[] {
  */
 export const briefResets: DrawFaults = ({ group, random, atMs, series }) => {
   const timing = { at_ms: atMs, on_ms: random.integer(5, 20), off_ms: random.integer(400, 700), times: 3 };
-  return repeated(timing, () => isolation(group, "reset"), series);
+  return repeated(timing, () => isolateLeader(group, "reset"), series);
 };
 
-/** Loses messages like `briefResets`: a connection ends after at most a second of traffic. */
-export const shortLives: DrawFaults = ({ group, random, atMs: at_ms, forMs: for_ms }) => [
+/** Loses messages like `briefResets`: each connection of the leader ends after at most a second of traffic. */
+export const shortLivedConnections: DrawFaults = ({ group, random, atMs: at_ms, forMs: for_ms }) => [
   { kind: "limit-data", target: { by: "leader", group }, limit_bytes: random.integer(1_500, 2_500), at_ms, for_ms },
 ];
 

@@ -1,7 +1,12 @@
-// Draws fault templates into the slots of a fixed schedule. All choices come from one random stream, so the seed
-// determines the schedule.
+// Lays out a fixed schedule. The load of each group is divided into *slots*, and each slot is filled by one template
+// (`templates.ts`). After a slot comes time to confirm its faults, and a gap in which the group recovers and serves.
+//
+//   group 0   |-- slot --| confirm, gap |--- slot ---| confirm, gap |-- slot --|
+//   group 1         |--- slot ---| confirm, gap |-- slot --| confirm, gap |-- slot --|
+//
+// So disturbances overlap only across groups. All choices come from the seed.
+import type { GroupLayout } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
-import type { Template, Slot } from "./templates.js";
 import {
   confirmationMs,
   lastFaultBeforeEndMs,
@@ -12,152 +17,181 @@ import {
 import type { Fault } from "../../faults/index.js";
 import { withoutLeader } from "../../faults/leaderless.js";
 import { tiersOf } from "../../faults/view.js";
+import type { Slot, Template } from "./templates.js";
 
-/** Draws `count` templates. Each batch has the essential templates and some others, shuffled. */
+/** The load runs for this long before the first fault, so that leaders are known and every key has been written. */
+const firstFaultAfterMs = 800;
+
+/** The chance that a group with room for more than four slots gets one fewer, which gives the others more time. */
+const dropSlotChance = 0.3;
+
+/** A group needs this many slots to get a closing template. */
+const minSlotsForClosing = 5;
+
+type SlotTimes = Pick<Slot, "atMs" | "forMs">;
+
+/** A slot with its group, before a template is chosen for it. */
+type EmptySlot = Omit<Slot, "random" | "series"> & GroupLayout;
+
+/** Whether elections are so slow that a group has room for only some of the essential templates. */
+export const fitsFewElections = (limits: Pick<ScheduleLimits, "timeLimitMs" | "electionTimeoutMs">): boolean =>
+  limits.electionTimeoutMs >= 1_000 && limits.timeLimitMs < 40 * limits.electionTimeoutMs;
+
+/** Draws a schedule from the templates of `mix`. `checkSchedule` accepts it, and it is ordered by `at_ms`. */
+export function drawTimetable(mix: readonly Template[], limits: ScheduleLimits, random: Random): readonly Fault[] {
+  const slots = drawSlots(limits, random);
+  const templates = chooseTemplates(mix, slots, random);
+
+  const faults: Fault[] = [];
+  for (const [index, slot] of slots.entries()) {
+    const template = templates[index];
+    if (template === undefined || !suitsGroupSize(template, slot)) continue;
+
+    const drawn = template
+      .draw({ ...slot, random: random.fork(`draw ${index}`), series: `series ${index}` })
+      .filter(({ kind }) => kind !== "member-add" || slot.spares !== undefined);
+    if (limits.system.electsLeaders !== false) {
+      faults.push(...drawn);
+      continue;
+    }
+
+    // A random node stands in for the leader. The tiers take turns at that, or it would mostly be of the largest.
+    const tiers = random.fork("tiers").shuffle(tiersOf(slot, limits.system.services));
+    faults.push(...withoutLeader(drawn, slot, random.fork(`stand-in ${index}`), tiers[index % tiers.length]));
+  }
+  return faults.sort((one, other) => one.at_ms - other.at_ms);
+}
+
+/** Draws the slots of all groups, ordered by their starts. */
+function drawSlots(limits: ScheduleLimits, random: Random): readonly EmptySlot[] {
+  const slots = limits.groups.flatMap(({ group, members, spares }, groupIndex) =>
+    drawSlotTimes(limits, groupIndex, random.fork(`places ${group}`)).map((times) => ({
+      ...times,
+      group,
+      members,
+      ...(spares === undefined ? {} : { spares }),
+      kinds: limits.kinds,
+      adminActions: limits.adminActions,
+      clockTolerance: limits.system.clockTolerance,
+      shortestMs: shortestFaultMs(limits),
+    })),
+  );
+  return slots.sort((one, other) => one.atMs - other.atMs || one.group - other.group);
+}
+
+/**
+ * Draws as many slots as fit into the load of one group. The time that is left over, the slack, goes at random to the
+ * first start, to the lengths and to the gaps.
+ */
+function drawSlotTimes(limits: ScheduleLimits, groupIndex: number, random: Random): readonly SlotTimes[] {
+  // A slot lasts at least two election timeouts, because a leader that is back earlier was never deposed.
+  const minLengthMs = Math.max(shortestFaultMs(limits), 2 * limits.electionTimeoutMs);
+  const gapMs = shortestGapMs(limits);
+  const periodMs = minLengthMs + confirmationMs + gapMs;
+  // The last slot needs no gap behind it.
+  const roomMs = limits.timeLimitMs - firstFaultAfterMs - lastFaultBeforeEndMs + gapMs;
+  const maxCount = Math.max(0, Math.floor(roomMs / periodMs));
+  const count = maxCount > 4 && random.chance(dropSlotChance) ? maxCount - 1 : maxCount;
+  let slackMs = roomMs - count * periodMs;
+
+  // The groups begin one after the other, so that they are not disturbed in step.
+  const staggerMs = Math.max(0, Math.min(slackMs, periodMs)) / limits.groups.length;
+  const offsetMs = random.integer(Math.floor(groupIndex * staggerMs), Math.floor((groupIndex + 1) * staggerMs));
+  slackMs -= offsetMs;
+
+  /** Takes at most a fair share of the slack, so that early slots leave some for later ones. */
+  function takeSlackMs(slotsLeft: number): number {
+    const takenMs = random.integer(0, Math.floor(slackMs / slotsLeft));
+    slackMs -= takenMs;
+    return takenMs;
+  }
+
+  const slots: SlotTimes[] = [];
+  let atMs = firstFaultAfterMs + offsetMs;
+  for (let slotsLeft = count; slotsLeft > 0; slotsLeft -= 1) {
+    const forMs = minLengthMs + takeSlackMs(slotsLeft);
+    slots.push({ atMs, forMs });
+    atMs += forMs + confirmationMs + gapMs + takeSlackMs(slotsLeft);
+  }
+  return slots;
+}
+
+/**
+ * Chooses a template for each slot. The last slot of a group is special, because no later election hides what its
+ * fault has done. One group ends with the `late` template, and the others with `closing` templates. A single group
+ * ends with the late template half of the time.
+ */
+function chooseTemplates(
+  mix: readonly Template[],
+  slots: readonly EmptySlot[],
+  random: Random,
+): readonly (Template | undefined)[] {
+  const closingTemplates = mix.filter((template) => template.closing === true);
+  const ordinaryTemplates = mix.filter((template) => template.closing !== true);
+  const finalSlots = closingTemplates.length === 0 ? [] : finalSlotIndices(slots);
+
+  // With a single final slot, the draw points past the end of the list half of the time.
+  const lateSlot = mix.some((template) => template.late === true)
+    ? finalSlots[random.fork("late").integer(0, Math.max(1, finalSlots.length - 1))]
+    : undefined;
+  const closingSlotCount = lateSlot === undefined ? finalSlots.length : finalSlots.length - 1;
+  const queue = moveLateToEnd(drawTemplates(ordinaryTemplates, slots.length - closingSlotCount, random.fork("cards")));
+  const lateTemplate = lateSlot === undefined ? undefined : queue.pop();
+
+  // The groups take turns, so that a schedule has as many different closing templates as possible.
+  const firstClosing = random.fork("last").integer(0, Math.max(0, closingTemplates.length - 1));
+  return slots.map(({ group }, index) => {
+    if (index === lateSlot) return lateTemplate;
+    if (finalSlots.includes(index)) return closingTemplates[(firstClosing + group) % closingTemplates.length];
+    return queue.shift();
+  });
+}
+
+/**
+ * Draws `count` templates in shuffled batches. A batch has all essential templates and as many others. The others are
+ * dealt like cards from a deck, so none comes twice before all have come once.
+ */
 function drawTemplates(mix: readonly Template[], count: number, random: Random): Template[] {
-  const chosen: Template[] = [];
   const essential = mix.filter((template) => template.essential === true);
-  let others: readonly Template[] = [];
+  const optional = mix.filter((template) => template.essential !== true);
+  const fillers = optional.length > 0 ? optional : mix;
+
+  const chosen: Template[] = [];
+  let deck: Template[] = [];
   while (mix.length > 0 && chosen.length < count) {
-    const size = Math.min(count - chosen.length, Math.max(essential.length * 2, 1));
-    const batch = random.shuffle(essential).slice(0, size);
-    while (batch.length < size) {
-      if (others.length === 0) others = random.shuffle(mix.filter((template) => template.essential !== true));
-      if (others.length === 0) others = random.shuffle(mix);
-      const [template, ...rest] = others;
-      if (template !== undefined) batch.push(template);
-      others = rest;
+    const batchSize = Math.min(count - chosen.length, Math.max(essential.length * 2, 1));
+    const batch = random.shuffle(essential).slice(0, batchSize);
+    while (batch.length < batchSize) {
+      if (deck.length === 0) deck = random.shuffle(fillers);
+      batch.push(...deck.splice(0, 1));
     }
     chosen.push(...random.shuffle(batch));
   }
   return chosen;
 }
 
-/** Load before the first fault, so that leaders are known and every key has been written. */
-const firstFaultAfterMs = 800;
-
-/** Chance that a lane of more than four faults drops one, which gives the others more time. */
-const sparseLane = 0.3;
-
-/** A group needs this many faults to get a closing template. */
-const minForClosing = 5;
-
-type SlotTimes = Pick<Slot, "atMs" | "forMs">;
-
-/**
- * Draws as many slots as fit into one lane. The time that is left goes at random to its start, the lengths
- * and the gaps. Lanes are staggered, so that groups are not disturbed in step.
- */
-function drawSlots(input: ScheduleLimits, lane: number, lanes: number, random: Random): readonly SlotTimes[] {
-  // A leader that is back before another one leads was never deposed.
-  const faultMs = Math.max(shortestFaultMs(input), 2 * input.electionTimeoutMs);
-  const gapMs = shortestGapMs(input);
-  const slotMs = faultMs + confirmationMs + gapMs;
-  // The last slot needs no gap behind it.
-  const roomMs = input.timeLimitMs - firstFaultAfterMs - lastFaultBeforeEndMs + gapMs;
-  const fitting = Math.max(0, Math.floor(roomMs / slotMs));
-  const count = fitting > 4 && random.chance(sparseLane) ? fitting - 1 : fitting;
-  let slackMs = roomMs - count * slotMs;
-  const staggerMs = Math.max(0, Math.min(slackMs, slotMs)) / lanes;
-  const offsetMs = random.integer(Math.floor(lane * staggerMs), Math.floor((lane + 1) * staggerMs));
-  slackMs -= offsetMs;
-  let atMs = firstFaultAfterMs + offsetMs;
-  const slots: SlotTimes[] = [];
-  for (let slot = 0; slot < count; slot += 1) {
-    // Take at most a fair share, so that early slots leave time for later ones.
-    const take = (): number => {
-      const shareMs = Math.floor(slackMs / (count - slot));
-      const takenMs = random.integer(0, shareMs);
-      slackMs -= takenMs;
-      return takenMs;
-    };
-    const forMs = faultMs + take();
-    slots.push({ atMs, forMs });
-    atMs += forMs + confirmationMs + gapMs + take();
-  }
-  return slots;
+/** Moves the last of the `late` templates to the end of the list. */
+function moveLateToEnd(templates: readonly Template[]): Template[] {
+  const reordered = [...templates];
+  const index = reordered.findLastIndex((template) => template.late === true);
+  if (index >= 0) reordered.push(...reordered.splice(index, 1));
+  return reordered;
 }
 
-/** Whether elections are so slow that a group gets only some of the essential templates. */
-export const fitsFewElections = (limits: Pick<ScheduleLimits, "timeLimitMs" | "electionTimeoutMs">): boolean =>
-  limits.electionTimeoutMs >= 1_000 && limits.timeLimitMs < 40 * limits.electionTimeoutMs;
+/** The index of the last slot of each group that has enough slots for a closing template. */
+function finalSlotIndices(slots: readonly EmptySlot[]): readonly number[] {
+  const indicesByGroup = new Map<number, number[]>();
+  for (const [index, { group }] of slots.entries())
+    indicesByGroup.set(group, [...(indicesByGroup.get(group) ?? []), index]);
 
-/**
- * Draws a schedule that `checkSchedule` accepts, ordered by `at_ms`. Each group is a lane:
- * disturbances overlap only across groups.
- */
-export function drawTimetable(mix: readonly Template[], input: ScheduleLimits, random: Random): readonly Fault[] {
-  const { groups: lanes, kinds } = input;
-  const slots = lanes
-    .flatMap(({ group, members, spares }, lane) =>
-      drawSlots(input, lane, lanes.length, random.fork(`places ${group}`)).map((slot) => ({
-        ...slot,
-        group,
-        members,
-        spares,
-        kinds,
-        adminActions: input.adminActions,
-        clockTolerance: input.system.clockTolerance,
-        shortestMs: shortestFaultMs(input),
-      })),
-    )
-    .sort((one, other) => one.atMs - other.atMs || one.group - other.group);
-  const faults = templatesOf(mix, slots, random).flatMap((template, index) => {
-    const slot = slots[index];
-    if (template === undefined || slot === undefined || !fits(template, slot)) return [];
-    const drawn = template.draw({ ...slot, random: random.fork(`draw ${index}`), series: `series ${index}` });
-    const able = drawn.filter(({ kind }) => kind !== "member-add" || slot.spares !== undefined);
-    if (input.system.electsLeaders !== false) return able;
-    // The tiers take turns, because random nodes would mostly be of the largest.
-    const tiers = random.fork("tiers").shuffle(tiersOf(slot, input.system.services));
-    return withoutLeader(able, slot, random.fork(`stand-in ${index}`), tiers[index % tiers.length]);
-  });
-  return faults.sort((one, other) => one.at_ms - other.at_ms);
+  return [...indicesByGroup.values()]
+    .filter((indices) => indices.length >= minSlotsForClosing)
+    .flatMap((indices) => indices.slice(-1));
 }
 
-/**
- * Chooses a template for each slot. One group ends with the late template, the others with closing templates.
- * A single group ends with the late template half of the time.
- */
-function templatesOf(
-  mix: readonly Template[],
-  slots: readonly { readonly group: number }[],
-  random: Random,
-): readonly (Template | undefined)[] {
-  const closing = mix.filter((template) => template.closing === true);
-  const last = closing.length === 0 ? [] : lastSlots(slots);
-  const lateAt = mix.some((template) => template.late === true)
-    ? last[random.fork("late").integer(0, Math.max(1, last.length - 1))]
-    : undefined;
-  const drawn = drawTemplates(
-    mix.filter((template) => template.closing !== true),
-    slots.length - last.length + (lateAt === undefined ? 0 : 1),
-    random.fork("cards"),
-  );
-  const chosen = lateLast(drawn);
-  const late = lateAt === undefined ? undefined : chosen.pop();
-  // Groups take turns, so that a schedule has as many different closing templates as possible.
-  const turn = random.fork("last").integer(0, Math.max(0, closing.length - 1));
-  return slots.map(({ group }, index) => {
-    if (index === lateAt) return late;
-    return last.includes(index) ? closing[(turn + group) % closing.length] : chosen.shift();
-  });
-}
-
-/** Moves the last late template to the end. */
-function lateLast(drawn: readonly Template[]): Template[] {
-  const at = drawn.findLastIndex((template) => template.late === true);
-  return at < 0 ? [...drawn] : [...drawn.slice(0, at), ...drawn.slice(at + 1), ...drawn.slice(at, at + 1)];
-}
-
-/** The index of the last slot of each group that has enough slots. */
-function lastSlots(slots: readonly { readonly group: number }[]): readonly number[] {
-  const byGroup = new Map<number, number[]>();
-  for (const [index, { group }] of slots.entries()) byGroup.set(group, [...(byGroup.get(group) ?? []), index]);
-  return [...byGroup.values()].flatMap((own) => (own.length < minForClosing ? [] : own.slice(-1)));
-}
-
-/** Groups of one or two get only essential templates, and link faults need a second node. */
-function fits({ kind, essential }: Template, { members, kinds }: Pick<Slot, "members" | "kinds">): boolean {
-  return members.length >= 3 || (essential === true && (members.length === 2 || kinds.get(kind)?.layer !== "links"));
+/** Groups of one or two get only essential templates, and a fault of links needs a second node. */
+function suitsGroupSize({ kind, essential }: Template, { members, kinds }: EmptySlot): boolean {
+  if (members.length >= 3) return true;
+  if (essential !== true) return false;
+  return members.length === 2 || kinds.get(kind)?.layer !== "links";
 }

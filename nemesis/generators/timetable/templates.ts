@@ -1,7 +1,9 @@
-// A fault template draws one disturbance of one group. Each kind says how its fields are drawn, so a template only
-// chooses the kinds, their times, and the features that they may draw from.
-import type { CapabilityName, NodeName } from "../../../cluster/index.js";
+// A *template* draws one disturbance of one group, such as "kill the leader" or "a partition that flaps". It fills a
+// *slot*, the part of a fixed schedule that `slots.ts` gives it. Each kind of fault knows how to draw its own fields,
+// so a template only chooses the kinds, their times, and the modes, shapes and targets that they may draw from.
+import type { CapabilityName, CutMode, NodeName } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
+import { itemAt } from "../../../history/index.js";
 import { confirmationMs } from "../../check-schedule.js";
 import { repeated } from "../../compositions.js";
 import { singleNodeRoles, type Draw, type Role } from "../../faults/definition.js";
@@ -11,55 +13,69 @@ import { cutModes } from "../../faults/partitions.js";
 
 /** The part of a fixed schedule that one template fills. */
 export interface Slot {
+  /** All kinds of faults that are loaded, by name. */
   readonly kinds: FaultKinds;
+  /** The admin actions that the system offers. */
   readonly adminActions?: Draw["adminActions"] | undefined;
+  /** How wrong a clock may be, if the system says so. */
   readonly clockTolerance?: Draw["clockTolerance"];
-  /** The group that it disturbs. */
+  /** The group to disturb. */
   readonly group: number;
   readonly members: readonly NodeName[];
+  /** The start of the slot, since the load began. */
   readonly atMs: number;
+  /** The length of the slot. */
   readonly forMs: number;
-  /** How long a fault must last unless it is a glitch. At most `forMs`. */
+  /** How long a fault must last unless it is marked as a `glitch`. At most `forMs`. */
   readonly shortestMs?: number;
   readonly random: Random;
-  /** A name for the faults that it draws, if they are a series. */
+  /** A unique name, for faults that belong together as one `series`. */
   readonly series: string;
 }
 
 export type DrawFaults = (slot: Slot) => readonly Fault[];
 
 export interface Template {
+  /** The main kind of fault that the template draws. */
   readonly kind: string;
   readonly draw: DrawFaults;
-  /** Drawn for every schedule that has room; the others take turns. */
+  /** Every schedule that has room gets an essential template. The other templates take turns. */
   readonly essential?: true;
-  /** Drawn only as a group's last template, and only if the group has at least five. */
+  /** A closing template is drawn only for the last slot of a group, and only if the group has at least five slots. */
   readonly closing?: true;
-  /** Drawn last in one group if possible, because a later election would repair its damage. */
+  /** A late template comes last in one group if possible, because a later election would repair its damage. */
   readonly late?: true;
-  /** Other kinds that it draws. */
-  readonly with?: readonly string[];
+  /** The further kinds of faults that the template draws. */
+  readonly otherKinds?: readonly string[];
   /** What a cluster must be able to do besides what the kinds need. */
   readonly needs?: readonly CapabilityName[];
 }
 
-export const kindsOn = (template: Template): readonly string[] => [template.kind, ...(template.with ?? [])];
+/** All kinds of faults that a template draws. */
+export const kindsOf = (template: Template): readonly string[] => [template.kind, ...(template.otherKinds ?? [])];
 
 /** What a kind may draw from. By default: all modes, shapes and values, and one node as the target. */
 export interface Features {
-  readonly modes?: readonly ReturnType<Draw["mode"]>[];
+  /** The modes in which links are cut. */
+  readonly modes?: readonly CutMode[];
+  /** The shapes of partitions. */
   readonly shapes?: readonly PartitionShape[];
+  /** The targets, such as `leader` or `minority`. */
   readonly roles?: readonly Role[];
-  /** From 0 (the mildest that can be confirmed) to 1 (the roughest that a group recovers from). */
+  /** How severe values such as a latency are: from 0, the mildest that can be confirmed, to 1, the worst. */
   readonly roughness?: number;
 }
 
 /** How far one fault may differ from the roughness. */
-const spread = 0.2;
+const roughnessSpread = 0.2;
 
-function drawOf({ group, members, random, adminActions = [], clockTolerance }: Slot, features: Features): Draw {
+/** Builds the helpers with which a kind draws its fields, limited to these features. */
+function drawHelpersFor(slot: Slot, features: Features): Draw {
+  const { group, members, random, adminActions = [], clockTolerance } = slot;
   const { modes = cutModes, shapes = partitionShapes, roles = singleNodeRoles, roughness } = features;
-  const choose = <T>(items: readonly T[]): T => (items.length === 1 ? items[0] : undefined) ?? random.pick(items);
+  // Unlike `random.pick`, this does not advance the random stream if there is no choice.
+  const choose = <T>(items: readonly T[]): T => (items.length === 1 ? itemAt(items, 0) : random.pick(items));
+
   return {
     group,
     members,
@@ -70,39 +86,45 @@ function drawOf({ group, members, random, adminActions = [], clockTolerance }: S
     shape: () => choose(shapes),
     between: (mild, rough) => {
       if (roughness === undefined) return random.integer(Math.min(mild, rough), Math.max(mild, rough));
-      const share = Math.min(1, Math.max(0, roughness + spread * (2 * random.unit() - 1)));
-      return Math.round(mild + share * (rough - mild));
+      const severity = Math.min(1, Math.max(0, roughness + roughnessSpread * (2 * random.unit() - 1)));
+      return Math.round(mild + severity * (rough - mild));
     },
-    target: (possible = roles) => {
-      const on = roles.filter((role) => possible.includes(role));
-      return { by: choose(on.length > 0 ? on : possible), group };
+    target: (rolesOfKind = roles) => {
+      const allowedRoles = roles.filter((role) => rolesOfKind.includes(role));
+      return { by: choose(allowedRoles.length > 0 ? allowedRoles : rolesOfKind), group };
     },
   };
 }
 
-/** One fault, as its kind draws it, that fills the whole slot. */
-export const one = (kind: string, features: Features = {}): Template => ({
+/** The template of one fault that fills the whole slot. Its kind draws its fields. */
+export const singleFault = (kind: string, features: Features = {}): Template => ({
   kind,
   draw: (slot) => {
-    const fields = definitionOf({ kind }, slot.kinds).draw?.(drawOf(slot, features));
+    const fields = definitionOf({ kind }, slot.kinds).draw?.(drawHelpersFor(slot, features));
     // The fields are those of the kind, which the compiler does not know here.
     return fields === undefined ? [] : [{ kind, ...fields, at_ms: slot.atMs, for_ms: slot.forMs } as Fault];
   },
 });
 
-/** Typical time to confirm the start and end of one repetition. */
-const repeatAllowanceMs = 900;
+/** The typical time to confirm the start and the end of one repetition. */
+const confirmationPerRepeatMs = 900;
+const minRepeats = 2;
 const maxRepeats = 5;
 
-/** Repeats the fault of a template at the same targets, as often as fits into the slot and its reserve. */
-export const again = (template: Template): Template => ({
+/**
+ * Turns the fault of a template on and off again and again, at the same targets. It repeats as often as fits into the
+ * slot and the time that is reserved for its confirmations.
+ */
+export const flapping = (template: Template): Template => ({
   ...template,
   draw: (slot) => {
     const { random, atMs, forMs, series } = slot;
     const onMs = random.integer(150, 400);
     const offMs = random.integer(150, 400);
-    const room = Math.floor((forMs + confirmationMs) / (onMs + offMs + repeatAllowanceMs));
-    const timing = { at_ms: atMs, on_ms: onMs, off_ms: offMs, times: Math.min(maxRepeats, Math.max(2, room)) };
+    const fittingRepeats = Math.floor((forMs + confirmationMs) / (onMs + offMs + confirmationPerRepeatMs));
+    const times = Math.min(maxRepeats, Math.max(minRepeats, fittingRepeats));
+
+    const timing = { at_ms: atMs, on_ms: onMs, off_ms: offMs, times };
     return template.draw(slot).flatMap((fault) => repeated(timing, () => fault, series));
   },
 });

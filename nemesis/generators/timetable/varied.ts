@@ -2,7 +2,7 @@
 // leader. So each seed first enables some kinds, modes, shapes and targets, and draws only those.
 // This is swarm testing, after A. Groce, C. Zhang, E. Eide, Y. Chen and J. Regehr (ISSTA 2012).
 import type { Random } from "../../../common/index.js";
-import { again, one, type Template, type Slot } from "./templates.js";
+import { flapping, singleFault, type Features, type Slot, type Template } from "./templates.js";
 import type { FaultDefinition, Role } from "../../faults/definition.js";
 import type { Fault } from "../../faults/index.js";
 import { partitionShapes } from "../../faults/partition-shapes.js";
@@ -11,57 +11,68 @@ import { cutModes } from "../../faults/partitions.js";
 /** Targets within a group. The last two can take its majority. */
 const roles: readonly Role[] = ["leader", "follower", "minority", "ring-neighbours", "majority"];
 
-export type Enabled = Readonly<ReturnType<typeof drawEnabled>>;
-
-/** Draws a non-empty subset. */
-function someOf<T>(random: Random, all: readonly T[], chance = 0.5): readonly T[] {
-  const on = all.filter(() => random.chance(chance));
-  return on.length > 0 || all.length === 0 ? on : [random.pick(all)];
+/** What a seed enables for the whole run. */
+export interface EnabledFeatures extends Required<Features> {
+  readonly kinds: readonly FaultDefinition[];
+  /** The chance that a fault goes on and off several times, if its kind allows that. */
+  readonly flapChance: number;
+  /** The chance that nodes are also killed, stopped or paused during a partition. */
+  readonly stopDuringCutChance: number;
 }
 
-/** With few kinds each one repeats often; with many they combine. */
+/** Draws a subset that has each item with this chance. It is empty only if there are no items. */
+function drawSubset<T>(random: Random, items: readonly T[], chance = 0.5): readonly T[] {
+  const subset = items.filter(() => random.chance(chance));
+  return subset.length > 0 || items.length === 0 ? subset : [random.pick(items)];
+}
+
+/** A seed enables each kind with one of these chances. With few kinds each repeats often, and with many they combine. */
 const kindChances = [0.15, 0.3, 0.5] as const;
 
+/** Whether the preset `varied` may enable a kind. */
 export const isVaried = ({ draw, onlyByName }: FaultDefinition): boolean => draw !== undefined && onlyByName !== true;
 
-/** What a seed enables for the whole run. */
-export function drawEnabled(random: Random, able: readonly FaultDefinition[]) {
-  const chance = random.pick(kindChances);
-  const drawn = someOf(random.fork("kinds"), able.filter(isVaried), chance);
-  const excluded = new Set(drawn.flatMap(({ excludes = {} }) => Object.keys(excludes)));
+/** Draws what a seed enables, of the kinds that the cluster can inject. */
+export function drawEnabled(random: Random, injectableKinds: readonly FaultDefinition[]): EnabledFeatures {
+  const kindChance = random.pick(kindChances);
+  const kinds = drawSubset(random.fork("kinds"), injectableKinds.filter(isVaried), kindChance);
+  // Some kinds cannot be in the same run as others.
+  const excludedKinds = new Set(kinds.flatMap(({ excludes = {} }) => Object.keys(excludes)));
+
   return {
-    kinds: drawn.filter(({ kind }) => !excluded.has(kind)),
-    modes: someOf(random.fork("modes"), cutModes),
-    shapes: someOf(random.fork("shapes"), partitionShapes),
-    roles: someOf(random.fork("roles"), roles),
+    kinds: kinds.filter(({ kind }) => !excludedKinds.has(kind)),
+    modes: drawSubset(random.fork("modes"), cutModes),
+    shapes: drawSubset(random.fork("shapes"), partitionShapes),
+    roles: drawSubset(random.fork("roles"), roles),
     roughness: random.fork("roughness").unit(),
-    /** Chance that a fault flaps. */
-    canFlap: random.fork("comes and goes").pick([0, 0, 0.5]),
-    /** Chance that nodes are also stopped during a partition. */
-    stopsWhileCut: random.fork("struck while cut").pick([0, 0.5]),
+    flapChance: random.fork("comes and goes").pick([0, 0, 0.5]),
+    stopDuringCutChance: random.fork("struck while cut").pick([0, 0.5]),
   };
 }
 
-const stops = ["kill", "terminate", "pause"] as const;
-/** Long enough for a cut to be seen on most links, too short for another leader. */
+const stopKinds = ["kill", "terminate", "pause"] as const;
+/** Long enough for a cut to be seen on most links, and too short for another leader to be elected. */
 const stopAfterMs = 300;
 
-/** Stops a random minority during a cut. It does not target the leader, which may be unknown. */
-function stopWhileCut({ group, random, atMs, forMs }: Slot, { kinds }: Enabled): readonly Fault[] {
-  const on = stops.filter((stop) => kinds.some(({ kind }) => kind === stop));
-  if (on.length === 0) return [];
-  const timed = { at_ms: atMs + stopAfterMs, for_ms: Math.round(forMs / 2), glitch: true };
-  return [{ kind: random.pick(on), target: { by: "minority", group }, ...timed }];
+/** Stops a random minority during a partition. It does not target the leader, which may be unknown then. */
+function stopDuringCut({ group, random, atMs, forMs }: Slot, enabled: EnabledFeatures): readonly Fault[] {
+  const enabledStops = stopKinds.filter((stop) => enabled.kinds.some(({ kind }) => kind === stop));
+  if (enabledStops.length === 0) return [];
+
+  const times = { at_ms: atMs + stopAfterMs, for_ms: Math.round(forMs / 2), glitch: true };
+  return [{ kind: random.pick(enabledStops), target: { by: "minority", group }, ...times }];
 }
 
 /** One template for each enabled kind. */
-export const variedTemplates = (enabled: Enabled): readonly Template[] =>
+export const variedTemplates = (enabled: EnabledFeatures): readonly Template[] =>
   enabled.kinds.map(({ kind, canFlap }) => ({
     kind,
     draw: (slot) => {
-      const template = one(kind, enabled);
-      if (canFlap === true && slot.random.chance(enabled.canFlap)) return again(template).draw(slot);
-      const isStopped = kind === "partition" && slot.random.chance(enabled.stopsWhileCut);
-      return [...template.draw(slot), ...(isStopped ? stopWhileCut(slot, enabled) : [])];
+      const template = singleFault(kind, enabled);
+      if (canFlap === true && slot.random.chance(enabled.flapChance)) return flapping(template).draw(slot);
+
+      const stopsNodes = kind === "partition" && slot.random.chance(enabled.stopDuringCutChance);
+      const faults = template.draw(slot);
+      return stopsNodes ? [...faults, ...stopDuringCut(slot, enabled)] : faults;
     },
   }));

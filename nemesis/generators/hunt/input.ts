@@ -1,0 +1,26 @@
+// What the parts of a simulated hunt's nemesis share: their input, and the times of their faults.
+import type { Fault } from "../../faults/index.js";
+
+/** What the faults of one seed are drawn from. */
+export interface HuntInput {
+  readonly seed: number;
+  /** The number of groups in the cluster. */
+  readonly groups: number;
+  /** The length of the load that the faults may fill. */
+  readonly timeLimitMs: number;
+  readonly electionTimeoutMs: number;
+  /** The least number of random faults. Default: ten for each full minute. */
+  readonly minFaults?: number;
+}
+
+/** When a fault begins and how long it lasts. `glitch` allows it to be shorter than schedules usually do. */
+export interface FaultTimes extends Pick<Fault, "at_ms" | "for_ms"> {
+  readonly glitch: boolean;
+}
+
+/** The times of a fault in whole milliseconds. The fault is shortened if it would last beyond `endMs`. */
+export const timesEndingBy = (endMs: number, atMs: number, forMs: number): FaultTimes => ({
+  at_ms: Math.round(atMs),
+  for_ms: Math.max(1, Math.round(Math.min(forMs, endMs - atMs))),
+  glitch: true,
+});

@@ -1,0 +1,137 @@
+// Collects the steps of one sequence. `sequences.ts` explains what a sequence is, and draws them with this builder.
+//
+// A sequence is drawn before the cluster runs, when nobody knows which node will lead or how long an election takes.
+// So its steps name roles in place of nodes: role 1 is the node that leads when the sequence begins, and the other
+// roles are its followers (nemesis/faults/roles.ts). And its times are in *elections*: 1 is the time in which the
+// group replaces a leader. The builder converts them to milliseconds with an estimate, and the executor scales these
+// to the elections that it really sees.
+import type { CutMode, GroupLayout } from "../../../cluster/index.js";
+import type { Random } from "../../../common/index.js";
+import type { ScheduleLimits } from "../../check-schedule.js";
+import { minStepMs } from "../../faults/definition.js";
+import type { BuiltInFault, Fault, Target } from "../../faults/index.js";
+import { cutModes } from "../../faults/partitions.js";
+import { roleName } from "../../faults/roles.js";
+import { canInject, pacedFor } from "./common.js";
+
+/** A step of a sequence that has no times yet. */
+export type UntimedStep<F = BuiltInFault> = F extends unknown ? Omit<F, "at_ms" | "for_ms"> : never;
+
+/**
+ * How a node is taken out of its group for a while.
+ * - `reset`, `stall`, `drop`: all its links are cut in this mode. They close, hold back bytes, or lose them.
+ * - `one-way`: only the links from it, or only those to it, are cut.
+ * - `pause`, `kill`, `terminate`: the whole node is paused, killed, or stopped with its own signal.
+ * - `pause-program`: one of its programs is paused, such as an agent but not its database.
+ * - `slow-call`: its fsyncs or its writes to files hang.
+ */
+export type OutageKind = CutMode | "one-way" | "pause" | "kill" | "terminate" | "pause-program" | "slow-call";
+
+/** Kinds of outages, each with the weight by which it is drawn. */
+export type WeightedOutages = readonly (readonly [kind: OutageKind, weight: number])[];
+
+/** Stands for the node that leads when a step begins. After an election, that is no longer role 1. */
+export const currentLeader = "current-leader";
+
+/** The estimate of an election: one election timeout to miss the leader, and half as much for the votes. */
+const timeoutsPerElection = 1.5;
+
+/** The chance that the load rests before a sequence, so that it meets a system that has finished all its writes. */
+const idleChance = 0.6;
+const idleMs = 200;
+
+/** The step that cuts these directed links, each written as `from>to`. */
+export const cutStep = (links: string[], mode: CutMode): UntimedStep => ({
+  kind: "partition",
+  shape: "custom",
+  mode,
+  links,
+});
+
+/** Builds one sequence against one group. */
+export class SequenceBuilder {
+  /** One role for each member of the group. The first is the leader at the start of the sequence. */
+  readonly roles: readonly string[];
+  readonly #steps: Fault[] = [];
+
+  /** `series` is a name that all steps carry, and by which the executor knows that they belong together. */
+  constructor(
+    readonly limits: ScheduleLimits,
+    readonly layout: GroupLayout,
+    private readonly series: string,
+    readonly random: Random,
+  ) {
+    this.roles = layout.members.map((_, index) => roleName({ group: layout.group, place: index + 1 }));
+  }
+
+  get isEmpty(): boolean {
+    return this.#steps.length === 0;
+  }
+
+  /** Draws a number uniformly from `low` to `high`. */
+  between(low: number, high: number): number {
+    return low + (high - low) * this.random.unit();
+  }
+
+  /** Converts a time in elections to whole milliseconds. The result is at most the run's time limit. */
+  toMs(elections: number): number {
+    const { timeLimitMs, electionTimeoutMs } = this.limits;
+    return Math.min(timeLimitMs, Math.ceil(elections * timeoutsPerElection * electionTimeoutMs));
+  }
+
+  /** Adds a step, unless the cluster cannot inject it. `startAt` and `length` are in elections. */
+  add(startAt: number, length: number, untimed: UntimedStep): void {
+    const step = {
+      ...untimed,
+      ...pacedFor(Math.max(minStepMs, this.toMs(length))),
+      start_ms: this.toMs(startAt),
+      series: this.series,
+      election_ms: timeoutsPerElection * this.limits.electionTimeoutMs,
+    };
+    if (canInject(step, this.limits)) this.#steps.push(step);
+  }
+
+  /** Draws the step that takes a node out of its group. `role` is one of `roles`, or `currentLeader`. */
+  outageStep(kind: OutageKind, role: string): UntimedStep {
+    const { random } = this;
+    const { group } = this.layout;
+    const target: Target = role === currentLeader ? { by: "leader", group } : { by: "name", nodes: [role] };
+
+    if (kind === "pause-program") return { kind, target, program: random.integer(0, 5) };
+    if (kind === "slow-call") return { kind, target, point: random.chance(0.8) ? "sync *" : "write *" };
+    if (kind === "pause" || kind === "kill" || kind === "terminate") return { kind, target };
+
+    const mode = kind === "one-way" ? random.pick(cutModes) : kind;
+    // The current leader has no role by which to name its links, so it is always cut off in both directions.
+    if (role === currentLeader) return { kind: "partition", shape: "isolate-leader", mode, group, scope: "group" };
+
+    const peers = this.roles.filter((peer) => peer !== role);
+    const outbound = peers.map((peer) => `${role}>${peer}`);
+    const inbound = peers.map((peer) => `${peer}>${role}`);
+    const links = kind === "one-way" ? random.pick([outbound, inbound]) : [...outbound, ...inbound];
+    return cutStep(links, mode);
+  }
+
+  /**
+   * Keeps the outages that the cluster can inject. It draws a sample step of each kind to find out, so a call
+   * advances the random stream.
+   */
+  supported(outages: WeightedOutages): WeightedOutages {
+    return outages.filter(([kind]) => {
+      const sample = { ...this.outageStep(kind, currentLeader), ...pacedFor(1) };
+      return canInject(sample, this.limits);
+    });
+  }
+
+  /** Draws one of the outages that the cluster can inject, by its weight. */
+  drawOutageKind(outages: WeightedOutages): OutageKind {
+    return this.random.pickWeighted(this.supported(outages));
+  }
+
+  /** Returns the steps in the order of their starts. The first may ask the load to rest before it begins. */
+  finish(): readonly Fault[] {
+    const steps = this.#steps.toSorted((one, other) => (one.start_ms ?? 0) - (other.start_ms ?? 0));
+    if (!this.random.chance(idleChance)) return steps;
+    return steps.map((step, index) => (index === 0 ? { ...step, idle_ms: idleMs } : step));
+  }
+}
