@@ -2,21 +2,21 @@
 // that bears on the meaning is used or refused.
 import { messageOf } from "../common/index.js";
 import {
-  againstSuccess,
+  contradictionOfSuccess,
   contradictionIn,
   extrasOf,
   foundQueueEmpty,
   KeySuspects,
   MalformedHistory,
-  misplaced,
+  misplacedValueIn,
   emptyValueOf,
   notJsonIn,
-  ofEvents,
+  knownEventFields,
   notJsonMessage,
   operationsOf,
   outcomes,
   problemOfEvent,
-  takesValue,
+  functionsWithInput,
   unclearDequeue,
   type ExtraField,
   type Fields,
@@ -162,7 +162,7 @@ class Given {
     if (typeof fields["function"] !== "string") throw this.#bad(index, "`function` is missing");
     const problem = contradictionIn(fields);
     if (problem !== null) throw this.#bad(index, problem);
-    if (type === "invoke") this.#detectKey(extrasOf(fields, ofEvents), fields["process"]);
+    if (type === "invoke") this.#detectKey(extrasOf(fields, knownEventFields), fields["process"]);
     this.#values(fields, index, type === "invoke", type === "ok");
     const input = type === "invoke" ? { input: asJson(fields["input"]) } : {};
     const output = type === "ok" && "output" in fields ? { output: asJson(fields["output"]) } : {};
@@ -186,10 +186,14 @@ class Given {
     if (!isOutcome(outcome)) throw this.#bad(index, `\`outcome\` must be "ok", "fail" or "info", found ${outcome}`);
     const isRead = reads.includes(name);
     const problem =
-      (outcome === "ok" ? againstSuccess(fields, extras) : null) ??
+      (outcome === "ok" ? contradictionOfSuccess(fields, extras) : null) ??
       (outcome === "fail" ? unclearDequeue(fields, known) : null) ??
-      (outcome === "fail" || name === "get" || name === "dequeue" ? null : this.#misplaced("input", fields, extras)) ??
-      (outcome === "ok" && (isRead || !("output" in fields)) ? misplaced("output", fields["output"], extras) : null);
+      (outcome === "fail" || name === "get" || name === "dequeue"
+        ? null
+        : this.#misplacedValueIn("input", fields, extras)) ??
+      (outcome === "ok" && (isRead || !("output" in fields))
+        ? misplacedValueIn("output", fields["output"], extras)
+        : null);
     if (problem !== null) throw this.#bad(index, problem);
     this.#detectKey(extras, process);
     this.#values(fields, index, outcome !== "fail", outcome === "ok");
@@ -231,9 +235,9 @@ class Given {
       if (notJsonIn(extra[1]) === null && this.#suspects.take(extra, process)) this.#keyLike ??= extra[0];
   }
 
-  #misplaced(name: string, fields: Fields, extras: readonly ExtraField[]): string | null {
-    return fields[name] === undefined || takesValue.has(String(fields["function"]))
-      ? misplaced(name, fields[name], extras)
+  #misplacedValueIn(name: string, fields: Fields, extras: readonly ExtraField[]): string | null {
+    return fields[name] === undefined || functionsWithInput.has(String(fields["function"]))
+      ? misplacedValueIn(name, fields[name], extras)
       : null;
   }
 
@@ -241,7 +245,7 @@ class Given {
     const { function: name, key, input, output } = fields;
     if (key === undefined) this.#withoutKey ??= index;
     else if (key !== null) this.#hasKeys = true;
-    if (this.isBuiltIn && hasInput && input === undefined && takesValue.has(String(name)))
+    if (this.isBuiltIn && hasInput && input === undefined && functionsWithInput.has(String(name)))
       throw this.#bad(index, `\`input\` of a ${String(name)} is undefined; write null if that is the value`);
     if (this.isBuiltIn && hasOutput && !("output" in fields) && reads.includes(name))
       throw this.#bad(index, `\`output\` of a ${String(name)} is missing; write null if there was no value`);

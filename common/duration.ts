@@ -3,6 +3,7 @@ import { UsageError } from "./usage-error.js";
 
 const unitMs = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
 
+/** Matches a duration, and captures its number and its unit. */
 export const durationPattern = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/;
 
 /**

@@ -5,8 +5,8 @@ import { setMaxListeners } from "node:events";
  * Runs `task` with a signal that aborts when `signal` does, or after `timeoutMs`.
  *
  * `AbortSignal.any` over `AbortSignal.timeout` would do the same, but Node.js 20 can garbage-collect that before it
- * fires. Many tasks may share `signal`. Each removes its listener, so Node's warning about leaked listeners is turned
- * off.
+ * fires. Many tasks may share `signal`, and Node.js would warn of a leak once it has more than ten listeners. Each task
+ * removes its listener, so nothing leaks, and the warning is turned off for `signal`.
  */
 export async function withLimit<T>(
   signal: AbortSignal,
@@ -31,7 +31,7 @@ export async function withLimit<T>(
   }
 }
 
-/** Waits for a promise that ignores the signal, and rejects as soon as the signal aborts. */
+/** Waits for `promise`, but rejects as soon as the signal aborts. The work behind the promise is not stopped. */
 export async function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>): Promise<T> {
   let stop = (): void => undefined;
   const aborted = new Promise<never>((_, reject) => {

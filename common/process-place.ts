@@ -25,8 +25,9 @@ let place: string | undefined;
 
 /**
  * The place of this process, as `MACHINE_NAMESPACE_CLOCK`, which fits into a file's name and stays the same after a
- * reboot. The last part is a hash of the offsets of the time namespace, because those shift the start times of all
- * processes.
+ * reboot. MACHINE is a hash of the host's name and id, and NAMESPACE is the number of the PID namespace. CLOCK is a
+ * hash of the offsets of Linux' time namespace. It is included because Minos tells a process from a later one with the
+ * same pid by its start time, and those offsets shift all start times.
  */
 export function placeOfProcess(): string {
   const read = (path: string): string => orEmpty(() => readFileSync(path, "utf8"));

@@ -6,7 +6,7 @@
 export interface Random {
   /** Uniform over the integers 0 … 2^32 - 1. */
   uint32(): number;
-  /** Uniform in [0, 1), 32 bits of it. */
+  /** Uniform in [0, 1), in steps of 2^-32. */
   unit(): number;
   /** Uniform over the integers `low` … `high`, both included; at most 2^32 of them. */
   integer(low: number, high: number): number;
@@ -51,6 +51,7 @@ const rotateLeft = (word: number, bits: number): number => ((word << bits) | (wo
 function xoshiro128(seed: string): () => number {
   const words = [0, 1, 2, 3].map((lane) => splitMix(hashText(seed, 0x811c9dc5 ^ splitMix(lane + 1))));
   let [a = 1, b = 2, c = 3, d = 4] = words;
+  // A state of only zeros would never change.
   if ((a | b | c | d) === 0) a = 1;
   return () => {
     const result = Math.imul(rotateLeft(Math.imul(b, 5), 7), 9) >>> 0;
@@ -102,7 +103,7 @@ export function createRandom(seed: number | string, label = ""): Random {
         rest -= weight;
         if (rest < 0) return item;
       }
-      // Rounding errors can leave a rest.
+      // Rounding errors can keep `rest` from falling below 0. The last item is taken then.
       return (positive.at(-1) as readonly [T, number])[0];
     },
     shuffle: <T>(items: readonly T[]): T[] => {

@@ -7,7 +7,8 @@ const texts = new Map<string, string>();
 
 /**
  * The text of a script, for `perl -e`, `sh -c` or `node -e`. `path` starts at the root of this package.
- * An interpreter gets the text and not the path, because a container or a confined node cannot read Minos' files.
+ * An interpreter gets the text and not the path, because it may run in a container or a sandbox that cannot read Minos'
+ * files.
  */
 export function scriptText(path: string): string {
   const text = texts.get(path) ?? readFileSync(join(packageInfo().root, path), "utf8");

@@ -22,7 +22,7 @@ export function writerOfDraft(name: string): { readonly pid: number; readonly pl
 /**
  * Writes a draft, syncs it, renames it and syncs the folder. A failure removes the draft and throws.
  * `content` may be a generator, which gives the content in pieces.
- * `durable: false` skips the syncs, for a caller that must not wait for the disk.
+ * `durable: false` skips the syncs, for a caller that must not wait for the disk. `mode` gives the file's permissions.
  */
 export function writeAtomically(
   path: string,

@@ -17,7 +17,7 @@ export { formatEvent } from "./jsonl.js";
 export * from "./malformed.js";
 export { fieldsIn } from "./meaning/answers.js";
 export { fieldMeanings, KeySuspects, type ExtraField } from "./meaning/fields.js";
-export { ignoredFunction, knownFunction, emptyValueOf, takesValue } from "./meaning/functions.js";
+export { ignoredFunction, knownFunction, emptyValueOf, functionsWithInput } from "./meaning/functions.js";
 export { notJsonIn, notJsonMessage } from "./meaning/json.js";
 export * from "./meaning/records.js";
 export * from "./operation.js";

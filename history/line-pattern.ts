@@ -1,12 +1,12 @@
 // Most lines of a history have the same fields as an earlier one. Comparing their bytes with that line
 // is several times as fast as JSON.parse and the checks that must follow it.
 import { inexactJson } from "./json-exact.js";
-import { ofEvents, type Fields } from "./meaning/records.js";
+import { knownEventFields, type Fields } from "./meaning/records.js";
 import { outcomes } from "./operation.js";
 import { asIndex } from "./table/packed-values.js";
 import * as ascii from "./ascii.js";
 
-const names = [...ofEvents];
+const names = [...knownEventFields];
 /** Strings that were read lately, by a hash of their bytes. */
 const recent: string[] = Array.from({ length: 4096 }, () => "");
 
@@ -23,7 +23,7 @@ export class LinePattern {
   /** The names of the fields that Minos does not know. */
   readonly extras: readonly string[];
   readonly #fields;
-  /** In the order of `ofEvents`, and then of `extras`. */
+  /** In the order of `knownEventFields`, and then of `extras`. */
   readonly #values: unknown[] = names.map(() => undefined);
 
   /** The lines that match the pattern of a valid event have fields of the right types too. Null if it has none. */
@@ -33,12 +33,12 @@ export class LinePattern {
   }
 
   private constructor(event: Fields) {
-    this.extras = Object.keys(event).filter((name) => !ofEvents.has(name));
+    this.extras = Object.keys(event).filter((name) => !knownEventFields.has(name));
     this.#fields = Object.entries(event).map(([name, value]) => ({
       label: wordsOf(`${JSON.stringify(name)}:`),
       place: [...names, ...this.extras].indexOf(name),
       value,
-      isFree: !ofEvents.has(name) || ["key", "input", "output"].includes(name),
+      isFree: !knownEventFields.has(name) || ["key", "input", "output"].includes(name),
       isOfAnyString: name !== "type" && name !== "phase" && typeof value === "string",
       isOfAnyInteger: name !== "phase" && Number.isSafeInteger(value),
     }));

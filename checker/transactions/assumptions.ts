@@ -3,6 +3,9 @@
 // The checker finds the writer of a value by the value itself, so each value may be written to a key only once. A
 // history must also be able to show an anomaly: if no read could have seen any write, every level would hold whatever
 // the database does. In both cases the verdict is unknown instead of valid.
+//
+// A step is one read or write of a transaction. common/facts.ts explains the columns of `Facts`, and flaws.ts the
+// flaws: anomalies that show without a cycle of dependencies.
 import { outcomeCodes } from "../../history/index.js";
 import type { IsolationLevel } from "../common/isolation.js";
 import { canonical, show } from "../common/values.js";
@@ -18,38 +21,41 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
   const describer = new Describer(facts, []);
   const transactionText = (step: number): string =>
     `transaction ${transactionOf[step] ?? 0} of ${describer.transactionOfStep(step)}`;
-  const ambiguous = (cause: string): UnknownReason => ({
+  const ambiguousReads = (cause: string): UnknownReason => ({
     code: "not-applicable",
     message: `a read does not tell which ${describer.writeNoun} it shows, because ${cause}`,
   });
 
   if (writtenTwice !== null) {
     const [firstWrite, secondWrite] = writtenTwice;
-    return ambiguous(
-      `the workload ${describer.writeVerb} ${describer.value(firstWrite)} to ${describer.key(firstWrite)} twice: in ${transactionText(firstWrite)} and in ${transactionText(secondWrite)}`,
+    const write = `${describer.writeVerb} ${describer.value(firstWrite)} to ${describer.key(firstWrite)}`;
+    return ambiguousReads(
+      `the workload ${write} twice: in ${transactionText(firstWrite)} and in ${transactionText(secondWrite)}`,
     );
   }
 
   const initialWrite = describer.isList ? undefined : writeOfInitial(facts);
   if (initialWrite !== undefined)
-    return ambiguous(
+    return ambiguousReads(
       `${transactionText(initialWrite)} wrote the initial value ${describer.value(initialWrite)} to ${describer.key(initialWrite)}`,
     );
 
   if (!transactionOf.some((transaction) => history.outcome[transaction] === outcomeCodes.ok))
     return { code: "nothing-to-judge", message: "no transaction with a read or a write is known to have committed" };
 
-  // Writes alone can break a level only through their version numbers.
+  // An anomaly can show in a read that could have seen a write, or in the version numbers of two writes of one key.
   const hasRead = history.isWrite.includes(0);
-  if ((hasRead && !missesAllWrites(facts)) || ordersTwoWriters(facts))
-    // Without a flaw or a committed write, each read shows the initial value, and all levels hold whatever the system
-    // does.
+  if ((hasRead && !noReadCouldShowWrite(facts)) || ordersTwoWriters(facts)) {
+    // Without a flaw or a committed write, each read shows the initial value. All levels would then hold whatever the
+    // system does, so the verdict is unknown.
     return facts.flaws.length > 0 || hasCommittedWrite(facts) ? null : unacknowledged;
+  }
 
   const when = history.time === "none" ? "that another one writes" : "after a committed write to it has begun";
+  const missingRead = hasRead ? `reads a key ${when}` : "has a read";
   return {
     code: "nothing-to-judge",
-    message: `no committed transaction ${hasRead ? `reads a key ${when}` : "has a read"}, so no anomaly can show`,
+    message: `no committed transaction ${missingRead}, so no anomaly can show`,
     advice: "end the test with a read of each key that is repeated until it succeeds",
   };
 }
@@ -58,13 +64,13 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
 const hasCommittedWrite = ({ history, committed, transactionOf }: Facts): boolean =>
   history.isWrite.some((writes, step) => writes === 1 && committed[transactionOf[step] ?? 0] === 1);
 
-/** Whether some write has committed, and no read could have shown any. */
-function missesAllWrites({ history, committed, transactionOf }: Facts): boolean {
+/** Whether some write has committed, but each read returns the initial value and could not have shown such a write. */
+function noReadCouldShowWrite({ history, committed, transactionOf }: Facts): boolean {
   const { isWrite, key, callNs, returnNs, time } = history;
   if (isWrite.some((writes, step) => writes === 0 && lastValueOf(history, step) >= 0)) return false;
 
-  // By key: the first committed write, and the next other transaction that writes the key.
-  // Transactions are in the order of their calls, so a key's first write begins first.
+  // By key: the step of the first committed write, and the first other transaction that commits a write of the key.
+  // Transactions are numbered in the order of their calls, so these two are the writers that began earliest.
   const firstWrite = new Int32Array(history.keyCount).fill(-1);
   const secondWriter = firstWrite.slice();
   for (const [step, stepKey] of key.entries()) {
@@ -80,7 +86,7 @@ function missesAllWrites({ history, committed, transactionOf }: Facts): boolean 
     const first = firstWrite[stepKey] ?? -1;
     if (isWrite[step] === 1 || first === -1) return false;
     if (first < step) return true;
-    // A read cannot show a later write of its own transaction.
+    // A read cannot show a later write of its own transaction, so then the second writer is the earliest candidate.
     const writer = (transactionOf[first] === reader ? secondWriter[stepKey] : transactionOf[first]) ?? -1;
     return writer >= 0 && (time === "none" || (callNs[writer] ?? 0) <= (returnNs[reader] ?? 0));
   };

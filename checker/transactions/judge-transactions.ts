@@ -1,6 +1,7 @@
 // Judges which isolation levels a history of transactions satisfies.
 //
-// 1. One pass finds the anomalies that need no graph (common/facts.ts), and with them the levels that they break.
+// 1. One pass finds the flaws, which are the anomalies that need no graph (common/facts.ts), and with them the levels
+//    that they break.
 // 2. An engine (common/engine.ts) judges the levels that are still open, one at a time. A level that holds decides all
 //    weaker ones, and a level that is broken decides all stronger ones.
 // 3. The independent verifier checks each answer: it replays the order of a level that holds, and judges the
@@ -56,19 +57,20 @@ export function* judgeLevelByLevel(
   const isOpen = (level: IsolationLevel): boolean =>
     levels[level] === "unknown" &&
     (options.onlyLevel !== true || (levels[requestedLevel] === "unknown" && implies(requestedLevel, level)));
-  const askedFirst = [...new Set([requestedLevel, ...strongestFirst])];
-  const weak = strongestFirst.filter((level) => !needsSearch(levelRules[level])).reverse();
+  const requestedFirst = [...new Set([requestedLevel, ...strongestFirst])];
+  const levelsWithoutSearch = strongestFirst.filter((level) => !needsSearch(levelRules[level])).reverse();
 
-  // A strong level that holds decides all weaker ones, and mostly does so with little work. So each level gets a short
-  // try first. A long search must wait until the weak levels, which need none, have their answers.
-  const short = budget.part({
+  // A strong level that holds decides all weaker ones, and mostly does so with little work. So each level first gets a
+  // short try. The second round decides the levels that need no search. Only then may a search use up the rest of the
+  // budget, so that it cannot leave those levels undecided.
+  const shortBudget = budget.part({
     timeMs: shortShare * budget.leftMs,
     configurations: shortWork.min + shortWork.perStep * facts.role.length,
   });
   const rounds = [
-    { round: askedFirst, limit: short },
-    { round: weak, limit: budget },
-    { round: askedFirst, limit: budget },
+    { round: requestedFirst, limit: shortBudget },
+    { round: levelsWithoutSearch, limit: budget },
+    { round: requestedFirst, limit: budget },
   ];
   for (const { round, limit } of rounds) {
     for (const level of round) {
@@ -108,7 +110,10 @@ function undecidedLevels(): Record<IsolationLevel, Validity> {
   return Object.fromEntries(isolationLevels.map((level) => [level, "unknown"])) as Record<IsolationLevel, Validity>;
 }
 
-/** A flaw that breaks every level stands alone, because the others may be its effects. */
+/**
+ * The flaws to report, the worst first. If one of them breaks every level, only that one is reported, because the
+ * others may be its effects.
+ */
 function flawsToShow({ flaws }: Facts): readonly Flaw[] {
   const ranked = Object.keys(flawRules).flatMap((name) => flaws.filter((flaw) => flaw.name === name));
   const fatal = ranked.find(({ name }) => flawRules[name].breaks.length === isolationLevels.length);
@@ -127,7 +132,9 @@ class Judgement {
   readonly #answers = new Map<IsolationLevel, Answer>();
   /** By level: the budget of its last try. */
   readonly #tried = new Map<IsolationLevel, Budget>();
+  /** The engines for `facts` and for `#dirtyFacts`, made on first use. */
   readonly #engines = new Map<Facts, Engine>();
+  /** The budget of the latest call of `judge`. */
   #budget: Budget | undefined;
   /** The facts for the levels that allow dirty reads. */
   #dirtyFacts: Facts | undefined;
@@ -149,7 +156,8 @@ class Judgement {
   }
 
   judge(level: IsolationLevel, budget: Budget): void {
-    // An engine remembers the searches that gave up, and a larger budget may finish them.
+    // An engine caches its answers, also "unknown" for a search that gave up. A new budget may finish that search, so
+    // the engines are made anew.
     if (budget !== this.#budget) this.#engines.clear();
     this.#budget = budget;
     this.#tried.set(level, budget);
@@ -164,12 +172,13 @@ class Judgement {
   }
 
   /**
-   * If a flaw broke the asked level, no engine was asked about it. Where read committed still holds and the keys are
-   * lists, asking anyway costs little, and may show anomalies of further classes.
+   * If a flaw broke the requested level, no engine was asked about it, so its cycles are unknown. If read committed
+   * still holds and the keys are lists, this asks the engine anyway. That costs little, and may show further anomalies.
    */
   searchBehindFlaws(budget: Budget): void {
-    const isMild = this.levels["read-committed"] === true;
-    if (this.#answers.has(this.requestedLevel) || !isMild || this.facts.history.model !== "list-append") return;
+    const holdsReadCommitted = this.levels["read-committed"] === true;
+    if (this.#answers.has(this.requestedLevel) || !holdsReadCommitted || this.facts.history.model !== "list-append")
+      return;
     const answer = this.#ask(this.requestedLevel, budget);
     if (answer.holds === false) this.#answers.set(this.requestedLevel, answer);
   }
@@ -200,10 +209,11 @@ class Judgement {
       if (holds ? implies(level, related) : implies(related, level)) this.levels[related] = holds;
   }
 
-  /** The findings that break the asked level. If that level is not broken: the findings for all other levels. */
+  /** The findings that break the requested level. If that level is not broken: the findings for all other levels. */
   #findings(): readonly Finding[] {
     const matters = (level: IsolationLevel): boolean =>
       this.levels[this.requestedLevel] !== false || implies(this.requestedLevel, level);
+    // By cycle: the weakest level that it breaks. The levels come strongest first, so the last one that is set stays.
     const weakestBroken = new Map<Cycle, IsolationLevel>();
     for (const level of strongestFirst.filter(matters)) {
       const answer = this.#answers.get(level);

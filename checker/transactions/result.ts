@@ -3,6 +3,7 @@ import type { WatchedLimits } from "../common/budget.js";
 import type { AnomalyClass, Counterexample, IsolationLevel } from "../common/isolation.js";
 import type { CheckerResult, Validity, Violation } from "../common/verdict.js";
 
+/** The name of this checker in results and in the fingerprints of violations. */
 export const isolationChecker = "isolation";
 
 export interface TransactionOptions {
@@ -27,7 +28,7 @@ export interface TransactionResult extends CheckerResult {
   readonly level: IsolationLevel;
   /** The verdict on every level. */
   readonly levels: Readonly<Record<IsolationLevel, Validity>>;
-  /** The anomalies that break `level`: the worst first, and at most one of a class. */
+  /** The anomalies that break `level`: the worst first, and at most one of each class, such as G1a. */
   readonly violations: readonly Anomaly[];
   /** If there are no violations: the anomalies that break other levels, the worst first. */
   readonly allowed: readonly Anomaly[];

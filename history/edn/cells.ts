@@ -15,7 +15,7 @@ export type Edn =
   | { readonly kind: "nil" }
   | { readonly kind: "boolean"; readonly value: boolean }
   /**
-   * `spelling` is the number as written, which a plain integer lacks.
+   * `spelling` is the number as the file writes it. A plain integer has no `spelling`, since `value` says it all.
    * `value` is null for fractions like 1/3, and wherever a double would be inexact.
    */
   | { readonly kind: "number"; readonly spelling?: string; readonly value: number | null }
@@ -29,11 +29,17 @@ export type Edn =
   | { readonly kind: "tagged"; readonly tag: string; readonly value: Edn };
 
 export const nil: Edn = { kind: "nil" };
+
+/** Makes the negative cell for a kind (see kinds.ts) and its number: a leaf's index, or a count of further cells. */
 export const cellOf = (kind: number, number: number): number => ~((number << 3) | kind);
+/** The cell of nil, which is the first leaf of every table. Its value is -1. */
 export const nilCell = cellOf(kinds.leaf, 0);
 /** The first cell of a vector of two forms that have one cell each, such as `[3 nil]`. */
 export const pairCell = cellOf(kinds.vector, 2);
+
+/** One of the kinds in kinds.ts. */
 export const kindOf = (cell = 0): number => (cell >= 0 ? kinds.integer : ~cell & 7);
+/** Whether the cell begins a vector `[…]` or a list `(…)`. */
 export const isList = (cell = 0): boolean => kindOf(cell) === kinds.vector || kindOf(cell) === kinds.list;
 
 /** The index of the first cell after the form that begins at `index`. */
@@ -90,7 +96,8 @@ export class Leaves {
     if (end - index > longListCells && cells.subarray(index + 1, end).every((item) => item >= 0))
       return listOfIntegers(name, cells.slice(index + 1, end));
 
-    // An array that grows by `push` reserves room for 17 items, and most lists have two. So a pair is made at once.
+    // In V8, an array that grows by `push` reserves room for 17 items, and most lists have only two. So the array for
+    // two items is written as a literal, which has no spare room.
     const second = endOf(cells, index + 1);
     const isPair = second < end && endOf(cells, second) === end;
     const items = isPair ? [this.formAt(cells, index + 1), this.formAt(cells, second)] : [];
@@ -120,6 +127,7 @@ function listOfIntegers(kind: "list" | "vector" | "set", integers: Int32Array): 
 
 /** The form of the integer `billions * 10^9 + rest`. */
 function longInteger(billions: number, rest: number): Edn {
+  // Below 10^15 a double is exact. A larger integer is parsed from its digits, which keeps them as its `spelling`.
   if (Math.abs(billions) < 1e6) return { kind: "number", value: billions * 1e9 + rest };
   return numberIn(`${billions}${String(Math.abs(rest)).padStart(9, "0")}`) ?? nil;
 }

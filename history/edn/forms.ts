@@ -9,6 +9,8 @@
 // The reader holds a window of the file in memory, and lets a `Scanner` parse the next form in it. If a form does not
 // end within the window, the window moves or grows, and the form is parsed again. A last line that a crash has cut
 // short is called torn. The reader leaves it out, and reports it.
+//
+// A form is one EDN or JSON value. The scanner stores a form as integers, called cells; see cells.ts.
 import { isAscii } from "node:buffer";
 import * as ascii from "../ascii.js";
 import { assertUtf8 } from "../decode.js";
@@ -21,6 +23,7 @@ import type { Edn } from "./cells.js";
 import { padding, Scanner } from "./scanner.js";
 import { closerOf, SyntaxMistake } from "./tokens.js";
 
+/** The usual size of the window. */
 const windowBytes = 1 << 20;
 /** The window moves on when fewer bytes are left, so that it rarely cuts a form. */
 const marginBytes = 1 << 16;
@@ -31,7 +34,7 @@ const underscore = 0x5f;
 /** A mistake within this many bytes of the window's end may be a token that the window cuts. */
 const maxCutBytes = 16;
 
-/** The constructor and the methods throw MalformedHistory. */
+/** Reads one form after another. The constructor and the methods throw MalformedHistory. */
 export class FormReader {
   /** The scanner holds the cells of the current form. */
   readonly scanner: Scanner;
@@ -48,26 +51,28 @@ export class FormReader {
   #isAscii = true;
   /** The offset in the window that `line` and `column` describe. */
   #locatedOffset = 0;
-  /** The offset in the window of the next newline after that, or -1. */
+  /** The offset in the window of the first newline from `#locatedOffset` on, or -1. */
   #newline = -1;
   /** The open brackets around the forms, the innermost first. Empty once all are closed, and null without a list. */
   #openers: string | null = null;
-  // The scanner accepts more than JSON allows. These are the offsets in the source of the first such mistakes.
-  /** Within a form. */
+  // The scanner accepts more than JSON allows. The next three fields hold the offset in the source of the first such
+  // mistake of one kind, or Infinity. Which of the last two counts is known only at the end of the file.
+  /** The first mistake within a form. */
   #notJson = Infinity;
-  /** Between two forms, if they turn out to be lines of their own. */
+  /** The first text between two forms that is wrong if the file has one form on each line. */
   #badLine = Infinity;
-  /** Between two forms, if they turn out to be the items of a list. */
+  /** The first text between two forms that is wrong if the forms are the items of one list. */
   #badGap = Infinity;
 
   /**
-   * `ofTransactions` says that the file holds transactions. There, a lost bracket must not hide later events, and the
-   * commas of JSON are optional.
+   * `holdsTransactions` says that the file is a history of transactions, which changes two rules. The commas of JSON
+   * are optional. And text after the list of events, or a torn line with several events, is refused: a missing bracket
+   * could otherwise make the reader skip events silently.
    */
   constructor(
     private readonly source: Source,
     syntax: "edn" | "json",
-    private readonly ofTransactions = false,
+    private readonly holdsTransactions = false,
   ) {
     this.scanner = new Scanner(syntax === "json");
     this.#rewind();
@@ -112,15 +117,17 @@ export class FormReader {
     for (;;) {
       const found = this.#scan();
       const openers = this.#openers;
-      // Skip the other fields of the map around the list. If a form follows the list, the list was only the first form.
-      if (found && openers === "{") continue;
-      if (found && openers === "") this.#rewind();
-      else if (found) break;
-      else if (scanner.offset >= scanner.end) return this.#requireJson();
+      if (found) {
+        // The list is closed and its map is still open, so this form is another field of that map. Skip it.
+        if (openers === "{") continue;
+        if (openers !== "") break;
+        // A form follows the closed list, so that list did not hold the events. Read the file again without it.
+        this.#rewind();
+      } else if (scanner.offset >= scanner.end) return this.#requireJson();
       else this.#closeBracket(openers ?? "");
     }
 
-    if (scanner.isJson && (scanner.hasOddToken || (scanner.hasOddGap && !this.ofTransactions))) this.#checkJson();
+    if (scanner.isJson && (scanner.hasOddToken || (scanner.hasOddGap && !this.holdsTransactions))) this.#checkJson();
     this.#advanceLocation(scanner.start);
     this.count++;
     return true;
@@ -132,30 +139,37 @@ export class FormReader {
     const text = scanner.bytes.toString("utf8", scanner.start, scanner.offset);
     const offset = scanner.start + Buffer.byteLength(text.slice(0, jsonErrorOffset(text)));
     if (offset < scanner.offset) this.#notJson = Math.min(this.#notJson, this.#windowStart + offset);
-    if (this.ofTransactions) this.#requireJson();
+    if (this.holdsTransactions) this.#requireJson();
   }
 
-  /** Throws the first mistake against JSON, or returns false. Called at the end, so that other mistakes come first. */
+  /**
+   * Throws the first mistake against JSON that has been noted, or returns false. `next` calls this at the end of the
+   * file, so that any other mistake is reported first.
+   */
   #requireJson(): false {
     const offset = Math.min(this.#notJson, this.#openers === "" ? this.#badGap : this.#badLine);
     if (offset === Infinity) return false;
     throw new MalformedHistory("expected JSON", placeIn(this.source, offset));
   }
 
-  /** Passes the bracket that closes the innermost of `openers`, or throws if there is another one. */
+  /** Passes the bracket that closes the innermost of `openers`. Throws if a different bracket comes next. */
   #closeBracket(openers: string): void {
     const { scanner } = this;
     const opener = openers.charAt(0);
     const { problem } = scanner.unclosed(opener);
     if (scanner.nextCharacter !== closerOf(opener))
-      throw this.#refusal(this.ofTransactions ? `"${scanner.nextCharacter}" closes nothing` : problem, scanner.offset);
+      throw this.#refusal(
+        this.holdsTransactions ? `"${scanner.nextCharacter}" closes nothing` : problem,
+        scanner.offset,
+      );
     this.#openers = openers.slice(1);
     scanner.offset++;
   }
 
   /**
-   * Looks for the list of events in the file's first map. That list counts if the map is the file's only form, or does
-   * not fit the window, as no single event would. Returns the open brackets at that list, or null if there is none.
+   * Looks in the file's first map for a list under the name `history` or `operations`. That list holds the events if
+   * the map is the file's only form, or if the map is larger than the window, which no single event would be.
+   * Returns the brackets that are open at that list, the innermost first, or null if there is no such list.
    */
   #enterMap(): string | null {
     const { scanner } = this;
@@ -164,8 +178,7 @@ export class FormReader {
     let list = -1;
     try {
       while (list < 0 && scanner.scanForm(1)) {
-        const key = this.form();
-        const name = key.kind === "keyword" ? key.name : key.kind === "string" ? key.value : "";
+        const name = nameOfKey(this.form());
         scanner.skipBlank();
         const isListOfEvents = name === "history" || name === "operations";
         if (isListOfEvents && scanner.bytes[scanner.offset] === ascii.openVector) list = scanner.offset;
@@ -174,6 +187,7 @@ export class FormReader {
 
       scanner.offset = start;
       if (list < 0) return null;
+      // Scan the whole map. If a second form follows it, the map was only the first event.
       if (scanner.scanForm() && scanner.isJson) this.#checkJson();
       if (scanner.scanForm()) return null;
     } catch (error) {
@@ -185,7 +199,8 @@ export class FormReader {
   }
 
   /**
-   * Scans the next form, in a window that holds all of it. Returns false at the end, and before a bracket of the list.
+   * Scans the next form, and moves or grows the window until it holds all of that form. Returns false at the end of
+   * the file, and before a bracket of the list of events.
    */
   #scan(): boolean {
     const { scanner } = this;
@@ -194,7 +209,7 @@ export class FormReader {
       const before = scanner.offset;
       const from = scanner.skipBlank();
       const { gap } = scanner;
-      const isAfterList = this.#openers === "" && this.ofTransactions;
+      const isAfterList = this.#openers === "" && this.holdsTransactions;
       if (isAfterList && scanner.nextCharacter !== "" && scanner.bytes[from + 1] !== underscore)
         throw this.#refusal("expected the end of the file after the list of events", from);
       // The first map may hold the whole history, so the constructor must look into it before it is scanned.
@@ -219,7 +234,7 @@ export class FormReader {
       }
 
       // The form may go on beyond the window. Try again with a larger one.
-      const maxMebibytes = this.ofTransactions ? 32 : 256;
+      const maxMebibytes = this.holdsTransactions ? 32 : 256;
       if (scanner.end - before >= maxMebibytes * 2 ** 20)
         throw this.#refusal(`this event does not end within ${maxMebibytes} MiB`, from);
       scanner.offset = before;
@@ -233,11 +248,12 @@ export class FormReader {
   }
 
   /**
-   * Checks the text between two forms. JSON has one comma between the items of a list, and only commas and white space
-   * between lines. `gap` is that of the scanner, and `found` says whether a form follows.
+   * Checks the text between two forms, from the offset `from` to `to`. In JSON, exactly one comma stands between the
+   * items of a list, and only commas and white space may stand between lines. `gap` is `Scanner.gap` for this text, and
+   * `found` says whether a form follows.
    */
   #checkGap(from: number, to: number, gap: number, found: boolean): void {
-    if (!this.scanner.isJson || this.ofTransactions) return;
+    if (!this.scanner.isJson || this.holdsTransactions) return;
     const isInList = this.#openers !== null && this.#openers !== "";
     const isPlainGap = gap === ascii.comma ? !isInList || (found && this.count > 0) : gap === 0 && !isInList;
     if (this.#openers === "{" || isPlainGap) return;
@@ -245,19 +261,21 @@ export class FormReader {
     const text = this.scanner.bytes.toString("latin1", from, to);
     if (this.count > 0 && /[^\s,]/.test(text))
       this.#badLine = Math.min(this.#badLine, this.#windowStart + from + text.search(/[^ \t\r\n]/));
+
+    // To find the mistake, put the text into a small JSON list with dummy items, and let the JSON parser locate it.
     const before = this.count > 0 ? "[0" : "[";
     const offset = from + jsonErrorOffset(`${before}${text}${found ? '""' : "]"}`) - before.length;
     if (isInList && offset <= to) this.#badGap = Math.min(this.#badGap, this.#windowStart + offset);
   }
 
   /**
-   * Leaves out a form that the end of the file cuts short. A crash cuts only the last line, so anything more is
-   * refused.
+   * Leaves out a form that the end of the file cuts short. A crash cuts only the last line. So the file is refused if
+   * the unfinished form is its only one, ends with a newline, or (for transactions) seems to hold several events.
    */
   #leaveOutTorn(from: number, { problem }: SyntaxMistake): false {
     const { scanner } = this;
     const text = scanner.bytes.toString("utf8", from, scanner.end);
-    const isMoreThanOneEvent = this.ofTransactions && (text.includes("\n") || text.split(/[:"]value\b/).length > 2);
+    const isMoreThanOneEvent = this.holdsTransactions && (text.includes("\n") || text.split(/[:"]value\b/).length > 2);
     if ((this.count === 0 && this.#openers !== "") || isMoreThanOneEvent || text.endsWith("\n"))
       throw this.#refusal(problem, from);
 
@@ -267,6 +285,7 @@ export class FormReader {
     return false;
   }
 
+  /** The error for a mistake at an offset in the window. If the file is not UTF-8, this throws that error instead. */
   #refusal(problem: string, offset: number): MalformedHistory {
     assertUtf8(this.source);
     return new MalformedHistory(problem, this.placeAt(offset));
@@ -320,4 +339,10 @@ export class FormReader {
         : bytes.toString("utf8", this.#locatedOffset, to).length;
     this.#locatedOffset = to;
   }
+}
+
+/** The name of a map's key if that is a keyword or a string, and else "". */
+function nameOfKey(key: Edn): string {
+  if (key.kind === "keyword") return key.name;
+  return key.kind === "string" ? key.value : "";
 }

@@ -6,33 +6,37 @@ import { Scanner } from "./scanner.js";
 import { SyntaxMistake } from "./tokens.js";
 
 /** One scanner is reused, because making a new one takes longer than parsing a short text. */
-let shared: Scanner | null = null;
+let reusedScanner: Scanner | null = null;
 /**
- * The scanner is replaced once its leaves and its buffer exceed this size, so that it does not keep memory for ever.
+ * The scanner is replaced once the number of its parsed strings and keywords (its leaves) plus the bytes of its buffer
+ * exceed this limit. Otherwise it would keep their memory for ever.
  */
-const maxSharedSize = 1 << 16;
+const maxReusedSize = 1 << 16;
 
 /**
- * Parses all top-level forms. If the text ends inside a form, `torn` is the error for that, and `forms` has those
- * before it. Throws MalformedHistory for any other mistake of syntax.
+ * Parses all top-level forms, which are the values of the text. If the text ends inside a form, `torn` is the error for
+ * that form, and `forms` has the complete ones before it. Throws MalformedHistory for any other mistake of syntax.
  */
 export function parseEdn(
   text: string,
   syntax: "edn" | "json" = "edn",
 ): { readonly forms: readonly Edn[]; readonly torn: MalformedHistory | null } {
-  if (shared?.isJson !== (syntax === "json") || shared.leaves.list.length + shared.bytes.length > maxSharedSize)
-    shared = new Scanner(syntax === "json");
+  if (
+    reusedScanner?.isJson !== (syntax === "json") ||
+    reusedScanner.leaves.list.length + reusedScanner.bytes.length > maxReusedSize
+  )
+    reusedScanner = new Scanner(syntax === "json");
 
   const forms: Edn[] = [];
-  shared.loadText(text);
+  reusedScanner.loadText(text);
   for (;;) {
-    const from = shared.skipBlank();
+    const from = reusedScanner.skipBlank();
     try {
-      if (!shared.scanForm()) return { forms, torn: null };
-      forms.push(shared.leaves.formAt(shared.cells, 0));
+      if (!reusedScanner.scanForm()) return { forms, torn: null };
+      forms.push(reusedScanner.leaves.formAt(reusedScanner.cells, 0));
     } catch (error) {
       if (!(error instanceof SyntaxMistake)) throw error;
-      const place = placeIn(memorySource(shared.bytes), error.isTorn ? from : error.offset);
+      const place = placeIn(memorySource(reusedScanner.bytes), error.isTorn ? from : error.offset);
       if (error.isTorn) return { forms, torn: new MalformedHistory(error.problem, place) };
       throw new MalformedHistory(error.problem, place);
     }

@@ -1,4 +1,5 @@
-// Parses the bytes of EDN (github.com/edn-format/edn) and of JSON into cells, which cells.ts describes.
+// Parses the bytes of EDN (github.com/edn-format/edn) and of JSON. The result is not objects, but an array of integers,
+// called cells. cells.ts describes them, and the terms "form" (one EDN value) and "leaf" (a form without parts).
 //
 // The scanner also reads the extensions of Clojure's printer: hexadecimal numbers, regular expressions, namespaced
 // maps, metadata, vars and unreadable objects. JSON is parsed as if it were EDN in which a colon is white space, like a
@@ -19,7 +20,7 @@ const { certain: certainEnd, possible: possibleEnd } = endClass;
 /** Deeper nesting is rejected, so that it cannot overflow the stack. */
 const maxDepth = 200;
 /** The caches of strings and words are emptied when they have this many entries, most of which are probably unique. */
-const maxShared = 1 << 16;
+const maxCachedTokens = 1 << 16;
 /** The bytes that a buffer needs after its text, because `RecentTokens` reads 12 bytes at a time. */
 export const padding = 12;
 
@@ -38,7 +39,8 @@ export class Scanner {
   /** By cell that begins a map's key or value: its offset in `bytes`, for error messages. */
   offsets = new Int32Array(0);
   /**
-   * What `skipBlank` has passed besides plain white space: 0 for nothing, the byte of one comma or colon, or else -1.
+   * What the last `skipBlank` has passed besides plain white space: 0 for nothing, the byte of the comma or colon if it
+   * was just one, and -1 for anything else, such as two commas or a comment.
    */
   gap = 0;
   /** Whether the latest form has a token that JSON may not allow. */
@@ -49,14 +51,19 @@ export class Scanner {
   stopsAtList = false;
   #view: DataView = new DataView(new ArrayBuffer(0));
   readonly #recent = new tokens.RecentTokens();
-  /** Within one form, equal strings and equal keywords have equal cells. */
+  /**
+   * The cells of the strings and of the words (tokens without quotes) so far, by their text. The two caches are emptied
+   * only between forms, so equal strings and equal keywords within one form have equal cells.
+   */
   readonly #strings = new Map<string, number>();
   readonly #words = new Map<string, number>();
   /** By leaf: the number of the latest map that has it as a key. This finds keys that are given twice. */
   #keyIn = new Int32Array(64);
+  /** Counts the maps, to give each a number for `#keyIn`. */
   #maps = 0;
   /**
-   * The stack of `#collection`. By depth: the first cell of the collection around an open vector, and its items so far.
+   * The stack of `#collection`, with two numbers for each depth. When a nested vector opens, they save the state of the
+   * collection around it: the index of that collection's first cell, and the number of its items so far.
    */
   readonly #outer = new Int32Array(2 * maxDepth);
 
@@ -78,6 +85,9 @@ export class Scanner {
     bytes[end] = 0;
   }
 
+  /**
+   * Begins to scan a string. One UTF-16 unit takes at most three bytes, so the old buffer is reused if it has those.
+   */
   loadText(text: string): void {
     const bytes = this.bytes.length >= 3 * text.length + padding ? this.bytes : Buffer.alloc(4 * text.length + padding);
     this.load(bytes, bytes.write(text));
@@ -88,7 +98,7 @@ export class Scanner {
    * Returns false at the end of the text, and before a closing bracket. Throws SyntaxMistake.
    */
   scanForm(depth = 0): boolean {
-    if (this.#strings.size + this.#words.size > maxShared) {
+    if (this.#strings.size + this.#words.size > maxCachedTokens) {
       this.#strings.clear();
       this.#words.clear();
       this.#recent.slots.fill(0);
@@ -196,7 +206,8 @@ export class Scanner {
         offset = this.skipBlank();
         byte = bytes[offset] ?? 0;
         gap = this.gap;
-        // Between two commas an item may be lost.
+        // A negative gap, such as two commas, may hide a lost item. It is marked as an odd token, because the caller
+        // checks those even where it lets odd gaps pass.
         if (gap < 0) this.hasOddToken = true;
       }
 
@@ -275,7 +286,7 @@ export class Scanner {
     return offset >= this.end || byte === ascii.closeVector || byte === ascii.closeMap || byte === ascii.closeList;
   }
 
-  /** The mistake of a collection whose items end at the next byte. */
+  /** The error for a collection that `opener` began, if the text ends at the next byte or has a wrong bracket there. */
   unclosed(opener: string): SyntaxMistake {
     if (this.offset >= this.end) return new SyntaxMistake(`"${opener}" is never closed`, this.offset, true);
     return new SyntaxMistake(
@@ -307,7 +318,8 @@ export class Scanner {
   }
 
   /**
-   * Adds the cells of a plain integer whose billions fit a cell. Returns false, and adds nothing, for any other token.
+   * Adds the cells of an integer that has only digits and perhaps a minus, and is less than 2^31 billions. Returns
+   * false, and adds nothing, for any other token.
    */
   #scanInteger(start: number): boolean {
     const { bytes, cells } = this;
@@ -325,7 +337,8 @@ export class Scanner {
       let billions = 0;
       for (let offset = from; offset < to - 9; offset++) billions = 10 * billions + (bytes[offset] ?? 0) - ascii.zero;
       if (billions >= 2 ** 31) return false;
-      // Modulo 2^32, the overflows of both terms cancel out.
+      // `rest` holds the whole integer modulo 2^32. Subtracting the billions modulo 2^32 leaves exactly the last nine
+      // digits, although both terms may have overflowed.
       rest = (rest - Math.imul(billions, 1e9)) | 0;
       cells[this.size++] = cellOf(kinds.long, 2);
       cells[this.size++] = from === start ? billions : -billions;
@@ -359,6 +372,7 @@ export class Scanner {
     if (cell === 0) {
       const token = this.#text(from, to);
       cell = this.#cellOfWord(token, from);
+      // A token that JSON may forbid is not cached, so that each further use of it sets `hasOddToken` too.
       if (this.isJson && !tokens.jsonWord.test(token)) this.hasOddToken = true;
       else slots[slot] = cell;
     }
@@ -407,6 +421,7 @@ export class Scanner {
     let cell = slots[slot] ?? 0;
     if (cell === 0) {
       const text = this.#text(from + 1, to);
+      // `unescaped` also gets some text after the string, so that it can quote a broken escape in full.
       const textAfter = text.includes("\\") ? this.bytes.toString("utf8", to, Math.min(this.end, to + 16)) : null;
       const value = textAfter === null ? text : tokens.unescaped(text + textAfter, text.length, from + 1);
       if (to === this.end) throw new SyntaxMistake("a string is never closed", to, true);
@@ -428,7 +443,10 @@ export class Scanner {
     throw new SyntaxMistake(`${after} needs a form after it, found "${this.nextCharacter}"`, this.offset);
   }
 
-  /** Parses `(…)`, `\c`, `#{…}`, `##Inf`, `#"…"`, `#<…>` and tags. `#_ form` and the metadata `^form` are no forms. */
+  /**
+   * Parses `(…)`, `\c`, `#{…}`, `##Inf`, `#"…"`, `#<…>` and tags, and returns true. For `#_ form`, which discards a
+   * form, and for the metadata `^form`, it adds no cells and returns false.
+   */
   #scanRareForm(offset: number, depth: number): boolean {
     const { bytes, cells, leaves, size, end } = this;
     const first = String.fromCharCode(bytes[offset] ?? 0);
@@ -454,13 +472,17 @@ export class Scanner {
       else if (second === "<") this.offset = offset + tokens.lengthOfUnreadable(bytes.subarray(offset, end));
       else if (this.#skipQuoted(offset + 1) === end)
         throw new SyntaxMistake("a regular expression is never closed", end, true);
+      // `lengthOfUnreadable` returns -1 for an object without an end, which has moved the offset backwards.
       if (this.offset < offset) throw new SyntaxMistake('"#<" is never closed', end, true);
       cells[this.size++] = leaves.add({ kind: "printed", text: this.#text(offset, this.offset) });
     } else this.#scanTagged(offset, depth);
     return true;
   }
 
-  /** Parses `#tag form`. `#:a{:b 1}` is `{:a/b 1}`, and `:_/b` in it has no namespace. */
+  /**
+   * Parses `#tag form`, and Clojure's namespaced maps, which look like a tag: `#:a{:b 1}` stands for `{:a/b 1}`. In
+   * such a map, the key `:_/b` stands for `:b`, without a namespace.
+   */
   #scanTagged(offset: number, depth: number): void {
     const { cells, leaves, size: head } = this;
     const to = this.#skipToken(offset + 1);

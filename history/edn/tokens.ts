@@ -1,5 +1,6 @@
 // The lexical side of the scanner (scanner.ts): which bytes end a token, what the text of a single token of EDN or
-// JSON means, and a cache of the tokens that have occurred recently.
+// JSON means, and a cache of the tokens that have occurred recently. A cell is the 32-bit integer that stands for a
+// parsed token; see cells.ts.
 import { isUtf8 } from "node:buffer";
 import { doubleOf, exactNumber } from "../exact-number.js";
 import type { Edn } from "./cells.js";
@@ -8,13 +9,19 @@ import type { Edn } from "./cells.js";
 const classesOf = (...patterns: readonly RegExp[]): Uint8Array =>
   new Uint8Array(256).map((_, byte) => 1 + patterns.findIndex((pattern) => pattern.test(String.fromCharCode(byte))));
 /* oxlint-disable no-control-regex -- a zero ends the text, and JSON's strings hold no control characters */
-/** By byte: whether it ends a token. A zero or a byte beyond ASCII may: at the end of the text, or as white space. */
+/**
+ * By byte: whether it ends a token, as one of `endClass`, or 0 if it does not. White space, brackets and quotes are a
+ * `certain` end. Two kinds of bytes are a `possible` end, which the scanner must examine: a zero ends a token if it
+ * marks the end of the text, and a byte beyond ASCII does if it begins Unicode white space.
+ */
 export const tokenEnds = classesOf(/[\0\x80-\xff]/, /[\s,()[\]{}";\\]/);
+/** The entries of `tokenEnds`. */
 export const endClass = { possible: 1, certain: 2 } as const;
-/** By byte: 1 if it needs a closer look within a string. */
+/** By byte: 1 for a quote, a backslash or a control character, which need a closer look within a string. Else 0. */
 export const stringEnds = classesOf(/["\\\0-\x1f]/);
-/** By byte: how it may separate tokens. A `rare` byte may begin a comment, or white space that JSON lacks. */
+/** By byte: how it may separate tokens, as one of `blankClass`, or 0 if it cannot. */
 export const blanks = classesOf(/[ \t\r\n]/, /,/, /:/, /[;\v\f\xc2\xe1-\xe3\xef]/);
+/** The entries of `blanks`. A `rare` byte may begin a comment, or white space that JSON does not allow. */
 export const blankClass = { space: 1, comma: 2, colon: 3, rare: 4 } as const;
 /** The tokens without quotes that are certainly valid JSON. */
 export const jsonWord = /^(?:null|true|false|-?(?:0|[1-9]\d*)(?:\.\d+)?)$/;
@@ -43,7 +50,7 @@ export function closerOf(opener: string): string {
 
 /**
  * Decodes some bytes. Invalid UTF-8 is a mistake, because replacement characters could make two different values equal.
- * `mayBeCut` allows it where the end of the text may have split a character.
+ * With `mayBeCut`, invalid UTF-8 is accepted, because the end of the text may have split a character.
  */
 export function textIn(bytes: Buffer, from: number, to: number, mayBeCut: boolean): string {
   const text = bytes.toString("utf8", from, to);
@@ -79,8 +86,8 @@ export function charIn(text: string, offset: number): Edn {
 }
 
 /**
- * Replaces the escapes in the first `length` characters of `text`, which begins at the offset `offset`. The rest of
- * `text` only serves to quote a broken escape in full. Throws SyntaxMistake.
+ * Replaces the escapes in the first `length` characters of `text`. The rest of `text` only serves to quote a broken
+ * escape in full. `position` is the offset in bytes at which `text` begins, for errors. Throws SyntaxMistake.
  */
 export function unescaped(text: string, length: number, position: number): string {
   return text.slice(0, length).replaceAll(/\\(?:u[0-9a-fA-F]{4}|[^])/g, (escape, offset: number) => {
@@ -94,8 +101,9 @@ export function unescaped(text: string, length: number, position: number): strin
 }
 
 /**
- * The length of `#<Class text>`, which Clojure wrote for objects before version 1.7, or -1.
- * It ends at the matching `>` before a delimiter. Arrows in the text do not count.
+ * Measures an unreadable object at the start of `bytes`: `#<Class text>`, which Clojure wrote for objects before
+ * version 1.7. The object ends at the matching `>` if white space, a comma or a closing bracket follows that. The `>`
+ * of an arrow (`->`, `=>`) does not count. Returns the length in bytes, or -1 if the object never ends.
  */
 export function lengthOfUnreadable(bytes: Buffer): number {
   const lessThan = 0x3c;
@@ -114,6 +122,7 @@ export function lengthOfUnreadable(bytes: Buffer): number {
 const slotBits = 12;
 /** The number of 32-bit words in a slot of `slots`. */
 const slotLength = 16;
+/** A multiplicative hash. Its highest bits are the best mixed, so they choose the slot. */
 const hashOf = (word: number): number => Math.imul(word, 0x2c1b3c6d);
 
 /**
@@ -127,13 +136,14 @@ export class RecentTokens {
   readonly slots = new Int32Array(slotLength << slotBits);
   /**
    * The table for tokens of up to 12 bytes whose end is not known yet. The first four bytes choose the slot. Each slot
-   * holds a cell, the length of its token, and three words of bytes, each with the mask of those that are the token's.
+   * has eight words: a cell, the length of its token, and three pairs of words for the 12 bytes. A pair holds four
+   * bytes, and a mask that says which of the four belong to the token.
    */
   readonly guesses = new Int32Array(8 << slotBits);
 
   /**
-   * The index in `guesses` of a token whose bytes stand at `from`, or -1. The caller must still check that the token in
-   * the text ends there too.
+   * Looks for a cached token with which the text at the offset `from` begins. Returns the index of its slot in
+   * `guesses`, or -1. The caller must still check that the token in the text is not longer than the cached one.
    */
   guess(view: DataView, from: number): number {
     const { guesses } = this;
@@ -147,12 +157,13 @@ export class RecentTokens {
   }
 
   /**
-   * The index in `slots` of the token from `from` to `to`. Its cell is 0 if it is new, and the caller may then set it.
+   * Finds the token between the offsets `from` and `to`, or else stores it. Returns the index of its slot in `slots`.
+   * For a new token, `slots` has 0 at that index, and the caller may store the token's cell there.
    */
   find(view: DataView, from: number, to: number): number {
     const { slots, guesses } = this;
     const length = to - from;
-    // A token that is too long for a slot gets the first slot, emptied.
+    // A token that is too long for a slot is not cached. It gets slot 0 with the length 0, which no token matches.
     if (length > 4 * (slotLength - 2)) {
       slots[0] = 0;
       slots[1] = 0;
@@ -163,6 +174,7 @@ export class RecentTokens {
     for (let offset = from; offset < to; offset += 4) hash = hashOf((hash >>> 15) ^ hash ^ wordAt(view, offset, to));
     const slot = (hash >>> (32 - slotBits)) * slotLength;
 
+    // Compare the token with the one in the slot, and overwrite that one in the same pass.
     let difference = (slots[slot + 1] ?? 0) ^ length;
     slots[slot + 1] = length;
     let word = slot + 2;
@@ -173,7 +185,7 @@ export class RecentTokens {
     if (difference !== 0) slots[slot] = 0;
     if (difference !== 0 || length > 12) return slot;
 
-    // The token is short, and has occurred before, so it is worth guessing next time.
+    // The token is short, and has occurred before. Copy it to `guesses`, where the next use finds it faster.
     const guess = (hashOf(view.getInt32(from, true)) >>> (32 - slotBits)) << 3;
     guesses[guess] = slots[slot] ?? 0;
     guesses[guess + 1] = length;

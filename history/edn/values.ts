@@ -1,11 +1,14 @@
-// Converts between EDN forms and JSON values. Forms that JSON lacks (keywords, sets, ratios, big
-// integers, …) become `{"edn": "<canonical text>"}`, and are written back as that text.
+// Converts between JSON values and EDN forms, which are parsed EDN values. Forms that JSON lacks (keywords, sets,
+// ratios, big integers, …) become `{"edn": "<canonical text>"}`, and are written back as that text.
 import type { JsonValue } from "../operation.js";
 import { exactNumber } from "../exact-number.js";
 import type { Edn } from "./cells.js";
 import { parseEdn } from "./parse.js";
 
-/** The functions whose completion has an answer as its value in Jepsen's files. The others only repeat their input. */
+/**
+ * The functions for which the `:value` of a completion in Jepsen's files is an answer, such as the value that was read.
+ * The completion of a write usually only repeats the `:value` of its call.
+ */
 export const answeringFunctions: readonly string[] = ["get", "dequeue", "contains"];
 
 /** The keyword that Minos writes for an absent value, where Knossos would take nil for an unknown one. */
@@ -43,14 +46,17 @@ export function objectOf(
   let object: Record<string, JsonValue> = {};
   for (const entry of entries) {
     const name = entry[0].kind === "string" ? entry[0].value : nameOf(entry[0]);
-    // An assignment to this name would set the prototype.
+    // Assigning to `__proto__` would set the prototype, so this one field is added by a literal instead.
     if (name === "__proto__") object = { ...object, [name]: valueOf(entry[1]) };
     else object[name] = valueOf(entry[1]);
   }
   return object;
 }
 
-/** What `ednToJson` gives for an integer with these digits: at most 21, and no leading zero. */
+/**
+ * What `ednToJson` gives for an integer: a number if a double holds it exactly, and else `{edn: digits}`.
+ * `digits` must have at most 21 digits, and no leading zero.
+ */
 export function integerOf(digits: string): JsonValue {
   return String(Number(digits)) === digits ? Number(digits) : { edn: digits };
 }
@@ -117,12 +123,14 @@ export function printEdn(form: Edn, isCanonical = false): string {
       return `[${printAll(form.items).join(" ")}]`;
     case "set":
       return `#{${printAll(form.items).sort().join(" ")}}`;
-    case "map":
-      return `{${form.entries
-        .map(([key, value]) => `${print(key)} ${print(value)}`)
-        .sort()
-        .join(", ")}}`;
-    case "tagged":
-      return `#${form.tag} ${isCanonical && form.tag === "uuid" ? print(form.value).toLowerCase() : print(form.value)}`;
+    case "map": {
+      const entries = form.entries.map(([key, value]) => `${print(key)} ${print(value)}`);
+      return `{${entries.sort().join(", ")}}`;
+    }
+    case "tagged": {
+      const value = print(form.value);
+      const ignoresCase = isCanonical && form.tag === "uuid";
+      return `#${form.tag} ${ignoresCase ? value.toLowerCase() : value}`;
+    }
   }
 }

@@ -10,14 +10,13 @@ import { absentKeyword, answeringFunctions, jsonToEdn } from "./values.js";
 const jepsenNames: Readonly<Record<string, string>> = { get: "read", put: "write", [transactionFunction]: "txn" };
 
 /**
- * Formats calls, completions and faults as EDN, one map per line.
- * Faults become operations of the nemesis. A mismatch or not-found becomes `:fail`, with the
- * observed value. Keyed histories use `[k v]`. Other events are omitted, so the first line says
- * if the run was not `valid`.
+ * Formats calls, completions and faults as EDN, one map per line. Faults become operations of the nemesis. A cas that
+ * answered "mismatch" or "not-found" becomes `:fail`, with the value that it observed. In a history with keys, each
+ * value is `[key value]`. All other events are omitted. The file therefore cannot show every reason for the run's
+ * verdict `valid`, and so its first line names that verdict unless it is true.
  *
- * Knossos treats a read of nil as unknown, which would hide a lost write. So an absent value has
- * its own name. If needed, each key starts with a write of its initial value, because Knossos'
- * models start with nil.
+ * Knossos treats a read of nil as unknown, which would hide a lost write. So an absent value is written as
+ * `:minos/absent`. Knossos' models start with nil, so each key begins with a write of its initial value if needed.
  */
 export function formatEdn(events: Sequence<HistoryEvent>, valid: boolean | "unknown" = true): string {
   return [...ednPieces(events, valid)].join("");
@@ -29,7 +28,8 @@ export function* ednPieces(events: Sequence<HistoryEvent>, valid: boolean | "unk
   const keyed =
     header?.type === "header" ? header.keyed : some(events, (event) => "key" in event && event.key !== null);
   const inputs = new Map<number, JsonValue>();
-  const verdict = valid === true ? "" : `, :minos/verdict :${valid === false ? "violation" : valid}`;
+  const verdictName = valid === false ? "violation" : valid;
+  const verdict = valid === true ? "" : `, :minos/verdict :${verdictName}`;
   let index = 0;
 
   // Only the first line carries the verdict.
@@ -44,13 +44,15 @@ export function* ednPieces(events: Sequence<HistoryEvent>, valid: boolean | "unk
     if (event.type === "invoke") inputs.set(event.process, event.input);
     const body = bodyOf(event, keyed, inputs);
     if (body !== null) lines.push(lineOf(body));
+    // `splice` empties the list, so each line is yielded once.
     if (lines.length > 10_000) yield lines.splice(0).join("");
   }
   yield lines.join("");
 }
 
 /**
- * The call and the completion of a write of the initial value for each key, marked so that Minos' reader knows them.
+ * For each key, the call and the completion of a write of the initial value. The field `:minos/initial` tells Minos'
+ * reader that these are no operations. The list is empty unless the model is one of registers, and Knossos needs them.
  */
 function initialWrites(events: Sequence<HistoryEvent>, keyed: boolean): string[] {
   const header = events.at(0);
@@ -83,7 +85,10 @@ function ednOrAbsent(value: JsonValue): string {
   return value === null ? absentKeyword : jsonToEdn(value);
 }
 
-/** The fields of an event's map, or null if the event is omitted. `inputs` has the latest input of each process. */
+/**
+ * The text of an event's map without its braces and its `:index`, or null if the event is omitted.
+ * `inputs` has the latest input of each process.
+ */
 function bodyOf(event: HistoryEvent, keyed: boolean, inputs: ReadonlyMap<number, JsonValue>): string | null {
   if (event.type === "fault") {
     const value = `{:fault ${event.fault}, :stage :${event.stage}, :targets ${jsonToEdn(event.targets)}}`;
@@ -115,14 +120,10 @@ function bodyOf(event: HistoryEvent, keyed: boolean, inputs: ReadonlyMap<number,
 
 /** Whether the completion has an answer that Jepsen's `:value` cannot hold, so that it goes into `:minos/output`. */
 function needsOutputField({ type, function: name, output }: CompleteEvent): boolean {
-  if (
-    type !== "ok" ||
-    output === null ||
-    name === "cas" ||
-    name === transactionFunction ||
-    answeringFunctions.includes(name)
-  )
-    return false;
+  if (type !== "ok" || output === null) return false;
+  const fitsValue = name === "cas" || name === transactionFunction || answeringFunctions.includes(name);
+  if (fitsValue) return false;
+  // The answer of a put that names the previous value goes into `:previous`.
   return name !== "put" || fieldOf(output, "previous") === undefined;
 }
 
@@ -134,12 +135,14 @@ function commonFieldsOf(
   return `:time ${event.time}, :type :${type}, :process ${event.process}, :f :${name}`;
 }
 
-/** Elle needs the actions as keywords. */
+/** The steps of a transaction as EDN. Elle needs each action as a keyword: `[:r "x" nil]`, and not `["r" "x" nil]`. */
 function stepsInEdn(steps: JsonValue): string {
   if (!Array.isArray(steps) || !steps.every(isMicroOperation)) return jsonToEdn(steps);
-  return `[${steps.map(([action, ...rest]) => `[:${action} ${rest.map(jsonToEdn).join(" ")}]`).join(" ")}]`;
+  const stepTexts = steps.map(([action, ...rest]) => `[:${action} ${rest.map(jsonToEdn).join(" ")}]`);
+  return `[${stepTexts.join(" ")}]`;
 }
 
+/** The `:value` of an event. `answer` is the completion, or null if the event is a call. */
 function valueOf(
   { function: name, key }: { readonly function: string; readonly key: JsonValue },
   input: JsonValue,

@@ -1,6 +1,6 @@
 // Pairs the entries of a Jepsen history (its lines; see entry.ts) into operations: each call with its completion.
-// Each entry also gets a session, from which its process number follows. pairing.ts explains why those may differ
-// from the processes in the file.
+// Each entry also gets a session: a stretch of one process that ends with an indeterminate operation. The history has
+// one process number for each session. pairing.ts explains why.
 import { MalformedHistory } from "../malformed.js";
 import type { Entries } from "./entries.js";
 import { isIndeterminate, type Entry } from "./entry.js";
@@ -16,6 +16,7 @@ export interface Call {
   readonly completion: Entry | null;
 }
 
+/** The operations of a file. Iterating gives them in the order of their calls. */
 export class Calls implements Iterable<Call> {
   /** By entry: the index of the other entry of its operation, or -1. */
   readonly partners: Int32Array;
@@ -33,6 +34,7 @@ export class Calls implements Iterable<Call> {
         entries.at(index).place,
       );
     };
+    // In a file without calls, `refuse` throws at the first :ok or :fail.
     if (!entries.some(({ type }) => type === "invoke")) entries.some(({ type }) => type !== "info", refuse);
 
     const partners = new Int32Array(entries.length).fill(-1);
@@ -47,11 +49,13 @@ export class Calls implements Iterable<Call> {
       const { type, function: name } = entries.shape(index);
       const client = pairing.clientOf(process);
       const { open } = client;
-      // A later check rejects a second call of a busy process.
+      // A call of a process that has an open one stays unpaired here. events.ts refuses the file for it later.
       if (type === "invoke" && open < 0) pairing.call(client, index);
       else if (type !== "invoke" && open >= 0) {
+        // The cheap test of type and function comes first, so that most entries need no object.
         const isUnknown =
           (type === "info" || name === "dequeue" || name === "drain") && isIndeterminate(entries.at(index));
+        // An indeterminate operation ends its session, unless it is a transaction.
         pairing.complete(client, isUnknown && stepsOfCall(entries.at(open)) === null);
         partners[open] = index;
         partners[index] = open;

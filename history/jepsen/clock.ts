@@ -11,13 +11,14 @@ import type { Entries } from "./entries.js";
 import { noUnit, type Entry } from "./entry.js";
 import { stepsOfCall } from "./steps.js";
 
+/** The times that the entries of a file get in the history. */
 export interface Clock {
   /** What `times` holds: recorded times, line numbers, or the numbers of the events. */
   readonly clock: Reading["clock"];
   /** One time per entry, ascending. */
   readonly times: Float64Array;
   readonly warnings: readonly string[];
-  /** Where the first late event stands, if no race explains the times. */
+  /** If races of threads cannot explain the late events: where the first of them stands. Else null. */
   readonly contradiction: Entry["place"] | null;
 }
 
@@ -38,7 +39,9 @@ export class AscendingClock {
   lateCount = 0;
   /** False if some time has a fraction or is a date. Then only the order of the times counts. */
   hasUnit = true;
+  /** The furthest that a recorded time has been behind that of an earlier line. */
   #maxLateNs = 0;
+  /** The least, the most recent and the greatest of the recorded times so far. */
   #minNs = Infinity;
   #recordedNs = NaN;
   #greatestNs = -Infinity;
@@ -60,15 +63,15 @@ export class AscendingClock {
     return true;
   }
 
-  /** False once a time is further behind than a race explains. */
+  /** False if the times have no known unit, or if one is further behind than a race explains. */
   get isReliable(): boolean {
     return this.hasUnit && this.#maxLateNs <= raceNs;
   }
 
   /**
-   * Whether races of threads explain all late times. The races must also be short compared with the whole run, which
-   * matters if the unit is not nanoseconds. `hasOverlap` says whether any operations overlap by their lines. If none
-   * do, the file may be grouped by operation, and so not in the order of events.
+   * Whether races of threads explain all late times. No event may be late by more than a thousandth of the whole run;
+   * that limit catches files whose unit is coarser than nanoseconds. `hasOverlap` says whether any operations overlap
+   * by their lines. If none do, the file may be grouped by operation instead of by time, so the answer is false.
    */
   isRace(hasOverlap: boolean): boolean {
     return hasOverlap && this.isReliable && this.#maxLateNs <= (this.#greatestNs - this.#minNs) / 1000;
@@ -89,6 +92,7 @@ export function clockOf(entries: Entries): Clock {
     if (isClient && entries.columns.nanoseconds[index] === noUnit) clock.hasUnit = false;
     if (isClient && Number.isNaN(recordedNs)) allHaveTimes = false;
     else if (isClient && clock.advance(recordedNs) && firstLate < 0) firstLate = index;
+    // An event of the nemesis does not advance the clock. It keeps its own time, unless that is before the clients'.
     times[index] = isClient ? clock.nowNs : Math.max(recordedNs || 0, clock.nowNs, 0);
   }
 
@@ -109,7 +113,8 @@ const maxNs = Math.floor(Number.MAX_SAFE_INTEGER / 2);
 
 /**
  * The recorded time of each entry, or NaN. If the clients' times are negative or too large for a double, as nanoseconds
- * since 1970 are, they count from the earliest of them.
+ * since 1970 are, the earliest of them is subtracted from all times. That is left undone if some time has no unit, or
+ * if the times would be too large even then.
  */
 function recordedTimes(entries: Entries): Float64Array {
   const { seconds, nanoseconds } = entries.columns;
@@ -125,6 +130,7 @@ function recordedTimes(entries: Entries): Float64Array {
   }
   if (isExact) return times;
 
+  // The indices of the clients' earliest and latest entries.
   let min = -1;
   let max = -1;
   for (let index = 0; index < times.length; index++) {
@@ -153,6 +159,7 @@ export function orderOfTime(entries: Entries): ((left: number, right: number) =>
   const ends = new Int32Array(entries.length);
   const operationsByProcess = new Map<number, number[]>();
 
+  // Pair the entries of each process into operations. An entry of the nemesis without a time takes its predecessor's.
   for (let index = 0; index < entries.length; index++) {
     const process = entries.process(index);
     if (process === null) times[index] = Number.isNaN(timeAt(index)) ? timeAt(index - 1) || 0 : timeAt(index);
@@ -166,6 +173,7 @@ export function orderOfTime(entries: Entries): ((left: number, right: number) =>
     }
   }
 
+  // Put the operations of each process in order of time, check that its events then ascend, and rank those that tie.
   for (const ofProcess of operationsByProcess.values()) {
     const events: number[] = [];
     for (const index of ofProcess.sort((left, right) => timeAt(left) - timeAt(right)))
@@ -174,7 +182,8 @@ export function orderOfTime(entries: Entries): ((left: number, right: number) =>
     for (let position = 0, before = -1; position < events.length; before = events[position++] ?? 0) {
       const index = events[position] ?? 0;
       if (timeAt(index) < timeAt(before)) return null;
-      // Operations that touch are concurrent, so at one time completions come as late as they can.
+      // If one operation ends at the very time at which another process calls, the two count as concurrent. So a
+      // completion is sorted after all other entries of its time, unless its own process goes on at that time.
       const isLast = entries.shape(index).type !== "invoke" && timeAt(events[position + 1]) !== timeAt(index);
       if (isLast) ranks[index] = entries.length;
       else ranks[index] = timeAt(before) === timeAt(index) ? (ranks[before] ?? 0) + 1 : 0;
@@ -218,7 +227,10 @@ function hasOverlap(entries: Entries): boolean {
   });
 }
 
-/** Whether equal times stay equal. They do in a history of transactions, unless all its times are the same. */
+/**
+ * Whether events with equal recorded times keep equal times, and so count as concurrent. That is so only in a history
+ * of transactions, and not if all its times are the same. Elsewhere, the order of the lines breaks ties.
+ */
 function keepsTies(entries: Entries, recorded: Float64Array): boolean {
   const first = recorded.findIndex((_, index) => entries.shape(index).isClient);
   const differs = (index: number): boolean => !Object.is(recorded[index], recorded[first]);

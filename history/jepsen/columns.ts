@@ -42,12 +42,15 @@ export function isHistoryText(text: string): boolean {
   return /^\s*\[?(?:-?\d+|:nemesis)\s+:(?:invoke|ok|fail|info)\s/.test(text);
 }
 
-/** Receives each event. The cells of the event's value and error are in the scanner until the next one is read. */
+/**
+ * Receives each event. Its value and its error are parsed into the scanner's cells (see edn/cells.ts), which the next
+ * event overwrites.
+ */
 type OnEvent = (event: ScannedEvent, line: number) => void;
 
 /**
- * Reads jepsen.log, or else history.txt. Returns what was left out, and any last line that was cut. Throws
- * MalformedHistory.
+ * Reads jepsen.log if `isLog` is true, and else history.txt. Returns the counts of the lines that were left out, and as
+ * `torn` the last line if a crash has cut it short. Throws MalformedHistory.
  */
 export function readColumns(source: Source, isLog: boolean, scanner: Scanner, onEvent: OnEvent) {
   const reader = new ColumnsReader(isLog, scanner, onEvent);
@@ -65,6 +68,7 @@ export function readColumns(source: Source, isLog: boolean, scanner: Scanner, on
       try {
         reader.read(messageIn(raw.endsWith("\r") ? raw.slice(0, -1) : raw), line);
       } catch (error) {
+        // A broken last line without a newline is taken for one that a crash has cut short.
         const isCut = to === text.length && reader.hasEvents && !(error instanceof MisspeltEvent);
         if (!(error instanceof MalformedHistory) || !isCut) throw error;
         torn = { line, text: raw };
@@ -91,11 +95,14 @@ function resemblesEvent(message: string): boolean {
   return hasFunction || type !== undefined;
 }
 
+/** Reads the lines of one file in turn, and passes each event to `onEvent`. */
 class ColumnsReader {
   hasEvents = false;
   #hasClients = false;
   readonly #event = new ScannedEvent();
-  /** The shapes so far: by the text of the function, and then by a number for the type, the columns and the process. */
+  /**
+   * A cache of the shapes (see `Shape`) so far: by the text of the function, and then by `variant` in `#addEvent`.
+   */
   readonly #shapes = new Map<string, Shape[]>();
   readonly #otherLines = new LeftOutCounter("line that records no operation", "lines that record no operation");
   readonly #repeated = new LeftOutCounter(
@@ -106,6 +113,7 @@ class ColumnsReader {
     "event that was printed at the end, not logged",
     "events that were printed at the end, not logged",
   );
+  /** The lines of `runBegins` so far. A repeated one shows that the log holds a second run. */
   readonly #seenRunMarkers = new Set<string>();
   /** Whether the log has begun to show the whole history once more. */
   #isRepeating = false;
@@ -121,8 +129,8 @@ class ColumnsReader {
   }
 
   read(line: string, lineNumber: number): void {
-    const malformed = (problem: string, index = lineNumber) =>
-      new MalformedHistory(problem, { line: index, column: 1 });
+    const malformed = (problem: string, problemLine = lineNumber) =>
+      new MalformedHistory(problem, { line: problemLine, column: 1 });
     const match = columns.exec(line);
     const prefix = match === null ? "" : line.slice(0, match.index).trim();
     if (match === null) {
@@ -131,7 +139,7 @@ class ColumnsReader {
       const message = this.isLog ? afterLogger.exec(line)?.[1] : line.trim();
       if (message !== undefined && !this.#isRepeating && resemblesEvent(message)) {
         const problem = `expected process, :type, :function and value, found ${JSON.stringify(message.slice(0, 60))}`;
-        // A cut leaves no fourth column.
+        // A line with fewer than four words may have been cut short. A line with four or more is misspelt.
         const Refusal = message.split(/\s+/, 4).length < 4 ? MalformedHistory : MisspeltEvent;
         throw new Refusal(problem, { line: lineNumber, column: 1 });
       }
@@ -170,6 +178,7 @@ class ColumnsReader {
       shapes = [];
       this.#shapes.set(functionText, shapes);
     }
+    // One number for the type, the count of the last columns (0 to 2), and whether the process is a client.
     const variant = 8 * entryTypes.indexOf(type) + 2 * count + Number(isClient);
     let shape = shapes[variant];
     if (shape === undefined) {
@@ -205,7 +214,7 @@ class ColumnsReader {
     if (rest.trim() === "") return 1;
     this.#event.starts[1] = scanner.size;
     scanner.cells[scanner.size++] = scanner.cellOfString(rest.trim());
-    // If no blank follows, the form is only a piece of a value.
+    // Without white space after it, the scanned form was only the beginning of a malformed value.
     return /^\s/.test(rest) ? 2 : null;
   }
 

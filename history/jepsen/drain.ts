@@ -14,8 +14,8 @@ export type DrainDequeues = readonly ({ readonly input: DrainPlace; readonly out
 
 /**
  * The dequeues of each drain, by the index of its call. A drain that failed took nothing, and is left out. One that did
- * not finish gets an indeterminate dequeue for each element that it may have taken. `initial` lists the elements that
- * each queue has at first.
+ * not finish gets an indeterminate dequeue for each element that it may have taken, and at least one. `initial` lists
+ * the elements that each queue has at first.
  */
 export function drainsIn(calls: Calls, initial: JsonValue = null): ReadonlyMap<number, DrainDequeues> {
   const drains = new Map<number, DrainDequeues>();
@@ -39,9 +39,9 @@ export function drainsIn(calls: Calls, initial: JsonValue = null): ReadonlyMap<n
     drains.set(operation.index, answers);
   }
 
-  const left = unfinished.length === 0 ? null : countLeftElements(calls, drains);
+  const leftByKey = unfinished.length === 0 ? null : countLeftElements(calls, drains);
   for (const { index, call } of unfinished) {
-    const count = Math.max(1, (left?.get(textOf(call.key)) ?? 0) + (Array.isArray(initial) ? initial.length : 0));
+    const count = Math.max(1, (leftByKey?.get(textOf(call.key)) ?? 0) + (Array.isArray(initial) ? initial.length : 0));
     drains.set(index, [...(drains.get(index) ?? []), ...Array.from({ length: count }, () => null)]);
   }
   return drains;
@@ -51,7 +51,7 @@ const textOf = (form: Edn | null | undefined): string => printEdn(form ?? nil);
 
 /** For each key, how many elements no dequeue returned. An unfinished drain may have taken them all. */
 function countLeftElements(calls: Calls, drains: ReadonlyMap<number, DrainDequeues>): ReadonlyMap<string, number> {
-  // By key and by element: how often it was enqueued, less how often it was dequeued.
+  // By key and by element: how often it was enqueued, minus how often it was dequeued.
   const queues = new Map<string, Map<string, number>>();
   for (const { index, call, completion } of calls) {
     const copies = queues.get(textOf(call.key)) ?? new Map<string, number>();

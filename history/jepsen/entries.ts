@@ -1,9 +1,9 @@
 // Stores the events of a Jepsen file in about 45 bytes each.
 //
 // What an event means depends on the whole file: for example, on whether its values are `[key value]` pairs. So the
-// reader first collects all events in an `EntryTable`, as columns of numbers and the cells (see edn/cells.ts) of their
-// values. It then passes over them several times through `Entries`, and makes an `Entry` object only where it needs
-// one.
+// reader first collects all events in an `EntryTable`, as columns of numbers and the cells of their values. (Cells are
+// the integers that stand for parsed EDN values, or forms; see edn/cells.ts.) The reader then passes over the events
+// several times through `Entries`, and makes an `Entry` object (see entry.ts) only where it needs one.
 import { endOf, type Edn } from "../edn/cells.js";
 import { ednToJson } from "../edn/values.js";
 import type { JsonValue } from "../operation.js";
@@ -24,15 +24,18 @@ type Columns = {
   line: Int32Array;
   /** The address of the event's first cell: its page in the upper bits, and its index there in the lower `pageBits`. */
   cells: Int32Array;
-  /** The column of the text at which the event begins, less 1. Empty as long as no event is indented. */
+  /** How many characters stand before the event on its line. Empty as long as every event begins its line. */
   indent: Int32Array;
-  /** The packed `Entry.steps`, or 0. Empty unless the history is one of logs; see log.ts. */
+  /** The packed `Entry.steps`, or 0. Empty unless the history is one of Kafka-style logs; see log.ts. */
   steps: Int32Array;
 };
 
 type Fill = (to: Float64Array | Int32Array, from: ArrayLike<number>) => void;
 
-/** Returns columns of another length. `fill` copies from each old column into the new one. */
+/**
+ * Returns columns of another length. `fill` copies from each old column into the new one. With `isInPlace`, the new
+ * columns share the memory of the old ones, so they must not be longer. An empty column stays empty.
+ */
 function resized(columns: Columns, length: number, fill: Fill, isInPlace = false): Columns {
   const copies = Object.entries(columns).map(([name, from]) => {
     const List = name === "seconds" ? Float64Array : Int32Array;
@@ -44,6 +47,7 @@ function resized(columns: Columns, length: number, fill: Fill, isInPlace = false
 }
 
 const newColumn = (length = 64) => new Int32Array(length);
+/** A page of cells has 2^pageBits of them, unless a single event needs more. */
 const pageBits = 15;
 
 /** Collects the events that a scanner finds. */
@@ -61,7 +65,7 @@ export class EntryTable {
   };
   readonly shapes: Shape[] = [];
   readonly processes = new PackedValues();
-  /** The forms of an event follow each other in one page. */
+  /** The cells of all events. The cells of one event follow each other within one page. */
   readonly #pages: Int32Array[] = [];
   /** The page that is being written or read, and the index of its next cell. */
   #page: Int32Array = new Int32Array(0);
@@ -106,6 +110,7 @@ export class EntryTable {
         page[this.#nextCell++] = cells[index] ?? 0;
   }
 
+  /** The cell that lies `offset` cells after the address `start`, which comes from `Columns.cells`. */
   cellAt(start: number, offset: number): number {
     return this.#pages[start >>> pageBits]?.[(start & ((1 << pageBits) - 1)) + offset] ?? 0;
   }
@@ -159,9 +164,9 @@ export class Entries {
     guardLimits();
     const { columns, edits } = this;
     const shape = this.shape(index);
-    // A read beyond the end of a typed array is slow.
+    // The column is usually empty, and V8 is slow to read beyond the end of a typed array, so its length is checked.
     const steps = (columns.steps.length > 0 && columns.steps[index]) || null;
-    // Steps replace the value, so a line without other forms needs none.
+    // `Entry.steps` replace the value. So if the value is the event's only form, that form need not be made.
     const needsNoForms = steps !== null && shape.hasValue && shape.slots.length === 1;
     const entry = entryOf(
       shape,
@@ -226,7 +231,10 @@ export class Entries {
     return false;
   }
 
-  /** Applies one edit after another to all entries, only in order to throw the first mistake that an edit finds. */
+  /**
+   * Throws the first mistake that an edit finds, if any. All entries pass the first edit before any meets the second,
+   * so the mistake of the earliest edit is the one that is reported.
+   */
   requireEdits(): void {
     if (this.edits.length === 0) return;
     new Entries(this.table, this.columns, this.length, this.edits.slice(0, -1)).requireEdits();

@@ -15,7 +15,7 @@ export interface Entry {
   readonly process: number | null;
   /** Minos' name for the `:f`: `get` and `put` for Jepsen's read and write. An unknown name stays as it is. */
   function: string;
-  /** Null if the line has no value, which differs from nil. */
+  /** Null if the line has no `:value` at all. The value nil is a form of the kind "nil". */
   value: Edn | null;
   /** The value of a separate `:key` field. */
   key: Edn | null;
@@ -23,7 +23,10 @@ export interface Entry {
   /** All other fields of the line, including the error. */
   readonly fields: readonly (readonly [name: string, form: Edn])[];
   readonly place: TextPlace;
-  /** Only in a history of logs (see log.ts): the packed input or output of the operation, which replaces `value`. */
+  /**
+   * Only in a history of Kafka-style logs (see log.ts): the packed input or output of the operation, which replaces
+   * `value`. Else null.
+   */
   steps: Packed | null;
 }
 
@@ -57,7 +60,7 @@ const standardFields: readonly string[] = ["type", "process", "value", "key", "t
 /** Such as `ts`, `timestamp` or `time_ms`. */
 const nameOfTime = /^(?:ts|timestamp|time)(?:[-_]?[nmuNMU]?s)?$/;
 
-/** `slots` has the slot of each field by its name. */
+/** Makes a shape. `name` is Minos' name of the function, and `slots` has the slot of each field by its name. */
 export function shapeOf(
   type: Entry["type"],
   name: string,
@@ -82,11 +85,15 @@ export function shapeOf(
   };
 }
 
-/** As `nanoseconds`, this marks a time whose unit is not known. `seconds` then holds the whole recorded number. */
+/**
+ * If `ScannedEvent.nanoseconds` has this value, the unit of the time is not known. `ScannedEvent.seconds` then holds
+ * the whole recorded number.
+ */
 export const noUnit = -(2 ** 30);
 
 /**
- * The event that has just been scanned, whose forms are still cells. A reader fills the same object again and again.
+ * The event that has just been scanned. Its forms are still the scanner's integers, called cells (see edn/cells.ts).
+ * A reader fills the same object again and again.
  */
 export class ScannedEvent {
   shape = shapeOf("info", "", false, new Map());
@@ -119,6 +126,7 @@ function errorTextOf(form: Edn | null): string | null {
   return form.kind === "string" ? form.value : printEdn(form);
 }
 
+/** The form of the field with this name, or null if the entry has none. */
 export function fieldIn({ fields }: Pick<Entry, "fields">, name: string): Edn | null {
   for (const field of fields) if (field[0] === name) return field[1];
   return null;

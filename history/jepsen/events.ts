@@ -1,14 +1,15 @@
-// The last stage of reading a Jepsen file: turns its paired entries into the events of a `History`.
+// The last stage of reading a Jepsen file: turns its paired entries (its lines; see entry.ts) into the events of a
+// `History`.
 //
 // The `Interpreter` (meaning/understand.ts) decides what each operation means. Transactions bypass it, and so do the
 // plain reads and writes of integers that make up most of a long history (plain.ts). Events of the nemesis become
-// notes. Entries that carry no information are counted and left out.
-import type { Reading, TextPlace } from "../document.js";
+// runner events, which no model judges. Entries that carry no information are counted and left out.
+import type { Ambiguity, LeftOut, Reading, TextPlace } from "../document.js";
 import { ednToJson } from "../edn/values.js";
 import type { RunnerEvent } from "../runner-event.js";
 import type { CompleteEvent, InvokeEvent } from "../event.js";
 import { MalformedHistory, withEarlierMistakes } from "../malformed.js";
-import type { Meaning, InterpreterOptions } from "../meaning/stated.js";
+import type { Meaning, InterpreterOptions, StatedOperation } from "../meaning/stated.js";
 import { Interpreter } from "../meaning/understand.js";
 import { Unjudged } from "../meaning/unjudged.js";
 import type { JsonValue, TimeNs } from "../operation.js";
@@ -29,6 +30,23 @@ import { errorOf, extrasOf, createKeyCheck, outcomeOf, requireNote, statedBy } f
 import { stepsOfCall, stepsOfEntry } from "./steps.js";
 import { requirePlainFields } from "./transaction-fields.js";
 
+/** The events of a file, and what the user must know about how they were read. */
+interface InterpretedEvents {
+  readonly packed: History;
+  /** The line and column of an event, by its number. */
+  readonly placeOf: (event: number) => TextPlace;
+  readonly leftOut: readonly LeftOut[];
+  readonly warnings: readonly string[];
+  readonly ambiguity?: Ambiguity;
+}
+
+/**
+ * Options that follow from whether the file has keys. While it is unclear whether pairs are `[key value]`, the user
+ * must settle that first. So the answers of writes are then ignored, and none of them can make the reader refuse the
+ * file.
+ */
+const optionsByKeyed = { unclear: { writeAnswer: "ignored" }, yes: { keyed: true }, no: {} } as const;
+
 /** `times` has the time of each entry, and `values` holds what `Entry.steps` refer to. Throws MalformedHistory. */
 export function eventsOf(
   calls: Calls,
@@ -36,115 +54,162 @@ export function eventsOf(
   options: InterpreterOptions,
   keyed: Reading["keyed"],
   values: PackedValues,
-) {
-  const { entries, partners, sessions, processNumbers } = calls;
-  const fields = new Unjudged(options.fields);
-  const stated = {
+): InterpretedEvents {
+  const interpreterOptions = { ...options, ...optionsByKeyed[keyed] };
+  const writer = new HistoryWriter(calls, drainsIn(calls, options.initial), new History(values));
+  const converter = new EntryConverter(calls, times, writer, interpreterOptions, keyed);
+  // With `--write-answer`, even the answer of a plain write needs the interpreter. "unclear" turns the fast path off.
+  const layout = plainLayoutOf(calls.entries, options.writeAnswer === undefined ? keyed : "unclear");
+
+  const unjudged = withEarlierMistakes(
+    () => converter.convertAll(layout),
+    () => throwMostBasicMistake(calls, interpreterOptions, keyed),
+  );
+  return { ...unjudged, ...writer.finish(), leftOut: converter.leftOut() };
+}
+
+/** What the file states about each operation that is no transaction. Each iteration begins anew. */
+function statedOperationsOf(calls: Calls, model: string): Iterable<StatedOperation> {
+  return {
     *[Symbol.iterator]() {
-      for (const call of calls) if (transactionIn(call) === null) yield statedBy(call, options.model);
+      for (const call of calls) if (transactionIn(call) === null) yield statedBy(call, model);
     },
   };
-  // While it is unclear whether pairs are `[key value]`, the user must settle that first, so no answer is refused.
-  const overridesByKeyed = { unclear: { writeAnswer: "ignored" }, yes: { keyed: true }, no: {} } as const;
-  const interpreterOptions = { ...options, ...overridesByKeyed[keyed] };
-  const interpreter = new Interpreter(stated, interpreterOptions, fields);
+}
+
+/**
+ * `EntryConverter` makes all checks in one pass, and so stops at the mistake on the earliest line. This function then
+ * repeats the checks one kind at a time, so that the most basic mistake of the file is the one that is reported.
+ */
+function throwMostBasicMistake(calls: Calls, options: InterpreterOptions, keyed: Reading["keyed"]): void {
+  for (const call of calls) transactionIn(call);
+
   const requireKey = createKeyCheck(keyed);
-  const builder = new HistoryWriter(calls, drainsIn(calls, options.initial), new History(values));
-  const silentReads = new LeftOutCounter(
+  for (const call of calls) if (transactionIn(call) === null) requireKey(call);
+  for (const call of calls) if (transactionIn(call) === null) statedBy(call, options.model);
+
+  const stated = statedOperationsOf(calls, options.model);
+  const interpreter = new Interpreter(stated, options);
+  for (const operation of stated) interpreter.take(operation);
+  interpreter.finish();
+}
+
+/** An operation whose meaning has been decided. */
+interface Interpreted {
+  readonly operation: Call;
+  /** Null for a read that was answered without a `:value`, which has no information. */
+  readonly meaning: Meaning | null;
+  /** The name of the function if the operation is a transaction, and else null. */
+  readonly name: string | null;
+}
+
+/** Passes once over the entries, decides what each operation means, and hands the events to a `HistoryWriter`. */
+class EntryConverter {
+  readonly #unjudged: Unjudged;
+  readonly #interpreter: Interpreter;
+  readonly #requireKey: (call: Call) => void;
+  /** By session (see pairing.ts): its open operation, or null. */
+  readonly #open: (Interpreted | null)[];
+  readonly #readsWithoutValue = new LeftOutCounter(
     "read that was answered without a :value",
     "reads that were answered without a :value",
   );
-  const loneInfos = new LeftOutCounter(
+  readonly #infosWithoutCall = new LeftOutCounter(
     "event of type :info that ends no call",
     "events of type :info that end no call",
   );
 
-  /** Decides what an operation means. The meaning is null for a read without `:value`, which has no information. */
-  function interpret(operation: Call): Interpreted {
+  constructor(
+    private readonly calls: Calls,
+    private readonly times: Float64Array,
+    private readonly writer: HistoryWriter,
+    private readonly options: InterpreterOptions,
+    keyed: Reading["keyed"],
+  ) {
+    this.#unjudged = new Unjudged(options.fields);
+    this.#interpreter = new Interpreter(statedOperationsOf(calls, options.model), options, this.#unjudged);
+    this.#requireKey = createKeyCheck(keyed);
+    this.#open = calls.processNumbers.processes.map(() => null);
+  }
+
+  /** Converts all entries. Returns the warnings about what was not judged, and any ambiguity. */
+  convertAll(layout: PlainLayout): Pick<InterpretedEvents, "warnings" | "ambiguity"> {
+    const { calls, times, writer } = this;
+    const { entries, partners, sessions, processNumbers } = calls;
+    // By entry: 1 if it belongs to a plain operation. A call decides that for its completion too.
+    const isPlain = new Uint8Array(entries.length);
+
+    for (let index = 0; index < entries.length; index++) {
+      const { type, isClient } = entries.shape(index);
+      const end = isClient && type === "invoke" ? (partners[index] ?? -1) : -1;
+      if (end >= 0 && layout.isPlain(index, end)) {
+        isPlain[index] = 1;
+        isPlain[end] = 1;
+      }
+
+      if (isPlain[index] === 0) this.#convert(index);
+      else writer.addPlain(index, processNumbers.processes[sessions[index] ?? 0] ?? 0, layout, times[index] ?? 0);
+    }
+    return this.#interpreter.finish();
+  }
+
+  leftOut(): readonly LeftOut[] {
+    return [...this.#readsWithoutValue.leftOut(), ...this.#infosWithoutCall.leftOut()];
+  }
+
+  /** Converts an entry that belongs to no plain operation. */
+  #convert(index: number): void {
+    const { entries, partners, sessions, processNumbers } = this.calls;
+    const { type, isClient } = entries.shape(index);
+    const session = sessions[index] ?? 0;
+    const isCall = isClient && type === "invoke";
+
+    // An operation is interpreted at its call, and remembered until its completion.
+    let interpreted: Interpreted | null = null;
+    if (isCall) interpreted = this.#interpret(this.calls.at(index));
+    else if ((partners[index] ?? -1) >= 0) interpreted = this.#open[session] ?? null;
+    if (interpreted !== null) this.#open[session] = isCall ? interpreted : null;
+    const entry = this.#entryAt(index, interpreted?.operation);
+
+    // A note is an entry that belongs to no operation: one of the nemesis, or an :info that ends no call.
+    const isNote = !isClient || (interpreted === null && type === "info");
+    if (isNote && (stepsOfEntry(entry) ?? []).length > 0)
+      throw new MalformedHistory("this transaction needs a call, and an integer as its process", entry.place);
+
+    if (isClient && isNote) {
+      requireNote(entry);
+      this.#infosWithoutCall.add(entry.place.line);
+    } else if (interpreted === null || interpreted.meaning !== null) {
+      const process = isClient ? (processNumbers.processes[session] ?? entry.process) : null;
+      this.writer.add(entry, process, interpreted, this.times[index] ?? 0);
+    } else if (isCall) this.#readsWithoutValue.add(entry.place.line);
+  }
+
+  /** The entry with this index. To make its object is costly, so one that `operation` already has is reused. */
+  #entryAt(index: number, operation: Call | undefined): Entry {
+    const { entries, partners } = this.calls;
+    if (operation === undefined) return entries.at(index);
+    if (operation.index === index) return operation.call;
+    const completion = operation.index === partners[index] ? operation.completion : null;
+    return completion ?? entries.at(index);
+  }
+
+  /** Decides what an operation means. */
+  #interpret(operation: Call): Interpreted {
     const { call, completion } = operation;
     const transaction = transactionIn(operation);
     if (transaction !== null) {
-      fields.take("txn", [...extrasOf(call), ...extrasOf(completion)], null, null, `line ${call.place.line}`);
+      this.#unjudged.take("txn", [...extrasOf(call), ...extrasOf(completion)], null, null, `line ${call.place.line}`);
       // Transactions with steps that Minos does not know are called `txn`.
       return { operation, meaning: transaction, name: stepsOfCall(call) === null ? "txn" : transactionFunction };
     }
 
-    requireKey(operation);
-    const meaning = interpreter.take(statedBy(operation, options.model));
-    const logMeaning = call.steps === null ? null : { input: null, outcome: outcomeOf(completion), output: null };
-    return { operation, meaning: logMeaning ?? meaning, name: null };
+    this.#requireKey(operation);
+    const meaning = this.#interpreter.take(statedBy(operation, this.options.model));
+    if (call.steps === null) return { operation, meaning, name: null };
+    // An operation on Kafka-style logs (see log.ts) has its input and its output in `Entry.steps`.
+    return { operation, meaning: { input: null, outcome: outcomeOf(completion), output: null }, name: null };
   }
-
-  function build() {
-    /** By session: its latest operation. */
-    const open: (Interpreted | null)[] = processNumbers.processes.map(() => null);
-    const layout = plainLayoutOf(entries, options.writeAnswer === undefined ? keyed : "unclear");
-    const plain = new Uint8Array(entries.length);
-
-    for (let index = 0; index < entries.length; index++) {
-      const { type, isClient } = entries.shape(index);
-      const session = sessions[index] ?? 0;
-      const isCall = isClient && type === "invoke";
-      const end = isCall ? (partners[index] ?? -1) : -1;
-      if (end >= 0 && layout.isPlain(index, end)) {
-        plain[index] = 1;
-        plain[end] = 1;
-      }
-      if (plain[index] === 1) {
-        builder.addPlain(index, processNumbers.processes[session] ?? 0, layout, times[index] ?? 0);
-        continue;
-      }
-
-      let interpreted: Interpreted | null = null;
-      if (isCall) interpreted = interpret(calls.at(index));
-      else if ((partners[index] ?? -1) >= 0) interpreted = open[session] ?? null;
-      if (interpreted !== null) open[session] = isCall ? interpreted : null;
-
-      // The operation already has the objects of both its entries.
-      let knownEntry: Entry | null = null;
-      if (interpreted !== null && isCall) knownEntry = interpreted.operation.call;
-      else if (interpreted !== null && interpreted.operation.index === partners[index])
-        knownEntry = interpreted.operation.completion;
-      const entry = knownEntry ?? entries.at(index);
-
-      const isNote = !isClient || (interpreted === null && type === "info");
-      if (isNote && (stepsOfEntry(entry) ?? []).length > 0)
-        throw new MalformedHistory("this transaction needs a call, and an integer as its process", entry.place);
-      if (isClient && isNote) {
-        requireNote(entry);
-        loneInfos.add(entry.place.line);
-      } else if (interpreted === null || interpreted.meaning !== null)
-        builder.add(
-          entry,
-          isClient ? (processNumbers.processes[session] ?? entry.process) : null,
-          interpreted,
-          times[index] ?? 0,
-        );
-      else if (isCall) silentReads.add(entry.place.line);
-    }
-    return interpreter.finish();
-  }
-
-  // `build` makes all checks in one pass. If it fails, they run again one kind at a time, so that the most basic
-  // mistake of the file is the one that is reported.
-  const unjudged = withEarlierMistakes(build, () => {
-    for (const call of calls) transactionIn(call);
-    const requireKeyAgain = createKeyCheck(keyed);
-    const again = new Interpreter(stated, interpreterOptions);
-    for (const call of calls) if (transactionIn(call) === null) requireKeyAgain(call);
-    for (const call of calls) if (transactionIn(call) === null) statedBy(call, options.model);
-    for (const operation of stated) again.take(operation);
-    again.finish();
-  });
-
-  return { ...unjudged, ...builder.finish(), leftOut: [...silentReads.leftOut(), ...loneInfos.leftOut()] };
-}
-
-interface Interpreted {
-  readonly operation: Call;
-  readonly meaning: Meaning | null;
-  /** The name of the function if the operation is a transaction, and else null. */
-  readonly name: string | null;
 }
 
 /** The meaning of an operation that is a transaction, or null for any other. */
@@ -173,14 +238,17 @@ function requireSameTransaction(called: readonly MicroOperation[], completion: E
 
 /** Appends events to a `History`, and remembers where each stands in the file. */
 class HistoryWriter {
-  /** By call: the processes of a drain's dequeues. */
+  /** By the index of a drain's call: the processes of the dequeues that replace it; see drain.ts. */
   readonly #processes = new Map<number, readonly number[]>();
   /** By event: its line, and how far it is indented. `#indents` ends with the last event that is indented. */
   readonly #lines = new IntList();
   readonly #indents = new IntList();
   readonly #placeOf = createEventLocator(this.#lines, this.#indents);
   readonly #pairing = new Pairing(this.#placeOf);
-  /** The first event that no sequential client can have recorded. Mistakes of meaning are reported before it. */
+  /**
+   * The error for the first event that breaks the order of its process, such as a second call before a completion.
+   * Only `finish` throws it, so that a mistake in the meaning of any operation is reported first.
+   */
   #mistake: MalformedHistory | null = null;
 
   constructor(
@@ -190,7 +258,8 @@ class HistoryWriter {
   ) {}
 
   /**
-   * Adds the event of an entry. `process` differs from the entry's if that went on after an indeterminate operation.
+   * Adds the event of an entry. `process` is the process number in the history, or null for the nemesis. It differs
+   * from the number in the file if the process went on after an indeterminate operation; see pairing.ts.
    */
   add(entry: Entry, process: number | null, interpreted: Interpreted | null, time: TimeNs): void {
     if (process === null) {
@@ -227,7 +296,7 @@ class HistoryWriter {
     this.#add(event, entry);
   }
 
-  /** Adds the event of a plain operation (see plain.ts) straight from its cells. */
+  /** Adds the event of a plain operation (see plain.ts), without making an `Entry` object for it. */
   addPlain(index: number, process: number, layout: PlainLayout, time: TimeNs): void {
     guardLimits();
     const { entries } = this.calls;
@@ -293,8 +362,11 @@ class HistoryWriter {
     const { values } = packed;
     const position = this.#lines.length;
     this.#lines.push(place.line);
-    if (place.column > 1) this.#indents.reserve(position - this.#indents.length);
-    if (place.column > 1) this.#indents.push(place.column - 1);
+    if (place.column > 1) {
+      // Fill in zeros for the events since the last indented one.
+      this.#indents.reserve(position - this.#indents.length);
+      this.#indents.push(place.column - 1);
+    }
 
     let index: number;
     try {
@@ -322,7 +394,7 @@ export function createEventLocator(lines: IntList, indents: IntList): (event: nu
   return (event) => ({ line: lines.get(event) || 1, column: indents.get(event) + 1 });
 }
 
-/** Some tools write the key only in the call, or only in the completion. */
+/** The key of an entry. Some tools write it only in the call or only in the completion, so `partner` is asked too. */
 function keyOf(entry: Entry, partner: Entry | null): JsonValue {
   const key = entry.key ?? partner?.key ?? null;
   return key === null ? null : ednToJson(key);

@@ -18,8 +18,9 @@ export interface Keyed {
 }
 
 /**
- * Separates keys from values. `requested` is the user's choice, if any. The returned entries throw MalformedHistory
- * when one is made that is a call without a key in a keyed history.
+ * Separates keys from values. `requested` is the user's choice, if any, and `isLog` says that the history is one of
+ * Kafka-style logs (see log.ts). If the history has keys, then `at` of the returned entries throws MalformedHistory for
+ * a call that lacks one.
  */
 export function separateKeys(entries: Entries, requested: boolean | undefined, isLog: boolean): Keyed {
   const hasKey = (index: number): boolean => {
@@ -47,21 +48,26 @@ function dropVersion(entry: Entry): void {
   entry.value = pairOf(entry.value)?.[1] ?? entry.value;
 }
 
-/** The functions that can be judged per key. For others, the meaning of a pair is unknown. */
+/** The functions that can be judged per key. For other functions, Minos cannot tell what a pair as the value means. */
 const judgedByKey =
   /^(?:get|put|put-entry|change-entries|cas|append|delete|add|remove|contains|enqueue|dequeue|drain|acquire|release|inc|incr|increment)$/;
 
 /** The functions of sets, counters and the like never take a pair as their input, so a pair has a key. */
 const neverTakePairs = /^(?:(?:set|counter)-(?:add|get)|generate|lease-acquire|balances)$/;
 
+/** Returns a test for the shape of a call whose function matches `names`. */
 const callsOf = (names: RegExp) => (shape: Shape) => shape.type === "invoke" && names.test(shape.function);
 
+/** Works out from the calls whether their values are `[key value]` pairs. */
 function detectKeys(entries: Entries): Reading["keyed"] {
   if (entries.some(callsOf(neverTakePairs), (index) => pairOf(entries.at(index).value) !== null)) return "yes";
 
   const signs = { keyed: false, plain: false, either: false };
-  // To save time, only one call is examined for each outline: its shape, whether its value is a pair, and whether that
-  // value ends in nil. This applies to values that are an integer or nil, or a simple pair that ends in one.
+  // Making an entry for each call would be slow, so the loop first looks at the parsed integers of the value (its
+  // cells; see edn/cells.ts). Most values are an integer, nil, or a pair that ends in one of the two. Two such calls
+  // give the same sign if they have the same outline: the same shape, both a pair or neither, and both ending in nil or
+  // neither. So only the first call of each outline is examined. The callback returns false, so that `some` visits all
+  // calls.
   const seen: (true | undefined)[] = [];
   entries.some(callsOf(judgedByKey), (index) => {
     const first = entries.cell(index, 0);
@@ -93,7 +99,7 @@ function splitKey(entry: Entry): void {
   entry.value = pair === null ? null : pair[1];
 }
 
-/** etcd's tests write `[k [nil v]]` and read `[k [version v]]`. */
+/** Whether each value has a version in front of it. etcd's tests write `[k [nil v]]` and read `[k [version v]]`. */
 function isVersioned(entries: Entries): boolean {
   const isNil = (index: number, part: 0 | 1): boolean => pairOf(entries.at(index).value)?.[part].kind === "nil";
   return (
@@ -112,10 +118,11 @@ function signOf({ function: name, value }: Entry): "keyed" | "plain" | "either" 
     if (keyAndPairIn(value) !== null) return "keyed";
     return pair !== null && pairOf(pair[1]) !== null ? "keyed" : "plain";
   }
-  // A read's argument can only be its key. A read without any :value may have lost it.
+  // If a read is called with anything but nil, that may be its key. If it has no :value at all, the key may be lost.
   if (pair === null) return name === "get" && value?.kind !== "nil" ? "either" : "plain";
   // The input of these functions is a map, so a pair must be a key with such a map.
   if (name === "put-entry" || name === "change-entries") return "keyed";
+  // Only a key explains why a function other than a write is called with `[3 nil]` or `[3 [nil nil]]`.
   const isEmpty = pair[1].kind === "nil" || pairOf(pair[1])?.every(({ kind }) => kind === "nil") === true;
   return name !== "put" && isEmpty ? "keyed" : "either";
 }

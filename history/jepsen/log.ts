@@ -18,8 +18,8 @@ import type { Entries } from "./entries.js";
 import { fieldIn, itemsIn, nameIn, pairOf, excerptOf, untag, type Entry } from "./entry.js";
 
 /**
- * The function of such an operation. The input is a list of `LogStep`, and the output a `LogAnswer`, whatever the
- * outcome.
+ * The name of the function that an operation on logs has in the history. Its input is a list of `LogStep`. Its output
+ * is a `LogAnswer`, even if it failed or is indeterminate, because its polls may have got messages all the same.
  */
 export const logTransaction = "log-transaction";
 
@@ -31,9 +31,9 @@ export type LogBatch = {
   /** The offset at which the poll had to begin, or null if it may begin anywhere. */
   readonly from: number | null;
   readonly pairs: readonly (readonly [offset: number, value: JsonValue])[];
-  /** The offset at which the consumer was, if Kafka allows it to go on at another one. */
+  /** The offset at which the consumer stood. Set only if the poll was allowed to begin at another one. */
   readonly position?: number;
-  /** The file does not say whether the consumer could go on elsewhere. */
+  /** Set if the file does not say whether the consumer was allowed to leave its `position`. */
   readonly isUnclear?: true;
 };
 
@@ -65,19 +65,29 @@ interface Position {
   readonly isUnclear?: boolean;
 }
 
+/** What the reader knows of one client's consumer. */
 interface Consumer {
+  /** By key: where its next poll begins. A key is missing if that is not known. */
   readonly positions: Map<string, Position>;
+  /** Whether it has subscribed, and so gets its keys from a consumer group. */
   readonly isMember: boolean;
+  /** The `LogAnswer.finalKeys` of its next poll, or null if that is no final poll. */
   finalKeys: readonly string[] | null;
 }
 
 /** The functions that neither send nor poll, but may change what a consumer reads. They do not become operations. */
 const consumerFunctions: ReadonlySet<string> = new Set(["assign", "subscribe", "crash", "debug-topic-partitions"]);
+
+/** The text of a key. */
 const nameOf = (key: Edn): string => (key.kind === "string" ? key.value : printEdn(key));
+/** The items of a vector, a list or a set. Any other form has none. */
 const listIn = (form: Edn | null | undefined) => itemsIn(form ?? null, "vector", "list", "set") ?? [];
+/** The action of a step, such as "send" or "poll". */
 const kindOf = (step: Edn | undefined): string | null => nameIn(listIn(step)[0] ?? null);
+/** Whether the value of an entry is a list of sends and polls, or the empty list of a transaction. */
 const hasSteps = ({ function: name, value }: Entry): boolean =>
   ["send", "poll"].includes(kindOf(listIn(value)[0]) ?? "") || (name === "txn" && excerptOf(value) === "[]");
+/** Whether a poll has its answer, unlike `[:poll]` and `[:poll nil]`. */
 const isAnswered = (step: Edn | undefined): boolean => (listIn(step)[1]?.kind ?? "nil") !== "nil";
 const newConsumer = (isMember = false): Consumer => ({ positions: new Map(), isMember, finalKeys: null });
 
@@ -93,7 +103,8 @@ export function asLog(entries: Entries, hasFields: boolean, values: PackedValues
   let lastSend = entries.length - 1;
   while (lastSend >= 0 && !sends(lastSend)) lastSend--;
 
-  // A client that keeps the answers of failed transactions has not run a poll that lacks one.
+  // Some clients record the answers of polls even in failed transactions. If this file has such an answer, then a poll
+  // without an answer in a failed transaction never ran, and so took no messages.
   const keepsAnswers = entries.some(
     ({ type }) => type === "fail",
     (index) => stepsAt(index).some((step) => kindOf(step) === "poll" && isAnswered(step)),
@@ -102,6 +113,7 @@ export function asLog(entries: Entries, hasFields: boolean, values: PackedValues
   const consumers = new Map<number, Consumer>();
   /** By process: its open call, which either changes the consumer (`move`) or has steps. */
   const calls = new Map<number, { readonly move?: Entry; readonly steps?: readonly LogStep[] }>();
+  // The first `count` items of `kept` are the indices of the entries that stay in the history.
   const kept = new Int32Array(entries.length);
   let count = 0;
   const packed = new Int32Array(entries.length);
@@ -131,14 +143,16 @@ export function asLog(entries: Entries, hasFields: boolean, values: PackedValues
     if (entry.steps === null) return;
     entry.function = logTransaction;
     entry.value = null;
-    // Such an error says that a consumer could not commit its offsets. It has still got its messages.
+    // This error says that a consumer could not commit its offsets. It has still got its messages, so the operation
+    // stays ok, and the error is dropped.
     if (entry.type === "ok" && entry.error?.startsWith("[:consumer-commit") === true) entry.error = null;
   });
 }
 
 /**
  * The state of a consumer after an assign, a subscribe or a crash. The consumer keeps the positions of the keys that it
- * still reads, unless it goes back to their beginning.
+ * still reads, unless it goes back to their beginning (a seek). `call` and `end` are the operation's two entries, and
+ * `isAfterLastSend` says that no send is called after it, so that the polls that follow may be final ones.
  */
 function consumerAfter(
   consumer: Consumer,
@@ -176,7 +190,7 @@ function stepOf(step: Edn, { place }: Entry): LogStep {
 
 /**
  * The output of an operation, from the steps of its call and from its completion `end`. Also advances the consumer.
- * `listsAllPolls` says that a poll without an answer did not run.
+ * `listsAllPolls` says that a poll without an answer did not run. `hasFields` is as for `asLog`.
  */
 function answerOf(
   called: readonly LogStep[],
@@ -208,7 +222,7 @@ function answerOf(
 
   const batches = polled || end.fields.length > 0 ? batchesOf(polled ?? new Map(), end, consumer, hasFields) : [];
   const finalKeys = isPartial || offsets.length === called.length ? null : consumer.finalKeys;
-  // Nothing is known of a consumer after a poll whose messages the file lacks.
+  // After a poll whose messages the file lacks, the consumer may stand anywhere, so its positions are forgotten.
   if (isPartial) {
     consumer.positions.clear();
     consumer.finalKeys = null;
@@ -263,7 +277,8 @@ function keysOfRebalance(form: Edn): readonly string[] {
 
 /**
  * Makes the batches of an operation, and advances the consumer's positions. `polled` has, by key, the messages of each
- * poll. The polls of a transaction go on from each other, so they make one batch, unless the group moved the key.
+ * poll. The polls of one transaction continue each other, so they are joined into one batch. They stay separate batches
+ * if a rebalance has moved the key, or if the consumer is in a group and the format does not record rebalances.
  */
 function batchesOf(
   polled: ReadonlyMap<string, readonly LogBatch["pairs"][]>,
@@ -280,6 +295,8 @@ function batchesOf(
     const ofKey = runs.map((pairs, index): LogBatch => {
       const first = pairs[0]?.[0] ?? 0;
       const next = (pairs.at(-1)?.[0] ?? 0) + 1;
+      // Move the consumer behind these messages. Unless the transaction committed, its client may go back to where the
+      // transaction began, so the position becomes a range.
       const old = positions.get(key);
       const min = end.type === "ok" ? next : Math.min(before?.min ?? first, first);
       positions.set(key, { min, max: end.type === "ok" ? next : Math.max(old?.max ?? next, next) });
@@ -288,6 +305,8 @@ function batchesOf(
       const position = index === 0 ? old.min : (runs[index - 1]?.at(-1)?.[0] ?? 0) + 1;
       if (old.isUnclear === true || (index > 0 && !isMoved))
         return { key, from: null, pairs, position, isUnclear: true };
+      // A group may move its consumer at any time. Any other consumer must begin within its range, and `from` is the
+      // offset of that range that is nearest to the first message.
       const from = isMember || isMoved ? null : Math.min(Math.max(first, old.min), old.max);
       return from === position ? { key, from, pairs } : { key, from, pairs, position };
     });

@@ -3,6 +3,9 @@
 // To check the names and values of a map's fields is slow, but a file has only a few different shapes of maps (see
 // `Shape`). So the reader keeps a trie whose paths are the keys of a map, and the values of its `:type`, `:f` and
 // `:process`. A map that ends at a known node of the trie takes its shape from there.
+//
+// The maps are read as the scanner leaves them: as integers, called cells. edn/cells.ts describes these, and the terms
+// "form" (one EDN value) and "leaf" (a form without parts, such as a keyword).
 import { endOf, kindOf, untagged, type Edn } from "../edn/cells.js";
 import * as kinds from "../edn/kinds.js";
 import type { FormReader } from "../edn/forms.js";
@@ -35,7 +38,7 @@ interface Branch {
 
 const newBranch = (name: string | null = null): Branch => ({ shape: null, name, next: [] });
 
-/** The child of a branch for a value, which is made if it is new. */
+/** The child of a branch at an index of `Branch.next`. A missing child is made. */
 function childOf(branch: Branch, index: number): Branch {
   const known = branch.next[index];
   if (known !== undefined) return known;
@@ -51,13 +54,13 @@ export class ScannedMap extends ScannedEvent {
   readonly #root = newBranch();
 
   /**
-   * `meanings` are the user's renamings of fields. With `ofTransactions`, an event may omit :process and :f, as Elle's
-   * examples do.
+   * `meanings` are the user's renamings of fields. With `holdsTransactions`, an event may omit :process and :f, as
+   * Elle's examples do.
    */
   constructor(
     private readonly forms: FormReader,
     private readonly meanings: ReadonlyMap<string, FieldMeaning>,
-    private readonly ofTransactions = false,
+    private readonly holdsTransactions = false,
   ) {
     super();
   }
@@ -84,6 +87,8 @@ export class ScannedMap extends ScannedEvent {
       key = endOf(cells, index);
       if (branch === null || branch.name === null) continue;
 
+      // The value of `:type`, `:f` or `:process` is part of the path too. All processes that are integers take the same
+      // path, provided that they are below 10^15, and so are exact as a double.
       const cell = cells[index] ?? 0;
       const isInteger = cell >= 0 || (kindOf(cell) === kinds.long && Math.abs(cells[index + 1] ?? 0) < 1e6);
       if (isInteger && branch.name === "process") branch = childOf(branch, 0);
@@ -97,6 +102,7 @@ export class ScannedMap extends ScannedEvent {
     this.#readTime(cells, shape);
   }
 
+  /** The value of the field in this slot (see `Shape`), as an object. */
   readonly formOf = (slot: number): Edn => {
     const { leaves, cells } = this.forms.scanner;
     return leaves.formAt(cells, this.starts[slot] ?? 0);
@@ -126,6 +132,7 @@ export class ScannedMap extends ScannedEvent {
     return form.kind === "number" ? form.value : null;
   }
 
+  /** Sets `seconds` and `nanoseconds`. An integer under `:time` is the common case, and is read from its cells. */
   #readTime(cells: Int32Array, { time: slot, otherTimes }: Shape): void {
     const index = slot < 0 ? 0 : (this.starts[slot] ?? 0);
     const cell = cells[index] ?? 0;
@@ -138,7 +145,8 @@ export class ScannedMap extends ScannedEvent {
     }
 
     let time = slot < 0 ? null : timeIn(this.formOf(slot));
-    // Times under other names have any unit, but they too may contradict the lines.
+    // Without a `:time`, a field such as `:timestamp` is used. Its unit is not known, but it can still show that the
+    // lines are not in the order of events.
     if (slot < 0) for (const otherSlot of otherTimes) time ??= timeIn(this.formOf(otherSlot));
     const whole = slot >= 0 && typeof time === "bigint" ? time : null;
     this.seconds = Number(whole === null ? (time ?? NaN) : whole / 1_000_000_000n);
@@ -147,8 +155,8 @@ export class ScannedMap extends ScannedEvent {
   }
 
   /**
-   * Checks the `count` fields of the map at the cell `head`, and returns its shape. Remembers that in `branch` if it
-   * can.
+   * Checks the `count` fields of the map at the cell `head`, and returns its shape. The shape is stored in `branch` for
+   * later maps, unless `branch` is null or the function had to be guessed from this map's value.
    */
   #examine(head: number, count: number, branch: Branch | null): Shape {
     const { leaves, cells } = this.forms.scanner;
@@ -168,16 +176,16 @@ export class ScannedMap extends ScannedEvent {
       throw malformed(`:type must be one of :invoke, :ok, :fail, :info, found ${found}`, "type");
     }
 
-    if (processForm === null && !this.ofTransactions)
+    if (processForm === null && !this.holdsTransactions)
       throw this.#malformed(":process is missing: give each event the number of its client");
-    // Other named processes only write notes, like the nemesis.
+    // A process with another name than :nemesis is no client either, as long as its events are of the type :info.
     const isClient = nameIn(processForm) !== "nemesis" && (type !== "info" || nameIn(processForm) === null);
     if (isClient && processForm !== null && (processForm.kind !== "number" || !Number.isSafeInteger(processForm.value)))
       throw malformed(`:process must be an integer or :nemesis, found ${excerptOf(processForm)}`, "process");
 
     // Elle's short form omits :f, because every operation is a transaction.
     const name =
-      functionForm === null && (this.ofTransactions || isTransaction(field("value"))) ? "txn" : nameIn(functionForm);
+      functionForm === null && (this.holdsTransactions || isTransaction(field("value"))) ? "txn" : nameIn(functionForm);
     if (isClient && name === null) throw malformed(`:f must be a keyword, found ${excerptOf(functionForm)}`, "f");
     if (!isClient && type === "ok" && ["get", "put", "cas"].includes(functionNamed(name ?? "")))
       throw malformed(`the :process of a ${name} must be an integer, found ${excerptOf(processForm)}`, "process");
@@ -186,7 +194,7 @@ export class ScannedMap extends ScannedEvent {
     // The `:f` of a final read stays among the fields, where `isFinal` finds it.
     if (functionName !== "get" || !/final/i.test(excerptOf(functionForm))) slots.delete("f");
     const shape = shapeOf(type, functionName, isClient, slots);
-    if (branch !== null && (functionForm !== null || this.ofTransactions)) branch.shape = shape;
+    if (branch !== null && (functionForm !== null || this.holdsTransactions)) branch.shape = shape;
     return shape;
   }
 
@@ -231,7 +239,8 @@ function timeIn(form: Edn): bigint | number | null {
   else if (plain.kind === "string") text = plain.value;
   if (/^-?\d+$/.test(text)) return BigInt(text);
 
-  // A date may have more digits than `Date` keeps.
+  // The text may be a date, a decimal or a ratio such as 1/3. `Date` keeps only milliseconds, so the further digits
+  // of a date are added as a fraction.
   const [date, micros = ""] = /^\d{4}-\d\d-\d\d[T ][\d:]+(?:\.\d{3}(\d+))?/.exec(text) ?? [];
   const [numerator = NaN, denominator = 1] = text
     .split("/")

@@ -3,7 +3,8 @@
 // In Minos' histories, a process does nothing after an indeterminate operation, because that operation may still be
 // running. Some files go on with the same process anyway. So the reader splits a process into sessions, each of which
 // ends with an indeterminate operation, and gives each further session a new process number.
-// Transactions keep their session, because the levels of isolation ask about a client's past.
+// An indeterminate transaction does not end its session, because some isolation levels, such as read-your-writes,
+// need to know all earlier transactions of the same client.
 
 /** Stands for the process of an event that names none. Each such call is a session of its own. */
 export const noProcess = Number.MIN_SAFE_INTEGER;
@@ -17,7 +18,7 @@ export interface Client {
   session: number;
   /** Whether its next call begins a new session. */
   needsSession: boolean;
-  /** The number that the caller gave to its open call, or -1 if it has none. */
+  /** The `number` with which its open call was passed to `Pairing.call`, or -1 if it has no open call. */
   open: number;
 }
 
@@ -27,7 +28,7 @@ export interface ProcessNumbers {
   readonly processes: readonly number[];
   /** The first session that continues a process, with its old and its new number, for a warning. */
   readonly continued: { readonly session: number; readonly from: number; readonly to: number } | null;
-  /** Returns a new process number that the file does not use. */
+  /** Returns a new process number that the file does not use, with the same last digits as the process `of`. */
   readonly nextProcess: (of: number) => number;
 }
 
@@ -61,12 +62,13 @@ export class Pairing {
   finish(): ProcessNumbers {
     const sessions = this.#sessions;
     const nextProcess = numbersAbove([...this.clients.keys()]);
-    // The first session of each process keeps its number.
-    const unused = new Set(sessions.filter((process) => process !== noProcess));
+    // The first session of each process keeps its number: `delete` is true only for that session. If no event names a
+    // process, the sessions are simply numbered from 0.
+    const unclaimed = new Set(sessions.filter((process) => process !== noProcess));
     const processes =
-      unused.size === 0
+      unclaimed.size === 0
         ? [...sessions.keys()]
-        : sessions.map((process) => (unused.delete(process) ? process : nextProcess(process)));
+        : sessions.map((process) => (unclaimed.delete(process) ? process : nextProcess(process)));
     const session = sessions.findIndex((process, index) => process !== noProcess && process !== processes[index]);
     const continued = session < 0 ? null : { session, from: sessions[session] ?? 0, to: processes[session] ?? 0 };
     return { processes, continued, nextProcess };

@@ -1,6 +1,7 @@
 // The fast path of the reader. An operation is plain if it writes or reads a small integer, succeeds, and has no
 // further fields. Most operations of a long history are plain. No rule of the `Interpreter` applies to them, so the
-// reader takes them straight from their cells (see edn/cells.ts), and makes no `Entry` objects.
+// reader takes them straight from the integers into which they were parsed (their cells; see edn/cells.ts), and makes
+// no `Entry` objects.
 import type { Reading } from "../document.js";
 import { nilCell, pairCell } from "../edn/cells.js";
 import type { Entries } from "./entries.js";
@@ -18,6 +19,7 @@ export interface PlainLayout {
 export function plainLayoutOf(entries: Entries, keyed: Reading["keyed"]): PlainLayout {
   const hasKey = entries.hasShape((shape) => shape.hasKey);
   const inPairs = keyed === "yes" && !hasKey;
+  // `[key value]` takes three cells: the vector, the key and the value. With a separate `:key`, the value comes first.
   const key = keyed === "yes" ? 1 : null;
   const value = inPairs ? 2 : 0;
 
@@ -42,7 +44,8 @@ export function plainLayoutOf(entries: Entries, keyed: Reading["keyed"]): PlainL
     );
   };
 
-  // In a history of logs, `Entry.steps` replace the values, so the cells do not tell what an operation does.
+  // In a history of Kafka-style logs (see log.ts), `Entry.steps` replace the values. The cells then do not tell what an
+  // operation does, so none is plain.
   const hasPlainOperations = keyed !== "unclear" && (keyed === "yes" || !hasKey) && entries.columns.steps.length === 0;
   return { key, value, isPlain: hasPlainOperations ? isPlain : () => false };
 }

@@ -65,6 +65,7 @@ export function readJepsen(source: Source, format: JepsenFormat, options: ReadOp
 
 const indicesOf = ({ length }: Entries): number[] => Array.from({ length }, (_, index) => index);
 
+/** Runs the stages from 2 on. */
 function documentOf(file: ScannedFile, options: ReadOptions): HistoryDocument {
   const { entries: all } = file;
   // A history.edn from Minos starts with writes of the initial value, which are no operations: see edn/write-edn.ts.
@@ -82,6 +83,7 @@ function documentOf(file: ScannedFile, options: ReadOptions): HistoryDocument {
   );
 }
 
+/** Runs the stages from 3 on, and assembles the document. */
 function documentOfKeyed(file: ScannedFile, { keyed, entries, ...keys }: Keyed, options: ReadOptions): HistoryDocument {
   const { format, torn } = file;
   const { clock, times, warnings, contradiction } = clockOf(entries);
@@ -92,13 +94,15 @@ function documentOfKeyed(file: ScannedFile, { keyed, entries, ...keys }: Keyed, 
   const hasAppends = entries.some((shape) => shape.function === "append");
   const model = options.model ?? (hasAppends ? "kv-append" : "cas-register");
   const failedCas = options.failedCas ?? defaultOfFailedCas(format, entries);
-  const isCasSilent = format === "jepsen-log" && options.failedCas === undefined && failedCas === "unknown-reason";
-  const needsCasWarning = isCasSilent && entries.some((shape) => shape.type === "fail" && shape.function === "cas");
+  const hasUnexplainedFailures =
+    format === "jepsen-log" && options.failedCas === undefined && failedCas === "unknown-reason";
+  const needsCasWarning =
+    hasUnexplainedFailures && entries.some((shape) => shape.type === "fail" && shape.function === "cas");
 
-  const understanding = { ...options, model, failedCas, readAgain: readingAgain(file, options) };
-  const { leftOut, ...events } = eventsOf(calls, times, understanding, keyed, file.values);
+  const interpreterOptions = { ...options, model, failedCas, readAgain: readingAgain(file, options) };
+  const { leftOut, ...events } = eventsOf(calls, times, interpreterOptions, keyed, file.values);
   const { packed } = events;
-  const ofTransactions = () =>
+  const transactionModel = () =>
     transactionModelOf(packed.hasFunction(transactionFunction) ? packed.operationList() : []);
 
   const first = file.entries.length === 0 ? { fields: [] } : file.entries.at(0);
@@ -110,7 +114,7 @@ function documentOfKeyed(file: ScannedFile, { keyed, entries, ...keys }: Keyed, 
     kind: "history",
     format,
     header: null,
-    model: options.model ?? ofTransactions() ?? model,
+    model: options.model ?? transactionModel() ?? model,
     initial: options.initial === undefined ? initialOfFile : options.initial,
     reading: { keyed, clock, leftOut: [...file.leftOut, ...leftOut, ...cut] },
     ...events,
@@ -128,7 +132,10 @@ function documentOfKeyed(file: ScannedFile, { keyed, entries, ...keys }: Keyed, 
   });
 }
 
-/** Returns a function that reads the file with further options. Made here, the closure keeps only the file alive. */
+/**
+ * Returns a function that reads the file again with further options. It is made here and not in `documentOfKeyed`,
+ * because a closure in there would keep all of that function's tables in memory.
+ */
 const readingAgain = (file: ScannedFile, options: ReadOptions) => (moreOptions: ReadOptions) =>
   documentOf(file, { ...options, ...moreOptions });
 
@@ -161,7 +168,10 @@ function ambiguityOf(file: ScannedFile, options: ReadOptions, place: TextPlace):
   };
 }
 
-/** Collects events in a table. Functions get the names that the user has asked for, and ignored ones are left out. */
+/**
+ * Collects events in a table. Functions get the names that the user has asked for, and ignored ones are left out.
+ * `growth` estimates the size of the whole file as a multiple of the part that has been read.
+ */
 function createCollector(scanner: Scanner, growth: () => number, { functions = {} }: ReadOptions) {
   const table = new EntryTable(scanner, growth);
   const names = new Map(Object.entries(functions).map(([from, to]) => [functionNamed(from), functionNamed(to)]));
@@ -169,7 +179,7 @@ function createCollector(scanner: Scanner, growth: () => number, { functions = {
   return {
     add(event: ScannedEvent, line: number, column = 1): void {
       const { shape } = event;
-      // A shape in the table has its new name already.
+      // Events share their shape. A shape with a number is in the table already, and must not be renamed twice.
       const name = shape.number < 0 ? names.get(shape.function) : undefined;
       if (name !== undefined && name !== ignoredFunction) shape.function = name;
       if (name !== ignoredFunction) table.add(event, line, column);
@@ -179,6 +189,7 @@ function createCollector(scanner: Scanner, growth: () => number, { functions = {
   };
 }
 
+/** Scans history.txt, or jepsen.log if `isLog` is true. */
 function readLines(source: Source, isLog: boolean, options: ReadOptions): ScanResult {
   const scanner = new Scanner(false);
   const { add, finish } = createCollector(scanner, () => 2, options);
@@ -202,6 +213,7 @@ function readMaps(source: Source, syntax: "edn" | "json", options: ReadOptions):
   const gapWarnings: string[] = [];
 
   while (forms.next()) {
+    // The count falls back to 1 if the reader begins the file again with another layout. An old mistake is then void.
     if (mistake === undefined || forms.count === 1) mistake = orMalformed(read);
     if (mistake !== undefined) continue;
     add(event, forms.line, forms.column);
@@ -220,8 +232,8 @@ function readMaps(source: Source, syntax: "edn" | "json", options: ReadOptions):
 }
 
 /**
- * What a failed cas without a reason means, unless the user says. In jepsen.log it is a mismatch, except if reads or
- * writes fail without a reason too.
+ * What a `:fail` of a cas means if it gives no reason, unless the user says. In jepsen.log it means a mismatch, except
+ * if other operations fail without a reason too. In all other formats, it only means that the cas did not happen.
  */
 function defaultOfFailedCas(format: JepsenFormat, entries: Entries): InterpreterOptions["failedCas"] {
   const lacksReason = (index: number): boolean => {

@@ -38,7 +38,8 @@ export function statedBy({ call, completion }: Call, model: string): StatedOpera
   const called = extrasOf(call);
   const answered = extrasOf(completion);
   const { place } = completion ?? call;
-  // A dequeue without a value is indeterminate, unless the value is in another field.
+  // `outcomeOf` calls a dequeue without a value indeterminate. It is passed on as ok instead, so that the `Interpreter`
+  // can first check whether the value is in another field.
   const isSilent = completion?.type === "ok" && name === "dequeue" && form === null;
   const answer = form === null ? undefined : answerIn(form, name, model);
   return {
@@ -54,6 +55,7 @@ export function statedBy({ call, completion }: Call, model: string): StatedOpera
   };
 }
 
+/** Converts the `:value` of a completion to JSON. `name` is the function of the operation. */
 function answerIn(form: Edn, name: string, model: string): JsonValue {
   // The elements of a set are read as a list, in whatever order.
   const readsSet = name === "set-get" || (name === "get" && (isSet(model) || model === "monotonic"));
@@ -63,7 +65,7 @@ function answerIn(form: Edn, name: string, model: string): JsonValue {
   // The balances of a bank are a map from the numbers or the names of its accounts.
   if (name === "get" && form.kind === "map" && model.startsWith("bank")) return objectOf(form.entries, accountNameOf);
 
-  // Maelstrom records the whole reply.
+  // For `echo`, Maelstrom records the whole reply. Only the reply's field `echo` is the answer.
   const echo =
     name === "echo" && form.kind === "map"
       ? form.entries.find(([field]) => /^(?::echo|"echo")$/.test(excerptOf(field)))
@@ -141,13 +143,16 @@ export function createKeyCheck(keyed: Reading["keyed"]): (call: Call) => void {
   };
 }
 
-/** An :info that ends no call is only a note, unless it tells of a write. Throws MalformedHistory in that case. */
+/**
+ * Checks an :info that ends no call. Such an entry is left out as a mere note. But if its function may change data, it
+ * could explain what later reads see, so this throws MalformedHistory.
+ */
 export function requireNote({ function: name, process, place }: Entry): void {
   if (writingFunctions.has(name) || name === "dequeue" || name === "drain")
     throw new MalformedHistory(`process ${process} ends an indeterminate ${name} without a call; record one`, place);
 }
 
-/** An edit for histories of counters: an increment becomes an add, by default of 1. */
+/** An edit (see `Entries.withEdit`) for histories of counters: an increment becomes an add, by default of 1. */
 export function rewriteIncrement(entry: Entry): void {
   const { type, function: name, value } = entry;
   if (name !== "inc" && name !== "incr" && name !== "increment") return;

@@ -16,7 +16,7 @@ import { stepsOfEntry } from "./steps.js";
 function contradicts(type: Entry["type"], name: string, form: Edn): boolean {
   if (type !== "ok" && type !== "fail") return false;
   const value = nameIn(form) ?? ednToJson(form);
-  // A read may have found nothing.
+  // An error such as "not found" only says that a read found nothing, which contradicts no outcome.
   if (roleOf(name) === "error" && ["absent", "empty"].includes(reasonOf(value))) return false;
   if (type === "ok") return deniesSuccess([name, value]) || namesOutcome([name, value]);
   return roleOf(name) === "success" && flagOf(value) === true && typeof value !== "number";
@@ -30,7 +30,8 @@ function mayBeProcess(name: string, form: Edn): boolean {
 
 /**
  * Throws MalformedHistory if a field contradicts the outcome, may be the process, or has steps that `:value` lacks.
- * `hasCall` says that the event completes a call, which has the steps if the event lacks them.
+ * `hasCall` says that the event completes an open call. A `:fail` or an `:info` then takes its steps from that call, so
+ * steps in its other fields do not matter.
  */
 export function requirePlainFields(entry: Entry, hasCall: boolean): void {
   const { type, process, fields, place } = entry;

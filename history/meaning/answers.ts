@@ -64,10 +64,12 @@ function classifyFields(fields: readonly ExtraField[]): AnswerKind {
   });
 
   if (signsOfFailure.length === 0) return flags.includes("yes") ? "yes" : "value";
-  // Beside an error, `:ok false` may only say that no answer came.
+  // The answer is a plain no only if a flag such as `:ok false` is its sole sign of failure. If it has an error too,
+  // the flag may only say that no answer came.
   return signsOfFailure.length === 1 && flags.includes("no") ? "no" : "unclear";
 }
 
+/** Whether a value is a text that may report a failure: neither a word for success nor an id. */
 const isFailure = (value: JsonValue): boolean =>
   stringOf(value) !== null &&
   reasonIn(stringOf(value) ?? "") !== "success" &&

@@ -28,6 +28,10 @@ const namesByRole = {
     "node nodes nodeid server serverid host endpoint replica leader peer client clientid clerkid thread threadid worker session sessionid seq seqno seqnum sequence id opid requestid reqid traceid spanid trace uuid index time timestamp ts latency duration elapsed attempt attempts retries debug log note notes comment meta metadata info tag tags label extra description term revision rev version phase final",
 } as const;
 
+/**
+ * What a field is for. Most roles are named for what the field holds or, for a flag, for what `true` means. A
+ * `condition` makes a write depend on something, or limits its life. A `harmless` field cannot change the meaning.
+ */
 export type Role = keyof typeof namesByRole;
 
 const roles: ReadonlyMap<string, Role> = new Map(
@@ -72,9 +76,9 @@ export type ExtraField = readonly [name: string, value: JsonValue];
 export function deniesSuccess([name, value]: ExtraField): boolean {
   if (value === null) return false;
   const role = roleOf(name);
-  // A number under :applied or :acked may be an index or a count.
+  // A number under :applied or :acked may be an index or a count, so only 0 is taken for a no.
   if (role === "success") return typeof value === "number" ? value === 0 : flagOf(value) !== true;
-  // A number under :timeout is a limit.
+  // A number under :timeout is the time limit, and does not say that the operation timed out.
   if (role === "failure" || role === "unknown") return typeof value !== "number" && flagOf(value) === true;
   if (role === "error") return reasonOf(value) !== "success";
   return role === "status" && ["unknown", "mismatch", "refused"].includes(reasonOf(value));
@@ -110,16 +114,19 @@ const otherUseOfKey = /idem|req|trace|dedup|api|exist/i;
 const possibleKey = /^(?:id|name|row|account|queue|topic|lock|counter|set|doc|table|db)$/i;
 
 /**
- * Finds a field that may be the key of a history that has no keys. All objects would be judged as
- * one without it.
+ * Finds a field that may be the key of a history that seems to have no keys. If such a field were ignored, the
+ * operations on different objects would be judged as if they were on one.
  */
 export class KeySuspects {
   /** By field, and then by value: the first process that used it. */
   readonly #seen = new Map<string, Map<string, unknown>>();
   /** The fields of which two processes have used the same value. */
-  readonly #shared = new Set<string>();
+  readonly #sharedByProcesses = new Set<string>();
 
-  /** Takes a field of a call. Returns whether it is now known to look like a key. */
+  /**
+   * Takes a field of a call. Returns whether the field now looks like a key: it has had several values, and either its
+   * name says "key", or two processes have used the same value.
+   */
   take([name, value]: ExtraField, process: unknown): boolean {
     const isNamed = roleOf(name) === "key" || (/key/i.test(name) && !otherUseOfKey.test(name));
     if (!isNamed && !possibleKey.test(name)) return false;
@@ -128,8 +135,8 @@ export class KeySuspects {
     this.#seen.set(name, firstUsers);
     const text = JSON.stringify(value);
     if (!firstUsers.has(text)) firstUsers.set(text, process);
-    // The id of a request or of a client is not shared by processes.
-    else if (firstUsers.get(text) !== process) this.#shared.add(name);
-    return firstUsers.size > 1 && (isNamed || this.#shared.has(name));
+    // Two processes never have the same id of a request or of a client, so a value that they share names an object.
+    else if (firstUsers.get(text) !== process) this.#sharedByProcesses.add(name);
+    return firstUsers.size > 1 && (isNamed || this.#sharedByProcesses.has(name));
   }
 }

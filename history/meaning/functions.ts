@@ -28,14 +28,24 @@ export function knownFunction(name: string): string | null {
 }
 
 /** Functions whose call must say what they write or ask for. */
-export const takesValue: ReadonlySet<string> = new Set(["put", "append", "add", "remove", "contains", "enqueue"]);
+export const functionsWithInput: ReadonlySet<string> = new Set([
+  "put",
+  "append",
+  "add",
+  "remove",
+  "contains",
+  "enqueue",
+]);
 
 /** Functions that change their object, and need no answer beside the outcome. */
 export const writingFunctions: ReadonlySet<string> = new Set(
   "put cas append delete add remove enqueue acquire release".split(" "),
 );
 
-/** The writes of the other models, which need no answer either. Those models refuse an unclear answer themselves. */
+/**
+ * The writes of the remaining models, such as the bank and the lease. These need no answer either. The readers pass
+ * most of their answers on, because those models refuse an unclear answer themselves.
+ */
 export const otherWritingFunctions: ReadonlySet<string> = new Set(
   "broadcast transfer set-add counter-add lease-release commit".split(" "),
 );

@@ -11,7 +11,8 @@ export function notJsonIn(value: unknown, depth = 0): string | null {
   if (depth > maxDepth) return `a cycle, or more than ${maxDepth} levels`;
 
   const isList = Array.isArray(value);
-  // An instance of a class may hide its state. A test runner may have its own Object.prototype.
+  // An instance of a class may hide its state from JSON, so only plain objects pass. A test runner may run code with
+  // its own copy of `Object.prototype`, so any prototype that has no prototype itself counts as plain.
   const prototype: unknown = Object.getPrototypeOf(value);
   if (!isList && prototype !== Object.prototype && prototype !== null && Object.getPrototypeOf(prototype) !== null)
     return `an instance of ${value.constructor.name}`;

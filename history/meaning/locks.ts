@@ -11,13 +11,14 @@ import { fieldsIn, isErrorCode } from "./answers.js";
 import type { StatedOperation, InterpreterOptions } from "./stated.js";
 
 /**
- * Returns a test for whether the input of a release names an owner. It may instead name the grant that an acquire has
- * answered, or be a value of another kind than all owners. Neither shows who holds the lock.
+ * Returns a test for whether the input of a release names an owner. It does if some acquire has the same input.
+ * Otherwise it does not if some acquire has answered it, for then it names a grant, or if its type differs from that of
+ * all owners.
  */
 export function createOwnerTest(acquires: readonly StatedOperation[]): (input: JsonValue) => boolean {
   const owners = new Set(acquires.map(({ input = null }) => canonical(input)));
   const grants = new Set(acquires.map(({ answer = null }) => canonical(answer)));
-  const kinds = new Set(acquires.flatMap(({ input = null }) => kindOf(input) ?? []));
+  const kinds = new Set(acquires.map(({ input = null }) => kindOf(input)).filter((kind) => kind !== null));
   return (input) => owners.has(canonical(input)) || (!grants.has(canonical(input)) && kinds.has(kindOf(input) ?? ""));
 }
 
@@ -60,8 +61,8 @@ export function tokenIn(answer: JsonValue | undefined): number | null {
 }
 
 /**
- * Whether all acquires answer only HTTP status codes, or no number at all. A fencing token may be 409 too, but then the
- * other tokens are no status codes.
+ * Whether each acquire answers an HTTP status code, or no number at all. This tells whether an answer such as 409 is an
+ * error: it could be a fencing token too, but then the other acquires would answer numbers that are no status codes.
  */
 export const answersOnlyCodes = (acquires: readonly StatedOperation[]): boolean =>
   acquires.every(({ answer = null }) => isErrorCode(answer) || /^(?:null|20[0-4])$/.test(`${tokenIn(answer)}`));

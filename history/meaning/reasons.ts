@@ -53,7 +53,7 @@ export function reasonIn(text: string): Reason {
     .replace(/^(?:Err(?=[A-Z])|ERR[_ ]|:?err-)/, "")
     .toLowerCase()
     .replaceAll(/[^\p{L}\d]/gu, "");
-  // Go writes most errors as `{}`.
+  // Go's JSON encoder writes most errors as `{}`. Such a text has no letters, but must not pass for "no error".
   if (word === "" && text.trim() !== "") return "other";
   return reasonPatterns.find(([, pattern]) => pattern.test(word))?.[0] ?? "other";
 }
@@ -78,7 +78,9 @@ export function flagOf(value: JsonValue): boolean | null {
   return /^(?:false|no|0)$/.test(word) ? false : null;
 }
 
-/** A bare "failed" may mean that the operation did not happen, or only that it got no answer. */
+/**
+ * Whether a value is only the word "failed" or "failure". That may mean "it did not happen", or only "no answer came".
+ */
 export function saysFailed(value: JsonValue): boolean {
   return /^:?fail(?:ed|ure)$/i.test(stringOf(value) ?? "");
 }

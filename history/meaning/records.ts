@@ -9,10 +9,11 @@ import type { CompleteEvent } from "../event.js";
 import { outcomes, type JsonValue, type Operation } from "../operation.js";
 import { fieldsIn, classifyAnswer } from "./answers.js";
 import { fieldHoldingValue, deniesSuccess, roleOf, type ExtraField } from "./fields.js";
-import { takesValue } from "./functions.js";
+import { functionsWithInput } from "./functions.js";
 import { reasonIn } from "./reasons.js";
 import { Unjudged } from "./unjudged.js";
 
+/** An event or an operation whose fields have not been checked yet. */
 export type Fields = Readonly<Record<string, unknown>>;
 
 const none: readonly ExtraField[] = [];
@@ -26,11 +27,11 @@ export function extrasOf(record: Fields, known: ReadonlySet<string>): readonly E
 }
 
 /** The problem of an operation that is recorded as ok, if its error or another field says otherwise. */
-export function againstSuccess({ error, attempts }: Fields, extras: readonly ExtraField[]): string | null {
-  // After several attempts, the error may be that of an earlier one.
+export function contradictionOfSuccess({ error, attempts }: Fields, extras: readonly ExtraField[]): string | null {
+  // With several attempts, the error may be that of an attempt before the successful one, so it is no contradiction.
   const hasError = error !== undefined && error !== null && attempts === undefined;
   const reason = hasError ? reasonIn(textOf(error)) : "success";
-  // Some errors are answers, such as "not found".
+  // An error such as "not found" is an answer, and fits the outcome ok. The other fields are checked then.
   const isAnswer = ["success", "absent", "empty", "mismatch"].includes(reason);
   const name = isAnswer ? extras.find((extra) => deniesSuccess(extra) || namesOutcome(extra))?.[0] : "error";
   if (name === undefined) return null;
@@ -46,15 +47,18 @@ export function namesOutcome([name, value]: ExtraField): boolean {
   );
 }
 
-/** The problem of a field `name` that has no value, if that value may be in one of the `extras`. */
-export function misplaced(name: string, value: unknown, extras: readonly ExtraField[]): string | null {
-  const carrier =
-    extras.length === 0 || (value ?? null) !== null ? null : fieldHoldingValue(extras, value === undefined);
+/**
+ * The problem of a record whose field `name` has no value, if that value may be in one of its further fields `extras`.
+ * `value` is what the field holds.
+ */
+export function misplacedValueIn(name: string, value: unknown, extras: readonly ExtraField[]): string | null {
+  if (extras.length === 0 || (value ?? null) !== null) return null;
+  const carrier = fieldHoldingValue(extras, value === undefined);
   return carrier === null ? null : `\`${name}\` has no value, and \`${carrier}\` has one; move it, or remove the field`;
 }
 
 /** The fields that calls and completions may have. */
-export const ofEvents: ReadonlySet<string> = new Set(
+export const knownEventFields: ReadonlySet<string> = new Set(
   "type time process thread node function key input output error intended phase attempts systemIndex".split(" "),
 );
 
@@ -62,15 +66,15 @@ export const ofEvents: ReadonlySet<string> = new Set(
 export function contradictionIn(event: Fields): string | null {
   const { type } = event;
   if (type === "invoke")
-    return takesValue.has(String(event["function"]))
-      ? misplaced("input", event["input"], extrasOf(event, ofEvents))
+    return functionsWithInput.has(String(event["function"]))
+      ? misplacedValueIn("input", event["input"], extrasOf(event, knownEventFields))
       : null;
-  if (type === "fail") return unclearDequeue(event, ofEvents);
+  if (type === "fail") return unclearDequeue(event, knownEventFields);
   if (type !== "ok") return null;
 
-  const extras = extrasOf(event, ofEvents);
+  const extras = extrasOf(event, knownEventFields);
   const isRead = answeringFunctions.includes(String(event["function"]));
-  return againstSuccess(event, extras) ?? (isRead ? misplaced("output", event["output"], extras) : null);
+  return contradictionOfSuccess(event, extras) ?? (isRead ? misplacedValueIn("output", event["output"], extras) : null);
 }
 
 /** The problem of a failed dequeue that may have found the queue empty, but does not say so in `error`. */
@@ -108,7 +112,7 @@ export function refusedAnswer({ function: functionName, input, outcome, output }
   }
 
   const answerKind = classifyAnswer(fields === undefined ? output : Object.fromEntries(fields));
-  // A counter may answer its new value, and any write may repeat its input.
+  // An add to a counter may answer the new total, and any write may repeat its input. Neither is a sign of failure.
   const isTotal = typeof output === "number" && functionName.endsWith("add");
   if (answerKind === "yes" || answerKind === "value" || isTotal || canonical(output) === canonical(input)) return null;
   return `it counts as ok, but answers ${jsonToEdn(output).slice(0, 60)}; record the outcome "fail" or "info", or the answer null if it succeeded`;
@@ -119,12 +123,12 @@ const judgedFields: ReadonlyMap<string, readonly string[]> = new Map(
   ["put", "cas", "delete"].map((name) => [name, ["status", "observed", "previous"]]),
 );
 
-const recordFields = new Set([...ofEvents, "callNs", "returnNs", "outcome", "callEvent", "returnEvent"]);
+const recordFields = new Set([...knownEventFields, "callNs", "returnNs", "outcome", "callEvent", "returnEvent"]);
 
-/** Names the fields of these events or operations which no model judges. */
+/** The warnings, and any ambiguity, about those fields of these events or operations that no model judges. */
 export function unjudgedIn(records: readonly object[]) {
   const unjudged = new Unjudged();
-  // Only a run of Minos has events of phases, and Minos' own fields need no warning.
+  // Events of the type "phase" show that Minos recorded the history itself. Its own fields need no warning.
   if (!(records as readonly Fields[]).some(({ type }) => type === "phase"))
     for (const [index, record] of records.entries()) takeRecord(unjudged, record as Fields, `item ${index}`);
   return unjudged.result();
@@ -137,6 +141,6 @@ export function takeRecord(unjudged: Unjudged, record: Fields, place: string, ot
   const { type, outcome = type, function: name, input = null, output = null } = record;
   if (typeof name !== "string" || outcome === "fail") return;
   const extras = others.filter(([, value]) => value !== null || outcome === "ok");
-  // The model of a lock judges or refuses the whole answer.
+  // The model of a lock judges or refuses the whole answer of an acquire, so that answer is not handed over.
   unjudged.take(name, extras, input as JsonValue, (name === "acquire" ? null : output) as JsonValue, place);
 }

@@ -15,8 +15,8 @@ import type { JsonValue } from "../operation.js";
 import { guardLimits } from "../read-file.js";
 import { some, filter } from "../table/sequence.js";
 import { fieldsIn, idIn, isBlank, isErrorCode, classifyAnswer, type AnswerKind } from "./answers.js";
-import { fieldAdvice, fieldHoldingValue, deniesSuccess, roleOf } from "./fields.js";
-import { otherWritingFunctions, isCounter, emptyValueOf, takesValue, writingFunctions } from "./functions.js";
+import { fieldAdvice, fieldHoldingValue, deniesSuccess, roleOf, type ExtraField } from "./fields.js";
+import { otherWritingFunctions, isCounter, emptyValueOf, functionsWithInput, writingFunctions } from "./functions.js";
 import { ambiguityOfNames, ambiguityOfTokens, createOwnerTest, answersOnlyCodes, tokenIn } from "./locks.js";
 import { flagOf, reasonIn, stringOf, type Reason } from "./reasons.js";
 import {
@@ -42,21 +42,29 @@ import {
 } from "./stated.js";
 import { Unjudged } from "./unjudged.js";
 
-/** The functions whose answer counts even if it equals their input. For all others, that is only a repetition. */
-const mayRepeat: ReadonlySet<string> = new Set(["echo", "send", "poll"]);
+/**
+ * The functions whose answer counts even if it equals their input. For other functions, such an answer is dropped,
+ * because Jepsen's completions repeat the value of their call.
+ */
+const functionsThatMayAnswerInput: ReadonlySet<string> = new Set(["echo", "send", "poll"]);
 
 /** Takes the operations of one file in turn. The methods throw MalformedHistory. */
 export class Interpreter {
   #hasAcquires = false;
+  /** The cache of `#acquires`. */
   #acquireList: readonly StatedOperation[] | null = null;
   /** Whether some write names its value only in its completion. */
   #callsLackValues = false;
-  /** An indeterminate write whose value is nil. */
+  /** The first indeterminate write whose value is nil. */
   #infoWithoutValue: StatedOperation | null = null;
   // The next four are facts about the whole file, which are computed when a rule first needs them.
+  /** The result of `#areTotalsObserved`. */
   #observesTotals: boolean | null = null;
+  /** The result of `answersOnlyCodes`. */
   #hasOnlyCodes: boolean | null = null;
+  /** The result of `writtenValuesIn`. */
   #written: ReadonlySet<string> | null = null;
+  /** The result of `createOwnerTest`. */
   #isOwner: ((input: JsonValue) => boolean) | null = null;
   /** By function: the kinds of its answers, apart from nil and from those that repeat the call. */
   readonly #answerKinds = new Map<string, Set<AnswerKind>>();
@@ -84,7 +92,7 @@ export class Interpreter {
     if (!hasFields || meaning?.outcome === "fail") return meaning;
     const isAnswerJudged =
       meaning === null || isSameJson(answer, meaning.input) || (writingFunctions.has(name) && meaning.output !== null);
-    // A call may hold nil in place of its answer.
+    // A call often has nil in the fields that its completion will fill, so such fields of the call are dropped.
     const extras =
       callFields.length === 0
         ? completionFields
@@ -104,10 +112,10 @@ export class Interpreter {
     const recordedOutput = valueOf(stated.completionFields, "minos/output");
     if (recordedOutput !== undefined) return { input, outcome, output: recordedOutput };
 
-    const repeats = isSameJson(answer, input) && !mayRepeat.has(name);
+    const repeats = isSameJson(answer, input) && !functionsThatMayAnswerInput.has(name);
     const answerKind =
       otherWritingFunctions.has(name) && (answer === null || !repeats) ? this.#answerKindOf(stated) : "value";
-    // An add that changes nothing answers false too.
+    // The answer no means that the write failed. Only a set-add answers false also if the element was there already.
     if (answerKind === "no" && name !== "set-add") return { input, outcome: "fail", output: null };
     if (otherWritingFunctions.has(name) && this.options.writeAnswer === "ignored")
       return { input, outcome, output: null };
@@ -149,7 +157,8 @@ export class Interpreter {
           otherKinds.add(classifyAnswer(otherAnswer));
     }
 
-    // Many clients answer nil for no, as Redis does for a SET NX. A client that answers false for no does not.
+    // Many clients answer nil for no, as Redis does for a SET NX. So nil is unclear if other answers of the function
+    // say yes or name a grant. But a client that says no in another way, such as `false`, does not mean no by nil.
     const namesGrants = name === "acquire" && otherKinds.has("value");
     if (answer === null) return !otherKinds.has("no") && (otherKinds.has("yes") || namesGrants) ? "unclear" : "yes";
     if (!namesGrants) return "unclear";
@@ -173,22 +182,25 @@ export class Interpreter {
       );
 
     const acquires = this.#hasAcquires ? this.#acquires : [];
-    const { warnings, ambiguity: ofFields } = this.unjudged.result();
-    const ambiguity = ofFields ?? ambiguityOfNames(acquires, this.options) ?? ambiguityOfTokens(acquires, this.options);
+    const { warnings, ambiguity: ambiguityOfFields } = this.unjudged.result();
+    const ambiguity =
+      ambiguityOfFields ?? ambiguityOfNames(acquires, this.options) ?? ambiguityOfTokens(acquires, this.options);
     return ambiguity === undefined ? { warnings } : { warnings, ambiguity };
   }
 
-  /** Some failures are answers: the queue was empty, the key had no value, the comparison failed. */
+  /**
+   * The meaning of an operation that the file records as failed. To the models, some failures are answers with the
+   * outcome ok: the queue was empty, the key had no value, or the comparison of a cas failed.
+   */
   #meaningOfFailure(stated: StatedOperation): Meaning {
     const { function: name, input = null, error, completionFields } = stated;
     if (name === "cas") return this.#meaningOfFailedCas(stated);
     if (name !== "get" && name !== "dequeue") return { input, outcome: "fail", output: null };
 
-    const reason =
-      error ??
-      completionFields.flatMap(([field, value]) => (roleOf(field) === "harmless" ? [] : (stringOf(value) ?? [])))[0];
+    const reason = error ?? firstTextIn(completionFields);
     const found = reason === undefined ? null : reasonIn(reason);
-    // If the keys start with a value, a test may read before it has created them.
+    // If the keys start with a value, "not found" may come from a read before the test had created them. That read
+    // stays a failure, because as an answer it would look like a lost value.
     const isNothing = name === "dequeue" ? found === "empty" : found === "absent" && !this.#startsWithValue();
     if (!isNothing) return { input: name === "get" ? null : input, outcome: "fail", output: null };
     return { input: null, outcome: "ok", output: name === "get" ? this.#emptyValue : null };
@@ -198,11 +210,14 @@ export class Interpreter {
     return (this.options.initial ?? null) !== null;
   }
 
+  /** A cas that the file records as failed becomes a refused cas, with the outcome ok, if it has compared the value. */
   #meaningOfFailedCas({ input = null, error, completionFields }: StatedOperation): Meaning {
     const observed = valueOf(completionFields, "observed");
-    const seen = observed === undefined ? {} : { observed };
+    const observedField = observed === undefined ? {} : { observed };
+    // `slice` drops the colon of the keyword.
     const status = stringOf(valueOf(completionFields, "minos/status"))?.slice(1);
-    if (status === "mismatch" || status === "not-found") return { input, outcome: "ok", output: { status, ...seen } };
+    if (status === "mismatch" || status === "not-found")
+      return { input, outcome: "ok", output: { status, ...observedField } };
 
     if (observed !== undefined) return { input, outcome: "ok", output: { status: "mismatch", observed } };
     const isCompared = error === null || reasonIn(error) === "mismatch";
@@ -223,6 +238,7 @@ export class Interpreter {
     if (name === "dequeue" && (answer ?? null) !== null && isFalsy(answer ?? null) && !this.#isWritten(answer ?? null))
       throw refusal(stated, `this dequeue answers ${valueExcerpt(answer)}: record nil if the queue was empty`);
 
+    // An error such as "not found" agrees with an answer of nil. Any other error contradicts the outcome ok.
     const isNil = (answer ?? null) === null || answerReason === (name === "dequeue" ? "empty" : "absent");
     const saysNil = isNil && ["absent", "empty"].includes(reasonIn(error ?? ""));
     if (!saysNil) requireSuccess(stated);
@@ -235,7 +251,8 @@ export class Interpreter {
         stated,
         `the call of this read has the value ${valueExcerpt(stated.input)}, and its answer has none`,
       );
-    // A dequeue that does not report what it took may have taken anything.
+    // A dequeue that does not report what it took may have taken anything, so it is indeterminate. Any other read
+    // without an answer has no information.
     if (answer === undefined && !saysNil) return name === "dequeue" ? { input, outcome: "info", output: null } : null;
     const denial = isNil
       ? undefined
@@ -269,7 +286,9 @@ export class Interpreter {
     const { function: name, outcome, answer = null, completionFields } = stated;
     if (name === "acquire" || name === "release") return this.#meaningOfLock(stated);
     const input =
-      takesValue.has(name) && (stated.input ?? null) === null ? this.#valueChosenLater(stated) : (stated.input ?? null);
+      functionsWithInput.has(name) && (stated.input ?? null) === null
+        ? this.#valueChosenLater(stated)
+        : (stated.input ?? null);
 
     const [condition] =
       stated.callFields.find(
@@ -303,7 +322,8 @@ export class Interpreter {
     requireAcknowledgement(stated);
 
     const isEcho = answer !== null && isSameJson(answer, statedInput);
-    // A lock that is taken may answer with its holder, or with an empty grant such as `{:token nil}`.
+    // If the lock is taken, an acquire may answer with the holder's name, or with an empty grant such as `{:token
+    // nil}`. Both look like a value, and so would pass for a grant. They count as unclear instead.
     const isHolder = stringOf(answer) !== null && this.#isWritten(answer);
     const isEmpty = name === "acquire" && fieldsIn(answer)?.every(([, value]) => isFalsy(value)) === true;
     const mayBeTaken = isHolder || (isEmpty && classifyAnswer(answer) === "value");
@@ -323,11 +343,9 @@ export class Interpreter {
     }
     if (writeAnswer === "written" && answer !== null) return { input: answer, outcome, output: recordedOutput };
     if (answerKind === "unclear" && writeAnswer !== "ignored") throw unclearAnswerError(stated);
-    if (
-      (answerKind === "value" || (!isEcho && Array.isArray(answer))) &&
-      writeAnswer !== "ignored" &&
-      name === "acquire"
-    )
+
+    const mayBeToken = name === "acquire" && (answerKind === "value" || (!isEcho && Array.isArray(answer)));
+    if (mayBeToken && writeAnswer !== "ignored")
       this.unjudged.note(
         name,
         () =>
@@ -353,11 +371,11 @@ export class Interpreter {
     if (writeAnswer === "written") return { ...succeeded, input: answer ?? input };
 
     const answerKind = this.#answerKindOf(stated);
-    // Where booleans or words are written, `false` and "no" may be values.
+    // If the test writes booleans or words, an answer such as `false` or "no" may be a value and not a yes or a no.
     const mayBeValue =
       answer !== null && (typeof answer === "boolean" ? typeof input === "boolean" : this.#isWritten(answer));
     if (answerKind === "yes" && !mayBeValue) return succeeded;
-    // An add, a remove or a delete that changes nothing answers false too.
+    // An add, a remove or a delete answers false also if it had nothing to change, so its no is unclear too.
     if (answerKind !== "no" || mayBeValue || ["add", "remove", "delete"].includes(name))
       throw unclearAnswerError(stated);
     const isCompared = name === "cas" && flagOf(answer) === false;
@@ -367,8 +385,8 @@ export class Interpreter {
   /** The value of a write whose call has none. A client may choose it while the write runs. */
   #valueChosenLater(stated: StatedOperation): JsonValue {
     const { function: name, input, outcome, answer = null, callFields, completionFields } = stated;
-    // An add without an amount may count by one, and answer the new value.
     const isValue = isWrittenValue(answer);
+    // An add to a counter without an amount may add 1 and answer the new total, so its answer need not be the amount.
     if (isValue && name === "add" && isCounter(this.options.model) && this.options.writeAnswer !== "written")
       throw refusal(
         stated,
@@ -412,8 +430,8 @@ export class Interpreter {
   }
 
   /**
-   * Whether the `:observed` of a counter's adds is the new total and not the old one. The first add shows that: it
-   * observes its own amount, and not 0.
+   * Whether the `:observed` of a counter's adds is the total after the add, and not the one before it. The first add
+   * shows which: it observes either its own amount, or 0.
    */
   #areTotalsObserved(): boolean {
     const hasAdd = (holds: (total: JsonValue | undefined, input: JsonValue | undefined) => boolean): boolean =>
@@ -446,4 +464,13 @@ export class Interpreter {
     if (answerKind === "yes" || flagOf(answer) === true) return succeeded;
     throw refusal(stated, `no model judges the result of ${name}: say --write-answer ignored`);
   }
+}
+
+/** The first text in a field that may bear on the meaning. In a failed operation, that may be the reason. */
+function firstTextIn(fields: readonly ExtraField[]): string | undefined {
+  for (const [field, value] of fields) {
+    const text = roleOf(field) === "harmless" ? null : stringOf(value);
+    if (text !== null) return text;
+  }
+  return undefined;
 }

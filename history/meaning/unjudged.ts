@@ -7,63 +7,67 @@ import type { Ambiguity, ReadOptions } from "../document.js";
 import type { JsonValue } from "../operation.js";
 import { fieldsIn, classifyAnswer } from "./answers.js";
 import { meaningsByName, plainName, roleOf, wordsOf, type ExtraField } from "./fields.js";
-import { otherWritingFunctions, takesValue, writingFunctions } from "./functions.js";
+import { otherWritingFunctions, functionsWithInput, writingFunctions } from "./functions.js";
 import { flagOf, reasonOf, stringOf } from "./reasons.js";
 
 /** With a field that has one of these words in its name, a correct system may drop what was written. */
-const expiring = /^(?:ttl|expir[a-z]+|lease|lifetime|retention|evict[a-z]*|dry)$/;
+const expiryWords = /^(?:ttl|expir[a-z]+|lease|lifetime|retention|evict[a-z]*|dry)$/;
 /**
  * By function: with a field of such a name, a correct system may reorder messages, share a lock or answer from the
  * past.
  */
-const weakening: ReadonlyMap<string, RegExp> = new Map([
+const weakeningWords: ReadonlyMap<string, RegExp> = new Map([
   ["enqueue", /^(?:priority|prio|delay(?:ed)?|visib[a-z]+|deliver|schedul[a-z]+|dedup[a-z]*|group|capacity|maxlen)$/],
   ["acquire", /^(?:mode|shared?|exclusive|read(?:only)?|permits?|capacity|reentrant|recursive|force|steal)$/],
   ["get", /^(?:consistency|stale(?:ness)?|serializable|snapshot|cached?|limit)$/],
 ]);
-/** As the value of such a field, these words ask for just what the models require. */
-const strict = /^:?(?:exclusive|write|linearizable|strong|strict)$/i;
+/** A weakening field with one of these values, as in `:consistency :strong`, asks for just what the models require. */
+const strictValues = /^:?(?:exclusive|write|linearizable|strong|strict)$/i;
 /** Words that suggest a further promise of the system, such as that versions rise. */
-const promising = /^(?:token|fence|fencing|version|revision|rev|term|epoch|generation|etag|owner|holder)$/;
+const promiseWords = /^(?:token|fence|fencing|version|revision|rev|term|epoch|generation|etag|owner|holder)$/;
 /** The fields that Jepsen's tests record only for people, and Minos' own. */
-const ordinary = /^(?:minos.*|message|msg|stacktrace|link|txn|subvia|pollms|rebalancelog|endprocess)$/;
+const ordinaryFields = /^(?:minos.*|message|msg|stacktrace|link|txn|subvia|pollms|rebalancelog|endprocess)$/;
 /** The warning names at most this many fields. */
 const maxNamed = 8;
 
 const hasWord = (name: string, kind: RegExp): boolean => wordsOf(name).some((word) => kind.test(word));
 
 /** Whether the name of a field suggests a promise, or an expiry, that no model knows. */
-const bearsOnMeaning = (name: string): boolean => hasWord(name, expiring) || hasWord(name, promising);
+const bearsOnMeaning = (name: string): boolean => hasWord(name, expiryWords) || hasWord(name, promiseWords);
 
 /** Whether a field may explain a violation. `:lease 0`, `:nx false` and `:exclusive true` cannot. */
 function mayExplain([name, value]: ExtraField, functionName: string): boolean {
-  // A lock that is taken may answer with an empty grant.
+  // An acquire of a taken lock may answer with an empty grant, such as `{:token nil}`. It would pass for a second
+  // holder.
   if (functionName === "acquire" && (value === null || value === "")) return /token|fenc|grant/i.test(name);
 
-  // A flag that is off explains nothing. For "exclusive" it is the other way round.
+  // A flag that is false explains nothing. A flag named "exclusive" is the opposite: it is harmless if it is true.
   const isHarmlessFlag = flagOf(value) === /exclusive/i.test(name);
-  if (value === null || isHarmlessFlag || strict.test(stringOf(value) ?? "")) return false;
+  if (value === null || isHarmlessFlag || strictValues.test(stringOf(value) ?? "")) return false;
 
   const role = roleOf(name);
-  const words = weakening.get(functionName);
+  const words = weakeningWords.get(functionName);
   if (words !== undefined && hasWord(name, words)) return true;
-  if (
-    !writingFunctions.has(functionName) &&
-    !otherWritingFunctions.has(functionName) &&
-    !/^(?:txn|transaction)$/.test(functionName)
-  )
-    return false;
+
+  const mayWrite =
+    writingFunctions.has(functionName) ||
+    otherWritingFunctions.has(functionName) ||
+    /^(?:txn|transaction)$/.test(functionName);
+  if (!mayWrite) return false;
   const mayBeNo =
     role === "status" || (/^(?:result|response|reply)$/i.test(name) && classifyAnswer(value) === "unclear");
-  return hasWord(name, expiring) || role === "condition" || mayBeNo;
+  return hasWord(name, expiryWords) || role === "condition" || mayBeNo;
 }
 
 /** Whether a field beside the value may matter, because Minos does not know what it means. */
 export const isUnknownField = (name: string): boolean =>
   bearsOnMeaning(name) ||
-  ([null, "value", "condition", "status"].includes(roleOf(name)) && !ordinary.test(plainName(name)));
+  ([null, "value", "condition", "status"].includes(roleOf(name)) && !ordinaryFields.test(plainName(name)));
 
-/** Only a short word, a flag or nil changes what a field means. All other values count as the same, and give null. */
+/**
+ * Reduces a value to the part that can change what its field means: a short text without digits, a flag, or "" for nil.
+ * All other values, such as ids and counts, give null. So a field with a million different ids is examined only once.
+ */
 function significantPartOf(value: JsonValue): string | boolean | null {
   if (value === null) return "";
   if (typeof value === "number" && value > 1) return null;
@@ -81,6 +85,7 @@ export class Unjudged {
    */
   readonly #seen = new Map<string, Map<string, readonly [Set<unknown>, Set<unknown>]>>();
   readonly #meaningsFromUser: ReadonlyMap<string, unknown>;
+  /** The warnings of `note`, by subject. */
   readonly #notes = new Map<string, string>();
   /** Set if a field may explain a violation. */
   #ambiguity: Ambiguity | undefined;
@@ -97,8 +102,8 @@ export class Unjudged {
   take(name: string, extras: readonly ExtraField[], input: JsonValue, answer: JsonValue, place: string): void {
     for (const extra of extras) this.#takeField(extra, false, name, place);
     if (!writingFunctions.has(name) && !otherWritingFunctions.has(name) && name !== "lease-acquire") return;
-    // A model compares written values as a whole.
-    if (!takesValue.has(name) && name !== "cas")
+    // A model compares a written value as a whole, so its fields are judged. Only other inputs are looked into.
+    if (!functionsWithInput.has(name) && name !== "cas")
       for (const field of fieldsIn(input) ?? [])
         if (name !== "lease-acquire" || field[0] !== "ttl_ms") this.#takeField(field, true, name, place);
     for (const field of fieldsIn(answer) ?? []) this.#takeField(field, true, name, place);
@@ -109,8 +114,9 @@ export class Unjudged {
     if (!this.#notes.has(subject)) this.#notes.set(subject, describe());
   }
 
+  /** Examines one field. `isInValue` says that it stands within the input or the answer, and not beside them. */
   #takeField([name, value]: ExtraField, isInValue: boolean, functionName: string, place: string): void {
-    // The readers use or refuse each status that they understand.
+    // The readers use or refuse each status that they understand, so such a status needs no warning.
     if (roleOf(name) === "status" && reasonOf(value) !== "other") return;
 
     let uses = this.#seen.get(name);

@@ -5,10 +5,11 @@ import { fieldOf } from "../field-of.js";
 import type { JsonValue } from "../operation.js";
 import { classifyAnswer } from "./answers.js";
 import { roleOf, type ExtraField } from "./fields.js";
-import { takesValue } from "./functions.js";
+import { functionsWithInput } from "./functions.js";
 import { reasonIn, stringOf } from "./reasons.js";
 import { type Meaning, type StatedOperation } from "./stated.js";
 
+/** Whether a value is a list or an object. */
 export const isComposite = (value: unknown): boolean => typeof value === "object" && value !== null;
 
 /**
@@ -17,11 +18,15 @@ export const isComposite = (value: unknown): boolean => typeof value === "object
  */
 export function writtenValuesIn(all: Iterable<StatedOperation>, initial: JsonValue): ReadonlySet<string> {
   const written = new Set([initial].flat().map(canonical));
-  const add = (value: JsonValue = null) => (typeof value === "number" && value > 0) || written.add(canonical(value));
+  const add = (value: JsonValue = null): void => {
+    const isPositiveNumber = typeof value === "number" && value > 0;
+    if (!isPositiveNumber) written.add(canonical(value));
+  };
+
   for (const { function: name, input, answer = null } of all) {
     if (name === "cas") for (const field of ["new", "expected"]) add(fieldOf(input, field));
     else if (name === "acquire") add(input);
-    else if (takesValue.has(name)) add(input ?? (isWrittenValue(answer) ? answer : null));
+    else if (functionsWithInput.has(name)) add(input ?? (isWrittenValue(answer) ? answer : null));
   }
   return written;
 }
@@ -40,8 +45,9 @@ export function isErrorInsteadOfValue(input: JsonValue, answer: JsonValue): bool
 }
 
 /**
- * The value that a failed cas has found, or undefined if the file does not say. If the recorded value is the expected
- * one, it can only come from a later read, and so does not count.
+ * The value that a refused cas has found, or undefined if the file does not say. `answered` are the further fields of
+ * the completion. The cas cannot have found the value that it expected. If the file records that value, the client must
+ * have got it from a later read, so it does not count.
  */
 export function valueFoundByCas(input: JsonValue, answered: readonly ExtraField[]): JsonValue | undefined {
   const [, found] = answered.find(([name]) => roleOf(name) === "observed") ?? [];

@@ -4,14 +4,14 @@
 // number is guessed from Porcupine's examples, and the file is refused if its data contradicts the guess.
 import { excerptOf } from "../jepsen/entry.js";
 import { MalformedHistory } from "../malformed.js";
-import { knownFunction, takesValue } from "../meaning/functions.js";
+import { knownFunction, functionsWithInput } from "../meaning/functions.js";
 import type { JsonValue } from "../operation.js";
 import { isZero, jsonOf, take, type Fields, type FieldNames, type RecordedOperation } from "./record.js";
 
 /** What an operation's "Input" asks for. A part that the input lacks is undefined. */
 export interface ParsedInput {
   readonly function: string;
-  /** The number or boolean from which the function was guessed. */
+  /** The text of the number or boolean from which the function was guessed. Null if the function has a name. */
   readonly guessedFrom: string | null;
   readonly key: JsonValue | undefined;
   readonly input: JsonValue | undefined;
@@ -74,7 +74,8 @@ function comparisonIn(fields: Fields): JsonValue | undefined {
 }
 
 /**
- * A clause that says why the guess of this operation's function is wrong, or null. `answer` is the value of its output.
+ * A clause that says why the guess of this operation's function is wrong, such as "it appends nothing", or null if the
+ * guess fits. `answer` is the value of the operation's output.
  */
 export function objectionToGuess(
   { function: name, input, others }: ParsedInput,
@@ -83,5 +84,7 @@ export function objectionToGuess(
   if (name === "get") return isZero(input) || input === answer ? null : "it is given a value";
   if (name === "append" && isZero(input)) return "it appends nothing";
   if (name === "append" && fromNames.some((field) => others.has(field))) return "it compares a value";
-  return takesValue.has(name) && isZero(input) && !isZero(answer) && answer !== true ? "it only answers a value" : null;
+  return functionsWithInput.has(name) && isZero(input) && !isZero(answer) && answer !== true
+    ? "it only answers a value"
+    : null;
 }

@@ -46,6 +46,7 @@ export function parseOutput(
   let found: boolean | null = null;
   let failed: Field | null = null;
 
+  // Each field that has a role is used and removed. The fields of other roles stay in `others` or `besideOutput`.
   for (const fields of [others, besideOutput])
     for (const [name, field] of fields) {
       const role = roleOf(name);
@@ -60,12 +61,13 @@ export function parseOutput(
       else if (role === "found") found = isSet(field, place) ?? found;
       else if (role === "success") {
         const flag = isSet(field, place);
-        // Of `Ok` and `Swapped`, the one that is false tells more.
+        // If an output has several such flags, such as `Ok` and `Swapped`, a false one wins over a true one.
         if (flag !== null && success?.isSet !== false)
           success = { name: field.name, isSet: flag, isConfirmedByUser: plainName(field.name) !== name };
       } else continue;
 
       fields.delete(name);
+      // A later reason replaces an earlier one, except that an indeterminate operation stays indeterminate.
       if (fieldReason === "success" || reason === "unknown") continue;
       reason = fieldReason;
       error =
@@ -77,6 +79,7 @@ export function parseOutput(
   return { ...answered, reason: "unknown", error: `${failed.name}: failed`, failedIn: failed.name };
 }
 
+/** By the role of a flag: what it says if it is true. */
 const reasonOfFlag = { unknown: "unknown", failure: "refused", missing: "absent" } as const;
 
 /**

@@ -11,6 +11,7 @@ import {
   historyDocument,
   type Ambiguity,
   type HistoryDocument,
+  type LeftOut,
   type ReadOptions,
   type TextPlace,
 } from "../document.js";
@@ -24,7 +25,7 @@ import { numbersAbove } from "../jepsen/pairing.js";
 import { MalformedHistory, orMalformed } from "../malformed.js";
 import { meaningsByName } from "../meaning/fields.js";
 import { ignoredFunction } from "../meaning/functions.js";
-import type { Meaning } from "../meaning/stated.js";
+import type { InterpreterOptions, Meaning } from "../meaning/stated.js";
 import { Interpreter } from "../meaning/understand.js";
 import type { JsonValue } from "../operation.js";
 import { Pairing } from "../operations.js";
@@ -54,17 +55,74 @@ export function isPorcupine(text: string): boolean {
   return /^(?:\[\s*)?\{/.test(begin) && ((has("call") && has("return")) || (has("kind") && has("value") && has("id")));
 }
 
+/** All operations of a file, taken apart but not yet interpreted. */
+interface ParsedFile extends Pick<HistoryDocument, "torn" | "warnings"> {
+  readonly operations: readonly ParsedOperation[];
+  /** Whether the file has one event for each call and each return, instead of one record for each operation. */
+  readonly hasEvents: boolean;
+  readonly leftOut: readonly LeftOut[];
+}
+
+/** One way to understand a file. */
+interface Interpretation {
+  readonly operations: readonly Interpreted[];
+  /** The warnings about fields that no model judges, and any ambiguity that they cause. */
+  readonly unjudged: { readonly warnings: readonly string[]; readonly ambiguity?: Ambiguity };
+}
+
 /** Throws MalformedHistory. */
 export function readPorcupine(source: Source, options: ReadOptions): HistoryDocument {
+  const file = parseFile(source, options);
+  const conventions = new FileConventions(file.operations, options.writeAnswer === "result");
+  const interpreterOptions: InterpreterOptions = {
+    ...options,
+    model: modelOf(file, options),
+    failedCas: "unknown-reason",
+    readAgain: (moreOptions) => readPorcupine(source, { ...options, ...moreOptions }),
+  };
+
+  // The strict interpretation demands the most of the system: a read without a value found none, and an operation with
+  // the status "failed" did not happen.
+  const strict = interpret(file, conventions, interpreterOptions, options.emptyRead ?? "absent", "fail");
+
+  // Three things can leave the meaning open: a read without a value, the versions of puts, and the status "failed".
+  const emptyRead = options.emptyRead === undefined ? conventions.firstEmptyRead : null;
+  const versionOperations = versionsIn(file.operations, strict.operations);
+  const failed = file.operations.find(
+    ({ request, response }) => response.failedIn !== null && request.function !== "get",
+  );
+  const hasVersions = versionOperations.length > 0;
+  const questions: Omit<Ambiguity, "other">[] = [];
+  if (failed !== undefined) questions.push(ambiguityOfFailure(failed));
+  if (emptyRead !== null || hasVersions) questions.push(ambiguityOf(emptyRead, hasVersions));
+  if (questions.length === 0) return documentOf(file, strict, options);
+
+  // The document gets the interpretation that demands the least, and its ambiguity offers the one that demands the
+  // most. If the verdicts on these two agree, so do those on all interpretations between them.
+  const strictest = { ...strict, operations: [...strict.operations, ...versionOperations] };
+  const ambiguity: Ambiguity = {
+    problem: questions.map(({ problem }) => problem).join("; and "),
+    choices: questions.flatMap(({ choices }) => choices),
+    other: () => orMalformed(() => documentOf(file, strictest, options)),
+  };
+  const areOnlyVersionsOpen = emptyRead === null && failed === undefined;
+  const lenient = areOnlyVersionsOpen
+    ? strict
+    : interpret(file, conventions, interpreterOptions, options.emptyRead ?? "failed", "info");
+  return historyDocument(documentOf(file, lenient, options), { ambiguity });
+}
+
+/** Reads all operations, and takes their inputs and outputs apart. Those of ignored functions are left out. */
+function parseFile(source: Source, options: ReadOptions): ParsedFile {
   const reader = new FormReader(source, "json");
   const names = new FieldNames(meaningsByName(options.fields));
   const functions = new Map(Object.entries(options.functions ?? {}));
 
   const hasForms = reader.next();
-  const first = names.fieldsOf(hasForms ? reader.form() : null);
-  const isEvents = first.has("kind") && !first.has("call");
+  const firstFields = names.fieldsOf(hasForms ? reader.form() : null);
+  const hasEvents = firstFields.has("kind") && !firstFields.has("call");
   const forms = hasForms ? formsFrom(reader) : [];
-  const records = isEvents
+  const records = hasEvents
     ? recordsOfEvents(forms, names)
     : mapAsStage(forms, ([form, place]) => recordOf(form, place, names));
 
@@ -75,85 +133,78 @@ export function readPorcupine(source: Source, options: ReadOptions): HistoryDocu
     ignored.add(record.place.line);
     return null;
   };
-  const all = [...mapAsStage(records, parse)].filter((operation) => operation !== null);
+  const operations = [...mapAsStage(records, parse)].filter((operation) => operation !== null);
 
   const { torn, warnings } = reader;
-  const readAgain = (more: ReadOptions): HistoryDocument => readPorcupine(source, { ...options, ...more });
-  const hasAppends = all.some(({ request }) => request.function === "append");
-  const model = options.model ?? (hasAppends ? "kv-append" : "cas-register");
-  const defaultInitial = hasAppends ? "" : null;
-  const statements = new FileConventions(all, options.writeAnswer === "result");
+  const leftOut = [...ignored.leftOut()];
+  if (torn !== null) leftOut.push({ count: 1, why: "line that was cut short", line: torn.line });
+  return { operations, hasEvents, leftOut, torn, warnings };
+}
 
-  /** Decides what all operations mean, given what a read without a value means, and what the status "failed" does. */
-  const interpret = (emptyRead: "absent" | "failed", failed: "fail" | "info") => {
-    const stated = lazySequence(all.length, (index) => statements.statedOf(itemAt(all, index), emptyRead, failed));
-    // A first pass finds the outputs that are wrong, which are reported before those that are only unclear.
-    for (let index = 0; index < all.length; index++) stated.at(index);
-    const interpreter = new Interpreter(stated, { ...options, model, failedCas: "unknown-reason", readAgain });
-    const operations: Interpreted[] = [];
-    for (const [index, { record, request, response }] of all.entries()) {
-      const meaning = interpreter.take(itemAt(stated, index));
-      if (meaning !== null)
-        operations.push({
-          record,
-          function: request.function,
-          key: request.key ?? null,
-          error: response.error,
-          meaning,
-        });
-    }
-    return { operations, unjudged: interpreter.finish() };
-  };
+function hasAppends({ operations }: ParsedFile): boolean {
+  return operations.some(({ request }) => request.function === "append");
+}
 
-  const documentOf = ({ operations, unjudged }: ReturnType<typeof interpret>): HistoryDocument =>
-    historyDocument({
-      kind: "history",
-      format: "porcupine",
-      header: null,
-      model,
-      initial: options.initial === undefined ? defaultInitial : options.initial,
-      reading: {
-        keyed: operations.some(({ key }) => key !== null) ? "yes" : "no",
-        clock: isEvents ? "events" : "times",
-        leftOut: [
-          ...ignored.leftOut(),
-          ...(torn === null ? [] : [{ count: 1, why: "line that was cut short", line: torn.line }]),
-        ],
-      },
-      ...toHistory(operations),
-      torn,
-      ...unjudged,
-      warnings: [...warnings, ...unjudged.warnings, ...(isVersionDropped(all) ? [versionsNotJudged] : [])],
-    });
+function modelOf(file: ParsedFile, options: ReadOptions): string {
+  return options.model ?? (hasAppends(file) ? "kv-append" : "cas-register");
+}
 
-  const strict = interpret(options.emptyRead ?? "absent", "fail");
-  const emptyRead = options.emptyRead === undefined ? statements.firstEmptyRead : null;
-  const versions = versionsIn(all, strict.operations);
-  const failed = all.find(({ request, response }) => response.failedIn !== null && request.function !== "get");
-  if (emptyRead === null && failed === undefined && versions.length === 0) return documentOf(strict);
+/**
+ * Decides what all operations mean. `emptyRead` is what a read without a value means, and `failed` is the outcome of an
+ * operation whose status says only "failed".
+ */
+function interpret(
+  { operations: parsed }: ParsedFile,
+  conventions: FileConventions,
+  options: InterpreterOptions,
+  emptyRead: "absent" | "failed",
+  failed: "fail" | "info",
+): Interpretation {
+  const stated = lazySequence(parsed.length, (index) => conventions.statedOf(itemAt(parsed, index), emptyRead, failed));
+  // `statedOf` throws for an output that is wrong. Such a mistake is reported before any answer that the interpreter
+  // finds unclear, so this pass comes first.
+  for (let index = 0; index < parsed.length; index++) stated.at(index);
 
-  // The file has several readings. The document has the one that requires the least, and the ambiguity offers the one
-  // that requires the most. If the verdicts on these two agree, so do those on all readings between them.
-  const readStrictest = () =>
-    orMalformed(() => documentOf({ ...strict, operations: [...strict.operations, ...versions] }));
-  const ambiguities = [
-    ...(failed === undefined ? [] : [ambiguityOfFailure(failed)]),
-    ...(emptyRead === null && versions.length === 0 ? [] : [ambiguityOf(emptyRead, versions.length > 0)]),
-  ];
-  const problem = ambiguities.map((ambiguity) => ambiguity.problem).join("; and ");
-  const ambiguity = { problem, choices: ambiguities.flatMap(({ choices }) => choices), other: readStrictest };
-  const isStrict = emptyRead === null && failed === undefined;
-  return historyDocument(documentOf(isStrict ? strict : interpret(options.emptyRead ?? "failed", "info")), {
-    ambiguity,
+  const interpreter = new Interpreter(stated, options);
+  const operations: Interpreted[] = [];
+  for (const [index, { record, request, response }] of parsed.entries()) {
+    const meaning = interpreter.take(itemAt(stated, index));
+    if (meaning === null) continue;
+    operations.push({ record, function: request.function, key: request.key ?? null, error: response.error, meaning });
+  }
+  return { operations, unjudged: interpreter.finish() };
+}
+
+function documentOf(file: ParsedFile, { operations, unjudged }: Interpretation, options: ReadOptions): HistoryDocument {
+  const defaultInitial = hasAppends(file) ? "" : null;
+  const warnings = [...file.warnings, ...unjudged.warnings];
+  if (isVersionDropped(file.operations)) warnings.push(versionsNotJudged);
+
+  return historyDocument({
+    kind: "history",
+    format: "porcupine",
+    header: null,
+    model: modelOf(file, options),
+    initial: options.initial === undefined ? defaultInitial : options.initial,
+    reading: {
+      keyed: operations.some(({ key }) => key !== null) ? "yes" : "no",
+      clock: file.hasEvents ? "events" : "times",
+      leftOut: file.leftOut,
+    },
+    ...toHistory(operations),
+    torn: file.torn,
+    ...unjudged,
+    warnings,
   });
 }
 
-/** The current form and all later ones. */
+/** Yields the reader's current form (its parsed JSON value) and all later ones, each with its line and column. */
 function* formsFrom(reader: FormReader): Generator<readonly [Edn, TextPlace]> {
   do yield [reader.form(), reader.place];
   while (reader.next());
 }
 
+/** The question about an operation whose status says only "failed". */
 function ambiguityOfFailure({ record, response }: ParsedOperation): Omit<Ambiguity, "other"> {
   const name = response.failedIn ?? "";
   return {
@@ -181,8 +232,10 @@ function ambiguityOf(emptyRead: ParsedOperation | null, hasVersions: boolean): O
   };
 }
 
+/** Whether the operation is a put that names the version that it replaces. */
 const namesVersion = ({ request }: ParsedOperation): boolean =>
   request.function === "put" && typeof request.version === "number";
+/** Whether the file has versions that cannot be judged, because no put names the one that it replaces. */
 const isVersionDropped = (all: readonly ParsedOperation[]): boolean =>
   !all.some(namesVersion) && all.some(({ request, response }) => !isZero(request.version ?? response.version));
 const versionsNotJudged = 'the field "Version" was not judged, because no put names the version that it replaces';
@@ -194,7 +247,7 @@ const versionsNotJudged = 'the field "Version" was not judged, because no put na
 function versionsIn(all: readonly ParsedOperation[], operations: readonly Interpreted[]): readonly Interpreted[] {
   if (!all.some(namesVersion)) return [];
   const parsed = new Map(all.map((operation) => [operation.record, operation]));
-  // A key without a value has the version 0.
+  // A key without a value has the version 0, which becomes null, the initial value of the register of versions.
   const asValue = (version: number): number | null => (version === 0 ? null : version);
   return operations.flatMap((operation): readonly Interpreted[] => {
     const { request, response } = parsed.get(operation.record) ?? {};
@@ -224,6 +277,7 @@ function toHistory(operations: readonly Interpreted[]) {
     throw new MalformedHistory("the times lie more than 52 days of nanoseconds apart", operations[0]?.record.place);
 
   const nextProcess = numbersAbove(operations.map(({ record }) => record.client));
+  // By client: the time until which its process number is in use. A call before then gets a new process number.
   const busyUntil = new Map<number, number>();
   const inOrder = operations
     .map((operation) => ({
@@ -259,6 +313,7 @@ function toHistory(operations: readonly Interpreted[]) {
 
   const ends = inOrder.filter(({ to }) => to < Infinity).sort((left, right) => left.to - right.to);
   let ended = 0;
+  /** Appends the completions that lie before this time, and have not been appended yet. */
   const endBefore = (time: number): void => {
     for (; ; ended++) {
       const next = ends[ended];

@@ -1,4 +1,5 @@
-// Reads the outer part of an operation in Porcupine's format: its client, its times, and its input and output as forms.
+// Reads the outer part of an operation in Porcupine's format: its client, its times, and its input and output as forms,
+// which are parsed JSON values (see edn/cells.ts).
 //
 // The reader removes each field that it uses from a map of `Fields`. Whatever is left in the end must be harmless,
 // which stated.ts checks.
@@ -103,7 +104,7 @@ export function recordOf(form: Edn, place: TextPlace, names: FieldNames): Record
     throw new MalformedHistory(`it returns at ${returned}, before its call at ${call}`, place);
 
   const client = clientIn(others);
-  // Without a "Return", another number may be the time of the return.
+  // Without a "Return", any other number may be the time of the return under another name, so it is refused.
   const [stray] = end === null ? [...others.values()].filter((field) => field.form.kind === "number") : [];
   if (stray !== undefined)
     throw new MalformedHistory(
@@ -111,12 +112,15 @@ export function recordOf(form: Edn, place: TextPlace, names: FieldNames): Record
       place,
     );
 
-  // Programs write the end of time for an operation that got no answer.
+  // For an operation that got no answer, programs write a huge time such as math.MaxInt64. It counts as no return.
   const answered = returned !== null && returned < 2n ** 62n ? returned : null;
   return { place, client, call, returned: answered, input, output, others };
 }
 
-/** Pairs events into operations. Their times are the positions of the events, from 1. Throws MalformedHistory. */
+/**
+ * Reads Porcupine's other format, which has one event for each call and each return, and pairs the events by their
+ * "Id". The time of an event is its position in the file, from 1. Throws MalformedHistory.
+ */
 export function recordsOfEvents(
   forms: Iterable<readonly [Edn, TextPlace]>,
   names: FieldNames,
@@ -161,6 +165,8 @@ export function recordsOfEvents(
         place,
       );
   };
+
+  // `mapAsStage` is lazy, so `Array.from` is what runs `pair` on each event.
   Array.from(mapAsStage(forms, pair));
   return records.values();
 }

@@ -7,7 +7,7 @@ import type { Edn } from "../edn/cells.js";
 import { ednToJson } from "../edn/values.js";
 import { MalformedHistory } from "../malformed.js";
 import { fieldAdvice, KeySuspects, roleOf, type ExtraField } from "../meaning/fields.js";
-import { takesValue } from "../meaning/functions.js";
+import { functionsWithInput } from "../meaning/functions.js";
 import { classifyAnswer } from "../meaning/answers.js";
 import type { StatedOperation } from "../meaning/stated.js";
 import { reasonOf } from "../meaning/reasons.js";
@@ -17,7 +17,10 @@ import { objectionToGuess, type ParsedInput } from "./input.js";
 import type { ParsedOutput } from "./output.js";
 import { isZero, type Fields, type RecordedOperation } from "./record.js";
 
-/** An operation with its input and output taken apart. Of the output's form, `record` keeps only the kind. */
+/**
+ * An operation with its input and output taken apart. Of the parsed output, `record` keeps only its kind, such as "map"
+ * or "boolean".
+ */
 export interface ParsedOperation {
   readonly record: Omit<RecordedOperation, "input" | "output"> & { readonly output: Edn["kind"] | null };
   readonly request: ParsedInput;
@@ -50,8 +53,8 @@ export class FileConventions {
   readonly #flagApplies: { readonly reads: boolean; readonly writes: boolean };
   /** Whether "" is how a read says that there is no value. */
   readonly #isBlankAbsent: boolean;
-  /** The functions that fill in the value of their answer. Go writes a zero into that of all others. */
-  readonly #answering: ReadonlySet<string>;
+  /** The functions that answer a value other than Go's zero value at least once. In all others, a zero is no answer. */
+  readonly #functionsWithAnswers: ReadonlySet<string>;
 
   /** With `keepsZeroAnswers`, a zero value in the output of a write always counts as its answer. */
   constructor(
@@ -62,15 +65,16 @@ export class FileConventions {
     requireFields(all);
     this.#flagApplies = whereFlagApplies(all);
     const answeringOperations = all.filter(({ response }) => !isZero(response.value));
-    this.#answering = new Set(answeringOperations.map(({ request }) => request.function));
+    this.#functionsWithAnswers = new Set(answeringOperations.map(({ request }) => request.function));
 
     const has = (...names: readonly string[]) => all.some(({ request }) => names.includes(request.function));
-    const writesBlank = all.some(({ request }) => takesValue.has(request.function) && request.input === "");
+    const writesBlank = all.some(({ request }) => functionsWithInput.has(request.function) && request.input === "");
     const canBeAbsent =
       has("delete", "dequeue") ||
       all.some(
         (operation) =>
-          operation.request.version !== undefined || (isRead(operation.request.function) && this.#saysNo(operation)),
+          operation.request.version !== undefined ||
+          (isRead(operation.request.function) && this.#reportsNoValue(operation)),
       );
     this.#isBlankAbsent = canBeAbsent && !writesBlank && !has("append");
   }
@@ -84,7 +88,7 @@ export class FileConventions {
     const { record, request, response } = operation;
     const { function: name } = request;
     const [outcome, answer] = this.#outcomeAndAnswer(operation, emptyRead, failed);
-    const input = takesValue.has(name) || name === "cas" || !isZero(request.input) ? request.input : null;
+    const input = functionsWithInput.has(name) || name === "cas" || !isZero(request.input) ? request.input : null;
     return {
       function: name,
       process: record.client,
@@ -110,7 +114,7 @@ export class FileConventions {
   }
 
   /** Whether a read's error or flags say that it has no value. */
-  #saysNo({ response: { reason, found, success } }: ParsedOperation): boolean {
+  #reportsNoValue({ response: { reason, found, success } }: ParsedOperation): boolean {
     return reason !== "success" || found === false || (success?.isSet === false && this.#flagApplies.reads);
   }
 
@@ -141,26 +145,31 @@ export class FileConventions {
       const swapped = typeof value === "boolean" && success?.isSet !== false ? value : success?.isSet;
       if (swapped === undefined && operation.record.output !== "string")
         throw malformed(operation, `expected the "Output" of a cas to say whether it wrote`);
-      return ["ok", swapped ?? (reasonOf(value ?? null) === "mismatch" ? false : value === "" ? {} : value)];
+      if (swapped !== undefined) return ["ok", swapped];
+      // The whole output is a text. An empty one reports no error, and becomes `{}`, which says neither yes nor no.
+      if (reasonOf(value ?? null) === "mismatch") return ["ok", false];
+      return ["ok", value === "" ? {} : value];
     }
 
     if (reason === "absent" && (name === "delete" || name === "remove")) return ["ok", undefined];
     if (reason !== "success") return ["fail", undefined];
-    // `contains`, and an operation that may change nothing, can answer in the flag.
+    // For `contains`, a flag such as `Ok` is the answer. For an add, a remove or a delete, a false flag may mean that
+    // there was nothing to change, so it is passed on as the answer too. Any other write with a false flag has failed.
     const isDenied = success?.isSet === false && this.#flagApplies.writes;
     if (name === "contains")
       return ["ok", operation.response.found ?? (typeof value === "boolean" ? value : success?.isSet)];
 
     const mayChangeNothing = ["add", "remove", "delete"].includes(name);
     if (isDenied) return mayChangeNothing ? ["ok", false] : ["fail", undefined];
+    // A zero value is usually a field that the program did not set. But an output that is just `false` is an answer.
     const isBare = value === false && operation.record.output === "boolean";
-    const isAnswer = isBare || this.keepsZeroAnswers || (this.#answering.has(name) && !mayChangeNothing);
+    const isAnswer = isBare || this.keepsZeroAnswers || (this.#functionsWithAnswers.has(name) && !mayChangeNothing);
     return ["ok", isZero(value) && !isAnswer ? undefined : value];
   }
 
   /**
-   * The further fields of an answer, and fields that carry what a failed cas has found, or whether a delete found its
-   * key.
+   * The further fields of an output, for the `Interpreter`. Two fields may be added to those of the file: "current" for
+   * the value that a refused cas has found, and "minos/output" for whether a delete or a remove found its key.
    */
   #extras(
     { request: { function: name }, response: { others, value, reason, found } }: ParsedOperation,
@@ -199,12 +208,13 @@ function whereFlagApplies(all: readonly ParsedOperation[]): { readonly reads: bo
   const showsValue = ({ response }: ParsedOperation): boolean => !isZero(response.value);
   const tellsOtherwise = reads.some(({ response }) => response.found !== null) || reads.filter(showsValue).length > 1;
   if (!reads.some(isSet) && tellsOtherwise) return { reads: false, writes: false };
-  // If only reads set the flag, it says "found". A few writes may all have failed, though.
+  // If only reads set the flag, it means "found", and says nothing about writes. That takes at least five writes,
+  // because fewer might really all have failed.
   const [write] = writes;
   if (write === undefined || (writes.length >= 5 && reads.some(isSet))) return { reads: true, writes: false };
 
   const name = write.response.success?.name ?? "";
-  // Only Go's `ok` often means "found".
+  // Go programs often use the name `ok` for "found", so the user must say. A flag of any other name means success.
   if (name.toLowerCase() !== "ok") return { reads: true, writes: true };
   throw malformed(
     write,
@@ -238,44 +248,73 @@ function requireFields(all: readonly ParsedOperation[]): void {
   const suspects = new KeySuspects();
   /** By name: the first value of a field of an input. */
   const firstValues = new Map<string, string>();
+
+  /** In a file without keys, an unknown field of an input may be the key as soon as it has a second value. */
+  const hasVaried = (name: string, value: JsonValue): boolean => {
+    const text = JSON.stringify(value);
+    if (!firstValues.has(name)) firstValues.set(name, text);
+    return firstValues.get(name) !== text;
+  };
+
+  const requireHarmless = (operation: ParsedOperation, part: FieldPart, fields: Fields): void => {
+    const { client } = operation.record;
+    for (const [plain, { name, form }] of fields) {
+      if (roleOf(name) === "harmless" || plain === "previous") {
+        if (!isKeyed && part === "input" && suspects.take([name, ednToJson(form)], client))
+          throw unknownFieldError(operation, name);
+        continue;
+      }
+
+      const value = ednToJson(form);
+      if (addsNothing(operation, part, name, value)) continue;
+      const mayBeKey = !isKeyed && (part === "input" ? hasVaried(name, value) : suspects.take([name, value], client));
+      if (mayBeKey || mayChangeMeaning(operation, part, plain, name, value)) throw unknownFieldError(operation, name);
+    }
+  };
+
   for (const operation of all) {
     guardLimits();
     const { record, request, response } = operation;
     if (isKeyed && request.key === undefined)
       throw malformed(operation, 'this operation has no "Key", while others have one');
-    for (const fields of [request.others, response.others, record.others])
-      for (const [plain, { name, form }] of fields) {
-        const role = roleOf(name);
-        if (role === "harmless" || plain === "previous") {
-          if (!isKeyed && fields === request.others && suspects.take([name, ednToJson(form)], record.client))
-            throw unknownFieldError(operation, name);
-          continue;
-        }
-
-        const value = ednToJson(form);
-        // An output may repeat the key, or say "ok" beside its value. A number under "Timeout" is a limit.
-        const hasValue = !isRead(request.function) || response.value !== undefined;
-        const isEcho =
-          fields !== request.others &&
-          (role === "key" ? value === request.key : role === "value" && hasValue && classifyAnswer(value) === "yes");
-        if (isEcho || (role === "unknown" && typeof value === "number")) continue;
-
-        const text = JSON.stringify(value);
-        if (fields === request.others && !firstValues.has(name)) firstValues.set(name, text);
-        const mayBeKey =
-          !isKeyed &&
-          (fields === request.others ? firstValues.get(name) !== text : suspects.take([name, value], record.client));
-        const isFlag = typeof value === "boolean" && (fields !== record.others || !value);
-        const isReason = typeof value === "string" && !["success", "other"].includes(reasonOf(value));
-        const isUsed = fields === response.others && role === "observed" && request.function === "cas";
-        const isNamed = (role !== null || plain.endsWith(" again")) && !isZero(value) && !isUsed;
-        const isReadWithoutValue = isRead(request.function) && response.value === undefined;
-        const mayReplaceOutput =
-          fields === record.others ? record.output === null : fields === response.others && isReadWithoutValue;
-        if (mayBeKey || isFlag || isReason || isNamed || (mayReplaceOutput && record.returned !== null))
-          throw unknownFieldError(operation, name);
-      }
+    requireHarmless(operation, "input", request.others);
+    requireHarmless(operation, "output", response.others);
+    requireHarmless(operation, "record", record.others);
   }
+}
+
+/** Where a field stands: in the "Input", in the "Output", or beside the two in the record of the operation. */
+type FieldPart = "input" | "output" | "record";
+
+/** Whether a field only repeats the key, only says "ok" beside a value, or is a time limit such as `"Timeout": 500`. */
+function addsNothing({ request, response }: ParsedOperation, part: FieldPart, name: string, value: JsonValue): boolean {
+  const role = roleOf(name);
+  if (role === "unknown") return typeof value === "number";
+  if (part === "input") return false;
+  if (role === "key") return value === request.key;
+  const hasValue = !isRead(request.function) || response.value !== undefined;
+  return role === "value" && hasValue && classifyAnswer(value) === "yes";
+}
+
+/** Whether an unused field may say something about the outcome or the answer. `plain` is its name in `Fields`. */
+function mayChangeMeaning(
+  { record, request, response }: ParsedOperation,
+  part: FieldPart,
+  plain: string,
+  name: string,
+  value: JsonValue,
+): boolean {
+  const isFlag = typeof value === "boolean" && (part !== "record" || !value);
+  const isReason = typeof value === "string" && !["success", "other"].includes(reasonOf(value));
+
+  // The interpreter uses the value that a cas has observed. `FieldNames` appends " again" to a name that is repeated.
+  const role = roleOf(name);
+  const isUsedLater = part === "output" && role === "observed" && request.function === "cas";
+  const hasTellingName = (role !== null || plain.endsWith(" again")) && !isZero(value) && !isUsedLater;
+
+  const isReadWithoutValue = isRead(request.function) && response.value === undefined;
+  const mayReplaceOutput = part === "record" ? record.output === null : part === "output" && isReadWithoutValue;
+  return isFlag || isReason || hasTellingName || (mayReplaceOutput && record.returned !== null);
 }
 
 function unknownFieldError(operation: ParsedOperation, name: string): MalformedHistory {

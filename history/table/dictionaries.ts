@@ -35,6 +35,7 @@ export interface CallKind {
   readonly phase: Phase | undefined;
 }
 
+/** The combinations of function, node and phase, in the order of their first use. */
 export class CallKinds {
   readonly list: CallKind[] = [];
   readonly #byFunction = new Map<string, Map<string | null, number[]>>();
@@ -57,6 +58,7 @@ export class CallKinds {
     return this.list.push({ function: name, node, phase }) - 1;
   }
 
+  /** Whether some call has the function with this name. */
   has(name: string): boolean {
     return this.#byFunction.has(name);
   }

@@ -22,10 +22,10 @@ export interface KeyPart {
 const noKind: CallKind = { function: "", node: null, phase: undefined };
 /** An operation without a completion has the outcome `info`. */
 const openOutcome = outcomes.indexOf("info");
-/** The number of attempts shares a field with the outcome, and is capped to fit. */
+/** The number of attempts shares a 32-bit field with the outcome (see `field.ending`), so it is capped at this. */
 const maxAttempts = 2 ** 28;
 
-/** As a sequence, it holds the operations in order of call. Each `index` is `Operation.index`. */
+/** As a `Sequence`, a history holds its operations in order of call. Each parameter `index` is an `Operation.index`. */
 export class History implements Sequence<Operation> {
   /** The events that are neither calls nor completions, the header first. */
   readonly others: HistoryEvent[] = [];
@@ -77,14 +77,17 @@ export class History implements Sequence<Operation> {
   }
 
   /**
-   * The number of a key, for `addCall`. A new key is added to `keys`, so ask only for keys that are used, in that
-   * order.
+   * The number of a key, for `addCall`. A new key is added to `keys`, which must list the keys in the order of their
+   * first use. So ask only for the key of the call that is added next.
    */
   keyNumberOf(key: JsonValue): number {
     return this.#keys.numberOf(key);
   }
 
-  /** The number of a function, a node and a phase for `addCall`. Ask only for those that are used. */
+  /**
+   * The number of a combination of function, node and phase, for `addCall`. A new function counts for `hasFunction` at
+   * once, so ask only for a call that will be added.
+   */
   kindNumberOf(name: string, node: string | null, phase?: Phase): number {
     return this.#kinds.numberOf(name, node, phase);
   }
@@ -241,13 +244,14 @@ export class History implements Sequence<Operation> {
     return entry >= 0 && (entry & 1) === 1 ? entry >> 1 : -1;
   }
 
+  /** The number of operations whose index passes the test. */
   count(holds: (index: number) => boolean): number {
     let count = 0;
     for (let index = 0; index < this.#rows.length; index++) if (holds(index)) count += 1;
     return count;
   }
 
-  /** Makes only the operations whose index passes the test. */
+  /** Yields the operations whose index passes the test. No object is made for the others. */
   *where(holds: (index: number) => boolean): Generator<Operation> {
     for (let index = 0; index < this.#rows.length; index++) {
       const operation = holds(index) ? this.at(index) : undefined;
@@ -265,6 +269,8 @@ export class History implements Sequence<Operation> {
    */
   openBetween(fromNs: TimeNs, untilNs: TimeNs): number {
     const { others } = this;
+    // All calls until the end of the interval count, minus the completions before its start. Those completions are the
+    // events before the start that are neither calls nor in `others`.
     const events = countWhile(this.#order.length, (position) => this.#timeAt(position) < fromNs);
     const calls = countWhile(this.length, (index) => this.callNs(index) < fromNs);
     const completions = events - calls - countWhile(others.length, (index) => timeOf(others[index]) < fromNs);
@@ -317,7 +323,8 @@ export class History implements Sequence<Operation> {
     const error = withValues ? values.pack(event.error ?? null) : packedNull;
     const systemIndex = withValues ? values.pack(event.systemIndex ?? null) : packedNull;
     this.addCompletion(index, event.time, event.type, output, error, event.attempts, systemIndex);
-    // Deleting from a map is slow, so it is done only for a process that has ended.
+    // Deleting from a map is slow, so the entry is usually kept and emptied. After an `info`, the process never calls
+    // again, so its entry is deleted.
     if (event.type === "info") this.#open.delete(event.process);
     else this.#open.set(event.process, undefined);
   }
@@ -357,7 +364,7 @@ export class History implements Sequence<Operation> {
     };
   }
 
-  /** The fields have the order in which a run writes them. */
+  /** Makes the object of an event. Its fields are in the order in which a run writes them, so its JSON is the same. */
   #eventAt(position: number): HistoryEvent {
     const entry = this.#order.get(position);
     const otherEvent = entry < 0 ? this.others[~entry] : undefined;

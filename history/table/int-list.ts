@@ -1,3 +1,4 @@
+/** A page holds 2^pageBits integers. */
 const pageBits = 12;
 const pageLength = 1 << pageBits;
 

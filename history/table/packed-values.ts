@@ -7,23 +7,29 @@ import { IntList } from "./int-list.js";
 /**
  * A JSON value as a 32-bit integer. Integers from 0 to below 2^31 stand for themselves. Any other value is negative.
  * The lowest bit of its bitwise complement is 1 for a list or an object, and 0 for a leaf. The other bits are its index
- * among the cells or the leaves of its `PackedValues`.
+ * in `#cells` (for a list or an object) or in `#leaves` of the `PackedValues` that packed it.
  */
 export type Packed = number;
 export const packedNull: Packed = ~0;
 
 /** Equal strings share one leaf, up to this many. Further ones are probably unique, and get a leaf for each use. */
 const maxSharedLeaves = 2 ** 16;
+/** With more cells, the index of one would not fit a `Packed`. */
 const maxCells = 2 ** 30;
 
 /** Turns a name such as "7" into its number, by which V8 sets a field much faster. 57 is the code of the digit 9. */
 export const asIndex = (name: string): string | number =>
   name.charCodeAt(0) <= 57 && String(Number(name) >>> 0) === name ? Number(name) : name;
 
+/** A table that packs values, and unpacks them again. A `Packed` means something only to the table that made it. */
 export class PackedValues {
   readonly #leaves: JsonValue[] = [null];
+  /** The packed form of the strings and booleans so far, so that equal ones share a leaf. */
   readonly #shared = new Map<string | boolean, Packed>();
-  /** Each list or object: twice its length, plus 1 for an object; then its items, or its names and values. */
+  /**
+   * The lists and objects, as integers that are called cells. Each begins with a head: twice the number of its further
+   * cells, plus 1 for an object. Then a list has its packed items, and an object its packed names and values in turn.
+   */
   readonly #cells = new IntList();
 
   /**
@@ -86,7 +92,7 @@ export class PackedValues {
       const name = this.unpack(cells.get(index)) as string;
       const item = this.unpack(cells.get(index + 1));
       if (setCommonField(object, name, item)) continue;
-      // An assignment to this name would set the prototype.
+      // Assigning to `__proto__` would set the prototype, so this one field is added by a literal instead.
       if (name === "__proto__") object = { ...object, [name]: item };
       else object[name] = item;
     }
@@ -94,7 +100,10 @@ export class PackedValues {
   }
 }
 
-/** V8 sets a field much faster if the code spells its name. These are the fields of a register's values. */
+/**
+ * Sets one of the fields that are common in the operations on registers, and returns false for any other name. V8 sets
+ * a field much faster if the code spells its name.
+ */
 function setCommonField(object: Record<string, JsonValue>, name: string, item: JsonValue): boolean {
   if (name === "status") object["status"] = item;
   else if (name === "observed") object["observed"] = item;

@@ -2,8 +2,9 @@
 // one key lie far apart, so reading each of them costs only one cache miss.
 
 /**
- * The indices of the 32-bit fields within a row. The two times take the room of the first four. `key` and `kind` are
- * numbers from dictionaries.ts, the events are positions, and the fields for values are packed (see packed-values.ts).
+ * The indices of the 32-bit fields within a row. The indices 0 to 3 are taken by the two 64-bit times. `key` and `kind`
+ * are numbers from dictionaries.ts, and `callEvent` and `returnEvent` are positions among the history's events. The
+ * fields from `process` to `lag`, except `key`, hold packed values (see packed-values.ts).
  */
 export const field = {
   process: 4,
@@ -29,11 +30,15 @@ export const field = {
 /** The indices of the two 64-bit times within a row. */
 export const time = { call: 0, end: 1 } as const;
 
+/** A page holds 2^pageBits rows. `row & rowMask` is the index of a row within its page. */
 const pageBits = 10;
 const rowMask = (1 << pageBits) - 1;
 const rowBytes = 64;
 
-/** The rows are stored in pages. Each page has two views: 16 integers for each row, and 8 doubles. */
+/**
+ * The rows are stored in pages. Each page has two views of the same bytes: one with 16 integers for each row (hence
+ * `<< 4` below), and one with 8 doubles (`<< 3`).
+ */
 export class Rows {
   readonly #ints: Int32Array[] = [];
   readonly #times: Float64Array[] = [];

@@ -15,6 +15,7 @@ export class SequenceView<Item> implements Sequence<Item> {
 
   constructor(
     readonly all: Sequence<Item>,
+    /** The indices in `all` of the view's items. */
     readonly places: Int32Array,
   ) {
     this.length = places.length;
@@ -61,7 +62,7 @@ export function itemAt<Item>(items: Sequence<Item>, index: number): Item {
 export function toArray<Item>(items: Sequence<Item>): readonly Item[] {
   if (Array.isArray(items)) return items as readonly Item[];
   const list: Item[] = [];
-  // An iterator would take as long as making the items.
+  // This loop avoids the sequence's iterator, which would double the time.
   for (let item = items.at(0); item !== undefined; item = items.at(list.length)) {
     list.push(item);
     guardLimits();
@@ -98,13 +99,13 @@ export function lazySequence<Item>(length: number, make: (index: number) => Item
 
 /** Like an array's `filter`, but it keeps only the indices of the items. */
 export function pickWhere<Item>(items: Sequence<Item>, holds: (item: Item) => boolean): SequenceView<Item> {
-  const places = indicesBelow(items.length).filter((index) => holds(itemAt(items, index)));
-  return new SequenceView(items, places);
+  const indices = indicesBelow(items.length).filter((index) => holds(itemAt(items, index)));
+  return new SequenceView(items, indices);
 }
 
 /** The numbers from 0 to `length - 1`. */
 export function indicesBelow(length: number): Int32Array {
-  const places = new Int32Array(length);
-  for (let index = 0; index < length; index++) places[index] = index;
-  return places;
+  const indices = new Int32Array(length);
+  for (let index = 0; index < length; index++) indices[index] = index;
+  return indices;
 }

@@ -1,5 +1,6 @@
 // The binary formats of dbcop and Cobra, as in the histories that VeriStrong publishes
-// (github.com/CzxingcHen/VeriStrong). All their numbers have 64 bits.
+// (github.com/CzxingcHen/VeriStrong). All their numbers have 64 bits. Keys and values are read as atoms: the 32-bit
+// integers that stand for JSON values (see transactions/interning.ts).
 import { MalformedHistory } from "../malformed.js";
 import { bytesOf, type Source } from "../source.js";
 import type { Atom } from "../transactions/interning.js";
@@ -23,6 +24,7 @@ export function isDbcop(head: Buffer): boolean {
 export function readDbcop(source: Source, sessions: Sessions): void {
   const file = new Cursor(source, sessions, "little", "");
   sessions.describePlace = byteDescriber(null);
+  // The five parameters have eight bytes each, and each string begins with its length. Minos needs none of them.
   file.skip(40);
   for (let text = 0; text < 3; text++) file.skip(file.length());
 
@@ -60,14 +62,15 @@ function readDbcopTransaction(file: Cursor, session: number, sessions: Sessions)
     }
   }
 
+  // The last flag says whether the transaction committed.
   if (!file.flag()) return false;
   sessions.outcomes[transaction] = "ok";
   return hasFailure;
 }
 
 /**
- * Whether a file begins like a log of Cobra: the start of a transaction and a further record, with bytes that no text
- * has.
+ * Whether a file begins like a log of Cobra: with the letter `S`, an id of eight bytes and the letter of another
+ * record. A text could begin like that too, so the beginning must also have a zero byte.
  */
 export function isCobraLog(head: Buffer): boolean {
   const start = head.toString("latin1", 0, 34);
@@ -85,11 +88,12 @@ export function readCobra(logs: readonly (readonly [name: string, source: Source
   const { atoms } = sessions;
   sessions.describePlace = byteDescriber(logs.map(([name]) => name));
   const unwritten = cobraUnwritten.map((id) => atoms.of(id));
+  // By the id of a write: the hash of its value, as the first record with that id gives it.
   const hashes = new Map<Atom, Atom>();
   const valueOf = (id: Atom, hash: Atom): Atom => {
     if (unwritten.includes(id)) return sessions.initial;
     if (!hashes.has(id)) hashes.set(id, hash);
-    // A read with the right id and other content must not pass for that write.
+    // A read with the id of a write but another hash has seen a wrong value. It gets a value that no step writes.
     return hashes.get(id) === hash ? id : atoms.ofList([id, hash]);
   };
 
@@ -103,7 +107,7 @@ export function readCobra(logs: readonly (readonly [name: string, source: Source
       while (!file.isAtEnd()) {
         record = file.letter("RWC");
         if (record === "C") break;
-        // A read also names the transaction of its write.
+        // A read begins with the id of the transaction that wrote its value. The id of the write suffices, so skip it.
         if (record === "R") file.skip(8);
         const write = file.integer();
         sessions.add(transaction, record === "W", file.integer(), valueOf(write, file.integer()));
@@ -131,6 +135,7 @@ class Cursor {
   #view: DataView = new DataView(new ArrayBuffer(0));
   #viewStart = 0;
 
+  /** Each error message begins with `prefix`, which names the file if there are several. */
   constructor(
     private readonly source: Source,
     private readonly sessions: Sessions,
@@ -154,6 +159,7 @@ class Cursor {
     return this.offset - count - this.#viewStart;
   }
 
+  /** Reads a 64-bit integer. Only one whose upper half is not zero takes the slow path through a bigint. */
   integer(): Atom {
     const offset = this.skip(8);
     const isLittle = this.endian === "little";

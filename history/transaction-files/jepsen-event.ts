@@ -1,7 +1,8 @@
 // One event of a Jepsen history of transactions, with its steps as numbers.
 //
-// A file may have millions of steps, so they go from the scanner's cells (see edn/cells.ts) to the builder's atoms (see
-// transactions/interning.ts) without ever being objects. The reader fills the same `JepsenEvent` again and again.
+// A file may have millions of steps, so they never become objects. The scanner parses the file into integers, called
+// cells (see edn/cells.ts, also for "form" and "leaf"). This file converts them into atoms: the integers that stand for
+// keys and values in the builder (see transactions/interning.ts). The reader fills the same `JepsenEvent` each time.
 import { endOf, isList, kindOf, nilCell, untagged, type Leaves } from "../edn/cells.js";
 import * as kinds from "../edn/kinds.js";
 import { ednToJson } from "../edn/values.js";
@@ -82,8 +83,9 @@ export class Steps {
   readonly cells: Atom[] = [];
 
   /**
-   * Fills this object from the form that begins at `forms[value]`, where `value` is -1 if the event has none. Accepts
-   * the same steps as `stepsOfEntry`. Returns `areRecorded`.
+   * Fills this object from the event's `:value`. `forms` are the scanner's cells, and `value` is the index at which the
+   * `:value` begins in them, or -1 if the event has none. Accepts the same steps as `stepsOfEntry`.
+   * Returns `areRecorded`.
    */
   read(forms: Int32Array, value: number, atoms: CellAtoms): boolean {
     const list = value < 0 ? -1 : untagged(forms, value);
@@ -127,7 +129,7 @@ export class Steps {
     if (from === end) cells[size++] = nullAtom;
     for (let index = hasList ? from + 1 : from; index < to; index++) {
       const cell = forms[index] ?? 0;
-      // Nil has the same number as a cell and as an atom.
+      // A small integer, and nil (-1), is the same number as a cell and as an atom, so it needs no conversion.
       cells[size++] = cell >= nilCell ? cell : atoms.at(forms, index);
       if (cell < nilCell) index = endOf(forms, index) - 1;
     }
@@ -136,9 +138,9 @@ export class Steps {
   }
 
   /**
-   * Whether these steps include those of a shorter or equally long list, in their order. The other list may leave a
-   * value, or the key of a read, open as nil. If only the other list has the version of a write, that is copied to this
-   * one.
+   * Whether these steps include all steps of another list, in the same order. That list must not be longer. It may have
+   * nil in place of a value or of a read's key, which then matches anything. As a side effect, a version that only the
+   * other list gives to a write is copied to the matching write here.
    */
   include({ count, cells: fewer }: Steps): boolean {
     const { cells } = this;
@@ -192,7 +194,8 @@ export class Steps {
   }
 
   /**
-   * Adds the steps to the builder's latest completion. `rank` is the version of each write that has none of its own.
+   * Adds the steps to the builder's latest completion. `rank` is the transaction's position in an order that the user
+   * has given. It serves as the version of each write of a register that has no version of its own.
    */
   addTo(builder: TransactionHistoryBuilder, rank?: Version): void {
     const { cells } = this;
@@ -216,10 +219,12 @@ export class Steps {
 
 const isRead = (action: Atom | undefined): boolean => action === actions.r || action === actions.readList;
 
-/** Whether an atom equals another one, which may be nil to leave it open. */
+/** Whether `atom` matches `open`: the two are equal, or `open` is nil, which matches anything. */
 const fits = (atom: Atom | undefined, open: Atom | undefined): boolean => atom === open || open === nullAtom;
 
-/** Whether the step at `cells[index]` is the one at `fewer[from]`, apart from what that leaves open. */
+/**
+ * Whether the step at `cells[index]` matches the one at `fewer[from]`, in which nil matches anything; see `include`.
+ */
 function isSameStep(cells: readonly Atom[], index: number, fewer: readonly Atom[], from: number): boolean {
   if (isRead(fewer[from])) return isRead(cells[index]) && fits(cells[index + keyPart], fewer[from + keyPart]);
   if (cells[index] !== fewer[from] || cells[index + keyPart] !== fewer[from + keyPart]) return false;

@@ -21,12 +21,15 @@ import { Places } from "./places.js";
  */
 const maxSeconds = 4_000_000;
 
-/** A position is the number of an event in the file, from 1. The methods throw MalformedHistory, without a place. */
+/**
+ * A position is the number of an event in the file, from 1. The methods throw MalformedHistory without a line and a
+ * column, which the caller adds.
+ */
 export class JepsenPairing {
   readonly #pairing = new Pairing();
   /** By client: the steps of its latest call. */
   readonly #called: Steps[] = [];
-  /** By transaction: the positions of its call and of its completion among the events. */
+  /** By transaction t: the position of its call at `2 * t`, and that of its completion at `2 * t + 1`. */
   #positions = new Int32Array(16);
   /** The :index and the line of each completion, or else of its call. */
   readonly #places = new Places();
@@ -34,25 +37,30 @@ export class JepsenPairing {
   /** Whether two events stand on one line, so that a line number does not name an event. */
   #hasSharedLines = false;
   /** Whether the transactions have a :process. Null before the first one. */
-  #areNamed: boolean | null = null;
+  #haveProcesses: boolean | null = null;
   #hasIndex = false;
   #hasCalls = false;
+  /** Whether some completion has no call. */
   #hasLoneCompletions = false;
+  /** The number of the transaction that began last. */
   #latestCall = -1;
   /** Whether a transaction ended after a later one began. If none did, the lines may be grouped by transaction. */
   #hasOverlap = false;
   /** The position of an event that may have committed and whose writes the file lacks, or -1. */
-  #withUnknownWrites = -1;
+  #unknownWritesPosition = -1;
   /**
    * The position of a transaction that may have committed, and of which only the writes in its call are known, or -1.
    */
-  #withOnlyCalledWrites = -1;
+  #onlyCalledWritesPosition = -1;
   /** Whether some completion has more writes than its call, as when a client chooses its writes from its reads. */
   #callsLackWrites = false;
 
   readonly clock = new AscendingClock(true);
+  /** The whole seconds that are subtracted from each time; see `maxSeconds`. Null before the first time. */
   #originSeconds: number | null = null;
+  /** The time that the clock gave to the first event. */
   #firstNs = NaN;
+  /** Whether some event has no time, or one that is too large to be exact. */
   #lacksTime = false;
   /** By client: the recorded time of its latest event. */
   readonly #latestNs: number[] = [];
@@ -75,9 +83,12 @@ export class JepsenPairing {
     return (this.#pairing.clients.get(process)?.open ?? -1) >= 0;
   }
 
-  /** Notes that the event at this position was cut short. In a file without calls, no other event has its writes. */
+  /**
+   * Notes that the event at this position was cut short. In a file without calls, its transaction may have committed,
+   * and nothing else tells what it wrote.
+   */
   noteCutEvent(position: number): void {
-    if (!this.#hasCalls) this.#withUnknownWrites = position;
+    if (!this.#hasCalls) this.#unknownWritesPosition = position;
   }
 
   add(event: JepsenEvent, position: number): void {
@@ -87,7 +98,7 @@ export class JepsenPairing {
     this.#called[client.id] = called;
     if (type === "info" && client.open < 0 && steps.count === 0) {
       this.warn("an :info without a call and without steps is left out");
-      if (!steps.areRecorded && !this.#hasCalls) this.#withUnknownWrites = position;
+      if (!steps.areRecorded && !this.#hasCalls) this.#unknownWritesPosition = position;
       return;
     }
 
@@ -106,28 +117,29 @@ export class JepsenPairing {
   }
 
   #call(client: Client, { type, steps }: JepsenEvent, position: number): void {
-    const isNamed = client.process !== noProcess;
+    const hasProcess = client.process !== noProcess;
     if (client.open >= 0)
       throw new MalformedHistory(
-        isNamed
+        hasProcess
           ? `process ${client.process} calls while its last call is still open; give each concurrent client its own process`
           : ":process is missing, and two calls are open",
       );
 
-    // Where transactions have calls, an :info before the first call is only a note.
-    if (type === "invoke" && !this.#hasCalls) this.#withUnknownWrites = -1;
+    // Before the first call, an :info without steps was taken for a transaction with unknown writes. In a file with
+    // calls it was only a note, so forget it.
+    if (type === "invoke" && !this.#hasCalls) this.#unknownWritesPosition = -1;
     if (type === "invoke") this.#hasCalls = true;
     else this.#hasLoneCompletions = true;
     if (this.#hasCalls && this.#hasLoneCompletions)
       throw new MalformedHistory(
         type === "invoke" ? "this call follows a completion that has no call" : "this completion has no call",
       );
-    this.#areNamed ??= isNamed;
-    if (this.#areNamed !== isNamed)
+    this.#haveProcesses ??= hasProcess;
+    if (this.#haveProcesses !== hasProcess)
       throw new MalformedHistory(
-        `this transaction ${isNamed ? "has a" : "has no"} :process, unlike the earlier ones: give one to each`,
+        `this transaction ${hasProcess ? "has a" : "has no"} :process, unlike the earlier ones: give one to each`,
       );
-    if (!isNamed) this.warn("a transaction without :process counts as a client of its own");
+    if (!hasProcess) this.warn("a transaction without :process counts as a client of its own");
 
     steps.tellModel(this.builder);
     this.#pairing.call(client, ++this.#latestCall);
@@ -140,6 +152,7 @@ export class JepsenPairing {
     const { open } = client;
     if (outcome === "ok" && steps.count < called.count)
       throw new MalformedHistory(`the call has ${called.count} steps, and its answer has ${steps.count}`);
+    // A :fail or an :info may list fewer steps than its call, and a call may list fewer than its completion.
     const fullerSteps = steps.count < called.count ? called : steps;
     if (!fullerSteps.include(fullerSteps === steps ? called : steps))
       throw new MalformedHistory("this completion has other steps than its call");
@@ -152,10 +165,11 @@ export class JepsenPairing {
     this.#positions[2 * open + 1] = position;
     if (open !== this.#latestCall) this.#hasOverlap = true;
 
-    if (outcome !== "fail" && !steps.areRecorded && !called.areRecorded) this.#withUnknownWrites = position;
-    if (outcome === "info" && fullerSteps.hasOpenValue()) this.#withUnknownWrites = position;
+    // Remember a transaction that may have committed with writes that the file lacks. `finish` checks for them.
+    if (outcome !== "fail" && !steps.areRecorded && !called.areRecorded) this.#unknownWritesPosition = position;
+    if (outcome === "info" && fullerSteps.hasOpenValue()) this.#unknownWritesPosition = position;
     if (fullerSteps.countWrites() > called.countWrites()) this.#callsLackWrites ||= called.areRecorded;
-    else if (outcome === "info" && called.areRecorded) this.#withOnlyCalledWrites = position;
+    else if (outcome === "info" && called.areRecorded) this.#onlyCalledWritesPosition = position;
     this.#pairing.complete(client, false);
   }
 
@@ -181,8 +195,8 @@ export class JepsenPairing {
     for (const { id, open } of this.#pairing.clients.values()) {
       const called = this.#called[id];
       if (open < 0 || called === undefined) continue;
-      this.#withOnlyCalledWrites = this.#positions[2 * open] ?? 0;
-      if (!called.areRecorded || called.hasOpenValue()) this.#withUnknownWrites = this.#withOnlyCalledWrites;
+      this.#onlyCalledWritesPosition = this.#positions[2 * open] ?? 0;
+      if (!called.areRecorded || called.hasOpenValue()) this.#unknownWritesPosition = this.#onlyCalledWritesPosition;
       this.builder.complete(open, "info", Infinity);
       called.addTo(this.builder);
     }
@@ -191,7 +205,10 @@ export class JepsenPairing {
     const history = this.builder.finish(time, placeNames(this.#places, this.#hasSharedLines ? this.#positions : null));
     if (this.ranks !== null && history.version === null)
       throw new MalformedHistory("the order of transactions names no :index of a completion that writes a register");
-    const unrecorded = Math.max(this.#withUnknownWrites, this.#callsLackWrites ? this.#withOnlyCalledWrites : -1);
+    const unrecorded = Math.max(
+      this.#unknownWritesPosition,
+      this.#callsLackWrites ? this.#onlyCalledWritesPosition : -1,
+    );
     if (unrecorded >= 0) requireWriters(history, `event ${unrecorded} of the file`);
 
     // Replace sessions by process numbers, and times that cannot be trusted by positions.
@@ -206,7 +223,7 @@ export class JepsenPairing {
     return { history, warnings };
   }
 
-  /** What the times of the history say, and the warnings about that. */
+  /** The `TransactionHistory.time` of the history, followed by the warnings that explain it. */
   #kindOfTime(): [TransactionHistory["time"], ...warnings: string[]] {
     if (!this.#hasCalls && this.#hasLateClient && this.order === undefined)
       throw new MalformedHistory(

@@ -1,7 +1,8 @@
 // Reads a Jepsen history of transactions from EDN or JSON into a `TransactionHistory`.
 //
 // Unlike the general reader in history/jepsen, this one takes a single pass and keeps no events, so it can read files
-// with millions of transactions. It makes an `Entry` object only for an event whose further fields need a closer look.
+// with millions of transactions. It works on the integers into which the scanner parses the file, called cells (see
+// edn/cells.ts), and makes an `Entry` object only for an event whose further fields need a closer look.
 import type { TransactionsRead } from "../document.js";
 import { endOf, isList, kindOf, nilCell, untagged } from "../edn/cells.js";
 import * as kinds from "../edn/kinds.js";
@@ -27,8 +28,8 @@ const maxRemembered = 1000;
 export class JepsenReader {
   /** The latest `:index`, or -1. */
   #index = -1;
-  /** What the file says about the run that recorded it. */
-  #ofRun: Pick<TransactionsRead, "isRunNotValid"> = {};
+  /** Has `isRunNotValid` if Minos wrote the file, and has noted in it that the run was not valid. */
+  #runVerdict: Pick<TransactionsRead, "isRunNotValid"> = {};
   readonly #forms: FormReader;
   readonly #map: ScannedMap;
   readonly #event = new JepsenEvent();
@@ -37,7 +38,7 @@ export class JepsenReader {
   /** By message: the first line that caused the warning, and how many did. */
   readonly #warnings = new Map<string, { readonly line: number; count: number }>();
   readonly #unjudged = new Unjudged();
-  /** By shape and field: the values that have passed the checks. */
+  /** By the number of a `Shape`, and then by field: the values that have been checked; see `#areFieldsKnown`. */
   readonly #checkedValues: Set<number | string>[][] = [];
 
   /**
@@ -76,7 +77,7 @@ export class JepsenReader {
     );
     const unjudged = this.#unjudged.result();
     const allWarnings = [...lineWarnings, ...warnings, ...forms.warnings, ...unjudged.warnings];
-    return { ...unjudged, ...this.#ofRun, history, leftOut, warnings: allWarnings };
+    return { ...unjudged, ...this.#runVerdict, history, leftOut, warnings: allWarnings };
   }
 
   #addEvent(): void {
@@ -93,7 +94,7 @@ export class JepsenReader {
     if (!shape.isClient || shape.hasKey || !this.#areFieldsKnown(cells)) this.#checkFields();
     if (!shape.isClient) return;
 
-    // A failure may have its reason in place of the steps, which its call has then.
+    // A :fail or an :info may have its reason in place of the steps. That is accepted if an open call has the steps.
     const isFailure = shape.type === "fail" || shape.type === "info";
     if (!hasSteps && position >= 0 && cells[position] !== nilCell && !(isFailure && this.#pairing.isWaiting(process)))
       throw new MalformedHistory(
@@ -121,6 +122,7 @@ export class JepsenReader {
     if (names.length === 0) return true;
     if (shape.number < 0) shape.number = this.#checkedValues.push(names.map(() => new Set())) - 1;
 
+    // Without a :process, any field may be the process under another name, so each event is checked.
     let areKnown = process !== noProcess;
     for (let field = 0; field < names.length; field++) {
       const index = starts[slots[slots.length - names.length + field] ?? 0] ?? 0;
@@ -131,10 +133,12 @@ export class JepsenReader {
       const isValueIrrelevant =
         role === "harmless" || (role === "error" && type !== "ok") || (role === null && isNumber);
 
-      // Whether steps say more than :value depends on the whole event.
+      // A list of lists may be steps. Whether they add to those in :value differs from event to event, so check it.
       const list = untagged(cells, index);
       if (isList(cells[list]) && list + 1 < end && isList(cells[untagged(cells, list + 1)])) areKnown = false;
 
+      // Remember the value as its one cell, as "any" if all values are alike to the checks, or else as all its cells.
+      // Nil, 0 and 1 are always told apart, because they may be flags.
       const isSingleCell = cell === nilCell || cell === 0 || cell === 1 || (!isValueIrrelevant && end === index + 1);
       let value: number | string = cell;
       if (!isSingleCell) value = isValueIrrelevant ? "any" : cells.subarray(index, end).join();
@@ -150,7 +154,7 @@ export class JepsenReader {
     const { shape, formOf } = this.#map;
     const entry = entryOf(shape, shape.isClient ? this.#map.process : null, this.#forms.place, formOf);
     const { type, process, key } = entry;
-    if (fieldIn(entry, "minos/verdict") !== null) this.#ofRun = { isRunNotValid: true };
+    if (fieldIn(entry, "minos/verdict") !== null) this.#runVerdict = { isRunNotValid: true };
     if (process === null) {
       if ((stepsOfEntry(entry) ?? []).length === 0) return;
       throw new MalformedHistory("the :process of a transaction must be an integer");

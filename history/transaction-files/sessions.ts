@@ -13,7 +13,9 @@ import { Places } from "./places.js";
 type DescribePlace = (place: number, session: number) => string;
 
 export class Sessions {
+  /** Turns keys and values into atoms, the integers that `add` takes; see transactions/interning.ts. */
   readonly atoms: Atoms;
+  /** The atom of what each register holds at first. */
   readonly initial: Atom;
   /** By transaction: its outcome. A reader may change it until `finish`. */
   readonly outcomes: Outcome[] = [];
@@ -65,6 +67,7 @@ export class Sessions {
     this.#size += 4;
   }
 
+  /** The atom of an integer of any size. */
   integer(value: bigint): Atom {
     return this.atoms.of(integerOf(String(value)));
   }
@@ -93,6 +96,7 @@ export class Sessions {
   #build(transaction: number, session: number): void {
     const builder = this.#builder;
     const cells = this.#cells;
+    // The formats have no clock, so each transaction gets two made-up times that only keep the order of its session.
     const number = builder.call(session, 2 * transaction + 1);
     builder.complete(number, this.outcomes[transaction] ?? "info", 2 * transaction + 2);
     // If transactions were left out, this one has a smaller number in the history than here.
@@ -112,7 +116,10 @@ export class Sessions {
   }
 }
 
-/** Made outside of `Sessions`, because a closure in there would keep its tables alive. */
+/**
+ * Returns the function that says where a transaction stands in its file. It is made outside of `Sessions`, because a
+ * closure in there would keep all tables of that class in memory.
+ */
 function placeNames(places: Places, describe: DescribePlace): (transaction: number) => string {
   return (transaction) => describe(...places.at(transaction));
 }

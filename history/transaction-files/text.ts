@@ -35,8 +35,9 @@ export function readPlume(source: Source, sessions: Sessions): void {
     const name = text.skip(",").integer();
     text.skip(")");
 
-    // Most files number the transactions of all sessions together, and the lookup is fastest by that number alone. The
-    // session becomes part of the name only if another session has used the same number.
+    // `transactions` numbers pairs of a session and a name. In most files each name is unique, and the lookup is
+    // fastest with the same session for all, so `nullAtom` is tried first. The real session is used only if another
+    // session has taken that name.
     let transaction = transactions.of(nullAtom, name);
     if (transaction < sessions.outcomes.length && sessions.sessionOf(transaction) !== session)
       transaction = transactions.of(session, name);
@@ -102,6 +103,7 @@ class Cursor {
     return isWrite;
   }
 
+  /** Reads an integer, and returns its atom: the 32-bit number that stands for it (see transactions/interning.ts). */
   integer(): Atom {
     const bytes = this.#bytes;
     const signLength = this.#peek() === ascii.minus ? 1 : 0;
@@ -112,7 +114,7 @@ class Cursor {
       value = (10 * value + byte - ascii.zero) | 0;
     if (offset === from + signLength || offset > from + 20) throw this.#unexpected();
     this.#nextByte = offset;
-    // Up to nine digits are their own atom.
+    // An integer of up to nine digits without a sign is its own atom, and needs no bigint.
     return signLength === 0 && offset <= from + 9
       ? value
       : this.sessions.integer(BigInt(bytes.toString("latin1", from, offset)));

@@ -13,7 +13,10 @@ export function repeats([action, key, value, version]: MicroOperation, answer: M
   return isSameJson(value, answer[2]) && isSameJson(version ?? answer[3] ?? null, answer[3] ?? version ?? null);
 }
 
-/** Whether `candidate` has a write or an answered read that `steps` lack. A mere copy of the request has none. */
+/**
+ * Whether `candidate`, a list of steps in some further field of an event, says more than the event's own `steps`: it
+ * has a write or an answered read that they lack, or they are empty. A mere copy of the request does not say more.
+ */
 export function hasStepsBeyond(candidate: readonly MicroOperation[], steps: readonly MicroOperation[]): boolean {
   const known = new Set(steps.map((step) => canonical(step.slice(0, 3))));
   return candidate.some(

@@ -6,6 +6,8 @@
 //   builder.step(["append", "x", 1]);
 //   builder.step(["r", "x", [1]]);
 //   const history = builder.finish("nanoseconds");
+//
+// Some methods take keys and values as atoms, the integers that `builder.atoms` gives them; see interning.ts.
 import { asWritten } from "../canonical.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue, Outcome } from "../operation.js";
@@ -26,8 +28,9 @@ export interface BuildOptions {
 type StepColumns = Pick<TransactionHistory, "firstStep" | "isWrite" | "key" | "firstValue" | "values">;
 
 /**
- * `call` each transaction in the order of calls. `complete` each one once, in any order, and give
- * its steps right after that. Methods throw MalformedHistory, without a place.
+ * Begin the transactions with `call`, in the order of their calls. End each one once with `complete`, in any order, and
+ * add its steps right after that. The methods throw MalformedHistory without a line and a column, which the caller
+ * adds.
  */
 export class TransactionHistoryBuilder {
   readonly atoms = new Atoms();
@@ -41,6 +44,7 @@ export class TransactionHistoryBuilder {
   readonly #distinctValues = new Numbering();
   readonly #versions = new Versions();
 
+  // The fields from here on grow into the columns of the same names in `TransactionHistory`.
   #count = 0;
   #process = new Float64Array(8);
   #outcome = new Uint8Array(8);
@@ -50,7 +54,7 @@ export class TransactionHistoryBuilder {
   #completion = new Int32Array(8);
   #completed = 0;
   #firstStep = new Int32Array(8);
-  /** Whether the latest completion is `ok`. The reads of other transactions are dropped. */
+  /** Whether the latest completion is `ok`. The reads of a failed or indeterminate transaction are dropped. */
   #keepsReads = true;
 
   #stepCount = 0;
@@ -105,6 +109,7 @@ export class TransactionHistoryBuilder {
     if (version !== undefined) this.setVersion(version);
   }
 
+  /** An append if `model` is "list-append", and else a write of a register. */
   write(model: TransactionModel, key: Atom, value: Atom): void {
     this.expect(model);
     this.#addValue(this.#addStep(1, key), value);
@@ -119,7 +124,7 @@ export class TransactionHistoryBuilder {
       if (this.#model === null) this.#decidingRead = value;
       this.#model = "rw-register";
     }
-    // Before the first write, only the initial value tells that null is an empty list.
+    // A read of null fits both models. If the model is still open, an initial value of `[]` settles it as lists.
     else if (this.#model === null && this.#initial === this.atoms.of([])) this.#model = "list-append";
 
     const keyNumber = this.#addStep(0, key);

@@ -1,7 +1,7 @@
 // Gives numbers to the keys and values of transactions, so that a history fits into typed arrays.
 //
 // That takes two stages. `Atoms` turns any JSON value into an integer, its atom, so that equal values have equal atoms.
-// `Numbering` then counts the atoms that occur from 0 up, so that they can serve as indices.
+// `Numbering` then gives the atoms that occur the numbers 0, 1, 2 and so on, so that they can serve as indices.
 import { canonical } from "../canonical.js";
 import type { JsonValue } from "../operation.js";
 import { withMoreCapacity } from "./column.js";
@@ -18,6 +18,7 @@ export class Atoms {
   /** The atoms of lists and objects, by their canonical JSON. */
   readonly #objects = new Map<JsonValue, Atom>();
 
+  /** The atom of a value. A new value that is no small integer gets the next negative number. */
   of(value: JsonValue): Atom {
     if (typeof value === "number" && (value & 0x7fffffff) === value) return value | 0;
     const isObject = typeof value === "object" && value !== null;

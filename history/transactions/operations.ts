@@ -42,7 +42,8 @@ export function transactionsOf(operations: readonly Operation[], options: Operat
 
   const sorted = operations.toSorted((left, right) => left.callNs - right.callNs);
   const steps = sorted.map((operation) => withLocation(operation, () => recordedSteps(operation)));
-  // A read of a list does not tell the model, because a register may hold a list.
+  // A read of a list does not tell the model, because a register may hold a list. So the first write settles the model
+  // before the builder gets any step.
   const model =
     options.model ?? modelOfSteps(steps.find((ofTransaction) => modelOfSteps(ofTransaction) !== null) ?? []);
   if (model !== null) builder.expect(model);
@@ -68,7 +69,8 @@ export function transactionsOf(operations: readonly Operation[], options: Operat
   const events = sorted.map(({ callEvent, returnEvent }) => returnEvent ?? callEvent);
   const history = builder.finish(time, placeOf && ((transaction) => `line ${placeOf(events[transaction] ?? 0).line}`));
 
-  // A write of null may stand for a value that the client chose later.
+  // In an indeterminate transaction, a write of null may stand for a value that the client chose later. A read of that
+  // value would look like a bug, so `requireWriters` refuses the history if there is such a read.
   const withOpenWrite = sorted.find(
     ({ outcome }, index) =>
       outcome === "info" && steps[index]?.some(([action, , value]) => action !== "r" && value === null),
@@ -85,7 +87,7 @@ function recordedSteps({ function: name, input, output, outcome }: Operation): r
   const answered = microOperationsIn(output);
   if (answered.length !== called.length || !called.every((step, index) => repeats(step, answered[index])))
     throw new MalformedHistory("its answer has other steps than its call");
-  // A write may have its version in the call.
+  // If the answer gives a write no version, the step of the call is used, which may have one.
   return answered.map((step, index) => (step[0] === "w" && step.length === 3 ? (called[index] ?? step) : step));
 }
 

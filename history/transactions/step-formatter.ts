@@ -8,7 +8,8 @@ const maxElements = 4;
 /** Returns functions that format steps. `valueText` formats one value, and may shorten it. */
 export function stepFormatter(valueText: (value: JsonValue) => string) {
   /**
-   * `x` or `key 7`. A key that could pass for a value, or for a word of the sentence such as "a", gets the word "key".
+   * `x` or `key 7`. Keywords and short names such as `x` or `k12` stand alone. Any other key could pass for a value, or
+   * for a word of the sentence such as "a", and so gets the word "key" before it.
    */
   const keyText = (key: JsonValue): string => {
     if (typeof key === "string" && /^:?(?:[b-z]|[a-z]{1,12}\d{1,12})$/.test(key)) return key;

@@ -3,6 +3,7 @@
 import type { JsonValue } from "../operation.js";
 import type { TransactionModel, Version } from "./micro-operation.js";
 
+/** The numbers in the column `outcome`. Each is also the index of its outcome in `outcomes`. */
 export const outcomeCodes = { ok: 0, fail: 1, info: 2 } as const;
 
 /**
@@ -22,8 +23,8 @@ export interface TransactionHistory {
   /** The number of transactions. */
   readonly count: number;
   /**
-   * By transaction: its client. A client's transactions are in order, but an `info` may take effect after its later
-   * ones.
+   * By transaction: its client. A client runs one transaction after another. But a transaction with the outcome `info`
+   * may take effect even after later transactions of the same client.
    */
   readonly process: Float64Array;
   /** By transaction: one of `outcomeCodes`. */
@@ -47,7 +48,10 @@ export interface TransactionHistory {
 
   readonly keyCount: number;
   readonly valueCount: number;
-  /** By value: a number in the order of the database's versions, or NaN. Null without versions. */
+  /**
+   * By value: a number that is larger for a value with a later version in the database, or NaN for a value without a
+   * version. Null if the history has no versions at all.
+   */
   readonly version: Float64Array | null;
   /** What a register holds before its first write. */
   readonly initial: JsonValue;

@@ -15,12 +15,11 @@ export class Versions {
   readonly #digits: (string | undefined)[] = [];
 
   /**
-   * Gives a version to the value with this number. Throws MalformedHistory, without a place, if it has another one
-   * already.
+   * Gives a version to the value with this number. Throws MalformedHistory if the value already has another version.
    */
   set(value: number, version: Version): void {
     const digits = typeof version === "number" ? undefined : exactNumber(digitsOf(version) ?? "");
-    const rounded = this.#roundedUpTo(value);
+    const rounded = this.#roundedWithRoomFor(value);
     const known = rounded[value] ?? NaN;
     if (!Number.isNaN(known) && (known !== version || this.#digits[value] !== undefined)) {
       const oldDigits = this.#exactDigitsOf(value);
@@ -35,7 +34,7 @@ export class Versions {
 
   finish(valueCount: number): Pick<TransactionHistory, "version" | "versionAt"> {
     if (this.#rounded === null) return { version: null, versionAt: () => null };
-    const rounded = this.#roundedUpTo(valueCount).subarray(0, valueCount);
+    const rounded = this.#roundedWithRoomFor(valueCount).subarray(0, valueCount);
     return {
       version: this.#digits.length === 0 ? rounded : this.#ranks(rounded),
       versionAt: (value) => {
@@ -48,12 +47,13 @@ export class Versions {
   }
 
   /**
-   * By value: the rank of its version. Rounding keeps the order, so only versions with the same double need their
-   * digits.
+   * By value: the position of its version among all versions in ascending order. Equal versions get the same rank.
+   * Rounding keeps the order, so the exact digits are compared only for versions that round to the same double.
    */
   #ranks(rounded: Float64Array): Float64Array {
     const compare = (one: number, other: number): number =>
-      (rounded[one] ?? 0) - (rounded[other] ?? 0) || compareNear(this.#exactDigitsOf(one), this.#exactDigitsOf(other));
+      (rounded[one] ?? 0) - (rounded[other] ?? 0) ||
+      compareDigits(this.#exactDigitsOf(one), this.#exactDigitsOf(other));
     const numbered = [...rounded.keys()].filter((value) => !Number.isNaN(rounded[value])).sort(compare);
     const ranks = new Float64Array(rounded.length).fill(NaN);
     for (const [index, value] of numbered.entries()) {
@@ -68,7 +68,7 @@ export class Versions {
   }
 
   /** Returns `#rounded`, grown so that it has room for this value. */
-  #roundedUpTo(value: number): Float64Array {
+  #roundedWithRoomFor(value: number): Float64Array {
     let rounded = this.#rounded ?? new Float64Array(8).fill(NaN);
     while (rounded.length <= value) rounded = withMoreCapacity(rounded).fill(NaN, rounded.length);
     this.#rounded = rounded;
@@ -77,7 +77,7 @@ export class Versions {
 }
 
 /** Compares two results of `exactNumber` that have the same sign. */
-function compareNear(one: string, other: string): number {
+function compareDigits(one: string, other: string): number {
   const wholeDigits = (text: string): number => `${text}.`.indexOf(".");
   const bySize = wholeDigits(one) - wholeDigits(other) || Number(one > other) - Number(one < other);
   return one.startsWith("-") ? -bySize : bySize;

@@ -21,7 +21,7 @@ import {
 import type { CycleShape, Precedence } from "./levels.js";
 import { PathFinder, type Hop, type PathRule } from "./paths.js";
 
-/** The search keeps this many cycles of any length, and then only shorter ones. */
+/** The search collects this many cycles of any length. After that, it looks only for one shorter than all so far. */
 const cyclesOfAnyLength = 12;
 /** The number of vertices that the search may visit after it has found its first cycle. */
 const furtherWork = 100_000;
@@ -29,6 +29,7 @@ const furtherWork = 100_000;
 /** Where cycles may begin, and which vertices a cycle from `start` may pass. */
 interface Region {
   readonly isStart: (transaction: number) => boolean;
+  /** `isAfterRw` says that the path may take no rw edge next; see paths.ts. */
   readonly admits: (start: number, vertex: number, isAfterRw: boolean) => boolean;
 }
 
@@ -40,20 +41,25 @@ export function workBudget(configurations: number): Budget {
   return new Budget({ configurations }, zero, zero);
 }
 
+/** Finds the cycles of one graph, and caches them. */
 export class CycleFinder {
+  /** By the mask of the kinds of edges (see `kinds`). */
   readonly #components = new Map<number, Components>();
+  /** By shape and precedence. */
   readonly #found = new Map<string, readonly Hop[][]>();
   #paths: PathFinder | null = null;
 
-  /** `firstRwHelper` is the first of the helper vertices that continue rw edges; see `splitGraph`. */
+  /** The vertices from `firstRwHelper` on are the helpers (see graph.ts) to which rw edges lead. */
   constructor(
     private readonly graph: Graph,
     private readonly firstRwHelper: number,
   ) {}
 
   /**
-   * Returns cycles of the shape. The list is empty only if there is none, or if G-single is asked and there is a G1c.
-   * Only G-single can take more than linear time until the first cycle, which `budget` limits.
+   * Returns some cycles of the shape, with the edges of session order and real time that `precedence` allows.
+   * An empty list means that there is none, with one exception: the search for G-single needs a graph without G1c
+   * cycles, and finds nothing in any other. `budget` limits the search for the first cycle, which takes more than
+   * linear time only for G-single.
    */
   find(shape: CycleShape, precedence: Precedence, budget: Budget): readonly Hop[][] {
     return getOrCreate(this.#found, `${shape} ${precedence}`, () =>
@@ -111,14 +117,17 @@ export class CycleFinder {
   #regionOf(shape: CycleShape, mask: number): Region {
     if (shape === "G-single") return regionOfSingles(this.graph, mask);
     if (shape !== "G-nonadjacent") return { isStart: () => true, admits: () => true };
+
+    // A transaction lies on a G-nonadjacent cycle only if its snapshot lies on a cycle of the split graph.
     const { componentOf } = componentsOf(splitGraph(this.graph, mask, this.firstRwHelper));
     return { isStart: (transaction) => componentOf[2 * transaction] !== -1, admits: () => true };
   }
 }
 
 /**
- * Orders the graph without its rw edges. The one rw edge of a cycle then points backwards, from a
- * reader to a writer, and the rest of the cycle lies between the two.
+ * The region for cycles with a single rw edge. The graph is sorted topologically without its rw edges. The one rw edge
+ * of a cycle must then point backwards, from a reader to a writer, and the rest of the cycle lies between the two. So
+ * a search starts only at such a writer, and goes no further than its last reader.
  */
 function regionOfSingles(graph: Graph, mask: number): Region {
   const { firstHelper, vertexCount, firstEdge, nextEdge, target, kind } = graph;
@@ -144,8 +153,8 @@ function regionOfSingles(graph: Graph, mask: number): Region {
 }
 
 /**
- * Returns the first simple cycle within a closed walk. A walk may pass a transaction twice in order to separate two
- * rw edges, and that detour is a cycle itself.
+ * Returns the first simple cycle within a closed walk. The search for G-nonadjacent may return a walk that passes a
+ * transaction twice, because the detour keeps two rw edges apart. That detour is a cycle itself, and is returned.
  */
 function firstLoopOf(walk: readonly Hop[]): readonly Hop[] {
   const hopLeaving = new Map<number, number>();
@@ -156,7 +165,10 @@ function firstLoopOf(walk: readonly Hop[]): readonly Hop[] {
   return walk;
 }
 
-/** Replaces each run of a cycle's edges of the kind `process` by one edge. */
+/**
+ * Replaces consecutive edges of session order in a cycle by one edge. `process` is the `kind` that such edges have,
+ * which differs between a `Hop` and an `Edge`.
+ */
 export function joinSessions<Link extends { readonly to: number; readonly kind: unknown }>(
   cycle: readonly Link[],
   process: Link["kind"],

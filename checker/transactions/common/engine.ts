@@ -26,22 +26,32 @@ export interface Cycle {
   /** Each edge begins where the one before it ends. */
   readonly edges: readonly Edge[];
   /**
-   * Further steps without which the cycle does not follow. The explanation itself adds the write of
-   * each register value that is read, and a read that shows each `info` transaction.
+   * Further steps that the proof needs besides those of the edges. Two kinds need not be listed, because
+   * explain/counterexample.ts adds them: the write of each register value that is read, and for each indeterminate
+   * transaction a read that shows that it committed.
    */
   readonly support: readonly number[];
   /** True if the cycle assumes one of several possible orders of writes. `support` shows that the others fail too. */
   readonly assumesOrder?: boolean;
-  /** Whether the assumed order of writes follows from session order or real time, even if no edge is of that kind. */
+  /**
+   * What the assumed order of writes relies on: session order, real time, or neither. The cycle may need that even if
+   * none of its edges is of that kind.
+   */
   readonly precedence?: Precedence;
 }
 
 export type Answer =
-  /** The level holds. `order` lists the committed transactions, so that the independent verifier can replay them. */
+  /**
+   * The level holds. `order` lists the committed transactions, so that the independent verifier can replay them.
+   * It may be null for a session guarantee, which needs no single order.
+   */
   | { readonly holds: true; readonly order: Int32Array | null }
   /** The level is broken. `cycles` returns at least one cycle, limits its own work, and does not throw. */
   | { readonly holds: false; readonly cycles: () => readonly Cycle[] }
-  /** `reason` is a clause, such as "the order of 12 pairs of writes stayed open". */
+  /**
+   * The engine cannot tell. `reason` is a clause, such as "the order of 12 pairs of writes stayed open". With the
+   * `code`, the history lacks what the level needs. Without it, the budget ran out.
+   */
   | { readonly holds: "unknown"; readonly reason: string; readonly code?: "not-applicable" };
 
 /** Judges one level of one history, apart from the anomalies of flaws.ts. May throw BudgetExhausted. */

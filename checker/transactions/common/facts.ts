@@ -8,7 +8,8 @@ import { outcomeCodes, type TransactionHistory } from "../../../history/index.js
 import type { Flaw, FlawName } from "./flaws.js";
 
 /**
- * What a step is within its transaction. Only external and repeated reads and final writes concern other transactions.
+ * What a step is within its transaction. The dependencies between transactions follow from the external and repeated
+ * reads, and from the final writes.
  */
 export const roles = {
   /** A read of a key after an own write of it. */
@@ -66,7 +67,7 @@ export function emptyColumn(length: number): Int32Array {
 }
 
 class FactFinder {
-  /** By step. */
+  /** By step: the number of its transaction. */
   readonly transactionOf: Int32Array;
   /** By step: one of `roles`. */
   readonly role: Uint8Array;
@@ -77,11 +78,12 @@ class FactFinder {
   /** By transaction: 1 for `ok`, and for an `info` of which a read shows a write. */
   readonly committed: Uint8Array;
   /**
-   * By committed transaction: the client's last transaction that was acknowledged before it. An `info` may take
-   * effect after the client's later transactions, so several transactions may have the same predecessor.
+   * By committed transaction: the latest earlier transaction of the same client whose outcome is `ok`. An `info` is no
+   * predecessor, because it may take effect after the client's later transactions. So an `info` and the transaction
+   * after it have the same predecessor.
    */
   readonly previousInSession: Int32Array;
-  /** By key of a list: its longest read. */
+  /** By key of a list: the step of the read that returned the most elements. */
   readonly longestRead: Int32Array;
   /** The first flaw of each name. */
   readonly flaws: Flaw[] = [];
@@ -94,7 +96,7 @@ class FactFinder {
   /** By key: the latest write and the latest read so far, which may belong to an earlier transaction. */
   readonly #lastWrite: Int32Array;
   readonly #lastRead: Int32Array;
-  /** By key: the last value of another transaction that `#lastRead` shows. */
+  /** By key: the value that the read in `#lastRead` returned. For a list: the last element before any own appends. */
   readonly #lastSeen: Int32Array;
   /** By element: its position in the list. */
   readonly #position: Int32Array;
@@ -127,6 +129,7 @@ class FactFinder {
     this.previousInSession = sessionsOf(history, this.committed);
   }
 
+  /** Fills `transactionOf`, `writeOf`, `#ownWriteBefore` and the roles of the writes for one transaction. */
   #indexWrites(transaction: number): void {
     const { firstStep, isWrite, key, firstValue, values } = this.history;
     const first = firstStep[transaction] ?? 0;
@@ -147,6 +150,7 @@ class FactFinder {
     }
   }
 
+  /** Checks the reads of one transaction. Only an `ok` transaction has reads. */
   #checkReads(transaction: number): void {
     const { firstStep, isWrite, key, outcome } = this.history;
     if (outcome[transaction] !== outcomeCodes.ok) return;
@@ -158,6 +162,7 @@ class FactFinder {
     for (let step = first; step < end; step++) if (isWrite[step] === 0) this.#checkRead(step, first);
   }
 
+  /** Checks one read. `firstStep` is the first step of its transaction, so a smaller step belongs to another one. */
   #checkRead(read: number, firstStep: number): void {
     const key = this.history.key[read] ?? 0;
     const finalWrite = this.#lastWrite[key] ?? -1;
@@ -181,6 +186,7 @@ class FactFinder {
         this.#checkUpdate(read, seen < 0 ? this.history.valueCount + key : seen);
     }
 
+    // Two reads of a key in one transaction must show the same writes of other transactions.
     const before = this.#lastSeen[key] ?? -1;
     if (earlier >= firstStep && before !== seen) {
       const hasShrunk = seen < 0 || (this.#position[seen] ?? 0) < (this.#position[before] ?? 0);
@@ -191,7 +197,10 @@ class FactFinder {
     this.#lastSeen[key] = seen;
   }
 
-  /** Compares a list with the longest so far. Only the elements beyond that need a closer look. */
+  /**
+   * Compares a read of a list with the longest read of its key so far. One must be a prefix of the other. The elements
+   * of the common prefix have been checked before, so only the further ones are checked here.
+   */
   #checkList(read: number, key: number): void {
     const { firstValue, values } = this.history;
     const longest = this.longestRead[key] ?? -1;
@@ -220,6 +229,7 @@ class FactFinder {
       if (this.#showsBefore(start, index, element)) this.#addFlaw("duplicate append", read, write);
       else this.#position[element] = index;
 
+      // If the writer appended to this key before in the same transaction, that element must come earlier in the list.
       if (write < 0 || this.committed[this.transactionOf[write] ?? 0] === 0) continue;
       const before = this.#ownWriteBefore[write] ?? -1;
       if (before >= 0 && !this.#showsBefore(start, index, lastValueOf(this.history, before)))
@@ -237,7 +247,10 @@ class FactFinder {
     return position >= 0 && position < index && this.history.values[start + position] === element;
   }
 
-  /** Checks that a value was written by a transaction that did not fail. Returns the step that wrote it, or -1. */
+  /**
+   * Checks that a value was written by a transaction that did not fail, and marks that transaction as committed.
+   * Returns the step that wrote the value, or -1.
+   */
   #checkValue(read: number, value: number): number {
     const write = this.writeOf[value] ?? -1;
     if (this.firstReadOf[value] !== -1) return write;
@@ -259,7 +272,10 @@ class FactFinder {
     }
   }
 
-  /** A read must end with the transaction's own writes. Returns the element before those. */
+  /**
+   * Checks a read after an own write. A register must return that write, and a list must end with all own appends so
+   * far. Returns the element of the list before those appends, or -1.
+   */
   #checkOwnWrites(read: number): number {
     const { firstValue, values } = this.history;
     const start = firstValue[read] ?? 0;
@@ -275,7 +291,10 @@ class FactFinder {
     return index < start ? -1 : (values[index] ?? -1);
   }
 
-  /** Notes the read of a transaction that goes on to overwrite `version`. Only one transaction may do so. */
+  /**
+   * Notes the read of a transaction that goes on to overwrite what it has read. `version` is an index of
+   * `#updatingRead`. A second transaction that overwrites the same version is a lost update.
+   */
   #checkUpdate(read: number, version: number): void {
     const rivalRead = this.#updatingRead[version] ?? -1;
     if (rivalRead >= 0)

@@ -13,6 +13,7 @@ import type { CycleShape, Precedence } from "./levels.js";
  * A `continuation` edge leaves a helper, and counts as part of the edge that led to the helper.
  */
 export const kinds = { ww: 1, wr: 2, rw: 4, process: 8, realtime: 16, continuation: 32 } as const;
+/** The mask with the bits of all `kinds`. */
 export const allKinds = 63;
 
 /** The mask of the kinds of edges that cycles of this shape and precedence may have. */
@@ -105,6 +106,7 @@ export function addRealTime(graph: Pick<Graph, "add">, { history, committed }: F
   for (let call = 0, returned = 0; call < calls.length; call++) {
     const called = calls[call] ?? 0;
     const before = returned;
+    // The transactions that returned since the previous call, and before this one, lead to a new moment.
     while (returned < returns.length && (returnNs[returns[returned] ?? 0] ?? 0) < (callNs[called] ?? 0))
       graph.add(returns[returned++] ?? 0, moment + 1, kinds.realtime);
     if (returned > before) {
@@ -124,9 +126,10 @@ function indicesOf(column: Uint8Array, wanted: number, count: number): Int32Arra
 }
 
 /**
- * Splits each transaction t into its snapshot 2t and its commit 2t + 1. The cycles of the result
- * are those without two rw edges in a row (Zhang and others, "Viper", 2023). Helpers stay single,
- * and those from `firstRwHelper` on must be the ones that continue rw edges.
+ * Makes the graph for snapshot isolation, from the edges whose kinds are in `mask`. Each transaction t is split into
+ * its snapshot, the vertex 2t, and its commit, 2t + 1. The result has a cycle exactly if the original has one without
+ * two rw edges in a row (Zhang and others, "Viper", 2023). Helpers are not split. The helpers from `firstRwHelper` on
+ * must be those to which rw edges lead.
  */
 export function splitGraph(graph: Graph, mask: number, firstRwHelper: number): Graph {
   const { firstHelper: count, vertexCount, firstEdge, nextEdge, target, kind } = graph;
@@ -159,6 +162,8 @@ export function topologicalOrder(graph: Graph, mask = allKinds): Int32Array | nu
   for (let helper = firstHelper; helper < vertexCount; helper++)
     if (predecessorsLeft[helper] === 0) order[length++] = helper;
 
+  // `reached` walks through the transactions by number. A transaction whose predecessors are done waits until `reached`
+  // has come to it, which keeps the order close to the numbers. The first `done` vertices of `order` have been removed.
   for (let reached = 0, done = 0; reached < firstHelper; reached++) {
     if (predecessorsLeft[reached] === 0) order[length++] = reached;
     while (done < length) {
@@ -190,7 +195,10 @@ export function positionsIn(order: Int32Array): Int32Array {
   return positions;
 }
 
-/** Moves some vertices behind the others, within the positions from `first` to `last` of an order. */
+/**
+ * Within the positions from `first` to `last` of `order`, moves the vertices for which `isMoved` holds behind the
+ * others. Both groups keep their order. `position` is the result of `positionsIn` for `order`, and is updated too.
+ */
 export function moveToEnd(
   order: Int32Array,
   position: Int32Array,
@@ -220,13 +228,17 @@ export interface Components {
   readonly componentOf: Int32Array;
   /** By component: the number of its vertices. */
   readonly sizes: readonly number[];
-  /** By visited vertex: a number that is equal within a component, and falls along each edge between components. */
+  /**
+   * By visited vertex: a number that all vertices of one component share. An edge between two components leads to a
+   * smaller number, so descending ranks are a topological order of the components.
+   */
   readonly rank: Int32Array;
 }
 
 /**
  * Finds the strongly connected components that have a cycle (Tarjan, 1972).
- * `within` are the components for a mask with more kinds. The search skips the vertices that are in none of them.
+ * Only edges whose kinds are in `mask` count. To save time, `within` may give the components for a mask with more
+ * kinds: a vertex that is on no cycle there is on none here, and is skipped.
  */
 export function componentsOf(graph: Graph, mask = allKinds, within?: Components): Components {
   const { vertexCount, nextEdge, target, kind } = graph;
@@ -247,6 +259,7 @@ export function componentsOf(graph: Graph, mask = allKinds, within?: Components)
     if (lowest[root] === 0 && within?.componentOf[root] !== -1) path.push(root);
     while (path.length > 0) {
       const vertex = path[path.length - 1] ?? 0;
+      // On the first visit, the vertex is pushed, and its low-link is its own height, which `push` returns.
       let low = lowest[vertex] || stack.push(vertex);
       let edge = unexplored[vertex] ?? -1;
       for (; edge >= 0; edge = nextEdge[edge] ?? -1) {
@@ -257,8 +270,12 @@ export function componentsOf(graph: Graph, mask = allKinds, within?: Components)
       }
       lowest[vertex] = low;
       unexplored[vertex] = edge;
+
+      // Descend along an edge to an unvisited vertex. If there is none, the vertex is finished. If its low-link is
+      // still its own height, it is the root of a component, which consists of all vertices from it up on the stack.
       if (edge >= 0) path.push(target[edge] ?? 0);
       else if (path.pop() === stack[low - 1]) {
+        // A component of one vertex has no cycle, and gets no number.
         const component = stack.length > low ? sizes.push(stack.length - low + 1) - 1 : -1;
         rank += 1;
         while (stack.length >= low) {

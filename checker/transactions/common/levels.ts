@@ -3,12 +3,13 @@
 import { isolationLevels, type IsolationLevel } from "../../common/isolation.js";
 
 /**
- * Sets of cycles, each of which includes those before it.
- * - `G0`: without wr and rw edges.
- * - `G1c`: without rw edges.
- * - `G-single`: with at most one rw edge.
- * - `G-nonadjacent`: without two rw edges in a row.
- * - `G2-item`: all.
+ * Sets of cycles, each of which includes those before it. A cycle has dependencies of the kinds write-write (ww),
+ * write-read (wr) and read-write (rw).
+ * - `G0`: the cycles without wr and rw edges.
+ * - `G1c`: the cycles without rw edges.
+ * - `G-single`: the cycles with at most one rw edge.
+ * - `G-nonadjacent`: the cycles without two rw edges in a row.
+ * - `G2-item`: all cycles.
  */
 export const cycleShapes = ["G0", "G1c", "G-single", "G-nonadjacent", "G2-item"] as const;
 export type CycleShape = (typeof cycleShapes)[number];
@@ -85,12 +86,15 @@ export const levelRules: Readonly<Record<IsolationLevel, LevelRule>> = {
   "writes-follow-reads": sessionGuarantee,
 };
 
-/** Whether an unknown order of writes takes a search. That is so from parallel snapshot isolation up. */
+/**
+ * Whether deciding the level takes a search if the history does not show the order of writes. That is so for parallel
+ * snapshot isolation, snapshot isolation and all stronger levels.
+ */
 export function needsSearch({ forbids }: Pick<LevelRule, "forbids">): boolean {
   return forbids === "G-single" || forbids === "G-nonadjacent" || forbids === "G2-item";
 }
 
-/** No level comes after a strictly weaker one. */
+/** All levels, in an order in which each comes before the levels that are strictly weaker than it. */
 export const strongestFirst = Object.keys(levelRules) as readonly IsolationLevel[];
 
 /** By level: all levels that it implies, directly or not. */

@@ -8,7 +8,8 @@ import { kinds, type Graph } from "./graph.js";
 import type { CycleShape } from "./levels.js";
 
 /**
- * A dependency of one transaction on another, perhaps through helper vertices. `edge` is its first edge in the graph.
+ * One step of a path, from one transaction to the next. It may pass helper vertices, which stand for no transaction
+ * (see graph.ts). `edge` is the number of its first edge in the graph, and `kind` is that edge's bit from `kinds`.
  */
 export interface Hop {
   readonly from: number;
@@ -22,24 +23,27 @@ export interface PathRule {
   readonly shape: CycleShape;
   /** The kinds of edges that the path may take. */
   readonly mask: number;
-  /** Whether a path may pass this vertex. */
+  /** Whether a path may pass this vertex. `isAfterRw` says that it could take no rw edge from there. */
   readonly admits: (vertex: number, isAfterRw: boolean) => boolean;
 }
 
 export class PathFinder {
   /** By state: the number of the last search that reached it, and the state and the edge by which it came. */
-  readonly #search: Int32Array;
+  readonly #lastSearch: Int32Array;
   readonly #previous: Int32Array;
   readonly #edge: Int32Array;
   #searches = 0;
 
   constructor(private readonly graph: Graph) {
-    this.#search = new Int32Array(2 * graph.vertexCount);
+    this.#lastSearch = new Int32Array(2 * graph.vertexCount);
     this.#previous = new Int32Array(2 * graph.vertexCount);
     this.#edge = new Int32Array(2 * graph.vertexCount);
   }
 
-  /** Finds a path of at most `maxHops` hops, or returns null. A run of process edges counts as one hop. */
+  /**
+   * Finds a path of at most `maxHops` hops, or returns null. Consecutive edges of session order count as one hop for
+   * that limit, because an explanation shows them as one.
+   */
   find(
     start: number,
     goal: number,
@@ -52,7 +56,7 @@ export class PathFinder {
     const forbiddingKind = shape === "G2-item" ? 0 : kinds.rw;
     const keepingKinds = shape === "G-single" ? mask : kinds.continuation;
     const search = ++this.#searches;
-    this.#search[2 * start] = search;
+    this.#lastSearch[2 * start] = search;
 
     let frontier = [2 * start];
     for (let length = 1; length <= maxHops && frontier.length > 0; length++) {
@@ -64,11 +68,14 @@ export class PathFinder {
           if (bit === 0 || (bit === kinds.rw && state % 2 === 1)) continue;
           const to = target[edge] ?? 0;
           const isAfterRw = bit === forbiddingKind || (state % 2 === 1 && (bit & keepingKinds) !== 0);
+          // The goal ends a cycle. For G-nonadjacent it must not be entered by an rw edge, since the first may be one
+          // too.
           if (to === goal && !(isAfterRw && shape === "G-nonadjacent")) return this.#trace(start, state, edge);
 
           const next = 2 * to + Number(isAfterRw);
-          if (this.#search[next] === search || this.#search[2 * to] === search || !admits(to, isAfterRw)) continue;
-          this.#search[next] = search;
+          if (this.#lastSearch[next] === search || this.#lastSearch[2 * to] === search || !admits(to, isAfterRw))
+            continue;
+          this.#lastSearch[next] = search;
           this.#previous[next] = state;
           this.#edge[next] = edge;
           // Passing a helper, or going on in a session, does not make the path longer.
@@ -83,9 +90,12 @@ export class PathFinder {
     return null;
   }
 
-  /** Whether the last search came to this vertex. That search must have had the shape G2-item. */
+  /**
+   * Whether the last search came to this vertex. Only the state `2 * vertex` is looked at, so that search must have had
+   * the shape G2-item, which uses no other states.
+   */
   hasReached(vertex: number): boolean {
-    return this.#search[2 * vertex] === this.#searches;
+    return this.#lastSearch[2 * vertex] === this.#searches;
   }
 
   /** Follows the states back from the goal to the start, and returns the hops in forward order. */

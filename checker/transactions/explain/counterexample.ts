@@ -1,4 +1,5 @@
-// Turns a finding (see findings.ts) into the anomaly that the user sees.
+// Turns a finding, which is a flaw or a cycle that breaks a level (see findings.ts), into the anomaly that the user
+// sees.
 //
 // The counterexample has only the transactions and steps that the proof needs. Together they are a small history, and
 // the independent verifier judges that history alone. So a bug in an engine cannot cause a false alarm unnoticed.
@@ -19,6 +20,7 @@ export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
   const describer = new Describer(facts, finding.named);
   const { name, message, edges } = finding.describe(describer);
 
+  // The transactions of the counterexample, in the order of the cycle, each with the steps that the proof needs.
   const steps = groupBy(
     [...neededSteps(facts, finding)].sort((one, other) => one - other),
     (step) => transactionOf[step] ?? 0,
@@ -26,7 +28,7 @@ export function anomalyOf(facts: Facts, finding: Finding): Anomaly {
   const operations = [...new Set([...edges.map(({ from }) => from), ...finding.named, ...steps.keys()])];
   const kept = new Map(operations.map((transaction) => [transaction, steps.get(transaction) ?? []]));
 
-  // The verifier's work is bounded, so the deadline is checked only before it begins.
+  // The verifier cannot be interrupted, but its work is bounded. So it is skipped only if the deadline has passed.
   const verdict = timeLeftMs() > 0 ? verifyCounterexample(history, finding.level, kept) : "not checked";
   if (verdict === "refuted")
     throw new CertificateMismatch(`transactions ${operations.join(", ")} do not break ${finding.level}: ${message}`);
@@ -78,6 +80,7 @@ function neededSteps({ history, transactionOf, writeOf, firstReadOf }: Facts, fi
   const reads = finding.steps.filter((step) => history.isWrite[step] === 0);
   const writes = reads.flatMap((read) => Array.from(valuesOf(history, read), (value) => writeOf[value] ?? -1));
   if (history.model === "rw-register") for (const write of writes) if (write >= 0) steps.add(write);
+  // A transaction needs no further proof of its commit if one of these reads shows one of its kept writes.
   const proved = new Set(writes.filter((write) => steps.has(write)).map((write) => transactionOf[write]));
 
   const firstRead = (write: number): number => firstReadOf[lastValueOf(history, write)] ?? -1;

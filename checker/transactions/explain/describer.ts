@@ -1,5 +1,5 @@
-// The phrases from which the sentences about an anomaly are built. Most methods take the number of a step or of a
-// transaction, and their comments give an example of the text that they return.
+// The phrases from which the sentences about an anomaly are built. Most methods take the number of a transaction, or of
+// a step (one of its reads and writes). Their comments give an example of the text that they return.
 import { stepFormatter } from "../../../history/index.js";
 import { show } from "../../common/values.js";
 import type { Edge } from "../common/engine.js";
@@ -7,7 +7,7 @@ import { lastValueOf, valuesOf, type Facts } from "../common/facts.js";
 
 const { keyText, answerText } = stepFormatter(show);
 
-/** A sentence shows this much of the end of a list. */
+/** A sentence shows this many elements from the end of a list. */
 const lastElements = 4;
 
 export class Describer {
@@ -42,7 +42,7 @@ export class Describer {
     return this.location(this.facts.transactionOf[step] ?? 0);
   }
 
-  /** `client 3 (line 12)`, where the rest of the sentence tells the client's transactions apart. */
+  /** `client 3 (line 12)`. Use it where the rest of the sentence already tells the client's transactions apart. */
   clientWithLocation(transaction: number): string {
     return this.client(transaction) + this.location(transaction);
   }
@@ -61,6 +61,7 @@ export class Describer {
     return this.transaction(this.facts.transactionOf[step] ?? 0);
   }
 
+  /** `x` or `key 7`. */
   key(step: number): string {
     return keyText(this.facts.history.keyAt(this.facts.history.key[step] ?? 0));
   }
@@ -72,14 +73,20 @@ export class Describer {
     return show(value < 0 ? history.initial : history.valueAt(value));
   }
 
+  /** `append of 7`. */
+  writeOfValue(write: number): string {
+    return `${this.writeNoun} of ${this.value(write)}`;
+  }
+
   /** `append of 7 to x`. */
   writePhrase(write: number): string {
-    return `${this.writeNoun} of ${this.value(write)} to ${this.key(write)}`;
+    return `${this.writeOfValue(write)} to ${this.key(write)}`;
   }
 
   /** `client 3's append of 7 to x (line 12)`. */
   writeWithClient(write: number): string {
-    return `${this.client(this.facts.transactionOf[write] ?? 0)}'s ${this.writePhrase(write)}${this.locationOfStep(write)}`;
+    const client = this.client(this.facts.transactionOf[write] ?? 0);
+    return `${client}'s ${this.writePhrase(write)}${this.locationOfStep(write)}`;
   }
 
   /** What a read returned: `empty`, `[1, 2]` or `7`. */
@@ -90,10 +97,20 @@ export class Describer {
     return elements.length === 0 ? "empty" : answerText(elements, elements.slice(-lastElements));
   }
 
-  /** `read x as empty`, `read x without 7` or `read the older value 3 of x`. */
+  /** `read x as [1, 2]`. */
+  readPhrase(read: number): string {
+    return `read ${this.key(read)} as ${this.answer(read)}`;
+  }
+
+  /** For an rw edge: `client 2 missed client 3's append of 7 to x`. */
+  missedWrite({ from, toStep }: Edge): string {
+    return `${this.transaction(from)} missed ${this.writeWithClient(toStep)}`;
+  }
+
+  /** For an rw edge: `read x as empty`, `read x without 7` or `read the older value 3 of x`. */
   staleRead({ fromStep, toStep }: Edge): string {
     const key = this.key(fromStep);
-    if (lastValueOf(this.facts.history, fromStep) < 0) return `read ${key} as ${this.answer(fromStep)}`;
+    if (lastValueOf(this.facts.history, fromStep) < 0) return this.readPhrase(fromStep);
     return this.isList
       ? `read ${key} without ${this.value(toStep)}`
       : `read the older value ${this.value(fromStep)} of ${key}`;
@@ -109,7 +126,7 @@ export class Describer {
     return `${Number(amount.toPrecision(3))} ${unit} ${preposition}`;
   }
 
-  /** What `from` did that puts it before `to`. */
+  /** What the edge's first transaction did that puts it before the second: `read x before client 3 appended 7`. */
   reason(edge: Edge): string {
     const { to, kind, fromStep, toStep } = edge;
     if (kind === "process") return `ended before the same client began transaction ${to}${this.location(to)}`;

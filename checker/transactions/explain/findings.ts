@@ -1,6 +1,7 @@
-// A finding is a flaw or a cycle that breaks some level, before it has been put into words. One bug of a database
-// usually causes many. This file gives each its class, such as G1a or G-single-realtime, ranks them, and chooses the
-// few that are worth showing.
+// A finding is a proof that some level is broken, before it has been put into words. It is either a cycle of
+// dependencies, or a flaw: an anomaly that needs no cycle (see common/flaws.ts). One bug of a database usually causes
+// many findings. This file gives each its class, such as G1a or G-single-realtime, ranks them, and chooses the few that
+// are worth showing.
 import type { AnomalyClass, IsolationLevel } from "../../common/isolation.js";
 import { joinSessions, shapeOf } from "../common/cycles.js";
 import type { Cycle } from "../common/engine.js";
@@ -23,7 +24,10 @@ export interface Finding {
   describe(describer: Describer): Description;
 }
 
-/** Flaws and shapes of cycles by severity. The flaws that break every level are not listed, and so come first. */
+/**
+ * Flaws and shapes of cycles, the worst first. The flaws that break every level are not listed: `indexOf` gives them
+ * -1, which sorts them before all others.
+ */
 const worstFirst = [
   "G0",
   "aborted read",
@@ -53,7 +57,9 @@ export function findingOfCycle(cycle: Cycle, level: IsolationLevel): Finding {
   const edges = joinSessions(cycle.edges, "process");
   const shape = shapeOf(edges);
 
-  // If the cycle is one of several cases, the other cases may need all the precedence that the level has.
+  // A cycle that assumes an order of writes stands for several cycles, one for each possible order. The others may need
+  // session order or real time even if this one does not. Unless the engine says, assume that they need all of the
+  // level's.
   const assumed = cycle.precedence ?? (cycle.assumesOrder === true ? levelRules[level].precedence : "none");
   const isNeeded = (candidate: string): boolean =>
     candidate === assumed || edges.some(({ kind }) => kind === candidate);
@@ -78,21 +84,27 @@ export function findingOfCycle(cycle: Cycle, level: IsolationLevel): Finding {
 }
 
 /**
- * Keeps the simplest finding of each class, the worst first. One mistake of a database makes cycles
- * of many classes, so a further finding needs another name and other transactions.
+ * Chooses the findings to show, the worst and simplest first. One mistake of a database makes cycles of many classes.
+ * So a finding is kept only if its class, its name and all its transactions differ from those of each one kept before.
  */
 export function distinctFindings(facts: Facts, findings: readonly Finding[]): readonly Finding[] {
+  // The classes, names and transactions of the findings that are kept.
   const taken = new Set<string | number>();
-  return findings
-    .toSorted(
-      (one, other) => one.rank.map((part, index) => part - (other.rank[index] ?? 0)).find((part) => part !== 0) ?? 0,
-    )
-    .filter((finding) => {
-      const marks = [finding.class, ...finding.named];
-      if (marks.some((mark) => taken.has(mark))) return false;
-      const { name } = finding.describe(new Describer(facts, finding.named));
-      if (taken.has(name)) return false;
-      for (const mark of [name, ...marks]) taken.add(mark);
-      return true;
-    });
+  const distinct: Finding[] = [];
+
+  for (const finding of findings.toSorted(compareRanks)) {
+    const marks = [finding.class, ...finding.named];
+    if (marks.some((mark) => taken.has(mark))) continue;
+    const { name } = finding.describe(new Describer(facts, finding.named));
+    if (taken.has(name)) continue;
+
+    for (const mark of [name, ...marks]) taken.add(mark);
+    distinct.push(finding);
+  }
+  return distinct;
+}
+
+function compareRanks(one: Finding, other: Finding): number {
+  const differences = one.rank.map((part, index) => part - (other.rank[index] ?? 0));
+  return differences.find((difference) => difference !== 0) ?? 0;
 }

@@ -2,7 +2,7 @@
 // notice, and the graph of the dependencies that hold whatever the order of each key's writes was.
 //
 // A version is the value that the final write of a committed transaction gives to a key. A version is named by the
-// number of that write's step.
+// number of that write's step. (A step is one read or write of a transaction; see common/facts.ts.)
 import { indicesBelow } from "../../../history/index.js";
 import { groupBy } from "../../common/values.js";
 import { lastValueOf, roles, type Facts } from "../common/facts.js";
@@ -10,13 +10,13 @@ import { addRealTime, addSessions } from "../common/graph.js";
 import type { LevelRule } from "../common/levels.js";
 import { ProofGraph } from "./proof-graph.js";
 
-/** What a level requires. The search for an explanation also tries combinations that are no named level. */
+/** What a level requires. To explain an anomaly, core.ts also tries combinations that belong to no named level. */
 export type Requirement = Omit<LevelRule, "implies">;
 
 export interface Accesses extends Facts {
   /** The final writes of committed transactions, as ascending steps. Each makes a version. */
   readonly writes: Int32Array;
-  /** The reads of versions and initial values, before any own write of their key. */
+  /** The steps of the reads that return a version or the initial value, before their transaction writes the key. */
   readonly reads: Int32Array;
   /** The reads that follow a write of the same key in their own transaction. */
   readonly ownReads: readonly number[];
@@ -126,7 +126,8 @@ function oneVertexEach({ history: { count } }: Facts): Vertices {
 
 /**
  * The graph of the dependencies that the history shows directly: wr edges, session order, real time and version
- * numbers, as far as the requirement counts them. `helpers` is the number of helper vertices to reserve for the caller.
+ * numbers, as far as the requirement counts them. The graph has `helpers` spare vertices after those of the
+ * transactions, which the caller may use as helpers (see common/graph.ts).
  */
 export function knownGraph(
   accesses: Accesses,
@@ -142,10 +143,13 @@ export function knownGraph(
   const graph = new ProofGraph(vertices.count, firstMoment + moments, 2 * (reads.length + count));
   const linkSteps = (from: number, to: number): void =>
     graph.link(commit[transactionOf[from] ?? 0] ?? 0, snapshot[transactionOf[to] ?? 0] ?? 0, from, to);
+  // `addSessions` and `addRealTime` name transactions by their numbers, and their own helpers by larger ones.
   const add = (from: number, to: number): void =>
     graph.link(from < count ? (commit[from] ?? 0) : from, to < count ? (snapshot[to] ?? 0) : to);
 
+  // A transaction's snapshot precedes its commit.
   if (vertices.count > count) snapshot.forEach((vertex, transaction) => graph.link(vertex, commit[transaction] ?? 0));
+  // The wr edges. A level that forbids only G0 has none.
   for (let index = 0, end = forbids === "G0" ? 0 : reads.length; index < end; index++) {
     const read = reads[index] ?? 0;
     if (shownWrite[read] !== -1) linkSteps(shownWrite[read] ?? 0, read);
@@ -157,8 +161,9 @@ export function knownGraph(
 }
 
 /**
- * By transaction: the first transaction of its session. An `info` that its client leaves behind is a
- * session of its own, so that each session is in one order.
+ * By transaction: the first transaction of its session, which serves as the session's name. `previous` is
+ * `Facts.previousInSession`. An indeterminate transaction may take effect after later ones of its client. So if the
+ * client goes on, that transaction becomes a session of its own, and each session stays totally ordered.
  */
 export function sessionsFrom(previous: Int32Array): Int32Array {
   const sessions = indicesBelow(previous.length);

@@ -1,4 +1,5 @@
-// Groups the versions of each register into chains (Tan and others, "Cobra", 2020).
+// Groups the versions of each register into chains (Tan and others, "Cobra", 2020). A version is a value that a
+// committed transaction left in a key; see accesses.ts.
 //
 // From parallel snapshot isolation up, lost updates are forbidden. So a transaction that reads a key and then writes it
 // makes the very next version. A chain begins with the initial value or with a blind write (one without such a read),
@@ -43,19 +44,27 @@ export class Chains {
   readonly graph: ProofGraph;
   /** By chain: its key. */
   readonly key: Int32Array;
-  /** From after the readers of a chain's last version to the commit of a chain's first. */
+  /**
+   * The rw edge between two chains. It begins at a vertex that follows all readers of the earlier chain's last version,
+   * and ends at the commit of the later chain's first writer.
+   */
   readonly rw: Link;
-  /** From the commit of a chain's last writer to the snapshot of a chain's first. */
+  /**
+   * The ww edge between two chains: from the earlier chain's last commit to the snapshot of the later one's first
+   * writer.
+   */
   readonly ww: Link;
-  /** The edges that an order of two chains adds to the graph. */
+  /** Those of `rw` and `ww` that an order of two chains adds to the graph at this level. */
   readonly links: readonly Link[];
   /** By step of a read: the version that it shows. */
   readonly versionOf: Int32Array;
-  /** By version: its chain, and the next version in that. */
+  /** By version: its chain. */
   readonly chainOf: Int32Array;
+  /** By version: the next version in its chain, or -1. */
   readonly next: Int32Array;
-  /** By version: its reads, and the one by the writer of the next version. */
+  /** By version: the reads that return it. */
   readonly #reads: Groups;
+  /** By version: the read of it by the transaction that writes the next version, or -1. */
   readonly #updatingRead: Int32Array;
   /** By chain: its first version. */
   readonly #head: Int32Array;
@@ -90,6 +99,8 @@ export class Chains {
     this.ww = { from: verticesOf(commit, tails), to: verticesOf(snapshot, this.#head) };
     this.rw = { from: this.#gatherReaders(tails), to: verticesOf(commit, this.#head) };
 
+    // For serializability, the rw edge suffices, because it implies the ww edge. Parallel snapshot isolation has no rw
+    // edges in its graph (see `ParallelSchedule`). Snapshot isolation needs both.
     const { forbids } = requirement;
     if (forbids === "G2-item") this.links = [this.rw];
     else if (forbids === "G-single") this.links = [this.ww];
@@ -106,7 +117,9 @@ export class Chains {
     return step < transactionOf.length ? (column[transactionOf[step] ?? 0] ?? 0) : -1;
   }
 
-  /** The steps that make a chain and its vertices. */
+  /**
+   * The steps that an explanation needs to show this chain: its reads and writes, and a sole read of its last version.
+   */
   stepsOf(chain: number): number[] {
     let version = this.#head[chain] ?? 0;
     const steps = chain < this.count ? [version] : [];
@@ -115,7 +128,7 @@ export class Chains {
     return steps;
   }
 
-  /** The read and the write that make the next version of a chain. */
+  /** The two steps of the transaction that overwrites a version: its read of that version, and its write. */
   updateOf(version: number): number[] {
     return [this.#updatingRead[version] ?? -1, this.next[version] ?? -1];
   }
@@ -151,7 +164,11 @@ export class Chains {
     }
   }
 
-  /** For each version, a vertex that follows just its writer and its readers. Several readers need a helper vertex. */
+  /**
+   * For each of these versions, a vertex that comes after its writer and all its readers. That is the writer's commit
+   * if nobody reads it, and the reader's snapshot if there is one reader. For several readers, a helper vertex is
+   * linked.
+   */
   #gatherReaders(versions: Int32Array): Int32Array {
     const { snapshot, commit } = this.vertices;
     const { first, items } = this.#reads;
@@ -189,8 +206,9 @@ export class Chains {
 
 /**
  * Numbers the vertices in the order in which they probably happened, which `topologicalOrder` stays close to.
- * This guess only affects the speed. A transaction without writes is best placed as early as its
- * edges allow.
+ * This guess only affects the speed. A writer probably committed when it returned, or when the first reader of its
+ * value did, if that was earlier. A transaction without writes is placed as early as its edges allow.
+ * With `hasSnapshots`, each transaction has two vertices, its snapshot and its commit.
  */
 function likelyOrder(accesses: Accesses, hasSnapshots: boolean): Vertices {
   const { history, writes, transactionOf, firstReadOf } = accesses;
@@ -215,7 +233,7 @@ function likelyOrder(accesses: Accesses, hasSnapshots: boolean): Vertices {
   return { count: times.length, snapshot: column(0), commit: column(verticesEach - 1) };
 }
 
-/** Without a clock, the guess is that all sessions begin together and end together. */
+/** Makes up times for a history without a clock. Each session's transactions are spread evenly between 0 and 1. */
 function evenPace({ previousInSession }: Accesses): { callNs: Float64Array; returnNs: Float64Array } {
   const sessions = sessionsFrom(previousInSession);
   const lengths = new Int32Array(sessions.length);

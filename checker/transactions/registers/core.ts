@@ -1,8 +1,9 @@
 // Explains a broken level of registers by one cycle.
 //
-// The search only returns a core: a set of steps that no order of versions can satisfy. To show a cycle, this file
-// drops the steps that are not needed, chooses an order of versions for the rest, and lets the engine for known orders
-// find the cycle. It chooses the order with the mildest anomaly, so the reported class never overstates the bug.
+// The search only returns a core: a set of steps (reads and writes) that no order of the writes can satisfy. To show a
+// cycle, this file drops the steps that are not needed, chooses an order of versions for the rest, and lets the engine
+// for known orders find the cycle. It chooses the order with the mildest anomaly, so the reported class never
+// overstates the bug.
 import { TransactionHistoryBuilder } from "../../../history/index.js";
 import { withinBudget, type Budget } from "../../common/budget.js";
 import type { IsolationLevel } from "../../common/isolation.js";
@@ -20,7 +21,10 @@ import { decideGuarantee } from "./session-guarantees.js";
 /** The limit of work for shrinking the core, and for each search for a mild order. */
 const maxWork = 300_000;
 
-/** Returns a list of one cycle if the steps of `core` break the level, and else an empty list. */
+/**
+ * Returns a list of one cycle if the steps of `core` break the level, and else an empty list. `whole` are the accesses
+ * of the whole history. A `part` is a small history of only some of its steps, with numbers of its own.
+ */
 export function cycleOfCore(whole: Accesses, level: IsolationLevel, core: readonly number[]): Cycle[] {
   const rule = levelRules[level];
   const { steps, precedence } = shrinkCore(whole, level, core);
@@ -28,6 +32,7 @@ export function cycleOfCore(whole: Accesses, level: IsolationLevel, core: readon
   const versions = versionsOf(withMildestOrder(part, needsSearch(rule) ? { ...rule, precedence } : rule));
   const answer = versions === null ? null : versionEngine(versions)(level, workBudget(Infinity));
 
+  // Prefer a cycle that does without the kinds of edges that the core does not need, and then the narrowest shape.
   const unneededKinds = new Set<string>(precedences.slice(precedences.indexOf(precedence) + 1));
   const rank = ({ edges }: Cycle): number =>
     edges.some(({ kind }) => unneededKinds.has(kind)) ? cycleShapes.length : cycleShapes.indexOf(shapeOf(edges));
@@ -52,7 +57,9 @@ export function cycleOfCore(whole: Accesses, level: IsolationLevel, core: readon
 }
 
 /**
- * Drops ever smaller runs of steps while the rest still breaks the level, and finds the weakest precedence it needs.
+ * Makes a core smaller. First finds the weakest precedence (see `precedences`) with which the core still breaks the
+ * level. Then tries to drop a quarter of the steps at a time, then an eighth, and so on down to single steps. A read is
+ * dropped together with the write that it shows.
  */
 function shrinkCore(
   whole: Accesses,
@@ -87,7 +94,10 @@ function shrinkCore(
   return { steps, precedence };
 }
 
-/** A history of only these steps, which must ascend. An `info` counts as committed in it, and still never returns. */
+/**
+ * A history of only these steps, which must ascend. Each transaction in it counts as committed. An indeterminate one
+ * keeps its return time of Infinity, so that nothing has to follow it.
+ */
 function partOf(whole: Accesses, steps: readonly number[]): Accesses {
   const { history, transactionOf } = whole;
   const builder = new TransactionHistoryBuilder({ model: "rw-register" });
@@ -103,13 +113,16 @@ function partOf(whole: Accesses, steps: readonly number[]): Accesses {
   return accessesOf(factsOf(builder.finish(history.time)));
 }
 
-/** Numbers the versions in an order that avoids the most shapes of cycles. */
+/**
+ * Gives the writes version numbers, in the order with the mildest anomaly. No order avoids all cycles that break the
+ * level. So this looks for one that at least avoids the next narrower of `cycleShapes`, then the one before, and so on.
+ */
 function withMildestOrder(part: Accesses, requirement: Requirement): Accesses {
   const { history, writes, transactionOf } = part;
   const forbidden = needsSearch(requirement) ? (requirement.forbids ?? "G0") : "G-single";
   const avoidable = cycleShapes.slice(0, cycleShapes.indexOf(forbidden));
 
-  // If no order avoids even G0, the database's own numbers are at fault.
+  // If no order avoids even G0, the database's own version numbers cause the cycle, so their order is kept.
   let sortKeyOf = (write: number): number => versionNumberOf(part, write) || 0;
   for (const forbids of avoidable.toReversed()) {
     const decision = decide(part, { forbids, precedence: requirement.precedence }, workBudget(maxWork));
@@ -125,11 +138,17 @@ function withMildestOrder(part: Accesses, requirement: Requirement): Accesses {
   return { ...part, history: { ...history, version } };
 }
 
-/** Whether reads, sessions, real time or version numbers show each order that the edges assume. */
+/**
+ * Whether the history itself shows each order of two writes that these edges rely on, through reads, sessions, real
+ * time or version numbers. If not, the cycle only assumes that order.
+ */
 function isEvident(part: Accesses, edges: readonly Edge[]): boolean {
   const graph = knownGraph(part, { forbids: "G1c", precedence: part.history.time === "none" ? "process" : "realtime" });
   return edges.every(({ kind, fromStep, to }) => {
-    const earlier = kind === "ww" ? fromStep : kind === "rw" ? (part.shownWrite[fromStep] ?? -1) : -1;
+    // The write that the edge takes to be earlier than the write of `to`, or -1 if the edge orders no writes.
+    let earlier = -1;
+    if (kind === "ww") earlier = fromStep;
+    else if (kind === "rw") earlier = part.shownWrite[fromStep] ?? -1;
     return earlier < 0 || graph.path(part.transactionOf[earlier] ?? 0, to) !== null;
   });
 }

@@ -1,4 +1,4 @@
-// Decides whether some order of versions meets a requirement.
+// Decides whether the writes of each register (its versions) have some order that meets the requirement of a level.
 //
 // The levels up to causal consistency need no search (weak-levels.ts). The stronger ones do: serializability is
 // NP-complete (Papadimitriou, 1979). To keep that search small, the versions are grouped into chains (chains.ts), and

@@ -17,8 +17,9 @@ export function registerEngine(facts: Facts): Engine {
   const searched = new Map<string, Decision>();
 
   /**
-   * Tries a stricter requirement first, and takes its order if it holds. Session order and real time leave fewer
-   * orders to try, and most databases respect them anyway.
+   * Decides a requirement that needs a search. A stricter one is tried first, because an order that meets it meets this
+   * one too. For parallel snapshot isolation, that is snapshot isolation. Otherwise it is the same requirement with
+   * session order or real time added. Those leave fewer orders to try, and most databases respect them anyway.
    */
   const search = ({ forbids, precedence }: Requirement, budget: Budget): Decision =>
     getOrCreate(searched, `${forbids} ${precedence}`, () => {

@@ -1,4 +1,5 @@
-// Derives the orders of chains (see chains.ts) that have no alternative, so that the search need not guess them.
+// Derives the orders of chains that have no alternative, so that the search need not guess them. A chain is a run of
+// writes of one key whose order is known; see chains.ts.
 //
 // One chain must precede another if the opposite order would close a cycle. Each such order adds edges, which may
 // force further orders, so the derivation runs in rounds. In a long history, only chains that lie close together are
@@ -11,10 +12,11 @@ import type { Chains } from "./chains.js";
 
 /** The bit sets of all vertices together have at most this many 32-bit words, unless `minWordsEach` needs more. */
 const maxWords = 1 << 22;
+/** The bit set of each vertex may have at least this many words, however large the graph is. */
 const minWordsEach = 8;
 /** A chain is compared with at most this many chains before it. */
 const maxCompared = 64;
-/** The comparing also ends after this many chains whose order already follows from that of nearer ones. */
+/** The comparisons for a chain also end once this many earlier chains are known to precede it through nearer ones. */
 const maxImplied = 6;
 
 /** For each vertex, the set of its ancestors among those shortly before it in an order. */
@@ -33,6 +35,7 @@ class Ancestors {
     this.#bits = new Int32Array(this.#words * vertexCount);
   }
 
+  /** Fills the bit sets for a topological order. */
   compute(order: Int32Array): void {
     const { firstEdge, nextEdge, target } = this.graph;
     const position = positionsIn(order);
@@ -41,6 +44,7 @@ class Ancestors {
     const bits = this.#bits.fill(0);
     for (let from = 0; from < order.length; from++) {
       const row = from * words;
+      // Each vertex counts as its own ancestor. `<<` uses only the lowest five bits of `from`.
       bits[row] = (bits[row] ?? 0) | (1 << from);
       for (let edge = firstEdge[order[from] ?? 0] ?? -1; edge >= 0; edge = nextEdge[edge] ?? -1) {
         const to = position[target[edge] ?? 0] ?? 0;
@@ -52,7 +56,7 @@ class Ancestors {
     }
   }
 
-  /** Whether a path leads from one vertex to another. Answers `ifFar` if they are too far apart. */
+  /** Whether a path leads from one vertex to another. Returns `ifFar` if they are too far apart for the bit sets. */
   reaches(ancestor = 0, vertex = 0, ifFar = false): boolean {
     const from = this.position[ancestor] ?? 0;
     const to = this.position[vertex] ?? 0;
@@ -67,13 +71,14 @@ export class ForcedOrders {
   openPairs = 0;
   readonly #ancestors: Ancestors;
   /** For `#orderBefore`: the first vertices of the chains that it has already put before the current one. */
-  readonly #earlier = new Int32Array(maxCompared);
+  readonly #orderedStarts = new Int32Array(maxCompared);
 
   constructor(private readonly chains: Chains) {
     const { graph, rw, ww } = chains;
     this.#ancestors = new Ancestors(graph);
     graph.explainNext((earlier, later, before) => {
-      // One of the two paths is short, and the other may not exist.
+      // The order was forced by one of two paths, as in `#mustPrecede`. That path is short, but a search for the other
+      // one might visit the whole graph in vain. So both are searched with a limit that grows.
       for (let maxVisits = 256; ; maxVisits *= 4) {
         const [wwPath, rwPath] = [ww, rw].map(({ from, to }) =>
           graph.path(to[earlier] ?? 0, from[later] ?? 0, { before, maxVisits }),
@@ -113,6 +118,7 @@ export class ForcedOrders {
       const chain = items[index] ?? 0;
       const from = first[key[chain] ?? 0] ?? 0;
       const end = first[(key[chain] ?? 0) + 1] ?? 0;
+      // A chain that must precede this one cannot begin after this one's end, so `last` is the last candidate.
       const last = lastBelow(ascending, index, end, (position[rw.from[chain] ?? 0] ?? 0) + 1);
       this.#orderBefore(chain, items, Math.max(from, last + 1 - maxCompared), last);
       if (index > from && !this.#mustPrecede(items[index - 1] ?? 0, chain)) this.openPairs += 1;
@@ -138,12 +144,12 @@ export class ForcedOrders {
       const candidate = candidates[index] ?? 0;
       if (candidate === chain || !this.#mustPrecede(candidate, chain)) continue;
       let nearer = 0;
-      while (nearer < found && !ancestors.reaches(rw.to[candidate], this.#earlier[nearer])) nearer++;
+      while (nearer < found && !ancestors.reaches(rw.to[candidate], this.#orderedStarts[nearer])) nearer++;
       if (nearer < found) {
         implied += 1;
         continue;
       }
-      this.#earlier[found++] = rw.to[candidate] ?? 0;
+      this.#orderedStarts[found++] = rw.to[candidate] ?? 0;
       for (const { from, to } of links)
         if (!ancestors.reaches(from[candidate], to[chain], true))
           graph.link(from[candidate] ?? 0, to[chain] ?? 0, candidate, chain);

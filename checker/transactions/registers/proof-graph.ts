@@ -1,8 +1,9 @@
 // A graph of dependencies that remembers why each edge holds.
 //
-// An edge follows from some steps of the history, and perhaps from older edges. Storing that for millions of edges
-// would be too costly, so each edge has only two numbers, its notes. A function turns them into the grounds of the edge
-// on demand. If the graph gets a cycle, the steps behind its edges form a core: they break the level on their own.
+// An edge follows from some steps (reads and writes) of the history, and perhaps from older edges. Storing that for
+// millions of edges would be too costly, so each edge has only two numbers, its notes. A function turns them into the
+// grounds of the edge on demand. If the graph gets a cycle, the steps behind its edges form a core: they break the
+// level on their own.
 import { withMoreCapacity } from "../../../history/index.js";
 import type { Answer } from "../common/engine.js";
 import { componentsOf, Graph, kinds } from "../common/graph.js";
@@ -16,6 +17,7 @@ export interface Grounds {
 /** Gives the grounds of an edge from the two numbers that were noted with it. */
 type Explain = (firstNote: number, secondNote: number, edge: number) => Grounds;
 
+/** Like `Answer`, except that a broken level comes with a core, from which core.ts later makes a cycle. */
 export type Decision =
   | Exclude<Answer, { holds: false }>
   /** `core` returns steps that break the level on their own, with the writes that they read. */
@@ -41,11 +43,13 @@ export class ProofGraph extends Graph {
   visited: number[] = [];
   /** By edge: its source and two numbers for its explanation. */
   #notes = new Int32Array(3 * this.target.length + 3);
-  /** The function that explains the edges from `firstEdge` on, up to the next section. */
+  /**
+   * The edges are divided into sections by their numbers. Each has its first edge, and the function that explains it.
+   */
   readonly #sections: [firstEdge: number, Explain][] = [
     [0, (fromStep, toStep) => ({ steps: [fromStep, toStep], edges: [] })],
   ];
-  /** By vertex: the last search that reached it, and by which edge. */
+  /** By vertex: the number of the last search for a path that reached it, and the edge by which that search came. */
   readonly #search = new Int32Array(this.vertexCount);
   readonly #via = new Int32Array(this.vertexCount);
   #searches = 0;
@@ -57,6 +61,7 @@ export class ProofGraph extends Graph {
     this.#notes[index] = from;
     this.#notes[index + 1] = firstNote;
     this.#notes[index + 2] = secondNote;
+    // This graph does not tell kinds of edges apart, so any kind will do.
     this.add(from, to, kinds.continuation);
   }
 
@@ -73,7 +78,7 @@ export class ProofGraph extends Graph {
     return this.#notes[3 * edge + 1 + which] ?? -1;
   }
 
-  /** Removes the newest edges. */
+  /** Removes the newest edges, until `edgeCount` are left. */
   truncate(edgeCount: number): void {
     while (this.edgeCount > edgeCount) this.removeNewest(this.sourceOf(this.edgeCount - 1));
   }
@@ -112,6 +117,7 @@ export class ProofGraph extends Graph {
     return null;
   }
 
+  /** Whether the last search for a path came to this vertex. */
   wasVisited(vertex: number): boolean {
     return this.#search[vertex] === this.#searches;
   }
@@ -134,13 +140,15 @@ export class ProofGraph extends Graph {
     return { holds: false, core: () => this.#stepsBehind(contradiction()) };
   }
 
+  /** The edges of a short cycle. The first search has no limit, so some cycle is found if the graph has one. */
   #shortCycle(): number[] {
     const { componentOf } = componentsOf(this);
     let shortest: number[] = [];
     for (let edge = this.edgeCount - 1, starts = 0; edge >= 0 && starts < furtherStarts; edge--) {
       const from = this.sourceOf(edge);
       const to = this.target[edge] ?? 0;
-      // Every cycle has an edge that leads to a smaller number.
+      // Every cycle has an edge that leads to a vertex with a smaller number, so only such edges are tried as its
+      // start.
       if (from < to || componentOf[from] === -1 || componentOf[from] !== componentOf[to]) continue;
       const back = this.path(to, from, starts++ === 0 ? {} : { maxVisits: furtherVisits });
       if (back !== null && (starts === 1 || back.length < shortest.length)) shortest = [edge, ...back];

@@ -16,7 +16,8 @@ import { ProofGraph, type Grounds } from "./proof-graph.js";
 export type Pair = readonly [earlier: number, later: number];
 
 /**
- * Why the replay fails. Every solution orders at least one pair as in `remedies`, which lists the most promising first.
+ * Why the replay fails. Every solution puts at least one of the pairs in `remedies` into the order that is given there.
+ * The pair that is most likely to help comes first.
  */
 export interface Obstacle extends Grounds {
   readonly remedies: readonly Pair[];
@@ -33,6 +34,7 @@ export class Schedule {
   readonly #current: Int32Array;
   /** By vertex: the chains that begin there. */
   readonly #beginning: Groups;
+  /** The chains that the replay has entered so far, in that order. */
   readonly #replayed: number[] = [];
   /** The position in `order` up to which the replay has come. */
   #cursor = 0;
@@ -52,7 +54,8 @@ export class Schedule {
 
   /**
    * Makes room for an edge from `from` to `to`, by moving `to` and its descendants behind `from`, and returns null.
-   * If the edge would close a cycle, it returns the path from `to` to `from` with the fewest edges from `avoidFrom` on.
+   * If the edge would close a cycle, it moves nothing, and returns the edges of a path from `to` to `from`. That path
+   * has as few edges as possible whose number is `avoidFrom` or larger.
    */
   makeRoom(from: number, to: number, avoidFrom: number): number[] | null {
     const { order, position } = this;
@@ -80,6 +83,7 @@ export class Schedule {
       for (let index = first[vertex] ?? 0; index < (first[vertex + 1] ?? 0); index++) {
         const chain = items[index] ?? 0;
         const before = this.#current[key[chain] ?? 0] ?? 0;
+        // The chain of an initial value has a number from `count` on. The graph already puts it before all others.
         if (before < count && this.overlap(before, chain) > 0) return this.#separate(before, chain);
         this.enter(before, chain);
       }
@@ -121,7 +125,7 @@ export class Schedule {
     }
   }
 
-  /** How many positions `later` must move to follow `earlier`. */
+  /** By how many positions the chain `later` begins too early to follow the chain `earlier`. 0 if it follows it. */
   protected overlap(earlier: number, later: number): number {
     let max = 0;
     for (const { from, to } of this.chains.links)
@@ -142,20 +146,21 @@ export class Schedule {
 
 /**
  * Under parallel snapshot isolation, a transaction may miss a version that comes earlier in the
- * order, unless it depends on that version's writer. So the graph has no rw edges.
+ * order, unless it depends on that version's writer. So the graph has no rw edges. Instead, the replay checks each
+ * read: the writer of the next version must have no path to the reader.
  */
 export class ParallelSchedule extends Schedule {
   /** The edges from before the search, and then the ww edges between the replayed chains. */
   readonly #dependencies: ProofGraph;
   /** The number of edges that the graph had before the search. */
-  readonly #givenEdges: number;
+  readonly #edgesBeforeSearch: number;
   /** By vertex: the reads of its transaction. */
   readonly #reads: Groups;
 
   constructor(chains: Chains, order: Int32Array, budget: Budget) {
     super(chains, order, budget);
     const { graph, accesses, vertices } = chains;
-    this.#givenEdges = graph.edgeCount;
+    this.#edgesBeforeSearch = graph.edgeCount;
     this.#dependencies = new ProofGraph(graph.firstHelper, graph.vertexCount, graph.edgeCount + chains.count);
     for (let edge = 0; edge < graph.edgeCount; edge++)
       this.#dependencies.link(graph.sourceOf(edge), graph.target[edge] ?? 0);
@@ -196,16 +201,18 @@ export class ParallelSchedule extends Schedule {
 
     const writer = update < 0 ? (chains.ww.to[following] ?? 0) : chains.vertexOf(chains.vertices.commit, update);
     if ((position[writer] ?? 0) >= (position[reader] ?? 0)) return null;
-    const path = graph.path(writer, reader, { avoidFrom: this.#givenEdges, position });
+    const path = graph.path(writer, reader, { avoidFrom: this.#edgesBeforeSearch, position });
     this.budget.spend(1 + (graph.visited.length >> 2));
     if (path === null) return null;
 
+    // The obstacle goes away if any ww edge between two chains on the path is reversed, or if the chain that was missed
+    // comes before the one that was read.
     const remedies = path
-      .filter((edge) => edge >= this.#givenEdges)
+      .filter((edge) => edge >= this.#edgesBeforeSearch)
       .map((edge): Pair => [graph.noteOf(edge, 1), graph.noteOf(edge, 0)]);
     if (update < 0 && chain < chains.count) remedies.push([following, chain]);
     remedies.sort((one, other) => this.overlap(...one) - this.overlap(...other));
     const steps = update < 0 ? [...chains.stepsOf(chain), ...chains.stepsOf(following)] : chains.updateOf(version);
-    return { remedies, steps: [read, ...steps], edges: path.filter((edge) => edge < this.#givenEdges) };
+    return { remedies, steps: [read, ...steps], edges: path.filter((edge) => edge < this.#edgesBeforeSearch) };
   }
 }

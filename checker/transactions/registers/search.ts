@@ -1,17 +1,20 @@
-// Searches for an order of the chains of versions (see chains.ts) as a SAT solver would, by conflict-driven clause
-// learning (Marques-Silva and Sakallah, "GRASP", 1999). A literal says that one chain precedes another.
+// Searches for an order of the chains as a SAT solver would, by conflict-driven clause learning (Marques-Silva and
+// Sakallah, "GRASP", 1999). A chain is a run of writes of one key whose order is known; see chains.ts. A literal says
+// that one chain precedes another.
 //
-// The search replays the schedule (see schedule.ts) up to its first obstacle, guesses an order that removes it, and
-// adds the edges of that order to the graph. If they close a cycle, it learns a clause that rules out the guesses
-// behind the cycle, and jumps back. A pair of chains becomes a variable only when it obstructs the replay. A jump back
-// removes edges but keeps the schedule, so it loses no progress elsewhere in the history.
+// The search replays the schedule, its current order of all transactions, up to the first obstacle: a place where that
+// order breaks the level (see schedule.ts). It guesses an order of two chains that removes the obstacle, and adds the
+// edges of that order to the graph. If they close a cycle, it learns a clause that rules out the guesses behind the
+// cycle, and jumps back. A pair of chains becomes a variable only when it obstructs the replay. A jump back removes
+// edges but keeps the schedule, so it loses no progress elsewhere in the history.
 import type { Budget } from "../../common/budget.js";
 import { getOrCreate } from "../../common/values.js";
 import type { Grounds } from "./proof-graph.js";
 import type { Pair, Schedule } from "./schedule.js";
 
 /**
- * Every solution makes one of the `literals` true. That follows from the grounds, and from the clauses in `parents`.
+ * Every solution makes one of the `literals` true. That follows from the clause's `steps` and `edges`, and from the
+ * clauses in `parents`, from which it was learned.
  */
 interface Clause extends Grounds {
   readonly literals: Literal[];
@@ -44,6 +47,7 @@ class Literal {
 const none: readonly never[] = [];
 
 export class Search {
+  /** The literals so far, by their pair of chains. Only the one with the smaller chain first is stored. */
   readonly #literals = new Map<number, Literal>();
   /** The true literals, in the order of their assignment. The graph has the edges of the first `#applied` of them. */
   readonly #trail: Literal[] = [];
@@ -51,13 +55,13 @@ export class Search {
   /** For each guess: its index in the trail. */
   readonly #guesses: number[] = [];
   /** The number of edges that the graph had before the search. */
-  readonly #givenEdges: number;
+  readonly #edgesBeforeSearch: number;
 
   constructor(
     private readonly schedule: Schedule,
     private readonly budget: Budget,
   ) {
-    this.#givenEdges = schedule.chains.graph.edgeCount;
+    this.#edgesBeforeSearch = schedule.chains.graph.edgeCount;
   }
 
   /** Returns null once the schedule replays, or the grounds on which no schedule does. */
@@ -74,6 +78,7 @@ export class Search {
           this.#assign(guess, null);
           continue;
         }
+        // All remedies are false already, so the obstacle itself is a conflict.
         conflict = { literals, parents: none, steps: obstacle.steps, edges: obstacle.edges };
       }
 
@@ -97,7 +102,7 @@ export class Search {
 
   /** The number of the first edge that the literal at this index of the trail adds to the graph. */
   #edgeAt(index: number): number {
-    return this.#givenEdges + index * this.schedule.chains.links.length;
+    return this.#edgesBeforeSearch + index * this.schedule.chains.links.length;
   }
 
   /** Undoes all guesses after the first `depth`, with all that followed from them. */
@@ -131,10 +136,12 @@ export class Search {
     for (const { from, to } of links) {
       const path = this.schedule.makeRoom(from[earlier] ?? 0, to[later] ?? 0, firstGuessed);
       if (path !== null) {
+        // Each edge that the search has added has the index of its literal in the trail as its first note.
         const literals = path
-          .filter((edge) => edge >= this.#givenEdges)
-          .flatMap((edge) => this.#trail[graph.noteOf(edge, 0)]?.opposite ?? []);
-        const edges = path.filter((edge) => edge < this.#givenEdges);
+          .filter((edge) => edge >= this.#edgesBeforeSearch)
+          .map((edge) => this.#trail[graph.noteOf(edge, 0)]?.opposite)
+          .filter((literal) => literal !== undefined);
+        const edges = path.filter((edge) => edge < this.#edgesBeforeSearch);
         return { literals: [opposite, ...literals], parents: none, steps: none, edges };
       }
       graph.link(from[earlier] ?? 0, to[later] ?? 0, this.#applied);
@@ -142,7 +149,11 @@ export class Search {
     return null;
   }
 
-  /** Each clause that watches the false literal watches another one instead, or makes its last open literal true. */
+  /**
+   * Visits the clauses that watch a literal that has just become false. Each watches another literal instead, if it has
+   * one that is not false. Otherwise its other watched literal must be true. If that one is false too, the clause is
+   * returned as a conflict.
+   */
   #notifyWatchers(refuted: Literal): Clause | null {
     let conflict: Clause | null = null;
     this.budget.spend(1 + refuted.watchers.length);
@@ -164,7 +175,10 @@ export class Search {
     return conflict;
   }
 
-  /** Replaces literals by their causes, until only one depends on the last guess. */
+  /**
+   * Derives the clause to learn from a conflict. Literals are replaced by their causes until only one was assigned
+   * since the last guess (the first unique implication point). The result has its literals in order of falling depth.
+   */
   #resolve(conflict: Clause): Clause {
     const atLastDepth = new Set<Literal>();
     const older = new Set<Literal>();
@@ -206,8 +220,11 @@ export class Search {
         if (isFalse && opposite.cause !== null) clauses.add(opposite.cause);
       }
     }
-    const ofChains = [...chains].flatMap((chain) => this.schedule.chains.stepsOf(chain));
+    const stepsOfChains = [...chains].flatMap((chain) => this.schedule.chains.stepsOf(chain));
     const all = [...clauses];
-    return { steps: [...all.flatMap(({ steps }) => steps), ...ofChains], edges: all.flatMap(({ edges }) => edges) };
+    return {
+      steps: [...all.flatMap(({ steps }) => steps), ...stepsOfChains],
+      edges: all.flatMap(({ edges }) => edges),
+    };
   }
 }

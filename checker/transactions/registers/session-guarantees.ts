@@ -1,9 +1,10 @@
 // Decides the four session guarantees, such as read-your-writes, for registers whose order of versions is unknown.
 //
-// The vertices of the graph here are versions, not transactions. A path from one version to another says that the
-// first is not the later one. A guarantee is broken if these demands contradict each other, so that no order of a
-// key's versions satisfies it. It holds if an order satisfies it in which each write also follows its client's earlier
-// steps on the key. Between these two cases, the decision is unknown.
+// A version is a value that a committed transaction left in a key; see accesses.ts. The vertices of the graph here are
+// versions, not transactions. A path from one version to another demands that the first is not later than the second.
+// A guarantee is broken if these demands contradict each other, so that no order of a key's versions satisfies it.
+// It holds if the demands can be met even when each write also comes after its client's earlier reads and writes of the
+// key. Between these two cases, the decision is unknown.
 import type { IsolationLevel } from "../../common/isolation.js";
 import { groupBy } from "../../common/values.js";
 import { emptyColumn } from "../common/facts.js";
@@ -15,7 +16,8 @@ import { ProofGraph, type Decision } from "./proof-graph.js";
 export function decideGuarantee(accesses: Accesses, level: IsolationLevel): Decision {
   const { writes } = accesses;
   const reads = new Int32Array([...accesses.reads, ...accesses.ownReads]).sort();
-  // Each guarantee says that a client's `later` steps must not fall behind its `earlier` ones.
+  // Each guarantee compares two steps of one client on one key. The version of a step from `later` must not be older
+  // than that of a preceding step from `earlier`.
   const earlier = level === "read-your-writes" || level === "monotonic-writes" ? writes : reads;
   const later = level === "monotonic-writes" || level === "writes-follow-reads" ? writes : reads;
 
@@ -39,11 +41,13 @@ function followClients(accesses: Accesses, graph: ProofGraph): void {
   const steps = [...new Int32Array([...reads, ...writes]).sort()];
   for (const session of groupBy(steps, (step) => history.process[transactionOf[step] ?? 0]).values())
     for (const ofKey of groupBy(session, (step) => history.key[step]).values()) {
-      const known: number[] = [];
+      // The client's last write of the key, and the versions that it has read since.
+      let known: number[] = [];
       for (const step of ofKey) {
-        if (history.isWrite[step] === 1)
-          for (const version of known.splice(0, Infinity, step)) graph.link(version, step);
-        else if (shownWrite[step] !== -1) known.push(shownWrite[step] ?? 0);
+        if (history.isWrite[step] === 1) {
+          for (const version of known) graph.link(version, step);
+          known = [step];
+        } else if (shownWrite[step] !== -1) known.push(shownWrite[step] ?? 0);
       }
     }
 }
@@ -52,7 +56,8 @@ function followClients(accesses: Accesses, graph: ProofGraph): void {
 function decideGraph(graph: ProofGraph, mayRepeat: boolean): Decision {
   if (!mayRepeat) return topologicalOrder(graph) === null ? graph.refutedByCycle() : { holds: true, order: null };
 
-  // A read may show the same version again, so a cycle counts only if it has two versions.
+  // A client may read the same version twice, which makes a harmless cycle through one version and helper vertices.
+  // So a contradiction needs a strongly connected component with two versions. `member` has the first one of each.
   const { componentOf, sizes } = componentsOf(graph);
   const member = emptyColumn(sizes.length);
   for (let version = 0; version < graph.firstHelper; version++) {
@@ -69,8 +74,10 @@ function decideGraph(graph: ProofGraph, mayRepeat: boolean): Decision {
 }
 
 /**
- * The vertices are the steps, the initial values, and a helper for each of the `earlier` steps.
- * That helper follows the versions of all such steps of its session and key so far.
+ * The graph of what a guarantee demands. Its vertices are the steps, of which the writes stand for their versions, then
+ * the initial values of the keys, and then one helper vertex for each of the `earlier` steps. Such a helper follows the
+ * version of its step, and the previous helper of the same session and key. So a single edge from it puts a `later`
+ * step after all that came before.
  */
 function graphOfVersions(accesses: Accesses, earlier: Int32Array, later: Int32Array): ProofGraph {
   const { history, transactionOf, shownWrite, writes, previousInSession } = accesses;
@@ -90,6 +97,7 @@ function graphOfVersions(accesses: Accesses, earlier: Int32Array, later: Int32Ar
   const sessionOf = transactionOf.map((transaction) => sessions[transaction] ?? 0);
   const { first, items } = groupsOf(earlier, sessionOf, count);
 
+  // By key: the index in `items` of the latest earlier step. An index below `start` belongs to another session.
   const latest = emptyColumn(keyCount);
   let index = 0;
   for (const step of groupsOf(later, sessionOf, count).items) {

@@ -27,7 +27,8 @@ export function decideWeakLevel(accesses: Accesses, requirement: Requirement, bu
   const graph = knownGraph(accesses, requirement);
   let order = topologicalOrder(graph);
   if (order !== null && requirement.mustSee !== undefined) {
-    // The edges of version numbers are the newest. They make no write visible, so an explanation must not use them.
+    // An explanation must show how a write became visible to a reader. The edges of version numbers do not show that.
+    // They are the newest edges, so the paths use only the edges before them.
     const before = graph.edgeCount - [...pairsByVersionNumber(accesses)].length;
     graph.explainNext((read, write) => {
       const reader = transactionOf[read] ?? 0;
@@ -42,7 +43,8 @@ export function decideWeakLevel(accesses: Accesses, requirement: Requirement, bu
 
     const mustSee: MustSee = (read, write) => {
       const writer = transactionOf[write] ?? 0;
-      // No write precedes the initial value, so this rw edge closes a cycle.
+      // If the read returned the initial value, no write can be earlier than that. So the edge leads from the reader to
+      // the writer instead. It closes a cycle, because the writer already precedes the reader.
       if (shownWrite[read] === -1) graph.link(transactionOf[read] ?? 0, writer, read, write);
       else graph.link(writer, transactionOf[shownWrite[read] ?? 0] ?? 0, read, write);
     };
@@ -61,22 +63,31 @@ export function decideWeakLevel(accesses: Accesses, requirement: Requirement, bu
 }
 
 /**
- * A source with more than this many steps for each read of its reader is searched by bisection, and not step by step.
+ * If a source has more than this many steps for each read of its reader, its writes are found by binary search, and not
+ * by visiting all its steps.
  */
-const longSource = 16;
+const maxStepsPerRead = 16;
 
 /**
- * Reports, for each read, the writes of its key by the sources of its transaction. Without `bindsEarlier`, a source
- * counts only from the first read that shows it. With it, a source also counts for the reads before that one.
+ * Reports, for each read, the writes of its key by the sources of its transaction. A source counts for the first read
+ * that shows it, and for all later ones. With `countsForEarlierReads`, it counts for all reads of the transaction.
  */
-function reportWritesOfSources(accesses: Accesses, mustSee: MustSee, bindsEarlier: boolean, budget: Budget): void {
+function reportWritesOfSources(
+  accesses: Accesses,
+  mustSee: MustSee,
+  countsForEarlierReads: boolean,
+  budget: Budget,
+): void {
   const { history, reads, writes, shownWrite, transactionOf, role } = accesses;
   const { count, keyCount, key, firstStep } = history;
+  /** By key: the index in `reads` of its latest read so far. */
   const readOfKey = emptyColumn(keyCount);
   /** By index in `reads`: the index of the previous read of the same key. */
   const readBefore = new Int32Array(reads.length);
+  /** By transaction: the latest reader for which it has been handled as a source. */
   const lastReader = emptyColumn(count);
   let byKey: Groups | undefined;
+  /** Reports the source's write of the read's key, if it has one. */
   const bisect = (read: number, source: number): void => {
     byKey ??= groupsOf(writes, key, keyCount);
     const { first, items } = byKey;
@@ -85,6 +96,7 @@ function reportWritesOfSources(accesses: Accesses, mustSee: MustSee, bindsEarlie
     if (index >= from && transactionOf[items[index] ?? 0] === source) mustSee(read, items[index] ?? 0);
   };
 
+  // Each round handles one transaction, whose reads are those from the index `from` to before `to`.
   for (let from = 0, to = 0; from < reads.length; from = to) {
     const reader = transactionOf[reads[from] ?? 0] ?? 0;
     for (; to < reads.length && transactionOf[reads[to] ?? 0] === reader; to++) {
@@ -99,8 +111,8 @@ function reportWritesOfSources(accesses: Accesses, mustSee: MustSee, bindsEarlie
       lastReader[source] = reader;
 
       const end = firstStep[source + 1] ?? 0;
-      const bound = bindsEarlier ? from : index;
-      if (end - (firstStep[source] ?? 0) > longSource * (to - from)) {
+      const bound = countsForEarlierReads ? from : index;
+      if (end - (firstStep[source] ?? 0) > maxStepsPerRead * (to - from)) {
         for (let readIndex = bound; readIndex < to; readIndex++) bisect(reads[readIndex] ?? 0, source);
         continue;
       }
@@ -127,7 +139,9 @@ function reportWritesOfSources(accesses: Accesses, mustSee: MustSee, bindsEarlie
  * initial values.
  */
 class CausalPast {
+  /** By transaction: its position. */
   readonly #position: Int32Array;
+  /** By position minus 1: the position of the previous transaction of the same session, or 0. */
   readonly #previous: Int32Array;
   /** The reads, grouped by position. `#key` and `#source` have the key and the position of the source of each. */
   readonly #reads: Groups;
@@ -136,9 +150,9 @@ class CausalPast {
   /** The writes, grouped by session and sorted by key. `#writer` has the position of each. */
   readonly #writes: Groups;
   readonly #writer: Int32Array;
-  /** By position: the current session's latest writer in its past, including itself. */
+  /** By position: the position of the current session's latest writer in that transaction's past, or in itself. */
   readonly #clock: Int32Array;
-  /** By key: the range of the current session's writes. */
+  /** By key: the current session's writes of it are those of `#writes.items` from `#from` to before `#to`. */
   readonly #from: Int32Array;
   readonly #to: Int32Array;
 
@@ -182,6 +196,7 @@ class CausalPast {
     }
   }
 
+  /** Computes the clock of one transaction, and reports the current session's writes that its reads must see. */
   #visit(position: number): void {
     const clock = this.#clock;
     const source = this.#source;
@@ -191,6 +206,7 @@ class CausalPast {
     for (let read = start; read < end; read++) latest = Math.max(latest, clock[source[read] ?? 0] ?? 0);
     clock[position] ||= latest;
 
+    // A write that is in the past of the read's source needs no edge, because the graph already puts it before that.
     for (let read = start; read < end; read++) {
       const known = clock[source[read] ?? 0] ?? 0;
       if (known === latest) continue;
@@ -203,7 +219,7 @@ class CausalPast {
   }
 }
 
-/** The entry of `column` at each index, and 0 at -1. */
+/** For each of `indices`, the entry of `column` at that index. The index -1 gives 0. */
 function gather(indices: Int32Array, column: Int32Array): Int32Array {
   const entries = new Int32Array(indices.length);
   for (let index = 0; index < indices.length; index++)

@@ -1,4 +1,5 @@
-// Builds the graph of dependencies for a history whose order of versions is known (see versions.ts).
+// Builds the graph of dependencies for a history that shows the order of each key's writes, its versions. versions.ts
+// explains that order, and the unseen appends: those that committed, but that no read shows.
 //
 // A ww edge leads from the writer of a version to the writer of the next, a wr edge from a writer to its readers, and
 // an rw edge from a reader to the writer of the next version. To save memory, the graph holds only the kinds of its
@@ -11,8 +12,9 @@ import type { Hop } from "../common/paths.js";
 import { writerAt, type Versions } from "./versions.js";
 
 /**
- * The vertices are the transactions, then as many helpers for real time, and then one helper for each key, which leads
- * to the key's unseen appends. Returns the first of the last group.
+ * The first of the helper vertices (see common/graph.ts) to which rw edges lead. The graph has one vertex for each
+ * transaction, then as many helpers for real time, and then one helper for each key. The helper of a key has edges to
+ * the key's unseen appends, so a reader that misses them all needs only one edge.
  */
 export function firstRwHelperOf({ facts }: Versions): number {
   return 2 * facts.history.count;
@@ -34,17 +36,23 @@ function addWrites(graph: Graph, versions: Versions, key: number): void {
   const first = versions.firstWrite[key] ?? 0;
   const unseen = versions.firstUnseen[key] ?? 0;
   for (let index = first, end = versions.firstWrite[key + 1] ?? 0; index < end; index++) {
+    // The unseen appends have no order among themselves, so each follows only the last write that was seen.
     const before = Math.min(index, unseen) - 1;
     if (before >= first) graph.add(writerAt(versions, before), writerAt(versions, index), kinds.ww);
     if (index >= unseen) graph.add(firstRwHelperOf(versions) + key, writerAt(versions, index), kinds.continuation);
   }
 }
 
-/** Adds the wr and rw edges. A read after an own write adds none, because the write has the same neighbours. */
+/**
+ * Adds the wr and rw edges. A read after a write of the same key in its own transaction gets none, because the ww edges
+ * of that write already lead to the same transactions.
+ */
 function addReads(graph: Graph, versions: Versions): void {
   const { facts, firstWrite, firstUnseen, versionIndex } = versions;
   const { role, transactionOf, history } = facts;
+  // The steps are visited backwards. So `lastWriter[key]` is the reader itself if that goes on to write the key.
   const lastWriter = new Int32Array(history.keyCount).fill(-1);
+  // By key: 1 once a reader has got direct edges to its unseen appends.
   const isUpdated = new Uint8Array(history.keyCount);
   for (let step = versionIndex.length - 1; step >= 0; step--) {
     const missed = versionIndex[step] ?? -1;
@@ -57,8 +65,9 @@ function addReads(graph: Graph, versions: Versions): void {
     if (missed < (firstUnseen[key] ?? 0)) graph.add(transaction, writerAt(versions, missed), kinds.rw);
     else if (lastWriter[key] !== transaction) graph.add(transaction, firstRwHelperOf(versions) + key, kinds.rw);
     else if (isUpdated[key] === 0) {
-      // The helper would lead this reader back to itself. A second such reader has a flaw, which
-      // already breaks every level that counts rw edges.
+      // This reader makes one of the unseen appends itself, so the helper would lead back to it: a false cycle. It gets
+      // direct edges instead. A second such reader of the key gets none, because two of them are an anomaly that
+      // common/facts.ts has found, and that already breaks every level that counts rw edges.
       isUpdated[key] = 1;
       for (let index = missed; index < (firstWrite[key + 1] ?? 0); index++)
         graph.add(transaction, writerAt(versions, index), kinds.rw);
@@ -66,18 +75,24 @@ function addReads(graph: Graph, versions: Versions): void {
   }
 }
 
-/** Finds two steps that put `from` before `to`. Their versions need not be neighbours. */
+/**
+ * Finds a step of each transaction such that the two make an edge of this kind from `from` to `to`, or returns null.
+ * Other versions may lie between those of the two steps.
+ */
 export function conflictOf(
   { facts: { history }, versionIndex }: Versions,
   from: number,
   to: number,
   kind: Edge["kind"],
 ): Edge | null {
+  // The two letters of the kind say whether the step of `from` and the step of `to` read or write.
   const stepsOf = (transaction: number, action: string | undefined): number[] =>
     stepsIn(history, transaction).filter(
       (step) => versionIndex[step] !== -1 && history.isWrite[step] === Number(action === "w"),
     );
   const later = groupBy(stepsOf(to, kind[1]), (step) => history.key[step]);
+  // The range for the difference of the two `versionIndex`. A read's index is that of the first write that it misses.
+  // So 0 means that it misses the other step, and 1 that it returns it. A list also shows all earlier appends.
   const min = kind === "rw" ? 0 : 1;
   const max = kind === "wr" && history.model === "rw-register" ? 1 : Infinity;
 
@@ -91,8 +106,9 @@ export function conflictOf(
 }
 
 /**
- * Finds the steps behind a hop. If two transactions conflict in several ways, wr is preferred, because it needs no
- * further read as proof. rw comes last, because it would make the class of the anomaly milder.
+ * Finds the steps behind a hop, which is one dependency of a path. If two transactions conflict in several ways, wr is
+ * preferred, because it needs no further read as proof. rw comes last, because it would make the class of the anomaly
+ * milder. With `isWriteCycle`, wr is not tried, so that a cycle of the class G0 stays one.
  */
 export function edgeOf(versions: Versions, { from, to, kind }: Omit<Hop, "edge">, isWriteCycle = false): Edge {
   if (kind >= kinds.process)
@@ -111,7 +127,10 @@ export function cycleOf(versions: Versions, hops: readonly Hop[]): Cycle {
   return withProof(versions, withShortcuts(versions, edges));
 }
 
-/** Leaves out the transactions that only wrote a version between two others. The class stays. */
+/**
+ * Shortens a cycle by leaving out transactions that only wrote a version between two others. For example, ww and then
+ * wr become one wr edge if the reader also shows the first write. The class of the cycle stays the same.
+ */
 function withShortcuts(versions: Versions, cycle: readonly Edge[]): readonly Edge[] {
   const isSingle = cycle.filter(({ kind }) => kind === "rw").length === 1;
   const join = (first: Edge | undefined, second: Edge | undefined): Edge | null => {
@@ -144,7 +163,10 @@ function withShortcuts(versions: Versions, cycle: readonly Edge[]): readonly Edg
   return edges;
 }
 
-/** Adds the reads that show the order of a cycle's appends. */
+/**
+ * Makes a `Cycle` of these edges. For lists, its support has a read for each ww edge that shows the order of the two
+ * appends: the first read of the later append, or the key's longest read if no read shows that append.
+ */
 export function withProof({ facts: { history, firstReadOf, longestRead } }: Versions, edges: readonly Edge[]): Cycle {
   if (history.model === "rw-register") return { edges, support: [] };
   const firstRead = (write: number): number => firstReadOf[lastValueOf(history, write)] ?? -1;

@@ -16,6 +16,7 @@ export function versionEngine(versions: Versions): Engine {
   const graph = graphOf(versions);
   const finder = new CycleFinder(graph, firstRwHelperOf(versions));
   const found = new Map<string, readonly Cycle[]>();
+  /** The cycles for an explanation. The work is limited to about eight passes over the graph, and a fixed amount. */
   const cyclesOf = (shape: CycleShape, precedence: Precedence): readonly Cycle[] =>
     getOrCreate(found, `${shape} ${precedence}`, () => {
       const cycles = withinBudget(() => finder.find(shape, precedence, workBudget(1e6 + 8 * graph.vertexCount)));
@@ -32,6 +33,7 @@ export function versionEngine(versions: Versions): Engine {
     if (forbids === null) return answerOf(brokenGuarantee(versions, level), null);
 
     const mask = kindsOf(forbids, precedence);
+    // A broken level is explained by the cycles of all shapes and precedences that it forbids, the narrowest first.
     const broken: Answer = {
       holds: false,
       cycles: () =>
@@ -40,12 +42,14 @@ export function versionEngine(versions: Versions): Engine {
         ),
     };
 
+    // Snapshot isolation. Appends that no read shows have no order yet, so one must be found; see unseen-appends.ts.
     if (forbids === "G-nonadjacent") {
       const split = splitGraph(graph, mask, firstRwHelperOf(versions));
       const order = topologicalOrder(split);
       return order === null ? broken : withTransactionOrder(separateWriters(versions, split, order, budget), 2);
     }
 
+    // Parallel snapshot isolation (G-single) allows cycles with several rw edges, so its order ignores those edges.
     const order = topologicalOrder(graph, forbids === "G-single" ? mask & ~kinds.rw : mask);
     if (order === null) return broken;
     if (forbids === "G-single")
@@ -63,10 +67,12 @@ function answerOf(cycle: Cycle | null, order: Int32Array | null): Answer {
   return cycle === null ? { holds: true, order } : { holds: false, cycles: () => [cycle] };
 }
 
+/** The items up to and including `last`. */
 function upTo<Item>(items: readonly Item[], last: Item): readonly Item[] {
   return items.slice(0, items.indexOf(last) + 1);
 }
 
+/** The committed transactions in an order of vertices, which this overwrites. Each transaction has `width` vertices. */
 function committedIn(order: Int32Array, committed: Uint8Array, width: 1 | 2): Int32Array {
   let length = 0;
   for (let index = 0; index < order.length; index++) {

@@ -11,19 +11,22 @@ import type { LevelRule } from "../common/levels.js";
 import { edgeOf } from "./dependencies.js";
 import { writerAt, type Versions } from "./versions.js";
 
-/** Searches backwards from each reader, as far as the earliest write that it misses. */
+/**
+ * Searches backwards through the past of each reader. The search stops at the position, in a topological order, of the
+ * earliest write that the reader misses, because no transaction before that can be at fault.
+ */
 export class MissedWrites {
   /** By transaction: its position in the topological order. */
   readonly #position: Int32Array;
-  /** By key: the least position of an unseen append. */
+  /** By key: the least position of a transaction with an unseen append, which no read shows (see versions.ts). */
   readonly #earliestUnseen: Int32Array;
-  /** By key: the first read of the latest reader. */
-  readonly #read: Int32Array;
+  /** By key: the step at which the latest transaction so far that reads the key does so first. */
+  readonly #firstRead: Int32Array;
   /** By step of a read: its transaction's next read of the key. */
   readonly #nextRead: Int32Array;
   /** By transaction: the latest reader in whose past it is, and the next transaction on the path to that reader. */
-  readonly #reader: Int32Array;
-  readonly #next: Int32Array;
+  readonly #inPastOf: Int32Array;
+  readonly #nextTowardsReader: Int32Array;
   /** By transaction that a read shows: the first such read, and the write that it shows. */
   readonly #shownBy: Int32Array;
   readonly #shownWrite: Int32Array;
@@ -42,16 +45,17 @@ export class MissedWrites {
         earliest = Math.min(earliest, this.#positionAt(index));
       return earliest;
     });
-    this.#read = emptyColumn(keyCount);
-    this.#reader = emptyColumn(count);
-    this.#next = new Int32Array(count);
+    this.#firstRead = emptyColumn(keyCount);
+    this.#inPastOf = emptyColumn(count);
+    this.#nextTowardsReader = new Int32Array(count);
     this.#nextRead = new Int32Array(versions.versionIndex.length);
     this.#shownBy = new Int32Array(count);
     this.#shownWrite = new Int32Array(count);
   }
 
+  /** Returns the cycle of the first read that misses a write that it must see, or null if there is none. */
   find(budget: Budget): Cycle | null {
-    for (let reader = 0; reader < this.#reader.length; reader++) {
+    for (let reader = 0; reader < this.#inPastOf.length; reader++) {
       const earliest = this.#noteReads(reader);
       const past: number[] = [];
       this.#addSources(reader, reader, earliest, past);
@@ -65,6 +69,7 @@ export class MissedWrites {
     return null;
   }
 
+  /** The position of the transaction that made the write at this index of `Versions.writes`. */
   #positionAt(index: number): number {
     return this.#position[writerAt(this.versions, index)] ?? 0;
   }
@@ -78,8 +83,8 @@ export class MissedWrites {
       const key = history.key[step] ?? 0;
       const missed = versionIndex[step] ?? -1;
       if (history.isWrite[step] === 1 || missed < 0) continue;
-      this.#nextRead[step] = this.#read[key] ?? -1;
-      this.#read[key] = step;
+      this.#nextRead[step] = this.#firstRead[key] ?? -1;
+      this.#firstRead[key] = step;
       earliest = Math.min(
         earliest,
         missed < (firstUnseen[key] ?? 0) ? this.#positionAt(missed) : (this.#earliestUnseen[key] ?? 0),
@@ -96,9 +101,9 @@ export class MissedWrites {
     const { versionIndex, writes, firstWrite } = this.versions;
     const { history, previousInSession } = this.versions.facts;
     const add = (source: number, read = -1, write = -1): void => {
-      if (source === reader || this.#reader[source] === reader) return;
-      this.#reader[source] = reader;
-      this.#next[source] = transaction;
+      if (source === reader || this.#inPastOf[source] === reader) return;
+      this.#inPastOf[source] = reader;
+      this.#nextTowardsReader[source] = transaction;
       this.#shownBy[source] = read;
       this.#shownWrite[source] = write;
       past.push(source);
@@ -123,22 +128,24 @@ export class MissedWrites {
     const bound = this.mustSee === "earlier sources" ? (this.#shownBy[writer] ?? 0) : first;
     for (let step = history.firstStep[writer] ?? 0; step < (history.firstStep[writer + 1] ?? 0); step++) {
       if (history.isWrite[step] === 0) continue;
-      for (let read = this.#read[history.key[step] ?? 0] ?? -1; read >= first; read = this.#nextRead[read] ?? -1)
+      for (let read = this.#firstRead[history.key[step] ?? 0] ?? -1; read >= first; read = this.#nextRead[read] ?? -1)
         if (read >= bound && (versionIndex[step] ?? -1) >= (versionIndex[read] ?? 0))
           return { from: reader, to: writer, kind: "rw", fromStep: read, toStep: step };
     }
     return null;
   }
 
+  /** The cycle of an rw edge, and of the path by which its writer is in the reader's past. */
   #cycleFrom(missed: Edge): Cycle {
     const edges = [missed];
     if (this.mustSee === "earlier sources") {
-      // Any other read of that writer may come too late to prove the violation.
+      // At this level, the proof needs a read that showed the writer before the read that missed it. So the edge names
+      // the first such read. `edgeOf` might choose a later one.
       edges.push(edgeOfSteps(this.versions.facts, "wr", this.#shownWrite[missed.to], this.#shownBy[missed.to]));
       return { edges, support: [] };
     }
-    for (let from = missed.to; from !== missed.from; from = this.#next[from] ?? 0) {
-      const to = this.#next[from] ?? 0;
+    for (let from = missed.to; from !== missed.from; from = this.#nextTowardsReader[from] ?? 0) {
+      const to = this.#nextTowardsReader[from] ?? 0;
       const isSession = this.mustSee === "past" && this.versions.facts.previousInSession[to] === from;
       edges.push(edgeOf(this.versions, { from, to, kind: isSession ? kinds.process : kinds.wr }));
     }

@@ -1,7 +1,7 @@
 // Checks the four session guarantees of Terry and others (1994), where the order of versions is known.
 //
-// Each guarantee says that a client's later step on a key must not fall behind its earlier one in the order of
-// versions:
+// Each guarantee compares two steps (reads or writes) of one client on one key. The later step must not read or make a
+// version that is older than the one of the earlier step:
 //
 //   guarantee             earlier   later
 //   read-your-writes      write     read
@@ -22,13 +22,16 @@ export function brokenGuarantee(versions: Versions, level: IsolationLevel): Cycl
   const { versionIndex } = versions;
   const { history, committed, previousInSession } = versions.facts;
   const { count, keyCount, firstStep, isWrite, key } = history;
+  // The value that `isWrite` must have for the earlier step, and for the later one.
   const earlierWrites = Number(level === "read-your-writes" || level === "monotonic-writes");
   const laterWrites = Number(level === "monotonic-writes" || level === "writes-follow-reads");
+  // A read's `versionIndex` is that of the first write that it misses. To show a write, it must exceed that write's by
+  // 1.
   const minDistance = Number(level === "read-your-writes");
   const isDone = new Uint8Array(count);
 
-  // Each session is walked backwards, and is named by its last transaction. By key: the later step that lies furthest
-  // back in the order of versions, and the session to which that step belongs.
+  // Each session is walked backwards, and is named by its last transaction. By key, `lowest` has the later step with
+  // the oldest version so far, and `sessionOf` has the session to which that step belongs.
   const lowest = emptyColumn(keyCount);
   const sessionOf = emptyColumn(keyCount);
   const lowestVersionIndex = (session: number, step: number): number =>
@@ -64,6 +67,8 @@ export function brokenGuarantee(versions: Versions, level: IsolationLevel): Cycl
 /** The cycle that shows how the step `later` falls behind the step `earlier` of the same client. */
 function cycleThrough(versions: Versions, earlier: number, later: number): Cycle {
   const { isWrite, model } = versions.facts.history;
+  // The cycle runs through a write that `earlier` is or shows, and that `later` misses or precedes. The edges that
+  // would lead from a transaction to itself are dropped.
   const shown =
     model === "list-append" && isWrite[later] === 1
       ? later

@@ -37,10 +37,14 @@ interface DeadEnd {
   readonly causes: Set<number>;
   /** The steps that prove it. */
   readonly steps: ReadonlySet<number>;
-  /** The longest of the cycles that it closes. The shorter ones tend to rule out what is plainly impossible. */
+  /**
+   * The longest of the cycles that the dead end closes, for the explanation. The shorter ones tend to rule out only
+   * orders that are plainly impossible, and so say less about the anomaly.
+   */
   readonly edges: readonly Edge[];
 }
 
+/** An order that the search has chosen for two appends. */
 interface Choice {
   readonly pair: Edge;
   /** Why the opposite order fails, if it was tried. */
@@ -54,6 +58,7 @@ function solve(versions: Versions, problem: Problem, budget: Budget): Answer {
   const undoFrom = (position: number): void => {
     for (const { pair } of choices.splice(position).reverse()) problem.remove(pair);
   };
+  // The edges from `firstChosenEdge` on are those of `choices`, in the same order.
   const deadEndOf = (pair: Edge, path: readonly Hop[]): DeadEnd => {
     const edges = [pair, ...path.map((hop) => choices[hop.edge - firstChosenEdge]?.pair ?? edgeOf(versions, hop))];
     const steps = [
@@ -107,7 +112,7 @@ function joinDeadEnds(first: DeadEnd, second: DeadEnd): DeadEnd {
 }
 
 /** The unseen appends of each key that has several. */
-function rivalsOf({ writes, firstWrite, firstUnseen }: Versions): number[][] {
+function unseenAppendsByKey({ writes, firstWrite, firstUnseen }: Versions): number[][] {
   const rivals: number[][] = [];
   for (const [key, first] of firstUnseen.entries())
     if ((firstWrite[key + 1] ?? 0) - first > 1) rivals.push([...writes.subarray(first, firstWrite[key + 1])]);
@@ -115,7 +120,9 @@ function rivalsOf({ writes, firstWrite, firstUnseen }: Versions): number[][] {
 }
 
 /**
- * Snapshot isolation: changes an order of the split graph until no two writers of a key overlap.
+ * Solves the problem for snapshot isolation. `graph` is the result of `splitGraph`, in which transaction t has its
+ * snapshot at the vertex 2t and its commit at 2t + 1. `order` is a topological order of it, which is changed until no
+ * two writers of a key overlap.
  * A new edge moves only vertices between its ends (Marchetti-Spaccamela, Nanni and Rohnert, 1996).
  */
 export function separateWriters(versions: Versions, graph: Graph, order: Int32Array, budget: Budget): Answer {
@@ -141,9 +148,12 @@ export function separateWriters(versions: Versions, graph: Graph, order: Int32Ar
   return solve(versions, { graph, nextPair: () => overlaps.next().value, add, remove, order: () => order }, budget);
 }
 
-/** Yields pairs that overlap, while the positions change. It ends when none is left. */
+/**
+ * Yields pairs of unseen appends to one key whose transactions overlap. The caller changes `position` after each pair,
+ * which may make others overlap. So the generator passes over all keys again and again, until a pass finds none.
+ */
 function* overlapsIn(versions: Versions, position: Int32Array, budget: Budget): Generator<Edge, undefined> {
-  const rivals = rivalsOf(versions);
+  const rivals = unseenAppendsByKey(versions);
   const snapshotOf = (step: number): number => position[2 * (versions.facts.transactionOf[step] ?? 0)] ?? 0;
   const commitOf = (step: number): number => position[2 * (versions.facts.transactionOf[step] ?? 0) + 1] ?? 0;
   for (let hasChanged = true; hasChanged;) {
@@ -163,13 +173,14 @@ function* overlapsIn(versions: Versions, position: Int32Array, budget: Budget): 
 }
 
 /**
- * Parallel snapshot isolation: orders the writers without making a cycle with at most one rw edge.
- * Writers in different strongly connected components take the order of their components, which makes no cycle.
+ * Solves the problem for parallel snapshot isolation: orders the writers without making a cycle with at most one rw
+ * edge. Writers in different strongly connected components take the order of their components, which makes no cycle. So
+ * only the pairs within one component need a search.
  */
 export function orderWriters(versions: Versions, graph: Graph, mask: number, budget: Budget): Answer {
   const { rank } = componentsOf(graph, mask);
   const pairs: Edge[] = [];
-  for (const rivals of rivalsOf(versions)) {
+  for (const rivals of unseenAppendsByKey(versions)) {
     for (const appends of groupBy(rivals, (step) => rank[versions.facts.transactionOf[step] ?? 0]).values()) {
       for (const [index, later] of appends.entries()) {
         budget.spend(index);

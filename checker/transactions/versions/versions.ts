@@ -1,4 +1,5 @@
-// The order of each key's writes, where the history shows it.
+// The order of each key's writes, where the history shows it. Each write in that order makes a new version of the key.
+// A step is one read or write of a transaction; see common/facts.ts.
 //
 // For a list, the longest read shows the order of all appends in it (Kingsbury and Alvaro, "Elle", 2020). The committed
 // appends that no read shows are "unseen": they come after all others, in an unknown order. For a register, the
@@ -41,7 +42,10 @@ export function versionsOf(facts: Facts): Versions | null {
   return versions;
 }
 
-/** Groups the writes by key. A key's unseen appends come last. */
+/**
+ * Reserves a range of `writes` for each key. Fills in the writes of registers, and for lists only the unseen appends,
+ * at the end of the range. `orderList` fills in the other appends.
+ */
 function writesByKey({ history, role, committed, transactionOf, writeOf, firstReadOf }: Facts) {
   const { key, keyCount, valueCount } = history;
   const isList = history.model === "list-append";
@@ -94,6 +98,7 @@ function orderRegisters({ facts: { history }, writes, firstWrite, firstUnseen, v
   for (let key = 0; key < history.keyCount; key++) {
     const first = firstWrite[key] ?? 0;
     const end = firstUnseen[key] ?? 0;
+    // `sortByTime` sorts by any column of numbers. Here it gets the version numbers.
     sortByTime(writes, numbers, first, end);
     for (let index = first; index < end; index++) {
       const write = writes[index] ?? 0;
