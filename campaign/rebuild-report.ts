@@ -26,7 +26,8 @@ import {
 export interface StoredReport extends ReportInput {
   readonly plan: Plan;
   /**
-   * The history as it was read. Its events keep the order of their fields, on which the hash in a replay file depends.
+   * The history as it was read. Unlike `events`, it keeps the order of each event's fields, so it can be hashed and
+   * compared with the hash in a replay file.
    */
   readonly document: HistoryDocument;
   /** Whether the history was judged again. The verdict's summary then says why. */
@@ -40,7 +41,7 @@ const sampleSchema = v.object({
   status: v.nullable(v.object({ groups: v.array(v.object({ group: v.number(), members: v.array(v.string()) })) })),
 });
 
-/** Writes the report and returns its input, for other pictures of the run. Throws DamagedFile. */
+/** Writes the report, and returns its data, from which the caller may draw further diagrams. Throws DamagedFile. */
 export function rebuildReport(directory: RunDirectory): StoredReport {
   const input = readReport(directory);
   writeReport(directory.reportFile, input);
@@ -81,7 +82,7 @@ function judgeAgain(document: HistoryDocument, plan: Plan, why: string, maxMs: n
   return { ...verdict, summary: `${summary} ${note}.`, warnings: [note, ...verdict.warnings] };
 }
 
-/** Reads the stored status samples of all nodes, without damaged lines. */
+/** Reads the statuses, such as role and leader, that the runner polled from all nodes. Damaged lines are skipped. */
 export function readStatuses(directory: RunDirectory): readonly StatusSample[] {
   return storedNodes(directory).flatMap(
     (node) =>

@@ -30,25 +30,28 @@ import type { ThreadRequest, ToThread } from "./threads.js";
 const port = parentPort;
 if (port === null) throw new Error("this file runs in a worker thread only");
 const stop = new AbortController();
-/** Returns an error that the user's module has thrown outside of any call, such as in a timer, or null. */
+/** Returns, and then forgets, an error that a user's module has thrown outside of any call, such as in a timer. */
 const takeModuleError = keepModuleErrors();
-/** The function that runs plans, for each build and backend. It is kept, because a mutant takes long to load. */
-const runners = new Map<string, Promise<(request: ThreadRequest) => Promise<RunResult>>>();
+/** Runs the plan of a request on a system that is already loaded. */
+type PlanRunner = (request: ThreadRequest) => Promise<RunResult>;
+/** The runner for each pair of build and backend. Runners are cached, because loading may mean compiling the system. */
+const runners = new Map<string, Promise<PlanRunner>>();
 
 type RunResult = { readonly verdict: Verdict } & Pick<
   RunSummary,
   "sizes" | "states" | "invariants" | "history_sha256" | "first_ok_ms"
 >;
 
-async function runnerOf({ build, plan: { on } }: ThreadRequest) {
+/** Loads the system that a request names, and returns the function that runs plans on it. */
+async function runnerOf({ build, plan: { on } }: ThreadRequest): Promise<PlanRunner> {
   const system = await loadBuild(build, on);
   if (backendNamed(on, system).isVirtual !== true) return ({ plan }: ThreadRequest) => runOnRealCluster(plan, system);
 
   const deterministic = await system.deterministic?.();
   return async ({ plan, isHashed = false, knownBugs }: ThreadRequest): Promise<RunResult> => {
     const judged = await simulateAndJudge(plan, system, deterministic);
-    // Other unknown runs are common in a hunt. This cause means that the program does something that cannot be
-    // simulated, so the hunt as a whole is of no use.
+    // An unknown verdict is normally just reported. But this cause means that the user's program does something that
+    // cannot be simulated, so other seeds would end in the same way. It becomes an error, which ends a hunt.
     const notSimulated = judged.verdict.unknown.find(({ cause }) => cause === "not-simulated");
     if (notSimulated !== undefined && judged.verdict.valid !== false)
       throw new SystemFailed(notSimulated.message, inRealTime(plan));
@@ -75,8 +78,9 @@ function figuresOf({ plan, run: simulated, verdict }: JudgedSimulation): RunResu
 }
 
 /**
- * The protocol states of a run: for each group and sample, the members' phases, how many are
- * silent, and the number of leaders. They show when a hunt stops finding new behaviour.
+ * The distinct protocol states that a run has reached. A state describes one group at one moment: the phases of its
+ * members ("silent" for one that gave no status), and how many different leaders they name. A hunt counts these
+ * states, to show when it stops finding new behaviour.
  */
 function statesOf(run: SimulatedRun): readonly string[] {
   const states = new Set<string>();
@@ -139,7 +143,8 @@ async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
   }
 }
 
-// The first message shares the memory through which the watchdog sees what a user's program is doing.
+// The thread's first message is no summary. It hands over the shared memory in which this thread notes what a user's
+// program is doing, so that the watchdog in the main thread can read it (see `watchdog.ts`).
 port.postMessage(turns.buffer);
 port.on("message", (message: ToThread) => {
   if (message === "stop") stop.abort();

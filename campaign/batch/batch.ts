@@ -10,17 +10,18 @@ import type { RunSummary } from "./run-summary.js";
 import { Threads, type ThreadRequest } from "./threads.js";
 
 /**
- * One run to make. With `args` it is a `minos run` in a process of its own, and keeps its files.
- * With a `plan` it goes to a thread, and keeps nothing. Other fields come back with its summary.
+ * One run to make. With `args` it is a `minos run` in a process of its own, and keeps its files. With a `plan` it goes
+ * to a thread, and keeps nothing. A caller may add fields of its own, because the request comes back with its summary.
  */
 export type RunRequest = ProcessRequest | ThreadRequest;
 
+/** `O` is the caller's type of request. */
 export interface BatchOptions<O> {
-  /** How many runs are under way at a time. */
+  /** How many runs are under way at a time: a fixed number, or a limit that adapts to the machine. */
   readonly workers: number | Parallel;
-  /** Ends the batch. Real runs and processes end cleanly and are reported; simulated threads are dropped. */
+  /** Ends the batch. A real run or a process is stopped cleanly and reported. A simulation in a thread is dropped. */
   readonly signal: AbortSignal;
-  /** No run starts after this time. */
+  /** No run starts later than this after the start of the batch. */
   readonly budgetMs?: number;
   /** A run in a thread that takes longer ends as a crash with the error code `hung`. */
   readonly hangMs?: number;
@@ -28,19 +29,19 @@ export interface BatchOptions<O> {
   readonly executable?: ProcessOptions["executable"];
   /** Called when a run starts. `pid` is that of the run's process, or null if it runs in a thread. */
   onStart?(request: O, pid: number | null): void;
-  /** Receives a run's lines about frozen nodes at once, while the user can inspect them. */
+  /** With `--on-violation freeze`, a run pauses its nodes for inspection. This gets its lines about that at once. */
   onFrozen?(request: O, line: string): void;
 }
 
-/** How often to ask whether the machine has room again. */
+/** How often a waiting batch asks again whether the machine has the resources for another run. */
 const pollEveryMs = 1_000;
 
 /**
  * Yields each request with its summary when its run ends. A run that fails has a summary too.
  *
- * `requests` may be endless. The batch takes the next one only when a worker is free and the caller
- * has seen all summaries so far. So a generator can decide by them; when it returns, the runs under
- * way finish. A caller that leaves its loop ends them as the signal does.
+ * `requests` may be endless. The batch takes the next request only when a worker is free and the caller has seen all
+ * summaries so far, so a generator can choose it by those summaries. When the requests end, the runs under way still
+ * finish. If the caller breaks out of its loop, they are stopped as by `options.signal`.
  */
 export async function* batch<O extends RunRequest>(
   requests: Iterable<O>,
@@ -49,8 +50,9 @@ export async function* batch<O extends RunRequest>(
   const { workers, budgetMs = Infinity, hangMs = Infinity, executable, onStart, onFrozen } = options;
   const parallel = typeof workers === "number" ? fixedParallel(workers) : workers;
   const untilMs = performance.now() + budgetMs;
-  const onLeave = new AbortController();
-  const signal = AbortSignal.any([options.signal, onLeave.signal]);
+  const callerHasLeft = new AbortController();
+  const signal = AbortSignal.any([options.signal, callerHasLeft.signal]);
+  // Each run under way listens to the signal, so turn off the warning of Node.js about many listeners.
   setMaxListeners(0, signal);
   const threads = new Threads(signal, hangMs);
 
@@ -68,6 +70,7 @@ export async function* batch<O extends RunRequest>(
 
   const pending = requests[Symbol.iterator]();
   const underWay = new Set<Promise<void>>();
+  /** The runs that have ended and are not yet yielded. A result of null means that the signal cancelled the run. */
   const ended: (readonly [O, Promise<RunSummary | null>])[] = [];
   // Ends the wait of the loop below.
   let wake = (): void => undefined;
@@ -75,7 +78,7 @@ export async function* batch<O extends RunRequest>(
   let hasMore = true;
 
   try {
-    // Each turn does one thing: hand out a summary, or else start a run, or else wait.
+    // Each iteration does one thing: it yields a summary, or else starts a run, or else waits.
     while (hasMore || underWay.size + ended.length > 0) {
       const [request, result] = ended.shift() ?? [];
       if (request !== undefined && result !== undefined) {
@@ -96,7 +99,7 @@ export async function* batch<O extends RunRequest>(
     }
   } finally {
     clearInterval(timer);
-    onLeave.abort();
+    callerHasLeft.abort();
     await Promise.all(underWay);
     await threads.close();
   }

@@ -1,7 +1,7 @@
 // Guards against a user's Maelstrom program that never ends. In simulation such a program runs inside a thread of
 // Minos, so an endless loop in the main thread could not be stopped. Each plan is therefore tried first in a worker
-// thread, which a watchdog can end (`watchdog.ts`). A plan gives the same run again, so one that has ended there is
-// safe in the main thread too, where a debugger can see it.
+// thread, which a watchdog can end (`watchdog.ts`). A simulation is deterministic, so a plan that has come to an end
+// there will also end in the main thread, where a debugger can see it and its whole history is at hand.
 import { SystemFailed } from "../../cluster/index.js";
 import { buildOf, isSimulated, sourceOf } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
@@ -10,12 +10,13 @@ import type { RunSummary } from "./run-summary.js";
 import { Threads } from "./threads.js";
 import { isDebugged } from "./watchdog.js";
 
-/** Runs a plan in the guarded thread. If the watchdog ends the run, its summary has the error code `hung`. */
+/** Runs a plan in a worker thread. If the watchdog has to stop the run, its summary has the error code `hung`. */
 export type TryRun = (plan: Plan) => Promise<RunSummary>;
 
 /**
- * Calls `use` with a guarded thread, which starts at the first run and ends with `use`. Its summaries have
- * `history_sha256`.
+ * Calls `use` with a function that runs plans in a worker thread, where a watchdog stops a user's program that loops
+ * forever or takes too much memory. The thread starts at the first run, and ends when `use` has settled. The summary
+ * of each simulated run has the hash of its history, in `history_sha256`.
  */
 export async function withGuard<T>(use: (tryRun: TryRun) => Promise<T>): Promise<T> {
   const threads = new Threads(new AbortController().signal, Infinity);
@@ -30,10 +31,10 @@ export async function withGuard<T>(use: (tryRun: TryRun) => Promise<T>): Promise
   }
 }
 
-/** Whether the plan runs a user's program inside a thread of Minos. */
+/** Whether the plan simulates a user's Maelstrom program, whose endless loop would block the thread that runs it. */
 export const needsGuard = (plan: Plan): boolean => sourceOf(plan).watchdog !== undefined && isSimulated(plan);
 
-/** Throws the error that kept a run from its verdict, if there is one. */
+/** Returns the summary, unless an error kept its run from a verdict. Then it throws that error. */
 export function assertHasVerdict(run: RunSummary): RunSummary {
   if (run.error === undefined) return run;
   const { code, message, hint = null } = run.error;
@@ -42,8 +43,8 @@ export function assertHasVerdict(run: RunSummary): RunSummary {
 }
 
 /**
- * Throws SystemFailed if the plan would hold this thread forever. A debugger's user can stop it, and gets no such
- * check.
+ * Tries the plan in a worker thread, and throws SystemFailed if it hangs there, because it would also block the main
+ * thread. Under a debugger nothing is checked: the user can interrupt the program, and may want to see its loop.
  */
 export async function assertTerminates(plan: Plan): Promise<void> {
   if (!needsGuard(plan) || isDebugged()) return;

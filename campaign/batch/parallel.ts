@@ -18,9 +18,9 @@ export interface Parallel {
 }
 
 /**
- * Returns a function that tells how many cores were idle since its last measurement, which it renews at most once
- * a second. The first answer is Infinity. The load average would not do: it lags by a minute, and counts each thread of
- * a JVM, although a cluster under faults mostly waits.
+ * Returns a function that tells how many cores have been idle lately. It measures at most once a second, and answers
+ * Infinity until it has two measurements to compare. The system's load average is not used, because it lags by a
+ * minute, and because the many threads of a JVM inflate it even while a cluster under faults mostly waits.
  */
 function idleCoresMeter(): () => number {
   let last: { readonly atMs: number; readonly idleMs: number; readonly cores: number } | null = null;
@@ -58,25 +58,28 @@ const gibibyte = 2 ** 30;
 export const resourcesOfCluster: RunResources = { cores: 1, bytes: gibibyte };
 /** A run with `--rate max` takes all the processors that it can get. */
 export const resourcesAtMaxRate: RunResources = { cores: 4, bytes: 2 * gibibyte };
-/** A simulation is one busy process, and cannot lag. */
+/** A simulation keeps one core busy. Its time is virtual, so a slow machine cannot starve it. */
 export const resourcesOfSimulation: RunResources = { cores: 1, bytes: gibibyte / 2 };
 
+/** A limit that never adapts. */
 export function fixedParallel(limit: number): Parallel {
   return { limit, allows: (underWay) => underWay < limit, ended: () => undefined };
 }
 
 /** If a run's lag exceeds this share of the allowed lag, the limit falls by one. */
 const strainedShare = 0.5;
-/** A run with less lag counts towards a higher limit. */
+/** A run whose lag stays within this share of the allowed lag has "little lag". */
 const lowLagShare = 0.25;
-/** The limit rises after this many times `limit` runs in a row had little lag. */
+/** The limit rises by one after `lowLagRuns * limit` runs in a row had little lag. */
 const lowLagRuns = 3;
-/** With fewer idle cores, no further run starts. */
+/** While fewer cores than this are idle, no further run starts. */
 const minIdleCores = 0.6;
 
+/** The limit that follows the lag of the runs, as the head of this file describes. */
 export class AdaptiveParallel implements Parallel {
   readonly #max: number;
   limit: number;
+  /** How many runs in a row have had little lag since the limit last changed. */
   #lowLagCount = 0;
 
   constructor(
@@ -110,13 +113,14 @@ export class AdaptiveParallel implements Parallel {
 }
 
 /**
- * Whether a reason for an unknown verdict would also hold on an idle machine. A busy machine explains a late client,
- * but no garbled answer and no checker that throws, and repeating the run must not hide those.
+ * Whether a reason for an unknown verdict would also hold on an idle machine. A checker that throws and a malformed
+ * answer are such reasons, and repeating the run as starved must not hide them. The exception is a client that broke
+ * its contract, because a busy machine can make a client answer too late.
  */
 const isUnrelatedToLoad = ({ code, cause }: NonNullable<RunSummary["unknown"]>[number]): boolean =>
   code === "checker-threw" || (code === "malformed" && cause !== "client-broke-contract");
 
-/** Whether the run is unknown because the machine was overloaded, and for no reason that an idle one would keep. */
+/** Whether the run is starved: its verdict is unknown because the machine was overloaded, so it is worth repeating. */
 export function isStarved(run: Pick<RunSummary, "valid" | "unknown"> | null): boolean {
   if (run?.valid !== "unknown") return false;
   const reasons = run.unknown ?? [];

@@ -10,12 +10,12 @@ import { withLogTail, type RunSummary } from "./run-summary.js";
 export interface ProcessRequest {
   /** The options of `minos run`, without `--json`. */
   readonly args: readonly string[];
-  /** The run's working directory. Default: ours. */
+  /** The run's working directory. Default: that of this process. */
   readonly cwd?: string;
 }
 
 export interface ProcessOptions {
-  /** The file of the `minos` program. It gets the flags of this Node.js, such as a loader. */
+  /** The script of the `minos` command, which then gets this process's Node.js flags. Default: the one in `dist/`. */
   readonly executable?: string | undefined;
   readonly signal?: AbortSignal;
   /** Called with the id of the process when it has started. */
@@ -36,7 +36,7 @@ interface CommandResult {
 
 /** How many characters of the end of stderr are kept. */
 const tailLength = 4000;
-/** A person or the kernel sends these. A process that fails by itself ends with SIGABRT or SIGSEGV. */
+/** The signals that a person or the kernel sends. A process that crashes by itself ends with SIGABRT or SIGSEGV. */
 const signalsFromOutside: readonly unknown[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"];
 
 /** Runs a command of `minos` with `--json`, and never rejects. `options.signal` ends the command as Ctrl-C does. */
@@ -52,13 +52,13 @@ export function runMinosCommand(
       ? [join(packageInfo().root, "dist", "cli", "main.js")]
       : [...process.execArgv.filter((flag) => !flag.startsWith("--inspect")), executable];
   return new Promise((resolve) => {
-    // In a separate process group, the child gets Ctrl-C only once, from us.
-    // If we die, its channel closes, and it ends as after Ctrl-C.
+    // `detached` puts the child into its own process group, so the terminal's Ctrl-C does not reach it. It gets one
+    // SIGINT from `onAbort` instead. The IPC channel closes if this process dies, and the child then ends cleanly too.
     const child = spawn(process.execPath, [...nodeArgs, ...args, "--json"], {
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       detached: true,
       cwd,
-      // Only the command that the user started reports to GitHub.
+      // Only the command that the user started should write annotations for GitHub, so hide GitHub from the child.
       env: { ...process.env, GITHUB_ACTIONS: undefined, GITHUB_STEP_SUMMARY: undefined },
     });
 

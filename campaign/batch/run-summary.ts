@@ -1,5 +1,5 @@
 // What a batch knows about one run that has ended. A run in a process and a run in a thread give the same summary, so
-// callers need not know which it was. The keys are those of `minos run --json`, and records store them as they are.
+// callers need not know which it was. The keys are those of `minos run --json`, and a campaign stores them as they are.
 import type { Cause, NotTested, UnknownReason, Validity, Violation } from "../../checker/index.js";
 import { ClusterError } from "../../cluster/index.js";
 import { exitCodes, failureOf, moduleErrorOf, type Coverage, type ExitCode, type Sizes } from "../../run/index.js";
@@ -22,19 +22,25 @@ export interface RunSummary {
     readonly log_tail?: readonly string[];
   };
   readonly seed?: number;
+  /** How many operations had each outcome. */
   readonly counts?: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly violations?: readonly SeenViolation[];
+  /** The reasons why the verdict is unknown. */
   readonly unknown?: readonly { readonly code: string; readonly cause?: Cause; readonly message: string }[];
+  /** What a valid verdict of this run does not cover, such as a kind of fault that never came. */
   readonly not_tested?: readonly Untested[];
   /** The path of the report. Only a run in a process has `report`, `coverage` and `machine`. */
   readonly report?: string;
-  /** Which kinds of faults have met which operations. */
+  /** Which kinds of faults were in force while which kinds of operations were in flight. */
   readonly coverage?: Coverage;
   /** How busy the machine was. */
   readonly machine?: MachineLoad;
   /** How many operations and faults the run had, and how long it was. */
   readonly sizes?: Sizes;
-  /** The protocol states of a simulated run in a thread, or the crash points and kinds of log lines of a real run. */
+  /**
+   * Short texts for the situations that the run has reached, by which a hunt measures its progress. In simulation they
+   * describe the phases of a group's members. On real nodes they name crash points and kinds of log lines.
+   */
   readonly states?: readonly string[];
   /** The names of the invariants that a simulated run in a thread broke. */
   readonly invariants?: readonly string[];
@@ -69,7 +75,7 @@ export const exitLabels = { 0: "valid", 1: "violation", 2: "unknown", 254: "bad 
 /** What `labelOf` reads. The exit code is null for a run that was not made. */
 export type Labelled = Pick<RunSummary, "violations"> & { readonly exit_code: ExitCode | null };
 
-/** The word for a run's result. A run is a `known bug` only if the user has accepted each of its violations as one. */
+/** The word for a run's result. It is `known bug` if each violation is a known bug that the user has accepted. */
 export function labelOf({ exit_code: code, violations = [] }: Labelled) {
   if (code === null) return "not run";
   const isAccepted = violations.length > 0 && violations.every(({ known }) => known?.isAccepted === true);
@@ -81,7 +87,7 @@ export const classesOf = ({ violations = [] }: Pick<RunSummary, "violations">): 
   ...new Set(violations.map((violation) => violation.class)),
 ];
 
-/** Reasons for an unknown verdict that only mean that the run is small. */
+/** The reasons for an unknown verdict that only mean that the run had too few operations or faults to prove much. */
 export const smallRunCodes: ReadonlySet<string> = new Set<UnknownReason["code"]>(["vacuous", "nothing-to-judge"]);
 
 /** Whether the verdict is unknown only because the run is small. */
@@ -89,7 +95,7 @@ export function isOnlySmall({ valid, unknown = [] }: Pick<RunSummary, "valid" | 
   return valid === "unknown" && unknown.length > 0 && unknown.every(({ code }) => smallRunCodes.has(code));
 }
 
-/** Appends the line of a node's log that most likely says why the node ended, without its control characters. */
+/** Appends to `message` the last line of a node's log that mentions an error, or else its very last line. */
 export function withLogTail(message: string, logTail: readonly string[] = []): string {
   const line = logTail.findLast((logLine) => /error|fatal|panic|exception/i.test(logLine)) ?? logTail.at(-1);
   const plain = line?.replaceAll(/\p{Cc}/gu, " ").trim();

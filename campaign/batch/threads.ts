@@ -24,14 +24,14 @@ export type ToThread = ThreadRequest | "stop";
 
 /** Runs create much short-lived garbage. A large young generation cuts GC time to a quarter. */
 const resourceLimits = { maxYoungGenerationSizeMb: 192 };
-/** Time for real nodes to stop cleanly after the signal. */
+/** After the signal, a thread with a real cluster gets this long to stop its nodes before it is terminated. */
 const stopWithinMs = 30_000;
 /** The longest delay of `setTimeout`. With a longer one, the timer fires at once. */
 export const longestTimerMs = 2 ** 31 - 1;
 
 /**
- * A thread with more memory after a run is replaced. A program may have left it behind, and a later run must not be
- * blamed.
+ * A thread is replaced if a user's program in it holds this much memory after a run. That memory may never be freed,
+ * and the watchdog would then blame a later run for it.
  */
 const renewAtMb = maxMemoryMb / 2;
 
@@ -45,6 +45,7 @@ interface Thread {
 
 type Failure = NonNullable<RunSummary["error"]>;
 
+/** Whether the plan runs a user's Maelstrom program, which the watchdog has to watch. */
 const isWatched = (plan: Plan): boolean => sourceOf(plan).watchdog !== undefined;
 
 /** The error of a run whose program the watchdog has stopped. */
@@ -62,20 +63,24 @@ function failureOfThread(plan: Plan, error: Error): Failure {
 }
 
 function summaryOfFailure(plan: Plan, error: Failure, tookMs: number): RunSummary {
-  // An endless loop in a user's code is no fault of Minos.
+  // If the run includes code of the user's, a hang is probably in that code. So it counts as unknown, and not as
+  // a crash of Minos.
   const hasForeignCode = isWatched(plan) || isModule(plan.system) || patchFileOf(plan) !== null;
   const exit_code = error.code === "hung" && hasForeignCode ? exitCodes.unknown : exitCodes.crash;
   return { exit_code, duration_ms: Math.round(tookMs), summary: error.message, seed: plan.seed, error };
 }
 
 /**
- * The threads for simulated programs are shared by all pools, and end when the last of them closes. A hunt tries,
- * searches and shrinks a program with different pools, and a new thread needs seconds until the JIT has made it fast.
+ * The idle threads for simulated Maelstrom programs, and the pools that use them. A hunt has one pool for its trial
+ * runs, one for its search and one for shrinking, and a new thread needs seconds until the JIT has made it fast.
+ * So all pools share these threads, which end when the last of those pools closes.
  */
 const programPool = { idle: [] as Thread[], users: new Set<Threads>() };
 
+/** A pool of worker threads. It has no limit: each run that finds no idle thread starts a new one. */
 export class Threads {
   readonly #idle: Thread[] = [];
+  /** How many runs are under way. */
   #busy = 0;
 
   /** A run that takes longer than `hangMs` ends with the error code `hung`. */
@@ -92,6 +97,7 @@ export class Threads {
     const { worker } = thread;
     const send = (message: ToThread, port = worker): void => port.postMessage(message);
     const startedMs = performance.now();
+    /** Removes the timers and listeners of this run. */
     let release = (): void => undefined;
     let isReusable = false;
 
@@ -103,6 +109,7 @@ export class Threads {
       let unwatch = this.#watch(thread, plan, fail);
 
       const onMessage = (answer: RunSummary | SharedArrayBuffer): void => {
+        // A new thread first sends its shared memory. Only then can the watchdog start.
         if (answer instanceof SharedArrayBuffer) {
           thread.turns = new Turns(answer);
           unwatch = this.#watch(thread, plan, fail);
@@ -114,7 +121,7 @@ export class Threads {
       const onError = (error: Error): void => fail(failureOfThread(plan, error));
       const onExit = (): void => fail({ code: "crash", message: "the run's thread ended before its time" });
       const onAbort = (): void => {
-        // A simulation never looks at its messages, and leaves nothing behind.
+        // A simulation would not read a "stop" before it ends. It has nothing to clean up, so drop its thread at once.
         if (isVirtualBackend(plan.on)) return resolve(null);
         send("stop");
         timers.push(setTimeout(() => resolve(null), stopWithinMs));
@@ -138,9 +145,12 @@ export class Threads {
     return run;
   }
 
+  /** Ends the idle threads. Call it when no run is under way. */
   async close(): Promise<void> {
     programPool.users.delete(this);
-    const unused = [...this.#idle.splice(0), ...(programPool.users.size === 0 ? programPool.idle.splice(0) : [])];
+    // `splice(0)` empties a list, and returns what it held.
+    const unused = this.#idle.splice(0);
+    if (programPool.users.size === 0) unused.push(...programPool.idle.splice(0));
     await Promise.all(unused.map(({ worker }) => worker.terminate()));
   }
 
@@ -158,6 +168,7 @@ export class Threads {
     return watchProgram(watched, (why) => fail(watchdogFailure(plan, why)));
   }
 
+  /** Starts a thread. `idle` is the list in which it will wait between runs. */
   #start(idle: Thread[]): Thread {
     const thread: Thread = { worker: startWorker("batch-worker", import.meta.url, { resourceLimits }), turns: null };
     // A thread that dies between two runs must not get another one.

@@ -6,26 +6,34 @@
 import { url as debuggerUrl } from "node:inspector";
 import type { Turns } from "../../cluster/index.js";
 
-/** The watchdog counts the processor time between its polls, so a busy or sleeping machine does not trip it. */
+/**
+ * How often the watchdog looks. A poll that finds a turn in progress adds the processor time since the previous poll to
+ * the program's busy time. Wall time is not used, so an overloaded or suspended machine raises no false alarm.
+ */
 const pollEveryMs = 25;
-/** Each poll within a turn counts at least this much, because a program may also block without using a processor. */
+/** Each such poll adds at least this much busy time, because a program may also block without using a processor. */
 const minPerPollMs = 3;
+/** A turn with more busy time than this counts as an endless loop. */
 const longestTurnMs = 3_000;
-/** All turns of a run may take this much longer than its load would in real time. */
+/** The busy time of a whole run may exceed the simulated length of its load by this much. */
 const slowerByMs = 60_000;
 /** The most memory that the nodes of a program may hold together. */
 export const maxMemoryMb = 1_024;
-/** V8 ends the whole process if an array outgrows about 900 MiB, so a turn must stop well before. */
+/** The most that memory may grow in one turn. V8 ends the whole process if an array outgrows about 900 MiB. */
 const growthInTurnMb = 384;
-/** Within a turn, only the memory of the whole process can be seen. So each other busy thread may add this much. */
+/**
+ * During a turn, the watchdog can see only the memory of the whole process, which includes the other threads.
+ * So the allowed growth is this much larger for each other thread that is making a run.
+ */
 const growthOfThreadMb = 64;
 
 export const tooMuchMemory = `takes too much memory: its nodes hold over ${maxMemoryMb} MiB`;
 
-/** A breakpoint looks like a program that never waits. So under a debugger only memory has a limit. */
+/** Whether a debugger may be attached. A breakpoint looks like an endless loop, so only memory is limited then. */
 export const isDebugged = (): boolean => debuggerUrl() !== undefined;
 
 export interface Watched {
+  /** The thread's shared memory: the number of the current turn (null between turns), and the program's memory. */
   readonly turns: Pick<Turns, "current" | "memoryMb">;
   /** The length of the run's load, in simulated time. */
   readonly timeLimitMs: number;

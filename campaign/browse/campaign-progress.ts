@@ -1,5 +1,6 @@
-// Tells `minos serve` how far the campaigns and hunts in a results folder have come. The stored summary is written only
-// when a session ends, so the progress is computed from the records, and is cached until they change.
+// Tells `minos serve` how far the campaigns and hunts in a results folder have come. A campaign writes its summary only
+// when its process ends, but logs each result at once in its records (`../record/record.ts`). So the progress is
+// computed from the records, and is cached until they change.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
@@ -23,6 +24,7 @@ export class CampaignProgress {
   /** The progress by folder. `state` is a text that changes whenever the folder's records or its summary do. */
   readonly #cache = new Map<string, { readonly state: string; readonly progress: Progress }>();
 
+  /** What the list of campaigns shows about the campaign or hunt in this folder. */
   listed(directory: string): Omit<ListedCampaign, "id" | "name" | "runs"> {
     const { livePage, ...shown } = this.#progressOf(directory);
     const hasPage = livePage !== null || changedMsOf(join(directory, "summary.html")) !== undefined;
@@ -59,17 +61,19 @@ function progressOf(folder: BatchFolder, hasChanged: boolean): Progress {
   const summary = summarise(tallyOf(header, [folder], header.shard), null);
   const { runs, not_run: notRun, damaged } = summary;
 
-  // A summary can be the newest file and still be behind, such as in a copy of the results folder.
+  // The progress is live if the stored summary does not show all that the records do. File times alone do not tell:
+  // in a copy of the results folder, an outdated summary can be the newest file. So the runs are compared too.
   const storedSummarySchema = v.object({ runs: v.number() });
   const isLive =
     hasChanged ||
     damaged.length > 0 ||
     (readStored(join(directory, "summary.json"), storedSummarySchema) as typeof summary).runs < runs;
 
-  // A hunt without shards has no list of runs to complete, so it is not called valid before it has written its summary.
+  // A campaign, or a hunt that is divided into shards, counts as unknown until all its runs are done. Any other hunt
+  // would count as valid after its first run, so it is kept unknown here until it has written its summary.
   const isEarly = isLive && summary.valid === true && summary.hunt !== null && header.shards === null;
   const valid = isEarly ? "unknown" : summary.valid;
-  // The list shows null as "under way".
+  // The list shows a `valid` of null as "under way".
   const whileUndecided = damaged.length > 0 ? "damaged" : null;
   return {
     valid: isLive && valid === "unknown" ? whileUndecided : valid,

@@ -12,14 +12,14 @@ export interface OldRun {
 }
 
 /**
- * Lists what began before the Unix time `beforeMs`. `old` is what has ended, oldest first; `unfinished` has the other
- * paths.
+ * Lists the runs, campaigns and hunts that began before the Unix time `beforeMs`. `old` has those that have ended,
+ * oldest first, and `unfinished` has the paths of the others.
  */
 export function oldRuns(resultsFolder: string, beforeMs: number) {
   const old: OldRun[] = [];
   const unfinished: string[] = [];
 
-  /** Looks at the subfolders of `folder`. One has ended if it has the file `endedFile`. */
+  /** Sorts the old subfolders of `folder` into the two lists. A subfolder has ended if it has the file `endedFile`. */
   const visit = (folder: string, endedFile: string): void => {
     for (const name of foldersIn(folder)) {
       const path = join(folder, name);

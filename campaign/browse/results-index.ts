@@ -31,19 +31,25 @@ export interface StoredRunDetails {
   readonly hasMoreFiles: boolean;
 }
 
+/** What the index remembers about one run. */
 interface Cached {
   /** The times of change and the sizes of the plan, the verdict and the history, as one text. */
   readonly state: string;
   readonly run: ListedRun;
+  /** Null if triage cannot use the run: it is damaged, has no verdict, or had falsified answers. */
   readonly triaged: TriagedRun | null;
 }
 
-/** `campaigns/NAME/TIME/run-0001/TIME` is the deepest; one more allows a folder that holds several results folders. */
+/**
+ * How many levels of folders are searched. The deepest run is at `campaigns/NAME/TIME/run-0001/TIME`, five levels down.
+ * The sixth lets the user serve a folder that contains several results folders.
+ */
 const maxDepth = 6;
 /** The time limit for judging a history again. It is short, because the server answers nothing else meanwhile. */
 const maxCheckerMs = 10_000;
-/** A node may keep any number of files. A longer list is too long to read. */
+/** The most files of a run that its page lists. A node may keep any number of them. */
 const maxFiles = 2_000;
+/** The list of runs is reused for at least this long. */
 const refreshAfterMs = 1_000;
 
 export class ResultsIndex {
@@ -55,7 +61,7 @@ export class ResultsIndex {
 
   constructor(private readonly root: string) {}
 
-  /** All runs, newest first. The list is cached for a second, or for as long as it took to make. */
+  /** All runs, newest first. The list is cached for a second, or for as long as it took to make, if that is longer. */
   async runs(): Promise<readonly ListedRun[]> {
     return (await this.#list()).runs;
   }
@@ -72,14 +78,12 @@ export class ResultsIndex {
     return listed.toSorted(newestFirst);
   }
 
-  /** The page of a campaign or hunt that has moved on since its summary; null for any other path. */
+  /** A current page for a campaign or a hunt whose stored page is out of date. Null for any other id. */
   async livePage(id: string): Promise<string | null> {
     return (await this.#list()).campaigns.includes(id) ? this.#progress.livePage(join(this.root, id)) : null;
   }
 
-  /**
-   * The runs whose verdicts triage may use, and those that it leaves out because they are damaged or have no verdict.
-   */
+  /** The runs that `triage` can group, and those that it must leave out because they are damaged or have no verdict. */
   async forTriage(): Promise<{ readonly runs: readonly TriagedRun[]; readonly leftOut: readonly ListedRun[] }> {
     const { runs, triaged } = await this.#list();
     return { runs: triaged, leftOut: runs.filter(({ valid }) => valid === null || valid === "damaged") };
@@ -93,7 +97,7 @@ export class ResultsIndex {
     return { run: runOf(id, files), verdict: files.verdict, ...(await filesBelow(path)) };
   }
 
-  /** Like `run`, but it judges the history if the verdict is missing, damaged or out of date. */
+  /** Like `run`, but judges the history again if the verdict is missing, damaged or about another history. */
   async judgedRun(id: string): Promise<StoredRunDetails | null> {
     const stored = await this.run(id);
     if (stored === null || stored.verdict !== null) return stored;
@@ -103,7 +107,7 @@ export class ResultsIndex {
     return { ...stored, verdict, run: runOf(id, { plan, verdict, damage: null }) };
   }
 
-  /** What a new report of the run shows. */
+  /** Reads the data for a new report of the run. Damage is returned, and not thrown. */
   report({ run }: StoredRunDetails): StoredReport | DamagedFile {
     return orDamage(() => readReport(runDirectoryAt(join(this.root, run.id)), maxCheckerMs));
   }
@@ -125,7 +129,8 @@ export class ResultsIndex {
     const entries: Cached[] = [];
     for (const id of found.runs) entries.push(await this.#readRun(id));
     const runs = entries.map(({ run }) => run).toSorted(newestFirst);
-    return { runs, campaigns: found.campaigns, triaged: entries.flatMap(({ triaged }) => triaged ?? []) };
+    const triaged = entries.map((entry) => entry.triaged).filter((run) => run !== null);
+    return { runs, campaigns: found.campaigns, triaged };
   }
 
   async #readRun(id: string): Promise<Cached> {
@@ -148,14 +153,15 @@ export class ResultsIndex {
 interface Listing {
   readonly triaged: readonly TriagedRun[];
   readonly runs: readonly ListedRun[];
+  /** The ids of the campaigns and hunts. */
   readonly campaigns: readonly string[];
 }
 
-/** Finds the paths of runs and campaigns. Skips links, which could count twice or leave the results folder. */
+/** Finds the ids of all runs and campaigns. Links are skipped: they could count a run twice, or lead outside. */
 async function foldersBelow(root: string) {
   const found = { runs: [] as string[], campaigns: [] as string[] };
   const visit = async (id: string, depth: number): Promise<void> => {
-    // An unreadable results folder is an error, and does not count as empty.
+    // If the results folder itself is unreadable, `readdir` rejects. It must not look like a folder without runs.
     const entries = id === "" ? await readdir(root, { withFileTypes: true }) : await entriesOf(join(root, id));
     // An unreadable folder may hold violations, so it appears as a damaged run.
     if (entries === null) {
@@ -168,7 +174,8 @@ async function foldersBelow(root: string) {
     if (has("batch.json")) found.campaigns.push(id);
     else if (has("plan.json") || (isStamped && has("verdict.json", "history.jsonl"))) {
       found.runs.push(id);
-      // A stray plan.json in another folder must not hide the runs below it.
+      // Runs are not nested, so the search ends at a folder that is named by a time, as a run's is. Any other folder
+      // may just have a stray plan.json, and is searched further.
       if (isStamped) return;
     }
 
@@ -203,6 +210,7 @@ function runOf(id: string, { plan, verdict, damage }: RunFiles): ListedRun {
   };
 }
 
+/** A text that changes whenever the file does. It is empty for a missing file. */
 async function stateOf(path: string): Promise<string> {
   const status = await lstat(path).catch(() => null);
   return status === null ? "" : `${status.ctimeMs}/${status.size}`;
@@ -212,7 +220,7 @@ function newestFirst(one: { readonly startedMs: number | null; readonly id: stri
   return (other.startedMs ?? 0) - (one.startedMs ?? 0) || (one.id < other.id ? 1 : -1);
 }
 
-/** Lists the files level by level, so the many files of a node cannot crowd out the run's own. */
+/** Lists a run's files breadth first, so that its plan and verdict are listed even if a node has too many files. */
 async function filesBelow(path: string): Promise<Pick<StoredRunDetails, "files" | "hasMoreFiles">> {
   const files: { path: string; bytes: number }[] = [];
   // The loop also visits the folders that it appends.
@@ -221,7 +229,7 @@ async function filesBelow(path: string): Promise<Pick<StoredRunDetails, "files" 
     for (const entry of (await entriesOf(join(path, folder))) ?? []) {
       const name = folder === "" ? entry.name : `${folder}/${entry.name}`;
       if (entry.isDirectory()) folders.push(name);
-      // A run that is under way renames and removes files.
+      // A run that is under way renames and removes files, so skip a file that has just vanished.
       const status = await lstat(join(path, name)).catch(() => null);
       if (status?.isFile() !== true) continue;
       if (files.length === maxFiles) return { files, hasMoreFiles: true };
@@ -250,5 +258,8 @@ export async function storedFile(root: string, path: string) {
   };
 }
 
-// Hidden names include `..`. On some systems a backslash separates folders, and a NUL ends the path.
+/**
+ * Whether one part of a path is safe to follow. It must not begin with a dot, which also rules out `..`. Nor may it
+ * have a backslash, which separates folders on Windows, or a NUL, which ends a path.
+ */
 const isPlainName = (part: string): boolean => part !== "" && !part.startsWith(".") && !/[\\\0]/.test(part);

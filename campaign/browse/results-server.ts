@@ -2,7 +2,7 @@
 //
 //   /             the list of runs        /runs/ID       one run
 //   /campaigns    campaigns and hunts     /files/PATH    a stored file, such as a report
-//   /violations   triage
+//   /violations   violations, grouped by fingerprint (`triage.ts`)
 //
 // The server only reads, and listens on loopback. It also requires its own address in the `Host` header, so that
 // a page of another site cannot reach it by DNS rebinding.
@@ -67,9 +67,7 @@ const isDisconnect = (error: unknown): boolean =>
 const html = "text/html; charset=utf-8";
 /** The content type by a file's extension. All other files are served as plain text. */
 const contentTypes: Readonly<Record<string, string>> = { ".html": html, ".json": "application/json; charset=utf-8" };
-/**
- * Content security policies. Our own pages need styles and forms. A stored report needs scripts, but gets no network.
- */
+/** The content security policies. The server's pages need styles and forms. A report needs scripts, but no network. */
 const policies = {
   page: "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'",
   file: "sandbox allow-scripts allow-downloads allow-popups; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data: blob:; font-src data:; base-uri 'none'",
@@ -152,9 +150,10 @@ async function sendFile(response: ServerResponse, path: string, { resultsFolder,
 
   const found = await storedFile(resultsFolder, path);
   const run = basename(path) === "report.html" ? await index.run(dirname(path)) : null;
+  // A report that was cut off, as by a crash, lacks its closing tag.
   const isComplete = async (): Promise<boolean> =>
     found !== null && /<\/html>\s*$/.test(await text(found.open(Math.max(0, found.bytes - 16))));
-  // Without a verdict that counts, the stored report may say "valid" about another history.
+  // If the run has no usable verdict, its stored report may be about another history. So build the report anew.
   if (run !== null && (run.verdict === null || !(await isComplete()))) {
     const report = index.report(run);
     if (report instanceof DamagedFile) return send(response, 404, messagePage("No report", report.brief));
@@ -169,7 +168,7 @@ async function sendFile(response: ServerResponse, path: string, { resultsFolder,
     return;
   }
   const input = found.open();
-  // `pipeline` may refuse a response that is closed already, and then it leaves the input open.
+  // If the response is already closed, `pipeline` may reject without closing the file. So close it here in any case.
   await pipeline(input, response).finally(() => input.destroy());
 }
 

@@ -1,6 +1,7 @@
-// Triage groups all violations in a results folder by their fingerprints, and tells for each group whether it is new,
-// ongoing, rare or resolved. For that it compares the runs of the current build, which is that of the newest run, with
-// those of earlier builds. Only runs of the same subject (see `TriagedRun`) are compared.
+// Triage groups all violations in a results folder by their fingerprints: short texts that are equal for violations
+// that probably have the same cause. It tells for each group whether it is new, ongoing, rare or resolved. For that it
+// compares the runs of the current build, which is the build of the newest run, with those of earlier builds. Only runs
+// of the same subject (see `TriagedRun`) are compared.
 import { basename } from "node:path";
 import { getOrCreate, type Verdict } from "../../checker/index.js";
 import type { Plan } from "../../run/index.js";
@@ -11,11 +12,13 @@ export interface TriagedRun {
   readonly path: string;
   /** The start time, as a sortable string. */
   readonly stamp: string;
-  /** What was tested: the system, its mutant and, on real clusters, its settings. */
+  /** What was tested: the system, its deliberate bug (mutant) if it has one, and on real clusters its settings. */
   readonly subject: string;
+  /** The hash of the system's code, or an empty text if that is unknown. */
   readonly build: string;
   /** The workload, the nemesis and the backend. Only a run of the same kind could have shown the same violation. */
   readonly kind: string;
+  /** How many operations the run had. */
   readonly operations: number;
   readonly violations: readonly { readonly fingerprint: string; readonly message: string }[];
 }
@@ -24,8 +27,8 @@ export interface TriagedRun {
  * The state of a violation.
  * - `new`: only the current build shows it.
  * - `ongoing`: earlier builds showed it too.
- * - `resolved`: absent from enough current runs for 95 % confidence, at its earlier rate.
- * - `rare`: absent from the current runs, but they are too few.
+ * - `resolved`: no current run shows it, and at its earlier rate that would happen with a chance below 5 %.
+ * - `rare`: no current run shows it, but there are too few of them to call it resolved.
  */
 export type TriageState = "new" | "ongoing" | "resolved" | "rare";
 
@@ -53,8 +56,8 @@ export interface TriageGroup {
   readonly cheapest: { readonly path: string; readonly operations: number; readonly message: string };
 }
 
-const order: readonly TriageState[] = ["new", "ongoing", "rare", "resolved"];
-/** A violation is resolved if the chance of missing it is below this. */
+const stateOrder: readonly TriageState[] = ["new", "ongoing", "rare", "resolved"];
+/** A violation counts as resolved if the chance that all current runs have merely missed it is below this. */
 const significance = 0.05;
 
 /** Groups violations: new ones first, then the most frequent. */
@@ -70,7 +73,9 @@ export function triage(runs: readonly TriagedRun[]): readonly TriageGroup[] {
 
   return [...groups.values()]
     .map(({ fingerprint, shown }) => groupOf(fingerprint, shown, inOrder))
-    .toSorted((one, other) => order.indexOf(one.state) - order.indexOf(other.state) || other.count - one.count);
+    .toSorted(
+      (one, other) => stateOrder.indexOf(one.state) - stateOrder.indexOf(other.state) || other.count - one.count,
+    );
 }
 
 /** `shown` are the runs with the fingerprint, and `all` are all runs. Both lists are sorted by time. */
@@ -114,12 +119,12 @@ function compare(one: string, other: string): number {
   return one < other ? -1 : 1;
 }
 
-/** Returns null for a canary's run, whose violations are not the system's. */
+/** What triage needs of a stored run. Null for a canary's run, in which Minos itself has falsified answers. */
 export function triagedRun(path: string, plan: Plan, { violations, counts }: Verdict): TriagedRun | null {
   if ((plan.canary ?? null) !== null) return null;
 
-  // Settings are part of the subject, so that runs with a safe setting do not resolve the violation of an unsafe one.
-  // Simulated runs are the exception, because each seed of a hunt draws settings of its own.
+  // The settings are part of the subject. Otherwise clean runs with a safe setting would mark the violation of an
+  // unsafe one as resolved. Simulated runs are the exception, because each seed of a hunt draws settings of its own.
   const settings = isSimulated(plan) ? undefined : withKnownBad(plan, null).settings;
   return {
     path,

@@ -1,9 +1,15 @@
 // Draws the plan of one run of a simulated hunt from its seed: the system's settings, the size of the cluster, the
 // load, and the faults. The seed alone decides, so the same seed gives the same plan on every machine.
 //
-// Most seeds get an ordinary cluster and random faults. Some get directed faults: a scripted situation that chance
-// would hardly ever produce, together with the size and the load that it needs. The nemesis `generators.hunt` draws
-// them.
+// Most seeds get an ordinary cluster and random faults. Some get directed faults instead: a scripted situation that
+// chance would hardly ever produce. This file chooses the situation, together with the size and the load that it needs.
+// The nemesis `generators.hunt` then draws its faults.
+//
+//   absence        one follower misses nearly the whole load, and then has to catch up
+//   duels          leaders are cut off for longer than their leases, so an old and a new one may both serve
+//   late-answers   a leader gets the answers of its followers only after another leader was elected
+//   splits         the group is split into new halves again and again
+//   flaky-links    the leader's links are slow, and its connections break during their handshakes
 import { sparesOf, type DeterministicSystem, type System } from "../../cluster/index.js";
 import { createRandom, type Random, UsageError } from "../../common/index.js";
 import { generators, outlineOfHunt, type HuntShape } from "../../nemesis/index.js";
@@ -11,7 +17,7 @@ import { assertFunctionsSupported, consistencyOf, noRequirements, planOfHunt, ty
 import { defaultWorkloadOf, workloadNamed } from "../../plan/index.js";
 import { formOf, hasTransactions, type Workload } from "../../workloads/index.js";
 
-/** What the clients of a hunt do. Both default to those of the system, as in a run. */
+/** What the clients of a hunt do. The workload and the consistency model default to those of the system. */
 export interface HuntLoad {
   readonly workload?: string | undefined;
   readonly consistency?: string | undefined;
@@ -19,12 +25,13 @@ export interface HuntLoad {
   readonly settings?: string | undefined;
 }
 
-/** The load of a plan, for a hunt like the one that found it. */
+/** The workload and the consistency model of a plan, for a hunt like the one that found it. */
 export const loadOf = ({ workload, consistency }: Plan): HuntLoad => ({ workload: workload.name, consistency });
 
 /** What all plans of a hunt share. */
 export interface HuntBase extends HuntLoad {
   readonly system: System;
+  /** The system's nodes in the form that the simulator can run. */
   readonly deterministic: DeterministicSystem;
   /** How long clients load the system, in simulated time. */
   readonly timeLimitMs: number;
@@ -42,8 +49,7 @@ interface Shape extends Omit<HuntShape, "groups"> {
   readonly loadFactor: number;
   /** The number of keys that is drawn is multiplied by this. */
   readonly keyFactor: number;
-  /** How many clients each node has. */
-  readonly perNode: number;
+  readonly clientsPerNode: number;
 }
 
 /** Sizes that a hunt draws from: one group of three, one of five, two of three. */
@@ -56,12 +62,12 @@ const sizes = [
 const groupOfSeven = { nodes: 7, replication: 7 } as const;
 type Size = Pick<Plan, "nodes" | "replication">;
 
-/** No factor takes a run beyond this number of operations. */
+/** A seed keeps the hunt's plain rate if its load factor would give it more operations than this. */
 const maxOperations = 50_000;
 
 /**
- * The multiple of the hunt's rate that a seed gets. Some bugs need a long log, but long runs are costly, so few get
- * one.
+ * The multiple of the hunt's rate that a seed gets. Some bugs need a long replicated log, and so many operations. But
+ * such runs are costly, so only about one seed in twenty gets a factor above 1.
  */
 function loadFactorOf(seed: number, { timeLimitMs, ratePerS }: HuntBase): number {
   const factor = createRandom(seed, "load").pickWeighted([
@@ -86,45 +92,50 @@ function settingsOf(seed: number, { deterministic, settings = "" }: HuntBase, lo
   return Object.fromEntries([...drawn, ...pinned].map(([name, value]) => [name, String(value)]));
 }
 
+/** The settings as a list of `NAME=VALUE`. */
 const pairsOf = (settings: Readonly<Record<string, string>>): readonly string[] =>
   Object.entries(settings).map((pair) => pair.join("="));
 
+/** Draws the settings, the size and the load of a seed, and decides whether it gets directed faults. */
 function drawShape(seed: number, random: Random, base: HuntBase): Shape {
   const { system, deterministic } = base;
   const loadFactor = loadFactorOf(seed, base);
   const settings = settingsOf(seed, base, loadFactor);
+  // How far clocks may be off without breaking the system's leases. It is null if these settings use no leases.
   const boundMs = deterministic.leaseOf?.(pairsOf(settings).join(","))?.clockBoundMs ?? null;
   const fits = (size: Size): boolean => system.refuses(size.nodes + sparesOf(system), size.replication) === null;
   const fitting = sizes.filter(fits);
-  // An operation costs least in the smallest size.
+  // Directed faults use the smallest size that the system accepts, because there an operation costs the least time.
   const smallest = (): Size => random.pick(fitting.slice(0, 1));
-  const shape = { settings, boundMs, directed: null, loadFactor, keyFactor: 1, perNode: 2 };
+  const shape = { settings, boundMs, directed: null, loadFactor, keyFactor: 1, clientsPerNode: 2 };
 
-  // With a long log, a node that was absent has much to catch up on.
+  // A heavy load makes a long log, so a node that was absent has much to catch up on.
   if (loadFactor > 10) {
     const directed = random.fork("absence").chance(0.7) ? "absence" : null;
-    return { ...shape, directed, size: smallest(), keyFactor: 8, perNode: 16 };
+    return { ...shape, directed, size: smallest(), keyFactor: 8, clientsPerNode: 16 };
   }
 
-  // Only a system with leases has a bound on its clocks. In a duel, an old and a new leader both serve. A write blocks
-  // its client at a leader that is cut off, so there must be enough clients that some are left to read.
+  // Duels need leases. At a leader that is cut off, each write blocks its client. So each node gets more clients, and
+  // some are still free to send the reads that may turn out stale.
   if (boundMs !== null && loadFactor === 1 && random.fork("duel").chance(0.35))
-    return { ...shape, directed: "duels", size: smallest(), loadFactor: 2, perNode: 6 };
+    return { ...shape, directed: "duels", size: smallest(), loadFactor: 2, clientsPerNode: 6 };
 
   const mayTargetLeaders = system.electsLeaders === true && loadFactor === 1;
-  // For late answers, the old leader must still have a client that is not blocked after the election.
+  // Late answers need even more clients: the old leader must still have a free one when the election is over.
   if (mayTargetLeaders && random.fork("answers").chance(0.08))
-    return { ...shape, directed: "late-answers", size: smallest(), loadFactor: 2, perNode: 24 };
+    return { ...shape, directed: "late-answers", size: smallest(), loadFactor: 2, clientsPerNode: 24 };
 
-  // Only in a large group does a majority differ from a quorum that is wrongly fixed at two or three nodes.
+  // Splits look for a quorum that is wrongly fixed at two or three nodes. Three are a true majority of five, so this
+  // needs a group of seven.
   if (mayTargetLeaders && fits(groupOfSeven) && random.fork("halves").chance(0.07))
-    return { ...shape, directed: "splits", size: groupOfSeven, perNode: 4 };
+    return { ...shape, directed: "splits", size: groupOfSeven, clientsPerNode: 4 };
 
-  // Clients wait long on slow links. More of them keep writes under way during each handshake.
+  // On slow links each operation takes long. With more clients, some write is under way during each handshake.
   if (mayTargetLeaders && random.fork("links").chance(0.13))
-    return { ...shape, directed: "flaky-links", size: smallest(), loadFactor: 2, perNode: 12 };
+    return { ...shape, directed: "flaky-links", size: smallest(), loadFactor: 2, clientsPerNode: 12 };
 
   const picked = random.pick(fitting);
+  // A quarter of the groups of five become groups of seven.
   const grows = picked.replication === 5 && fits(groupOfSeven) && loadFactor === 1 && random.fork("seven").chance(0.25);
   return { ...shape, size: grows ? groupOfSeven : picked };
 }
@@ -137,9 +148,9 @@ function workloadOf({ system, workload: name, consistency }: HuntBase): Workload
 }
 
 /**
- * Decides the number of spare nodes, which a change of membership can add to a group. The faults want `wanted` of them.
- * The plan gets them only if the system has a setting for it, and the user has not pinned that. `pairs` are all
- * settings.
+ * Decides the number of spare nodes, which a change of membership can add to a group. The faults ask for `wanted` of
+ * them, or null for none. The plan gets them only if the system has a setting for that number, and the user has not
+ * pinned it. Returns the number, and all settings as `NAME=VALUE` in `pairs`.
  */
 function withSpares(settings: Readonly<Record<string, string>>, wanted: number | null, base: HuntBase) {
   const { sparesSetting: name } = base.deterministic;
@@ -156,14 +167,14 @@ export function huntPlan(seed: number, base: HuntBase): Plan {
   const { consistency } = consistencyOf(workload, system, base.consistency);
   const random = createRandom(seed, "hunt");
 
-  const { settings: drawnSettings, boundMs, directed, size, ...clients } = drawShape(seed, random, base);
+  const { settings: drawnSettings, boundMs, directed, size, ...load } = drawShape(seed, random, base);
   const shape = { groups: size.nodes / size.replication, directed, boundMs };
   const { spares, pairs } = withSpares(drawnSettings, outlineOfHunt(seed, shape, base).wantedSpares, base);
   const nodes = size.nodes + spares;
   const settings = pairs.join(",");
 
-  // Enough keys to reach every group, because the system assigns keys to groups. Most
-  // anomalies of transactions need two keys.
+  // The system assigns keys to groups, so several groups need enough keys that each gets some. A workload with
+  // transactions gets at least two keys, because most of its anomalies need two.
   const keys = shape.groups === 1 ? random.integer(hasTransactions(workload) ? 2 : 1, 4) : random.integer(6, 8);
   return planOfHunt({
     system,
@@ -175,9 +186,9 @@ export function huntPlan(seed: number, base: HuntBase): Plan {
     replication: size.replication,
     load: {
       timeLimitMs,
-      ratePerS: ratePerS * clients.loadFactor,
-      concurrency: nodes * clients.perNode,
-      keys: keys * clients.keyFactor,
+      ratePerS: ratePerS * load.loadFactor,
+      concurrency: nodes * load.clientsPerNode,
+      keys: keys * load.keyFactor,
       operationTimeoutMs: 500,
       recoveryBoundMs: 10_000,
     },

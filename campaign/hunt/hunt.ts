@@ -9,6 +9,7 @@ import type { HuntWork } from "../record/header.js";
 import type { Runner } from "../record/session.js";
 import { huntPlan, defaultLoad, type HuntBase } from "./hunt-plan.js";
 
+/** A simulated hunt whose system is loaded. */
 export interface Hunt {
   readonly system: System;
   /** What a worker thread needs to load the same system. */
@@ -37,6 +38,7 @@ export async function huntOf(work: Pick<HuntWork, "load" | "first_seed">): Promi
       ? huntFromBase(await baseOf(load, system))
       : { system, build: load, planOf: (runSeed) => drawPlan(runSeed, load) };
 
+  // The result is not needed. The call throws if the user's list of known bugs is invalid.
   knownBugsOf({ system, plan: hunt.planOf(seed) }, load.knownBugs);
   return hunt;
 }
@@ -45,7 +47,7 @@ async function baseOf(load: HuntWork["load"], system: System): Promise<HuntBase>
   const { timeLimitMs = defaultLoad.timeLimitMs, ratePerS = defaultLoad.ratePerS } = load;
   const deterministic = await deterministicOf(system);
   const { electionTimeoutMs } = system.timing;
-  // Faults end one election before the load does.
+  // A hunt ends its faults one election timeout before the load ends, so a shorter load could have none.
   if (timeLimitMs <= electionTimeoutMs)
     throw new UsageError(
       `a load of ${timeLimitMs} ms has no room for a fault`,
@@ -54,7 +56,10 @@ async function baseOf(load: HuntWork["load"], system: System): Promise<HuntBase>
   return { ...load, timeLimitMs, ratePerS, system, deterministic };
 }
 
-/** Runs a program's plan twice. Throws SystemFailed if it cannot run in virtual time, or gives two histories. */
+/**
+ * Checks that a user's Maelstrom program is deterministic, by running its plan twice. Throws SystemFailed if it cannot
+ * run in virtual time, or gives two different histories. Does nothing for any other system.
+ */
 export async function assertRepeatable(plan: Plan, tryRun: TryRun): Promise<void> {
   if (!needsGuard(plan)) return;
   const hash = async () => assertHasVerdict(await tryRun(plan)).history_sha256;
@@ -62,21 +67,22 @@ export async function assertRepeatable(plan: Plan, tryRun: TryRun): Promise<void
 }
 
 /**
- * Lets a program adapt the settings of the load to its pace, by trial runs that show when its first operation succeeds.
- * The hunt stores the result, so each seed keeps its plan after a resume.
+ * Adapts the settings of a hunt to a Maelstrom program that is slow to start serving. Trial runs show when its first
+ * operation succeeds. The hunt stores the returned load, so that each seed gets the same plan again after a resume.
  */
 export async function fittedLoad(load: HuntWork["load"], { parts }: SystemWithParts, tryRun: TryRun) {
   const settings = await parts?.fitHunt?.(load, async (plan) => (await tryRun(plan)).first_ok_ms);
   return settings === undefined ? load : { ...load, settings };
 }
 
+/** The error for a plan that has given two different simulated runs. */
 export const notRepeatable = (plan: Plan): SystemFailed =>
   new SystemFailed(
     `the seed ${plan.seed} gave two different runs: ${plan.system} depends on something that is not simulated`,
     inRealTime(plan),
   );
 
-/** The runner of a simulated hunt, for `performSession`. */
+/** Tells `performSession` how to make the runs of a simulated hunt: run `n` simulates the seed `firstSeed + n`. */
 export function huntRunner({ first_seed: firstSeed, load: { knownBugs } }: HuntWork, hunt: Hunt): Runner {
   return {
     requestOf: (run) => ({ plan: hunt.planOf(firstSeed + run), build: hunt.build, knownBugs }),
@@ -89,6 +95,7 @@ export function huntRunner({ first_seed: firstSeed, load: { knownBugs } }: HuntW
 export function argsOfLoad(load: HuntWork["load"], defaultSystem: string): readonly string[] {
   const { system, workload, consistency, settings, nodes, concurrency, keys, nemesis } = load;
   const source = sourceOf(load);
+  // The hunt of a Maelstrom program draws its rate and its length, so it has no defaults for them.
   const defaults = source.drawsLoad ? null : defaultLoad;
   const timeLimitMs = load.timeLimitMs === defaults?.timeLimitMs ? undefined : load.timeLimitMs;
 
@@ -104,6 +111,7 @@ export function argsOfLoad(load: HuntWork["load"], defaultSystem: string): reado
     nemesis,
     rate: load.ratePerS === defaults?.ratePerS ? null : load.ratePerS,
     "time-limit": timeLimitMs === undefined ? null : `${timeLimitMs}ms`,
+    // The user chose the length of the load, so give the search enough time for runs of that length.
     "search-time": timeLimitMs === undefined || defaults === null ? null : "1h",
   };
   return Object.entries(options)

@@ -14,8 +14,10 @@ export const engineNames = ["kubernetes", "swarm", "github"] as const;
 export type EngineName = (typeof engineNames)[number];
 
 const writers = { kubernetes: kubernetesManifest, swarm: swarmScript, github: githubWorkflow } as const;
+/** The manifest, script or workflow that runs the job on this engine. */
 export const textFor = (engine: EngineName, job: Job): string => writers[engine](job);
 
+/** What the user has asked `minos jobs` for. */
 export interface JobRequest {
   readonly engine: EngineName;
   /** A campaign and the path of its file, or a hunt and its number of seeds. */
@@ -26,23 +28,25 @@ export interface JobRequest {
   readonly flags: OptionValues;
   /** How many workers run at a time. */
   readonly workers: number;
+  /** Into how many parts the runs are divided. Each part gets one worker. Default: see `shardsOf`. */
   readonly shards?: number;
-  /** No run starts after this time. */
+  /** No run starts later than this after the start of the job. */
   readonly deadlineMs?: number | undefined;
+  /** The container image of the workers. */
   readonly image?: string;
   /** The processors of each worker. */
   readonly cpus?: number;
   readonly memoryGb?: number | undefined;
-  /** Where the shared results folder is: a claim of Kubernetes, or a volume or a path of Swarm. */
+  /** The shared results folder: a PersistentVolumeClaim for Kubernetes, or a volume or a host's path for Swarm. */
   readonly volume?: string;
 }
 
 const hourMs = 3_600_000;
-/** A run that starts just before the deadline needs its time limit, and this for boot and verdict. */
+/** A run may start just before the deadline. The job allows it the length of its load, and this for all the rest. */
 const lastRunMs = 1_800_000;
 /**
- * The fewest seeds that a shard of a hunt should get. A thousand simulated ones take about two minutes, which outweighs
- * the start of a container. On real nodes, a shard needs some runs to learn from.
+ * The fewest seeds that a shard of a hunt should get. A thousand simulated seeds take about two minutes, which makes
+ * the start of a container worthwhile. On real nodes a hunt draws each run by the earlier ones, and so needs a few.
  */
 const seedsOfShard = ({ on }: OptionValues): number => (isVirtualBackend(on) ? 1000 : 20);
 
@@ -64,21 +68,18 @@ export function jobOf(request: JobRequest): Job {
   const isSimulated = kinds.every(({ on }) => isVirtualBackend(on));
   const cpus = request.cpus ?? (isSimulated ? 1 : 2);
 
-  const defaultDeadlineMs = (engine === "github" ? 4 : 8) * hourMs;
-  const deadlineMs = request.deadlineMs ?? (isHunt ? null : work.campaign.timeMs) ?? defaultDeadlineMs;
-  const loadsMs = kinds.map((kind) => (isVirtualBackend(kind.on) ? 0 : (kind.time_limit_ms ?? 0)));
-  const endMs = Math.ceil((deadlineMs + Math.max(...loadsMs) + lastRunMs) / 60_000) * 60_000;
-  if (engine === "github" && endMs > githubLimits.jobMs)
-    throw new UsageError("GitHub ends a job after 6 hours", "choose an earlier --deadline, and more --shards");
+  const { deadlineMs, endMs } = timesOf(request, kinds);
 
-  // A container may see all processors of its machine, and so must be told how many runs to make at a time.
-  // A runner of GitHub has its machine to itself.
+  // A container may see all processors of its machine, and would start too many runs at a time. So it gets
+  // `--parallel`, unless the user has given that. A runner of GitHub has its machine to itself, and needs no such
+  // limit.
   const parallel = isSimulated ? Math.min(isHunt ? Infinity : 8, cpus) : 1;
   const setsParallel = engine !== "github" && !request.args.some((arg) => arg.split("=")[0] === "--parallel");
 
+  const workName = isHunt ? "hunt" : work.campaign.name;
   return {
     kind: isHunt ? "hunt" : "campaign",
-    name: `minos-${isHunt ? "hunt" : work.campaign.name}`.slice(0, maxNameLength).replace(/-+$/, ""),
+    name: `minos-${workName}`.slice(0, maxNameLength).replace(/-+$/, ""),
     file: isHunt ? null : fileOf(work.path),
     folder: isHunt ? "hunts" : `campaigns/${work.campaign.name}`,
     args: [
@@ -98,9 +99,25 @@ export function jobOf(request: JobRequest): Job {
   };
 }
 
+/**
+ * The time after which no run starts, and the time by which the last one has ended. Both count from the job's start.
+ */
+function timesOf({ engine, work, deadlineMs: askedMs }: JobRequest, kinds: readonly OptionValues[]) {
+  const defaultDeadlineMs = (engine === "github" ? 4 : 8) * hourMs;
+  const budgetOfCampaignMs = "seeds" in work ? null : work.campaign.timeMs;
+  const deadlineMs = askedMs ?? budgetOfCampaignMs ?? defaultDeadlineMs;
+
+  // A simulated load takes hardly any real time. The end is rounded up to whole minutes.
+  const loadsMs = kinds.map((kind) => (isVirtualBackend(kind.on) ? 0 : (kind.time_limit_ms ?? 0)));
+  const endMs = Math.ceil((deadlineMs + Math.max(...loadsMs) + lastRunMs) / 60_000) * 60_000;
+  if (engine === "github" && endMs > githubLimits.jobMs)
+    throw new UsageError("GitHub ends a job after 6 hours", "choose an earlier --deadline, and more --shards");
+  return { deadlineMs, endMs };
+}
+
 const isModule = (path: string): boolean => /\.m?[jt]s$/.test(path);
 
-/** Reads the campaign's file. A path that begins with a dash would be taken for an option. */
+/** Reads the campaign's file. A path that begins with a dash gets `./` before it, or it would look like an option. */
 function fileOf(path: string) {
   const text = isModule(path) ? null : readText(path, `the campaign ${path}`);
   return { path: path.startsWith("-") ? `./${path}` : path, text };
@@ -121,7 +138,7 @@ function assertPlainArgs({ engine, work, args, image, volume }: JobRequest): voi
   if (volume === undefined) return;
   if (engine === "kubernetes" && !/^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/.test(volume))
     throw new UsageError(`--volume: "${volume}" is not the name of a PersistentVolumeClaim`);
-  // Docker reads a mount as comma-separated values, and Swarm also as a template.
+  // Docker splits a mount at commas and quotes, and Swarm also expands `{{…}}` in it. So a path may have none of these.
   if (engine === "swarm" && !/^(\w[\w.-]+|\/[^,"{\p{Cc}]*)$/u.test(volume))
     throw new UsageError(
       `--volume: "${volume}" is neither the name of a volume nor an absolute path without a comma, quote or brace`,
@@ -136,6 +153,7 @@ function assertNoContainerOptions({ image, cpus, memoryGb, volume }: JobRequest)
 
 /** Refuses runs that need Docker, which a worker's container lacks, or files that the default image does not have. */
 function assertImageSuffices({ engine, work, args, image }: JobRequest, kinds: readonly OptionValues[]): void {
+  // What the first system that runs in containers needs Docker for, such as its compose file.
   const [inDocker] = kinds.flatMap((kind) => sourceOf(kind).needsDockerFor ?? []);
   if (inDocker !== undefined)
     throw new UsageError(
@@ -159,8 +177,8 @@ function assertImageSuffices({ engine, work, args, image }: JobRequest, kinds: r
 }
 
 /**
- * The number of shards. By default there are many more than workers, so that no worker idles for long at the end.
- * GitHub gets fewer, because its runners are slow to start.
+ * The number of shards. By default there are ten for each worker that runs at a time. Small shards end at about the
+ * same time, so no machine idles for long at the end. GitHub gets three, because its runners are slow to start.
  */
 function shardsOf({ engine, work, flags, workers, shards }: JobRequest, runs: number): number {
   const isGithub = engine === "github";

@@ -3,7 +3,7 @@
 import { exitCodes } from "../../run/index.js";
 import { mergeMs, mergeArgs, retries, titleOf, workerArgs, type Job } from "./job.js";
 
-/** GitHub's limits for a matrix, and for a job on its own runners. */
+/** GitHub's limits: the most entries of a matrix, and the longest time of a job on the runners that GitHub hosts. */
 export const githubLimits = { shards: 256, jobMs: 6 * 3_600_000 } as const;
 
 /** "Re-run failed jobs" keeps the id of the workflow's run, so the shards of both attempts count as one job. */

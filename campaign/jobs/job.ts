@@ -1,5 +1,6 @@
-// A job is a campaign or a hunt that is spread over many machines. Its runs are divided into shards. The engine starts
-// one worker for each shard, and a last step, `minos merge`, joins their results into the verdict.
+// A job is a campaign or a hunt that is spread over many machines. Its runs are divided into parts, called shards. An
+// engine (Kubernetes, Docker Swarm or GitHub Actions) starts one `minos` process, a worker, for each shard. A last
+// step, `minos merge`, joins their results into the verdict.
 // This file has the description of a job, and the pieces of shell text that all engines share.
 import { quotedForPosix } from "../../run/index.js";
 
@@ -13,12 +14,14 @@ export interface Job {
   readonly folder: string;
   /** The arguments that every worker gets besides its file, job, shard and results folder. */
   readonly args: readonly string[];
+  /** How many runs and how many shards there are in all. */
   readonly runs: number;
   readonly shards: number;
   /** How many workers run at a time. */
   readonly workers: number;
   /** When even the last run must have ended, counted from the start of the job. */
   readonly endMs: number;
+  /** The container image of the workers. */
   readonly image: string;
   /** The processors of each worker. */
   readonly cpus: number;
@@ -32,18 +35,18 @@ export const defaultImage = "minos";
 /** The id of the user that docker/minos/Dockerfile runs as. */
 export const imageUser = 65_532;
 /**
- * How often the engine restarts a worker. A worker gives up by itself in its third attempt; the rest is for dying
- * machines.
+ * How often the engine may restart a worker. If its runs keep failing, a worker closes its shard by itself in its third
+ * attempt. The further restarts are for workers whose machines die.
  */
 export const retries = 6;
 /** The time for the merge, which also repeats the runs whose machines were too busy for a verdict. */
 export const mergeMs = 1_800_000;
-/** Where a container finds the campaign's file. The name also fits a file in JSON, which is valid YAML. */
+/** Where a container finds the campaign's file. A file in JSON gets this name too, because JSON is valid YAML. */
 export const mounted = { folder: "/campaign", name: "campaign.yaml" } as const;
 
 /**
- * Quotes an argument for sh. A quote follows each `$`, because Kubernetes would expand `$(NAME)` and
- * `$$`, and GitHub `${{ }}`, before the shell sees them.
+ * Quotes an argument for sh. Kubernetes would expand `$(NAME)` and `$$`, and GitHub `${{ }}`, before the shell sees
+ * them. So each `$` is followed by `''`, which breaks those patterns and means nothing to the shell.
  */
 export const shellArg = (arg: string): string => quotedForPosix(arg).replaceAll("$", () => "$''");
 
@@ -84,7 +87,8 @@ export const folderAt = (job: Job, { id, resultsFolder }: JobLocation): string =
 
 /**
  * The arguments after `minos` for the last step, which waits for the workers if `waits` is set.
- * The merge leaves the job open, because an engine may start a worker or the merge once more afterwards.
+ * `--keep-open` keeps the merge from marking the job as ended. An engine may start a worker or the merge once more
+ * afterwards, and an ended job would refuse it.
  */
 export function mergeArgs(job: Job, location: JobLocation, waits: boolean): string {
   const wait = waits ? ` --wait ${durationArg(job.endMs)}` : "";

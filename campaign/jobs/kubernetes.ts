@@ -7,8 +7,8 @@ import { imageUser, mergeMs, mergeArgs, mounted, retries, titleOf, workerArgs, t
 const defaultClaim = "minos-store";
 const location = { id: "$JOB_ID", resultsFolder: "/store" };
 /**
- * The exit code of a worker that should be started again (EX_TEMPFAIL). One failure policy judges both the workers and
- * the merge, so a worker must not end with the exit code of a verdict.
+ * The exit code of a worker that should be started again (EX_TEMPFAIL). Workers and the merge share one failure policy,
+ * which takes the exit code of a verdict as final. So the script turns a worker's failure into this code.
  */
 const tryAgain = 75;
 
@@ -43,14 +43,15 @@ const configMap = (name: string, text: string): string =>
     { lineWidth: 0, blockQuote: "literal", version: "1.1" },
   );
 
-/** A registry's host has a dot or a port. `localhost/` alone is Podman's prefix for a local image. */
+/** Whether an image's name begins with a registry, whose host has a dot or a port. Podman's `localhost/` is none. */
 const namesRegistry = (image: string): boolean => /^[^/]*[.:][^/]*\//.test(image);
 
 /** The manifest of the Job itself. `hasText` says that a ConfigMap holds the campaign's file. */
 function indexedJob(job: Job, hasText: boolean): string {
   const { violation, unknown, usage, crash } = exitCodes;
   const resources = `{ cpu: "${job.cpus}", memory: ${job.memoryGb}Gi }`;
-  // Without a tag, or with `latest`, Kubernetes would pull even an image that was only loaded into the node.
+  // An image without a registry was probably loaded straight into the nodes. If its tag is missing or `latest`,
+  // Kubernetes would try to pull it anyway, and fail. So tell it to use the image that is there.
   const pull = namesRegistry(job.image) ? "" : "\n          imagePullPolicy: IfNotPresent";
   const mount = hasText ? `\n            - { name: campaign, mountPath: ${mounted.folder}, readOnly: true }` : "";
   const volume = hasText ? `\n        - { name: campaign, configMap: { name: ${job.name} } }` : "";

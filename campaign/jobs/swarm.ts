@@ -1,8 +1,10 @@
 // Writes a job (see `job.ts`) as a shell script that runs it as a replicated job of Docker Swarm, and then merges.
 //
-// The script works around three surprises of Docker 20.10, which findings/swarm-jobs.sh shows: the first task gets the
-// id of its node in place of the slot 0, the limit of restarts is ignored, and the tasks of a dead node are not
-// replaced.
+// The script works around three surprises of Docker 20.10, which findings/swarm-jobs.sh demonstrates:
+//
+// - The tasks of a job are numbered from 0 in `{{.Task.Slot}}`, but the first one gets its node's id there instead.
+// - The limit of restarts is ignored.
+// - The tasks of a dead node are not replaced.
 import { exitCodes } from "../../run/index.js";
 import { refusalsName } from "../record/folder.js";
 import { folderAt, imageUser, mergeArgs, mounted, shellArg, titleOf, workerArgs, type Job } from "./job.js";
@@ -13,7 +15,9 @@ const location = { id: "$JOB_ID", resultsFolder: "/store" };
 export function swarmScript(job: Job): string {
   const { usage, crash } = exitCodes;
   const resultsFolder = job.volume ?? defaultVolume;
-  // A campaign in YAML or JSON reaches the workers as a config of Swarm.
+  const mountType = resultsFolder.startsWith("/") ? "bind" : "volume";
+
+  // A campaign in YAML or JSON reaches the workers as a `docker config`. A module is in the image, and needs none.
   const path = job.file?.text == null ? null : job.file.path;
   const config =
     path === null
@@ -28,7 +32,7 @@ export function swarmScript(job: Job): string {
 # Run it on a manager of the swarm. Its exit code is the verdict.
 image=${shellArg(job.image)}
 # Every node must see the same files here, as with NFS. User ${imageUser} writes them.
-results=${shellArg(`type=${resultsFolder.startsWith("/") ? "bind" : "volume"},source=${resultsFolder},target=/store`)}
+results=${shellArg(`type=${mountType},source=${resultsFolder},target=/store`)}
 job=${job.name}-$(date -u +%Y%m%d-%H%M%S)-$$
 
 worker() {

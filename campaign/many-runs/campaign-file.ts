@@ -24,7 +24,7 @@ export type PlanFields = Readonly<Record<string, unknown>>;
 
 const oneOrMore = <S extends v.GenericSchema>(item: S) =>
   v.lazy((input) => (Array.isArray(input) ? v.array(item) : item));
-/** Valibot takes an empty list for an object without fields. */
+/** Makes a schema of an object refuse a list. Valibot by itself accepts an empty list as an object without fields. */
 const notList = <S extends v.GenericSchema>(schema: S) =>
   v.lazy((input) => (Array.isArray(input) ? v.never("expected fields, not a list") : schema));
 const object = <E extends v.ObjectEntries>(entries: E) => notList(fields.object(entries));
@@ -35,7 +35,9 @@ const planFields = v.optional(notList(v.record(v.string(), v.unknown(), "expecte
 const matrixFile = object({
   workloads: texts,
   nemeses: texts,
+  /** The backends, such as `local` or `simulation`. */
   clusters: texts,
+  /** The ids of deliberate bugs of the included store, such as `M14`. */
   mutants: texts,
   /** Each is `NAME=VALUE,…`, and adds to the settings of the plan. */
   settings: texts,
@@ -45,6 +47,7 @@ const matrixFile = object({
   plan: planFields,
 });
 
+/** A value in an entry of `exclude`. Null matches the runs for which the matrix does not set that field. */
 const excluded = v.nullish(v.union([v.string(), v.number()], "expected a string or a seed"));
 const campaignFile = object({
   /** Names the campaign's folder. */
@@ -67,12 +70,13 @@ const campaignFile = object({
       "expected a list of combinations",
     ),
   ),
-  /** Add canary runs, which falsify some answers; see docs/test-strength.md. */
+  /** Whether to add canaries: runs with falsified answers, which the checkers must notice (docs/test-strength.md). */
   canary: v.optional(v.boolean("expected true or false")),
+  /** How many runs are made at a time. */
   parallel: v.optional(fields.whole(1)),
   budget: v.nullish(
     object({
-      /** Keeps only this many runs, from the start. */
+      /** Only the first this many runs are made. */
       runs: v.optional(fields.whole(1)),
       /** No run starts after this time. */
       time: v.optional(v.string('expected a duration such as "2h"')),
@@ -90,7 +94,7 @@ export interface Campaign {
   readonly plans: readonly PlanFields[];
   /** One cell for each run. */
   readonly cells: readonly Cell[];
-  /** Whether to add the runs of the canaries. */
+  /** Whether to add canaries: runs with falsified answers, which the checkers must notice. */
   readonly canary: boolean;
   /** How many runs are made at a time, or null for as many as the machine has room for. */
   readonly parallel: number | null;
@@ -206,7 +210,7 @@ function expandMatrix(matrix: Matrix, plan: PlanFields, path: string, locate: Lo
     return values;
   };
 
-  // A mutant is chosen by a setting, such as `bug=M14`.
+  // The system selects a mutant (a deliberate bug) by a setting such as `bug=M14`, so mutants become settings here.
   const mutants = valuesOf("mutants", "mutant").map((mutant) => settingOfMutant(source.name, mutant));
   const settings = combineSettings(valuesOf("settings", "settings"), mutants);
   const workloads = valuesOf("workloads", "workload");
@@ -220,7 +224,7 @@ function expandMatrix(matrix: Matrix, plan: PlanFields, path: string, locate: Lo
   return backends.length === 0 ? cells : backends.flatMap((on) => cells.map((cell) => ({ ...cell, on })));
 }
 
-/** Each of the settings with each of the mutants' settings. If one list is empty, the result is the other. */
+/** Joins each of the settings with each of the mutants' settings. If one list is empty, the result is the other. */
 function combineSettings(settings: readonly string[], mutants: readonly string[]): readonly string[] {
   if (mutants.length === 0) return settings;
   if (settings.length === 0) return mutants;
@@ -256,10 +260,10 @@ interface MatrixRequest {
   readonly seeds: readonly number[];
 }
 
-/** More runs than this are probably a typo. */
+/** A matrix with more runs than this is refused, because it probably has a typo. */
 const maxRuns = 100_000;
 
-/** Every combination; an empty list stands for the one default. Seeds vary fastest. */
+/** A cell for each combination of the values. An empty list leaves its field null. The seeds vary fastest. */
 export function matrixOf(request: MatrixRequest): readonly Cell[] {
   const orDefault = <T>(values: readonly T[]): readonly (T | null)[] => (values.length === 0 ? [null] : values);
   const cells = orDefault(request.workloads).flatMap((workload) =>
@@ -296,7 +300,7 @@ export function cellOptions({ workload, nemesis, settings, on }: Cell, flags: Op
   return { ...flags, ...Object.fromEntries(varied) };
 }
 
-/** One request for each group of runs that differ only in their seeds, so that each group is checked once. */
+/** One request for each group of runs that differ only in their seeds, so that a caller can validate each just once. */
 export function requestsOf({ plans, cells }: Pick<Campaign, "plans" | "cells">, flags: OptionValues): PlanRequest[] {
   const kinds = new Map(cells.map((cell) => [JSON.stringify({ ...cell, seed: null }), cell]));
   return [...kinds.values()].map(({ entry = 0, ...cell }) => ({

@@ -1,8 +1,9 @@
 // Makes the runs of a campaign, or of a hunt on real nodes. Each is a `minos run` in a process of its own, whose folder
 // has a name that follows from the run's number, such as `run-0007`.
 //
-// If a campaign is killed, its runs live on as orphans for a moment, and may still find a violation that no record
-// has. So a resume first waits for them, and looks into their folders: such a violation may never come again.
+// A campaign logs each start and result in its record (`../record/record.ts`), from which it can be resumed. If it is
+// killed, its runs live on as orphans for a moment, and may still find a violation that the record lacks. Such a
+// violation may never come again, so a resume first waits for the orphans, and looks into their folders.
 import { cpSync, existsSync, lstatSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -34,19 +35,20 @@ export const argsOfOptions = (options: CampaignWork["words"]): readonly string[]
     value,
   ]);
 
-/** `words` are the command-line options that every run gets. */
+/** Tells `performSession` how to make a campaign's runs. `words` are the command-line options that every run gets. */
 export function campaignRunner(
   { plans, words }: Pick<CampaignWork, "plans" | "words">,
   context: RunnerContext,
 ): Runner {
   const { header, folder, tally } = context.record;
   const planFile = (entry: number): string => join(folder.directory, "plans", `${entry}.json`);
-  // The plan files only repeat the header, so each session writes them anew, which also repairs them.
+  // The plans are also stored in the campaign's `batch.json`. So their files are simply written anew at each start,
+  // which also repairs a damaged one.
   mkdirSync(join(folder.directory, "plans"), { recursive: true });
   plans.forEach((plan, entry) => writeJson(planFile(entry), plan));
 
-  // The results folder of a job may be on a network. The nodes' syncs and the history must not wait for it,
-  // so such a run works in a temporary folder, and moves to the results folder when it has ended.
+  // The workers of a job (a campaign on many machines) may share their results folder over a network. The nodes' fsyncs
+  // and the history must not wait for that, so a run works in a local folder, and is moved when it has ended.
   const resultsFolder = isJob(header) ? join(processFolder(), "runs") : folder.directory;
 
   return {
@@ -61,21 +63,23 @@ export function campaignRunner(
       const { canary } = cellOf(header, run);
       return canary === undefined ? isFinal(result, interrupted) : whyUnfinished(canaryResult(canary, result)) === null;
     },
-    // The runs of a job leave nothing in its folder before they end, and their processes may be anywhere.
+    // A resumed job needs no clean-up of orphans: their files never reached the job's folder, and their processes may
+    // be on another machine.
     ...(isJob(header)
       ? { collect: (run, result) => moveRun(resultsFolder, runNameOf(header, run), result, context) }
       : { cleanUp: () => cleanUpKilledSession(context) }),
   };
 }
 
+/** The name of a run's folder, such as `run-0007` or `canary-stale-read`. */
 export function runNameOf(header: Header, run: number): string {
   const { canary } = cellOf(header, run);
   return canary === undefined ? `run-${String(run + 1).padStart(4, "0")}` : `canary-${canary}`;
 }
 
 /**
- * Whether a result is kept for good. A run that was interrupted, starved or broken is made again, unless it has a
- * violation.
+ * Whether a result is kept for good. A violation always is. Any other run is made again at a resume if it was
+ * interrupted, had an overloaded machine, or ended with an error or a failure of the infrastructure.
  */
 export function isFinal(result: RunSummary, interrupted: boolean): boolean {
   if (result.exit_code === exitCodes.violation) return true;
@@ -95,8 +99,8 @@ function moveRun(resultsFolder: string, name: string, result: RunSummary, { reco
       cpSync(from, join(directory, name), { recursive: true, verbatimSymlinks: true, filter: isCopyable });
     return withPathsIn(directory, result);
   } catch (error) {
-    // Keep the result without its files. A nearly full disk may still take the record, and a violation may never show
-    // again.
+    // The violation of this run may never show again. So return its result without the paths of the lost files: even
+    // a nearly full disk may have room to record that.
     const warning = `The files of ${name} could not be stored: ${messageOf(error)}`;
     note(warning);
     const { directory: _, report: __, history: ___, ...rest } = result;
@@ -115,6 +119,7 @@ function isCopyable(path: string): boolean {
 /** Prepares a resume: ends orphaned runs, cleans up, and keeps the violations they recorded. */
 async function cleanUpKilledSession({ record, executable, note }: RunnerContext): Promise<void> {
   const { header, folder, tally } = record;
+  // The runs of a hunt may be endless, so look only at those that it has drawn.
   const runs = header.work.kind === "hunt" ? tally.drawn.keys() : runsOf(header, record.shard);
   const begun = [...runs]
     .map((run) => ({ ...tally.state(run), run, name: runNameOf(header, run) }))
@@ -128,7 +133,7 @@ async function cleanUpKilledSession({ record, executable, note }: RunnerContext)
   for (const leftover of (cleaned.document?.["removed"] ?? []) as readonly string[]) note(`removed ${leftover}`);
 
   for (const { run, name, attempts, openPid, final, last } of begun) {
-    // The violation of a canary run says nothing about the system.
+    // A canary's violation comes from answers that Minos has falsified, so it need not be rescued.
     if (final || isCanaryRun(header, run)) continue;
     const fate = describeLostResult({ attempts, openPid, last });
     if (fate === null) continue;
@@ -143,7 +148,10 @@ async function cleanUpKilledSession({ record, executable, note }: RunnerContext)
   }
 }
 
-/** Why a begun run's folder may hold a violation that the record lacks, as the end of "run 7 …". Null if it cannot. */
+/**
+ * Says why the folder of a begun run may hold a violation that the record lacks, in words that continue "run 7 …".
+ * Returns null if the record has all that the run has found.
+ */
 function describeLostResult({ attempts, openPid, last }: Omit<RunState, "final">): string | null {
   if (openPid !== null) return "was under way";
   if (last?.exit_code === exitCodes.crash) return "crashed";
@@ -173,13 +181,17 @@ async function violationLeftIn(folder: string, executable: string): Promise<Part
 const orphanGraceMs = 60_000;
 const orphanPollMs = 100;
 
-/** Waits for the process of an orphaned run to end. Process ids are reused, so its command line must name that run. */
+/**
+ * Waits for the process of an orphaned run to end, and kills it if that takes too long. The id may belong to another
+ * process by now, so only one whose command line has the campaign's `directory` and the run's `name` counts.
+ */
 async function endProcess(pid: number, directory: string, name: string): Promise<void> {
   const isOurs = async (): Promise<boolean> => {
     const command = `${(await operatingSystem.processes([pid])).commandOf(pid)} `;
     return command.includes(` ${directory} `) && command.includes(` ${name} `);
   };
-  // The run began to end when its campaign died. A second signal would make it leave without a verdict.
+  // An orphan notices the death of its campaign, and stops as after Ctrl-C. A SIGINT now would count as a second
+  // Ctrl-C, and make it exit without a verdict. So it gets no signal while it still has time.
   const untilMs = performance.now() + orphanGraceMs;
   while ((await isOurs()) && performance.now() < untilMs) await setTimeout(orphanPollMs);
   if (await isOurs()) sendSignal({ pid }, "SIGKILL");

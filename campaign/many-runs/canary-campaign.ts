@@ -1,5 +1,6 @@
 // Adds the runs of the canaries to a campaign. A canary is a run in which Minos falsifies some answers, to show that
-// the checkers notice (see `run/canary/`). Each canary gets one run, which copies a run of the campaign that allows it.
+// the checkers notice (see `run/canary/`). Each kind of canary gets one run. That is a copy of one of the campaign's
+// runs (a cell of its matrix) whose workload has the operations that the canary falsifies.
 import { workloadNamed, type PreparedRun } from "../../plan/index.js";
 import { canaryNames, whyNotApplicable, type CanaryName } from "../../run/canary/index.js";
 import type { NotApplicable } from "../record/canary-summary.js";
@@ -7,8 +8,9 @@ import type { Cell } from "../record/header.js";
 import { formOf } from "../../workloads/index.js";
 
 /**
- * Chooses a cell for each canary. The search starts one cell later for each canary, so that they spread over the
- * workloads. `functionsOf` gives the functions that a cell's workload calls, and `model` is the consistency model.
+ * Chooses a cell for each kind of canary, and lists the kinds that fit no cell. The search starts one cell later for
+ * each kind, so that the canaries spread over the workloads. `functionsOf` gives the functions that a cell's workload
+ * calls, such as `get` and `put`, and `model` is the consistency model.
  */
 export function planCanary<C>(cells: readonly C[], functionsOf: (cell: C) => readonly string[], model?: string) {
   const runs: { canary: CanaryName; cell: C }[] = [];

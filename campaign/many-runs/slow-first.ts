@@ -1,5 +1,6 @@
-// Assigns a campaign's runs to its shards, the slow runs first. So the shards take about equally long,
-// and no slow run starts when all other workers are done. Every worker computes the same assignment.
+// Assigns a campaign's runs to its shards, the parts that different machines make. The runs are dealt out round-robin,
+// the slowest first. So the shards take about equally long, and none of them starts a slow run when all others are
+// done. Every machine computes the same assignment by itself.
 import { faults, presetNames } from "../../nemesis/index.js";
 import { parseDuration } from "../../common/index.js";
 import { shardAt, type Shard } from "../record/shards.js";
@@ -11,7 +12,7 @@ import type { Cell } from "../record/header.js";
 /** Options of the command line, which override the plans. */
 type Overrides = Readonly<Record<string, string>>;
 
-/** Rough costs of a run: its start and end, and each millisecond of its load. */
+/** The rough wall time of a run: `fixedMs` for its start and end, and `perMs` for each millisecond of its load. */
 const costs = {
   virtual: { fixedMs: 1000, perMs: 0.03 },
   real: { fixedMs: 10_000, perMs: 1 },
@@ -45,5 +46,5 @@ export function slowFirst({ plans, cells, words }: CampaignRuns): readonly numbe
  */
 export function runsOfShard(campaign: CampaignRuns, shard: Shard | null): readonly number[] {
   if (shard === null) return [...campaign.cells.keys()];
-  return slowFirst(campaign).filter((_, turn) => shardAt(turn, shard.of) === shard.index);
+  return slowFirst(campaign).filter((_, position) => shardAt(position, shard.of) === shard.index);
 }

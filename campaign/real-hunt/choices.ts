@@ -8,21 +8,47 @@ import { sourceOf, testOf, workloadsOf, type ClusterSettings } from "../../plan/
 import { prepare, scheduleLimits, type OptionValues, type PreparedTest } from "../../run/index.js";
 import { formOf, type Workload } from "../../workloads/index.js";
 
-export type RealHunt = Awaited<ReturnType<typeof realHuntOf>>;
+/** One combination of a size and a workload that a hunt can draw. */
+interface Choice {
+  readonly size: Size;
+  /** The relative probability of drawing this size. */
+  readonly sizeWeight: number;
+  /** The name of the workload, or null if the user has chosen one for all runs. */
+  readonly workload: string | null;
+  /** The relative probability of drawing this workload. */
+  readonly workloadWeight: number;
+  /** The families of faults that work with this combination. Empty if the user has chosen a nemesis. */
+  readonly families: ReturnType<typeof exploredFamilies>;
+}
+
+/** What a hunt on real nodes can draw. */
+export interface RealHunt {
+  /** The test with the user's options, before anything is drawn. */
+  readonly prepared: PreparedTest;
+  readonly choices: readonly Choice[];
+  /** The range of the length of a run's load. All three are equal if the hunt may not change it. */
+  readonly timeLimits: { readonly minMs: number; readonly defaultMs: number; readonly maxMs: number };
+  /** The range of the rate of operations, or null if the hunt may not change it. */
+  readonly rates: { readonly minPerS: number; readonly defaultPerS: number } | null;
+  /** Identifies the system's code or version, so that a resume can tell whether it has changed. */
+  readonly build: string | null;
+}
 
 /**
- * A hunt draws no shorter or slower run, because that would be excused from the test-strength requirements of a preset.
+ * The shortest and the slowest load to which a hunt reduces a run. Below these, Minos would waive the run's minimums of
+ * test strength, such as a number of confirmed faults, and a valid verdict would mean less.
  */
 const minLoad = { timeLimitMs: 20_000, ratePerS: 100 } as const;
 const maxTimeLimitMs = 180_000;
 
 /** Each of the user's `options` holds for all runs, and is not drawn. Throws what `minos run` would throw with them. */
-export async function realHuntOf(options: OptionValues, cluster: ClusterSettings = {}) {
+export async function realHuntOf(options: OptionValues, cluster: ClusterSettings = {}): Promise<RealHunt> {
   const test = await testOf({ flags: { nemesis: "explore", ...options }, file: null }, cluster);
   const prepared = await prepare(test);
   const { plan, system } = prepared;
 
-  // Paced faults adapt to any time limit. A timetable of faults needs the limit for which it was made.
+  // Paced faults begin whenever the system serves again, and so fit any time limit. Faults at fixed times need the
+  // limit for which they were scheduled, so the hunt must keep it.
   const fixedMs = options.time_limit_ms ?? (timingOf(plan.nemesis) === "paced" ? null : plan.time_limit_ms);
   const defaultMs =
     fixedMs ?? Math.min(maxTimeLimitMs, Math.max(minLoad.timeLimitMs, 12 * system.timing.electionTimeoutMs));
@@ -55,8 +81,8 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
 }
 
 /**
- * The workloads with their weights. About half of the weight goes to the system's default workload and to similar ones:
- * those that have the same functions, or read with `get`.
+ * The workloads with their weights. The system's default workload gets 0.3. Similar workloads, which call the same
+ * functions or read with `get`, share 0.15. All others share up to 0.55.
  */
 function workloadsFor({ system, workload: defaultWorkload }: PreparedTest, options: OptionValues) {
   const others = workloadsSupportedBy(system, defaultWorkload, options).filter(
@@ -67,8 +93,9 @@ function workloadsFor({ system, workload: defaultWorkload }: PreparedTest, optio
   );
   const rest = others.filter((workload) => !alike.includes(workload));
 
-  // The other workloads weigh by their pairs of functions, because each pair may reach other code. The limit for each
-  // pair keeps a lone workload, such as `bank`, from taking all of the remaining weight.
+  // The weight of each remaining workload grows with its number of pairs of functions, because each pair may reach
+  // other code of the system. A pair gets at most 0.04, so that a single remaining workload does not get all of the
+  // 0.55.
   const functionPairsOf = ({ functions }: Workload): number => functions.length ** 2;
   const perPair = Math.min(0.04, 0.55 / rest.reduce((sum, workload) => sum + functionPairsOf(workload), 0));
   return [
@@ -78,7 +105,7 @@ function workloadsFor({ system, workload: defaultWorkload }: PreparedTest, optio
   ];
 }
 
-/** The workloads that call only the system's functions, and require no more than it claims. */
+/** The workloads that call only functions that the system has, and need no stronger isolation than it claims. */
 export function workloadsSupportedBy(
   system: System,
   defaultWorkload: Workload,
@@ -87,7 +114,8 @@ export function workloadsSupportedBy(
   const claimed = isolationLevelNamed(consistency ?? system.defaults?.consistency ?? "") ?? defaultIsolation;
   const all = workloadsOf(system);
   const builtIn = workloadsOf();
-  // A system whose default workload is its own may promise less than the built-in ones require of the same functions.
+  // If a system brings its own default workload, its `get` or `put` may promise less than the built-in workloads
+  // require. These would report false violations, so only the system's own workloads are used then.
   const candidates = builtIn.some(({ name }) => name === defaultWorkload.name)
     ? all
     : all.filter((workload) => !builtIn.includes(workload));
@@ -116,7 +144,7 @@ interface Size {
 
 /**
  * The sizes with their weights: the system's default, and five, four and one node. Five nodes let two fall behind at
- * once, a group of four can split in half, and a lone member has code of its own.
+ * once, a group of four can split in half, and systems often handle a single node with special code.
  */
 function sizesFor(prepared: PreparedTest, options: OptionValues): readonly (readonly [Size, weight: number])[] {
   if (options.nodes !== undefined || sourceOf(options).fixesNodes) return [[{}, 1]];
@@ -127,7 +155,8 @@ function sizesFor(prepared: PreparedTest, options: OptionValues): readonly (read
     const growth = nodes / plan.nodes;
     const size = { nodes, ...(options.replication === undefined && growth !== 1 && { replication: nodes }) };
     if (growth <= 1) return size;
-    // Each node needs its clients, and each one replicates every write on the same processors.
+    // A larger cluster gets more clients, so that each node still has some. It also gets a lower rate, because all
+    // nodes run on this machine, and each of them processes every write.
     return {
       ...size,
       ...(options.concurrency === undefined && { concurrency: Math.ceil(plan.concurrency * growth) }),

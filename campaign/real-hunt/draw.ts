@@ -3,7 +3,8 @@
 //
 // The draw adapts to the runs so far. It prefers what is untried, and the families that still reach new crash points
 // (places in the system where Minos can kill a node). It avoids what has already led to a failure, so that one bug does
-// not use up the hunt. And sometimes it repeats, with a new seed, a run that alone has reached some state.
+// not use up the hunt. And sometimes it repeats, with a new seed, a run that has reached a rare state: a crash point or
+// a kind of log line that no other run has reached.
 import { groupBy } from "../../checker/index.js";
 import { createRandom, type Random } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
@@ -12,10 +13,11 @@ import type { Tally } from "../record/tally.js";
 import type { RealHunt } from "./choices.js";
 
 interface EarlierRun {
+  /** What was drawn for the run. */
   readonly cell: Cell;
   /**
-   * How much the run counts against drawing its values again. It is 0 for a valid run, the number of runs with the same
-   * failure for a violation, 1 for any other result, and null while the run is under way.
+   * How much the run counts against drawing its values again. It is 0 for a valid run, and null while the run is under
+   * way. For a violation it is the number of runs with the same failure, up to `maxBlame`. Any other result has 1.
    */
   readonly blame: number | null;
   /** How many new crash points the run has hit for each `msPerNewPoint` of its load. */
@@ -23,30 +25,34 @@ interface EarlierRun {
 }
 
 /**
- * A family whose runs hit one new crash point in this time has twice its weight. The gain is counted by time, and not
- * by run, so that a family with slow restarts is not preferred.
+ * If the runs of a family have hit one new crash point in this time on average, the family's weight doubles. New points
+ * are counted per time, and not per run, so that a family does not gain merely from having longer runs.
  */
 const msPerNewPoint = 7_000;
 
 /**
- * The limit of a run's blame. A higher one would also drive out the values that only happened to be drawn with a bug.
+ * The limit of a run's blame. All values of a failed run get the blame, also those that have nothing to do with the
+ * bug. Without a limit, a frequent bug would keep these from ever being drawn again.
  */
 const maxBlame = 4;
 /**
- * How often a run with a rare state is repeated. That begins only after some runs, because at first every state is
- * rare.
+ * The `chance` that a draw repeats a run with a rare state. Repeats begin only after `afterRuns` runs, because at first
+ * nearly every state is rare.
  */
 const repeatRule = { chance: 0.15, afterRuns: 5 } as const;
-/** How many families a run draws: one of these numbers. */
+/** The number of families of a run is picked from this list, so two are the most likely. */
 const familyCounts = [1, 2, 2, 3];
 
 /**
  * If the boot and the end of a run take longer than `fromMs`, nodes start slowly. A fault with a restart then costs as
- * much time as many others, so the weight of such families falls, down to `minShare`.
+ * much time as many others, so the weight of such families is multiplied by a factor that falls as low as `minShare`.
  */
 const slowStart = { fromMs: 12_000, minShare: 0.15 } as const;
 
-/** The draw of the next run, without its time limit. `overheadMs` is what a run takes besides its load. */
+/**
+ * Draws the options of the next run, except for its time limit. `tally` has the runs so far, and `overheadMs` is the
+ * time that a run takes besides its load.
+ */
 export function drawRun({ choices }: Pick<RealHunt, "choices">, tally: Tally, seed: number, overheadMs = 0): Cell {
   const random = createRandom(seed, "hunt");
   const runsWithRareStates = tally
@@ -68,9 +74,11 @@ export function drawRun({ choices }: Pick<RealHunt, "choices">, tally: Tally, se
   for (const { name, weight, restarts } of families)
     weights.set(name, weight * (restarts ? restartFactor : 1) * (1 + meanGainOf(name, earlier)));
 
-  // Many bugs need a pair, such as five nodes and churn. So a family is untried until it has met this size.
+  // Many bugs need a combination, such as five nodes and membership changes. So only the earlier runs of this size
+  // count as tries of a family.
   const hasThisSize = (cell: Cell): boolean => cell.nodes === nodes;
-  // A family may come twice, so that a low weight stays low.
+  // The same family may be drawn twice, and then counts once. If each draw had to give a different family, those with
+  // low weights would come far more often than their weights say.
   const familyCount = weights.size === 0 ? 0 : random.pick(familyCounts);
   const drawn = Array.from({ length: familyCount }, () =>
     pickAdaptively(random, weights, earlier, familiesOf, hasThisSize),
@@ -100,11 +108,12 @@ function meanGainOf(family: string, earlier: readonly EarlierRun[]): number {
 }
 
 /**
- * Picks a value by its weight, which falls with the blame of the earlier runs that had the value. An untried
- * value is four times as likely as one that has had its share, so even a short hunt keeps to the weights.
+ * Picks a value at random. Its weight is adapted in two steps. First it falls with the blame of the earlier runs that
+ * had the value, and valid runs offset that blame. Then it falls with the number of tries: an untried value is four
+ * times as likely as one that has been tried as often as its weight predicts. So even a short hunt gets a good mix.
  *
  * @param valuesOf The values that an earlier run had, such as its workload.
- * @param countsAsTry Whether an earlier run with a value counts towards that value's share.
+ * @param countsAsTry Whether an earlier run that had a value counts as a try of it.
  */
 function pickAdaptively<T>(
   random: Random,

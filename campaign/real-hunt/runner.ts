@@ -11,18 +11,19 @@ import type { RealHunt } from "./choices.js";
 import { drawRun } from "./draw.js";
 
 /**
- * The nodes' data can take hundreds of megabytes, so only this many runs of each failure keep it, and as many unknown
- * ones.
+ * The nodes' data can take hundreds of megabytes. So only the first this many runs of each distinct failure keep it.
+ * The runs that are neither valid nor have a violation count as one such failure.
  */
 const maxRunsKeepingData = 2;
 /**
- * The length of the load for runs whose boot and end take `overheadMs`. The load is three times as long, so that little
- * time is wasted. Beyond a minute it is only one and a half times as long, because a hunt also needs many draws.
+ * The length of the load for runs whose boot and end take `overheadMs`. The load is three times the overhead, so that
+ * little time is wasted. But a hunt also needs many runs, so it exceeds a minute only to stay at 1.5 times the
+ * overhead.
  */
 const loadMsFor = (overheadMs: number): number => Math.max(1.5 * overheadMs, Math.min(60_000, 3 * overheadMs));
 /**
- * Shares of the processors' time. On a saturated machine, faults and elections wait for a processor, so the next runs
- * get their rate multiplied by `rateStep`. On a relaxed one, the limit of the rate rises again by the same step.
+ * If the processors were busier than `saturated` during a run, faults and elections had to wait for them. Later runs
+ * are then limited to that run's rate times `rateStep`. After a run below `relaxed`, the limit rises by one such step.
  */
 const busyShares = { saturated: 0.93, relaxed: 0.75 } as const;
 const rateStep = 0.6;
@@ -36,10 +37,12 @@ export function failureKeyOf({ violations = [] }: Pick<RunSummary, "violations">
   const documentedMessage = violations.find(({ known }) => known === undefined)?.documented?.message;
   if (worst === undefined) return documentedMessage ?? [...knownBugsIn(violations)].join();
   const { isLoss = false, classes, fingerprints = classes } = signatureOf([worst]);
-  // All crashes have the same signature, so the line of the log tells them apart.
+  // A signature describes a failure by its classes, and all crashes have the same class. So the key also has the kind
+  // of the log line that reported the crash. Lost data shows under many classes, and so gets a single key.
   return isLoss ? "loss" : `${fingerprints.join()} ${kindOfLine(worst.logLine ?? "")}`;
 }
 
+/** Extends `campaignRunner`, which starts the runs, by the drawing of each run. `record` logs draws and results. */
 export function realHuntRunner(hunt: RealHunt, record: BatchRecord, campaignRunner: Runner): Runner {
   const { tally } = record;
   const { system } = hunt.prepared;
@@ -47,7 +50,7 @@ export function realHuntRunner(hunt: RealHunt, record: BatchRecord, campaignRunn
   const runsWithFailure = (find?: string) => tally.listed().filter((run) => tally.state(run).last?.find === find);
   /** The rate of a drawn run, or 0 if the hunt may not change the rate. */
   const rateOf = (cell: Cell): number => (hunt.rates === null ? 0 : (cell.rate_per_s ?? hunt.rates.defaultPerS));
-  /** The time that each valid run has taken besides its load, after a first guess. */
+  /** The time that each valid run has taken besides its load. The first entry is a guess, for the first runs. */
   const overheadsMs = [10_000 + 2 * system.timing.electionTimeoutMs];
   let isFirst = true;
   let maxRatePerS = Infinity;
@@ -57,7 +60,7 @@ export function realHuntRunner(hunt: RealHunt, record: BatchRecord, campaignRunn
     requestOf(run, leftMs) {
       const overheadMs = distributionOf(overheadsMs).median;
       const tooSmall = tally.listed().filter((listed) => isOnlySmall(tally.state(listed).last ?? {})).length;
-      // If runs were too small to count, the next are longer.
+      // The more runs had too few operations or faults for a verdict, the longer the next one is: up to three times.
       const wantedMs = Math.max(defaultMs, loadMsFor(overheadMs)) * (1 + (2 * tooSmall) / Math.max(4, tally.runs));
       const fittedMs = Math.min(maxMs, Math.floor(Math.min(wantedMs, leftMs - overheadMs) / 1000) * 1000);
       // The first run is made even if the time is short, so that no hunt ends without one.

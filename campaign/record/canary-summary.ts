@@ -25,16 +25,21 @@ export interface CanaryResult {
 
 /** The field `canary` of a campaign's `summary.json`. */
 export interface CanarySummary {
-  /** `caught` of `of` canaries were caught. */
+  /** How many canaries a checker has noticed. */
   readonly caught: number;
+  /** How many canaries the campaign has, without those that are not applicable. */
   readonly of: number;
+  /** The canaries that falsified answers, and that no checker noticed. */
   readonly missed: readonly CanaryName[];
   /** The canaries that had no opportunity to falsify an answer. */
   readonly not_injected: readonly CanaryName[];
   /** The canaries whose runs did not finish. Whether they would have been caught is unknown. */
   readonly not_finished: readonly CanaryName[];
   readonly not_applicable: readonly NotApplicable[];
-  /** From this staleness on, the checker finds at least 90 % of the stale reads. Null if that is not known of any. */
+  /**
+   * The checker finds at least 90 % of the reads whose value had been replaced at least this long before. Null if it
+   * reaches 90 % at no staleness, or if the canary `stale-read` has not measured that.
+   */
   readonly smallest_staleness_caught_ms: number | null;
   readonly canaries: readonly CanaryResult[];
 }
@@ -92,13 +97,13 @@ export function whyUnfinished({ outcome, exit_code: exitCode, broken }: CanaryRe
   return broken ?? (outcome === null ? `its run gave no verdict (exit code ${exitCode})` : null);
 }
 
-/** A campaign that missed a canary, or did not finish one, is unknown, whatever its runs say. */
+/** Valid only if there are canaries and all were caught. Otherwise the campaign cannot be better than unknown. */
 export const canaryExitCode = ({ caught, of }: CanarySummary): ExitCode =>
   caught === of && of > 0 ? exitCodes.valid : exitCodes.unknown;
 
 /**
- * Says how stale a read must be to be caught, as a clause that begins with a semicolon. Not every stale read can be:
- * an indeterminate write of the old value may explain it.
+ * Says how stale a read must be to be caught, as a clause that begins with a semicolon. Some stale reads cannot be
+ * caught at all, because an indeterminate write of the old value may explain them.
  */
 function describeStaleness({ canaries }: CanarySummary): string {
   const staleness = stalenessIn(canaries);

@@ -1,11 +1,13 @@
-// What the runs of a campaign have covered together. A run's coverage lists pairs: a kind of fault on a node in some
-// role, together with an operation that was in flight. It also lists the pairs that its plan made possible.
+// What the runs of a campaign have covered together. Coverage is counted in pairs of a fault and an operation, such as
+// a kill of the leader while a put was in flight. The fault is given by its kind and by the role of its target.
+// Each run lists the pairs that it has seen, and those that its plan made possible.
 import { violationBound, type Coverage } from "../../run/index.js";
 import type { Untested } from "../batch/run-summary.js";
 
 export interface CampaignCoverage {
   /** How many distinct pairs any run has seen. */
   readonly seen: number;
+  /** How many distinct pairs any run could have seen. */
   readonly possible: number;
   /** The possible pairs that no run has seen. */
   readonly never_seen: readonly string[];
@@ -27,7 +29,7 @@ export function untestedInBoth(soFar: readonly Untested[] | null, ofRun: readonl
     const match = ofRun.find((entry) => entry.id === id);
     if (match === undefined) continue;
 
-    // An entry without `services` is untested on all of them.
+    // An entry may name the `services` (kinds of nodes) for which it is untested. Without that list, it holds for all.
     const commonServices = services?.filter((service) => match.services?.includes(service) ?? true) ?? match.services;
     if (commonServices?.length === 0) continue;
     inBoth.push({ id, topic: topic ?? match.topic, isUnknown: isUnknown ?? match.isUnknown, services: commonServices });
@@ -38,8 +40,8 @@ export function untestedInBoth(soFar: readonly Untested[] | null, ofRun: readonl
 const maxPairsShown = 5;
 
 /**
- * A terminal line for the coverage, if the runs know any, and one for the bound on the rate of violations, if none was
- * found.
+ * Up to two lines for the terminal. The first has the coverage, if any pair was possible. The second has an upper bound
+ * of the rate of violations, if none was found. `valid` and `violations` are numbers of runs.
  */
 export function coverageLines(coverage: CampaignCoverage, valid: number, violations: number): readonly string[] {
   const { seen, possible, never_seen: neverSeen } = coverage;

@@ -1,5 +1,6 @@
 // A hunt on real nodes keeps going after a violation, and often meets the same bug again. A find is one distinct
-// failure, together with all runs that ended in it. `failureKeyOf` in `../real-hunt/runner.ts` decides which are the same.
+// failure, together with all runs that ended in it. `failureKeyOf` in `../real-hunt/runner.ts` decides which are the
+// same.
 import { groupBy } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { allowingCode } from "../../plan/index.js";
@@ -9,10 +10,12 @@ import type { SummaryRow } from "./summary.js";
 
 /** One distinct failure. Apart from `classes` and `runs`, the fields describe its first run. */
 export interface Find {
+  /** The classes of the violations in all its runs, such as "stale read". */
   readonly classes: readonly string[];
   /** The numbers of the runs that ended in it, counted from 1. */
   readonly runs: readonly number[];
   readonly summary: string;
+  /** The paths of the run's folder and of its report, unless its files are lost. */
   readonly directory: string | undefined;
   readonly report: string | undefined;
   /** The command that makes the run again. */
@@ -35,6 +38,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Readonly<Record<st
     const isShrinkable = directory !== undefined && sameRuns.some((row) => labelOf(row) !== "known bug");
     const planOptions = { ...options, settings: options["set"] };
     const shrink = isShrinkable ? allowingCode(`minos shrink ${quoted(directory)}`, planOptions) : undefined;
+    // If the system's documentation allows the violation, the key of the find is the message that says so.
     const source = violations.find(({ documented }) => documented?.message === find)?.documented?.source;
 
     finds.push({

@@ -39,14 +39,15 @@ export const refusalsName = "refused";
 class Refusal extends UsageError {}
 
 /**
- * Writes the note for the shard `index` (0 if that is unknown), if the folder is writable. Returns the error to throw.
+ * Leaves the note that a worker of the shard `index` (0 if that is unknown) was refused, in the job's `directory`.
+ * Returns the error that the worker should throw.
  */
 export function refuse(directory: string, index: number, { message, hint }: Pick<UsageError, "message" | "hint">) {
   try {
     makeFolder(join(directory, refusalsName));
-    writeText(join(directory, refusalsName, String(index)), [message, hint ?? []].flat().join("; "));
+    writeText(join(directory, refusalsName, String(index)), hint === null ? message : `${message}; ${hint}`);
   } catch {
-    // The worker's own error says more than this one.
+    // The folder may be unwritable. The reason for the refusal matters more than that, so it is still returned.
   }
   return new Refusal(message, hint ?? undefined);
 }
@@ -57,14 +58,16 @@ function forgetRefusal(directory: string, { index }: Shard): void {
   if (existsSync(note)) rmSync(note, { force: true });
 }
 
-/** Throws UsageError with the message of a refused worker. */
+/** If a worker of the job in `directory` has left a note that it was refused, throws UsageError with that note. */
 export function assertNoWorkerRejected(directory: string): void {
   const notes = join(directory, refusalsName);
   const name = namesIn(notes).find((entry) => /^\d+$/.test(entry));
   if (name === undefined) return;
-  const reason = orDamage(() => readStoredText(join(notes, name)).trim());
+
+  const note = orDamage(() => readStoredText(join(notes, name)).trim());
+  const reason = note instanceof DamagedFile ? note.message : note;
   throw new UsageError(
-    `there is no verdict, because the worker of shard ${name} was refused: ${reason instanceof DamagedFile ? reason.message : reason}`,
+    `there is no verdict, because the worker of shard ${name} was refused: ${reason}`,
     `remove the cause, and start the job under a new name. To merge the runs that are there, delete ${notes}`,
   );
 }
@@ -78,8 +81,10 @@ export function parseJobId(text: string): string {
 export const headerFile = (directory: string): string => join(directory, "batch.json");
 
 /**
- * Tells the last step of a job about a worker's UsageError, and returns the error to throw. `name` is
- * that of its campaign. If the worker did not get that far, each job of its name gets the note.
+ * Leaves a note about a worker's UsageError, so that the merge of its job stops waiting. Returns the error to throw.
+ *
+ * The first argument has the worker's command-line options. `name` is the name of its campaign, or null if the worker
+ * failed before it could read that. The note then goes to each campaign that has a job with this id.
  */
 export function recordWorkerError(
   { results, job, shard = "" }: { readonly results: string; readonly job?: string; readonly shard?: string },
@@ -97,6 +102,7 @@ export function recordWorkerError(
   return error;
 }
 
+/** An open folder of a campaign or a hunt. `header` is the content of its `batch.json`. */
 export class BatchFolder {
   /**
    * Identifies the work (see `hashOf`). It is part of each record's name: two workers with different work may both
@@ -134,6 +140,7 @@ export class BatchFolder {
       began: now.toISOString(),
       shards,
       ...maskedValue(fields),
+      // The folder of a job holds all shards. With `--shard` but no `--job`, the folder holds only that one.
       shard: job === null ? shard : null,
     };
 
@@ -156,6 +163,8 @@ export class BatchFolder {
       });
 
     if (shard !== null) forgetRefusal(directory, shard);
+    // Stored options have placeholders in place of secrets, and each machine draws its own. This worker must be able
+    // to resolve those of the worker that wrote the header.
     adoptPlaceholders(existing.header.work, header.work);
     return existing;
   }
@@ -164,8 +173,8 @@ export class BatchFolder {
   #obstacleTo(header: Header): string | null {
     if (this.header.shards !== header.shards) return `${this.header.shards ?? 1} shards`;
     if (this.hash !== hashOf(header)) return "other runs, options or another build";
-    // An ended job takes no worker even if the hashes are equal, because the hash misses some changes of a system,
-    // such as another binary behind a module.
+    // An ended job accepts no worker even if the hashes are equal. The hash misses some changes of a system, such as
+    // another binary that the same module starts, and the old results must not be taken for those of the new binary.
     return this.hasEnded ? "ended" : null;
   }
 
@@ -193,7 +202,7 @@ export class BatchFolder {
 
   /** The paths of the records of one shard, or of all for null. Throws DamagedFile if one belongs to other work. */
   records(shard: Shard | null = null): readonly string[] {
-    // Copies and shares of macOS keep a `._` file beside each file.
+    // macOS puts a hidden `._NAME` beside each file on some shares and in archives. Skip those.
     const names = namesIn(this.#pathOf("records")).filter((name) => name.endsWith(".ndjson") && !name.startsWith("."));
     const foreign = names.find((name) => !name.includes(`-${this.hash}-`));
     if (foreign !== undefined)
@@ -209,7 +218,9 @@ export class BatchFolder {
 
   /** The bytes of all records, and when the last of them changed. */
   growth(): { readonly bytes: number; readonly changedMs: number } {
-    const all = this.records().flatMap((path) => statSync(path, { throwIfNoEntry: false }) ?? []);
+    const all = this.records()
+      .map((path) => statSync(path, { throwIfNoEntry: false }))
+      .filter((status) => status !== undefined);
     return {
       bytes: all.reduce((sum, { size }) => sum + size, 0),
       changedMs: all.reduce((last, { mtimeMs }) => Math.max(last, mtimeMs), 0),

@@ -16,6 +16,7 @@ const integerBetween = (min: number, max: number) => v.pipe(number, v.integer(),
 const list = <S extends v.GenericSchema>(item: S) => v.pipe(v.array(item), v.readonly());
 export const runNumber = integerBetween(0, 2 ** 32);
 
+/** A shard is the part of the runs that one machine makes: number `index` of `of` parts (see `shards.ts`). */
 export const shardSchema = v.pipe(
   v.object({ index: integerBetween(1, maxShards), of: integerBetween(1, maxShards) }),
   v.check(({ index, of }) => index <= of),
@@ -23,18 +24,18 @@ export const shardSchema = v.pipe(
 
 const sizeOptions = ["nodes", "replication", "concurrency", "rate_per_s", "time_limit_ms"] as const;
 
-/** A field that is null or absent is taken from the plan. */
+/** The stored form of a `Cell`. A field that is null or absent is taken from the plan. */
 export const cellSchema = v.object({
   workload: v.nullable(text),
   nemesis: v.nullable(text),
   /** Adds to the settings of the plan. */
   settings: v.nullable(text),
   seed: v.nullable(number),
-  /** Overrides the plan's cluster. */
+  /** The backend, such as `local`. */
   on: v.exactOptional(text),
-  /** Index of the base plan among the campaign's plans. */
+  /** Which matrix of the campaign file the run comes from, as an index into the campaign's `plans`. */
   entry: v.exactOptional(runNumber),
-  /** The canary of this run, which then falsifies some answers. */
+  /** Makes the run a canary: Minos falsifies some answers in this way, to show that the checkers notice. */
   canary: v.exactOptional(v.picklist(canaryNames)),
   /** Only a hunt on real nodes varies the size and the load. */
   ...v.entriesFromList(sizeOptions, v.exactOptional(number)),
@@ -45,19 +46,21 @@ export type Cell = Readonly<v.InferOutput<typeof cellSchema>>;
 
 /** Names a run, as in `register standard bug=M14 seed 3`. */
 export function cellTitle({ workload, nemesis, settings, on, nodes, seed, canary }: Cell): string {
-  const named = Object.entries({ on, nodes, seed, canary }).flatMap(([name, value]) =>
-    value == null ? [] : `${name} ${value}`,
-  );
+  const named = Object.entries({ on, nodes, seed, canary })
+    .filter(([, value]) => value != null)
+    .map(([name, value]) => `${name} ${value}`);
   return [workload, nemesis, settings, ...named].filter((part) => part !== null).join(" ") || "default plan";
 }
 
 /** The arguments of `minos run` for a cell, without the flags that `existingArgs` already has. */
 export function cellFlags(cell: Cell, existingArgs: readonly string[] = []): readonly string[] {
-  return (["workload", "nemesis", ...sizeOptions, "settings", "seed", "on", "canary"] as const).flatMap((name) => {
+  const args: string[] = [];
+  for (const name of ["workload", "nemesis", ...sizeOptions, "settings", "seed", "on", "canary"] as const) {
     const { flag, type } = optionNamed(name);
     const value = cell[name];
-    return value == null || existingArgs.includes(`--${flag}`) ? [] : [`--${flag}`, type.format(value)];
-  });
+    if (value != null && !existingArgs.includes(`--${flag}`)) args.push(`--${flag}`, type.format(value));
+  }
+  return args;
 }
 
 const campaignSchema = v.object({
@@ -73,7 +76,7 @@ const campaignSchema = v.object({
   plans: list(v.record(text, v.unknown())),
   /** The command-line options that every run gets, by their names in camel case, such as `{ timeLimit: "20s" }`. */
   words: v.record(text, text),
-  /** The system's build. Resuming with another build would mix results. */
+  /** Identifies the system's code. A resume with another build is refused, because it would mix their results. */
   build: v.nullable(text),
 });
 
@@ -85,6 +88,7 @@ export const loadSchema = v.object({
   workload: v.optional(text),
   consistency: v.optional(text),
   settings: v.optional(text),
+  /** The user's list of known bugs, as `--known-bugs` gives it. */
   knownBugs: v.optional(text),
   /** The path of a Maelstrom program, which takes the place of `system`. Only a program has the fields below. */
   program: v.optional(text),
@@ -112,18 +116,19 @@ const huntSchema = v.object({
   build: v.nullable(text),
 });
 
-/** The format version of `batch.json`, and of the records beside it. */
+/** The format version of `batch.json`, and of the logs of results beside it (the records of `record.ts`). */
 export const recordVersion = 3;
 
 export const headerSchema = v.object({
   version: v.literal(recordVersion),
   work: v.variant("kind", [campaignSchema, huntSchema]),
+  /** When the first process began this work. */
   began: v.pipe(text, v.isoTimestamp()),
   /** How many shards the runs are divided into, or null if they are not divided. */
   shards: v.nullable(integerBetween(1, maxShards)),
   /** The shard that this folder holds, or null if it holds all runs. */
   shard: v.nullable(shardSchema),
-  /** The runs in the order in which they are dealt out to the shards, like cards. Null deals them by their numbers. */
+  /** All run numbers, in the order in which they are dealt round-robin to the shards. Null for ascending order. */
   deal: v.nullable(list(runNumber)),
   /** The limit of the working time, or null for none. */
   time_ms: v.nullable(number),
@@ -138,7 +143,7 @@ export type HuntWork = Readonly<v.InferOutput<typeof huntSchema>>;
 /** A hash that is equal for equal runs, options, builds and numbers of shards. Only such results may be added up. */
 export const hashOf = ({ work, shards }: Pick<Header, "work" | "shards">): string =>
   createHash("sha256")
-    // Each machine draws its own placeholders for secrets.
+    // Secrets are stored as random placeholders, which differ between machines. So they must not affect the hash.
     .update(JSON.stringify([work, shards]).replaceAll(placeholder, "masked"))
     .digest("hex")
     .slice(0, 16);
@@ -149,7 +154,7 @@ export const isJob = ({ shards, shard }: Header): boolean => shards !== null && 
 /** Whether the runs are those of a hunt in virtual time: many, brief, and without folders. */
 export const isSimulatedHunt = ({ work }: Header): boolean => work.kind === "hunt" && work.words === undefined;
 
-/** Whether the run belongs to the canary. */
+/** Whether the run is one of a campaign's canaries, which are numbered after its ordinary runs. */
 export const isCanaryRun = ({ work }: Header, run: number): boolean => work.kind === "campaign" && run >= work.runs;
 
 /**
@@ -158,15 +163,15 @@ export const isCanaryRun = ({ work }: Header, run: number): boolean => work.kind
  */
 export function* runsOf({ work, deal }: Header, shard: Shard | null): Generator<number> {
   const { index, of } = shard ?? { index: 1, of: 1 };
-  for (let turn = index - 1; turn < (work.runs ?? Infinity); turn += of) yield deal?.[turn] ?? turn;
+  for (let position = index - 1; position < (work.runs ?? Infinity); position += of) yield deal?.[position] ?? position;
   // The first shard also makes the runs of the canaries.
   if (work.kind === "campaign" && index === 1) yield* [...work.cells.keys()].slice(work.runs);
 }
 
 /** Returns the function that gives the shard of a run. */
 export function shardsOf(header: Header): (run: number) => number {
-  const turns = new Map(header.deal?.map((run, turn) => [run, turn]));
-  return (run) => (isCanaryRun(header, run) ? 1 : shardAt(turns.get(run) ?? run, header.shards ?? 1));
+  const positions = new Map(header.deal?.map((run, position) => [run, position]));
+  return (run) => (isCanaryRun(header, run) ? 1 : shardAt(positions.get(run) ?? run, header.shards ?? 1));
 }
 
 /** The cell of a run, as far as the header knows it. What a hunt on real nodes draws later is in `Tally.cellOf`. */

@@ -1,34 +1,44 @@
-// Keeps a large campaign small in memory and on disk. The result of one run takes about 10 KB, so the record of a large
-// campaign keeps only some fields of each, and its summary lists only some runs. Each run's own folder still has everything.
+// Keeps a large campaign small in memory and on disk. The result of one run takes about 10 KB. So a large campaign logs
+// only some fields of each result, and its summary lists only some runs. Each run's own folder still has everything.
 import { groupBy, runnerStrain, strengthOf } from "../../checker/index.js";
 import { exitCodes } from "../../run/index.js";
 import { exitLabels, labelOf, withoutProof, type RunSummary } from "../batch/run-summary.js";
 import { isCanaryRun, type Header } from "./header.js";
 import type { SummaryRow } from "./summary.js";
 
-/** For each exit code, a hunt or a large campaign lists this many runs: those with the lowest numbers. */
+/**
+ * The summary of a hunt or a large campaign lists the first this many runs of each label, such as "violation",
+ * "known bug" or "unknown" (see `labelOf`). Valid runs are only counted.
+ */
 export const maxListed = 1_000;
+/** A campaign with more runs than this is large. */
 const maxRunsShownWhole = 2_000;
 
 export const isLarge = ({ work }: Header): boolean => work.kind === "campaign" && work.runs > maxRunsShownWhole;
 
+/** The fields of a result that a large campaign keeps as they are. */
 const briefFields: ReadonlySet<string> = new Set(
   "exit_code duration_ms summary valid error seed counts unknown directory report coverage machine".split(" "),
 );
 
-/** What the record and the summary keep of a result. */
+/** What is kept of a run's result. Only a large campaign drops anything, and not for its few canary runs. */
 export function retainedResult(header: Header, run: number, result: RunSummary): RunSummary {
   if (!isLarge(header) || isCanaryRun(header, run)) return result;
   return {
     ...(Object.fromEntries(Object.entries(result).filter(([name]) => briefFields.has(name))) as RunSummary),
     violations: (result.violations ?? []).map(withoutProof),
-    // Of all measures of test strength, keep only those that show that the run was starved.
+    // Keep only the measures that show that the runner lagged beyond its limit. `isStarved` needs them to tell that
+    // the machine was overloaded.
     strength: strengthOf(result).filter((measure) => runnerStrain([measure]) > 1),
   };
 }
 
-/** The rows that a large campaign lists: the first ones of each result but "valid", and the first of each fingerprint. */
+/**
+ * The runs that the summary of a large campaign lists: the first `maxListed` of each label other than "valid". A later
+ * run is listed too if it is the first with some violation's fingerprint, so that no distinct failure is hidden.
+ */
 export function rowsToList(rows: readonly SummaryRow[]): readonly SummaryRow[] {
+  /** How often each label and each fingerprint has come so far. */
   const timesSeen = new Map<string, number>();
   const countAnother = (key: string): number => {
     const times = (timesSeen.get(key) ?? 0) + 1;
@@ -50,6 +60,7 @@ export interface Combination extends Pick<SummaryRow, "workload" | "nemesis" | "
   readonly counts: Readonly<Record<string, number>>;
 }
 
+/** Groups the runs by their workload, nemesis, settings and backend, and counts the results of each group. */
 export function combinationsOf(rows: readonly SummaryRow[]): readonly Combination[] {
   const groups = groupBy(rows, ({ workload, nemesis, settings, on }) =>
     JSON.stringify([workload, nemesis, settings, on]),

@@ -32,6 +32,7 @@ const number = v.number();
 const untested = v.optional(
   v.array(v.looseObject({ id: text, topic: v.optional(text), services: v.optional(v.array(text)) })),
 );
+/** What the canary `stale-read` has measured (see `run/canary/staleness.ts`). */
 const staleness = v.object({ bins: v.array(v.object({ falsified: number, caught: number })) });
 
 /** Checks the fields of a run's verdict or JSON output that summaries rely on. */
@@ -64,14 +65,15 @@ const lineSchema = v.object({
   /** The wall time and the processor time since the previous line. */
   elapsed_ms: number,
   processor_ms: number,
+  /** The runs that have started in a process, with its id, by which a resume finds a process that is left over. */
   started: v.array(v.object({ run: runNumber, pid: v.pipe(number, v.integer(), v.minValue(1)) })),
   /** What a hunt on real nodes has drawn for these runs. */
   drawn: v.optional(v.array(v.object({ run: runNumber, cell: cellSchema }))),
   /** A result that is not `final`, such as that of an interrupted run, is replaced when the run is made again. */
   ended: v.array(v.object({ run: runNumber, final: v.boolean(), result: resultSchema })),
   /**
-   * The valid runs of a hunt in short: the run, its sizes in the order of `sizeNames`, and its states that were still
-   * rare.
+   * The valid runs of a hunt, in short form. Each has the run's number, its sizes in the order of `sizeNames`, and the
+   * states that it was the first or the second to reach (`tally.ts` explains states).
    */
   valid: v.array(v.tuple([runNumber, v.pipe(v.array(number), v.length(sizeNames.length)), v.array(text)])),
   /** What no valid run so far has tested. Only a line that changes this list has it. */
@@ -109,8 +111,8 @@ function* linesOf(path: string, damaged: string[]): Generator<Line> {
 }
 
 /**
- * Adds up the records of one shard, or of all for null, in folders that hold the same work.
- * Throws DamagedFile for a record of other work.
+ * Reads the records in these folders into a tally. `shard` selects the records of one part of the runs, and null all.
+ * Throws DamagedFile for a record that was written for other runs, other options or another build.
  */
 export function tallyOf(header: Header, folders: readonly BatchFolder[], shard: Shard | null): Tally {
   const tally = new Tally(header, shard);
@@ -135,23 +137,26 @@ function addLine(tally: Tally, line: Line, folder: BatchFolder): void {
   tally.spend(line.elapsed_ms, line.processor_ms);
 }
 
-/** Points a run's paths into the campaign's folder, which each machine may see at another path. */
+/**
+ * Rewrites the paths in a run's result so that they lead into `campaignFolder`. The machine that recorded them may have
+ * had that folder at another path.
+ */
 export function withPathsIn(campaignFolder: string, result: RunSummary): RunSummary {
   const recordedFolder = result["directory"];
   if (typeof recordedFolder !== "string") return result;
 
   // The last two parts of the path are the run's name and its timestamp.
   const localFolder = join(campaignFolder, ...recordedFolder.split(/[/\\]/).slice(-2));
-  const paths = ["directory", "report", "history"].flatMap((field) => {
+  const localPaths: Record<string, string> = {};
+  for (const field of ["directory", "report", "history"]) {
     const path = result[field];
-    return typeof path === "string" && path.startsWith(recordedFolder)
-      ? [[field, localFolder + path.slice(recordedFolder.length)]]
-      : [];
-  });
-  return { ...result, ...(Object.fromEntries(paths) as object) };
+    if (typeof path !== "string" || !path.startsWith(recordedFolder)) continue;
+    localPaths[field] = localFolder + path.slice(recordedFolder.length);
+  }
+  return { ...result, ...localPaths };
 }
 
-/** How long the valid runs of a hunt may wait for their line. A kill loses them, and a resume makes them again. */
+/** The valid runs of a hunt are written at most this often. A kill loses the last few, and a resume repeats them. */
 const writeEveryMs = 1_000;
 
 /** The record of the current session. Each event goes both into the file and into the tally. */
@@ -159,7 +164,9 @@ export class BatchRecord {
   /** All results so far: those of earlier sessions, and those that this one adds. */
   readonly tally: Tally;
   readonly header: Header;
+  /** The open file of the record, or null if the next write has to create one. */
   #descriptor: number | null = null;
+  /** The events that are not written yet. */
   #line = emptyLine();
   #lastWrite = { atMs: performance.now(), cpu: process.cpuUsage() };
 
@@ -175,7 +182,7 @@ export class BatchRecord {
     this.tally = tallyOf(folder.header, [folder], shard);
   }
 
-  /** Whether this session is one worker of a job. */
+  /** Whether this session is a worker: it makes one shard of a job, and shares the folder with other workers. */
   get isWorker(): boolean {
     return isJob(this.header) && this.shard !== null;
   }
@@ -199,12 +206,16 @@ export class BatchRecord {
     this.#write();
   }
 
-  /** Returns when the result is on the disk, unless it is a valid run of a hunt. */
+  /**
+   * Records the result of a run, and returns when it is on the disk. Only a valid run of a hunt may be written later.
+   * A result that is not `final` makes the next session repeat the run.
+   */
   ended(run: number, fullResult: RunSummary, final: boolean): void {
     const result = retainedResult(this.header, run, fullResult);
     this.tally.ended(run, result, final);
 
-    // Neither a hunt nor a large campaign keeps the list of what is not tested for each run, so keep its intersection.
+    // A summary says what none of the valid runs has tested. Hunts and large campaigns do not store that list for each
+    // run, so the intersection of all lists is recorded whenever it changes.
     if (fullResult.exit_code === exitCodes.valid && fullResult.not_tested !== undefined) {
       const stillUntested = untestedInBoth(this.tally.notTested, fullResult.not_tested);
       if (!isDeepStrictEqual(stillUntested, this.tally.notTested)) {
@@ -213,7 +224,8 @@ export class BatchRecord {
       }
     }
 
-    // Summaries ask only whether a state was seen never, once or more often. So its third sighting need not be stored.
+    // A summary only needs to know whether no run, one run or several have reached a state. So a state that two runs
+    // had reached before is left out.
     const states = result.states?.filter((state) => this.tally.timesSeen(state) <= 2);
     const { sizes } = result;
     const isBrief = this.header.work.kind === "hunt" && sizes !== undefined && result.exit_code === exitCodes.valid;
@@ -242,8 +254,8 @@ export class BatchRecord {
     const line = `${JSON.stringify(maskedValue({ ...this.#line, ...times }))}\n`;
     this.#line = emptyLine();
     const descriptor = this.#descriptor ?? openSync(this.folder.newRecord(this.shard), "a");
-    // A full disk can tear the line, and nothing may follow a torn line. If the write throws, the next one opens a new
-    // file.
+    // A full disk can tear the line, and a line appended after a torn one would be unreadable too. So the descriptor is
+    // forgotten until the write has succeeded. If it throws, the next write starts a new record.
     this.#descriptor = null;
     writeFileSync(descriptor, line);
     fsyncSync(descriptor);

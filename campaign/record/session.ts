@@ -1,5 +1,6 @@
-// A session is one process's turn at a campaign or a hunt: it makes the runs that the records lack, and records them.
-// A first start, a resume and a worker of a job are all sessions. They differ only in which records are already there.
+// A session is the work of one process on a campaign or a hunt. It reads which runs have a result in the records (the
+// logs of `record.ts`), makes the other runs, and records them. A first start, a resume, and a worker that makes one
+// shard of a job (`folder.ts`) are all sessions. They differ only in which records are already there.
 //
 // A session stops early when the time is up, when a hunt has found a violation, or when runs keep failing without
 // a verdict, which would waste the rest of the time.
@@ -27,11 +28,12 @@ export interface Runner {
 }
 
 export interface Session extends Pick<BatchOptions<unknown>, "workers" | "executable"> {
+  /** Where the results go. It also has the results of earlier sessions. */
   readonly record: BatchRecord;
   readonly runner: Runner;
   /**
-   * No run starts after this value of `performance.now()`, except those of canaries. A simulated hunt also drops the
-   * runs that are under way then.
+   * The deadline, as a value of `performance.now()`. After it, only the runs of canaries (runs with falsified answers)
+   * still start. A simulated hunt also drops the runs that are under way then.
    */
   readonly untilMs: number;
 }
@@ -44,12 +46,14 @@ export interface SessionObserver {
   onFrozen?(run: number, line: string): void;
 }
 
-/** The reason for stopping that callers may compare with. */
+/** The reason that `performSession` returns if it stopped at its deadline. */
 export const timeIsUp = "the time is up";
 /** This many consecutive runs without a verdict point to a broken machine. */
 const maxFailuresInARow = 3;
 
-/** Whether the run failed for a cause that is outside of Minos and that another seed does not remove. */
+/**
+ * Whether other seeds would probably fail too, because the options, the system, its client or the machine is broken.
+ */
 const isHopeless = ({ valid, error, unknown = [] }: RunSummary): boolean =>
   ["usage", "module", "system", "machine"].includes(error?.code ?? "") ||
   (valid === "unknown" && unknown[0]?.cause === "client-broke-contract");
@@ -69,13 +73,13 @@ export function assertSameBuild({ work }: Header, build: string | null): void {
   throw new UsageError(why, `start a new ${work.kind}`);
 }
 
-/** Whether a hunt has found what it looks for. */
+/** Whether a hunt should stop, because it has found a violation that is not an accepted known bug. */
 const hasFound = ({ header: { work }, tally }: BatchRecord): boolean =>
   work.kind === "hunt" && !work.keep_going && tally.counts[exitCodes.violation] > tally.accepted;
 
 /**
- * The runs that a session has to make. A worker leaves its starved runs (those on a machine that was too busy for
- * a verdict) to the last step of its job.
+ * The runs that a session has to make: those without a final result. A worker of a job skips its starved runs, whose
+ * machine was too busy for a verdict, because the merge at the end of the job repeats them.
  */
 export function* openRuns(record: BatchRecord): Generator<number> {
   if (hasFound(record)) return;
@@ -103,7 +107,7 @@ export async function performRuns(
   const isSimulated = isSimulatedHunt(record.header);
   const leftMs = Math.ceil(Math.max(0, Math.min(untilMs - performance.now(), longestTimerMs)));
   let stopped: string | null = null;
-  let failures = 0;
+  let failuresInARow = 0;
 
   /**
    * Runs that differ only in their seeds are of one kind. A kind maps to true once one of its runs has ended properly,
@@ -119,42 +123,55 @@ export async function performRuns(
     onEnd?.(run, result);
 
     const hasFailed = result.error !== undefined || result.exit_code >= exitCodes.usage;
-    // A campaign gives up a kind whose first run is hopeless. A simulated hunt gives up at any failure, because it
-    // would meet the same error in thousands of seeds. A hunt on real nodes never does: a node may fail to boot just
-    // once, and the next run is of another kind anyway.
+    // Giving up a kind skips its other seeds.
+    // - A campaign does so at a hopeless run, unless a run of this kind has already ended properly.
+    // - A simulated hunt, whose runs are all of one kind, does so at any error. Thousands of seeds would repeat it.
+    // - A hunt on real nodes never does. A node may fail to boot just once, and each run draws other options anyway.
     const givesUp = isHunt ? isSimulated && hasFailed : isHopeless(result) && !kindGivesVerdicts.has(kindOf(run));
     if (givesUp) kindGivesVerdicts.set(kindOf(run), false);
     else if (!hasFailed && !isHopeless(result)) kindGivesVerdicts.set(kindOf(run), true);
 
+    // A run was wasted if it failed and has to be repeated. A hunt on real nodes counts its final failures too. The
+    // failures of a kind that is given up do not count, because they cost no further time.
     const isWasted = (!final || (isHunt && !isSimulated)) && (hasFailed || isHopeless(result));
-    failures = isWasted && !isGivenUp(run) ? failures + 1 : 0;
-    if (failures >= maxFailuresInARow) stopped ??= `${failures} runs in a row came to no verdict`;
+    failuresInARow = isWasted && !isGivenUp(run) ? failuresInARow + 1 : 0;
+    if (failuresInARow >= maxFailuresInARow) stopped ??= `${failuresInARow} runs in a row came to no verdict`;
   };
 
-  /** A list of no or one request. A user's system takes part in drawing a plan, and its error costs only that run. */
-  const requestOf = (run: number): readonly RunRequest[] => {
+  /**
+   * The request for a run, or null if it cannot start. Drawing a plan may call the user's code. If that throws, the
+   * error becomes the result of this run.
+   */
+  const requestOf = (run: number): RunRequest | null => {
     try {
       const request = runner.requestOf(run, untilMs - performance.now());
       if (request === null) stopped ??= timeIsUp;
-      return request === null ? [] : [request];
+      return request;
     } catch (thrown) {
       recordResult(run, { ...summaryOfError(thrown), duration_ms: 0 });
-      return [];
+      return null;
     }
   };
 
   function* requests() {
     for (const run of runs) {
-      const isLimited = !isCanaryRun(record.header, run);
-      if (isLimited && performance.now() >= untilMs) stopped ??= timeIsUp;
-      const mayStart = !isGivenUp(run) && (stopped === null || !isLimited);
-      if (mayStart) yield* requestOf(run).map((request) => ({ ...request, run }));
-      // A campaign skips to its other kinds and its canaries. The runs of a hunt may be endless.
-      else if (isHunt) return;
+      // Canaries run even after the session has stopped, because without them the campaign could not be valid.
+      const isCanary = isCanaryRun(record.header, run);
+      if (!isCanary && performance.now() >= untilMs) stopped ??= timeIsUp;
+
+      const mayStart = !isGivenUp(run) && (stopped === null || isCanary);
+      if (!mayStart) {
+        // The runs of a hunt may be endless, so it ends here. A campaign goes on to its other kinds and its canaries.
+        if (isHunt) return;
+        continue;
+      }
+
+      const request = requestOf(run);
+      if (request !== null) yield { ...request, run };
     }
   }
 
-  // A simulated hunt does not wait for its runs at the end, so a seed that hangs cannot hold it.
+  // At the deadline, a simulated hunt aborts the runs under way. Otherwise a seed that hangs would keep it from ending.
   const cutOff = isSimulated ? AbortSignal.timeout(leftMs) : null;
   cutOff?.addEventListener("abort", () => {
     stopped ??= timeIsUp;
@@ -177,9 +194,7 @@ export async function performRuns(
   return stopped ?? (hasGivenUp ? "a run came to no verdict, and other seeds may fail for the same cause" : null);
 }
 
-/**
- * After this many sessions, a shard whose runs keep crashing is given up, so that the last step need not wait for it.
- */
+/** After this many sessions, a shard is closed even if its runs keep crashing, so that the merge need not wait. */
 const maxAttemptsOfShard = 3;
 
 /** Whether this worker's shard can be closed, because another start of the worker would make no further run. */
@@ -191,11 +206,11 @@ export function isShardDone(record: BatchRecord, stopped: string | null): boolea
 
 /**
  * The runs to repeat because the machine was too busy for a verdict. Such a run says nothing about the system, so the
- * last step of a job, or the end of a campaign, makes it again. With `skipRepeated`, a run that has been repeated once
+ * merge of a job, or the end of a campaign, makes it again. With `skipRepeated`, a run that has been repeated once
  * is left out, unless that repeat was interrupted.
  */
 export function starvedRuns(record: BatchRecord, { skipRepeated = false } = {}): readonly number[] {
-  // A hunt promises no single run, and draws the next one instead.
+  // A hunt does not depend on any particular run, so it repeats none.
   if (record.header.work.kind === "hunt") return [];
   return [...runsOf(record.header, record.shard)].filter((run) => {
     const { last, final, starvedBefore } = record.tally.state(run);

@@ -8,11 +8,11 @@ export interface Shard {
   readonly of: number;
 }
 
-/** Readers loop over the shards, so their number has a limit. */
+/** The number of shards is limited, because a summary looks at each of them. */
 export const maxShards = 100_000;
 
-/** Runs are assigned round-robin. This is the shard that gets the run at `turn`, counted from 0. */
-export const shardAt = (turn: number, of: number): number => (turn % of) + 1;
+/** The shard, counted from 1, that gets the run at this `position` of the round-robin, counted from 0. */
+export const shardAt = (position: number, of: number): number => (position % of) + 1;
 
 /** How many of `runs` the shard gets. */
 export const shardSize = (runs: number, { index, of }: Shard): number => Math.floor((runs - index) / of) + 1;
@@ -35,10 +35,15 @@ export function parseShard(text: string | undefined, runs: number): Shard | null
 
 /** `Missing shards: 3, 7..9.` for ascending numbers; empty if there are none. */
 export function describeMissingShards(missing: readonly number[]): string {
-  // Each number starts a range, ends one, or lies inside one and is left out.
-  const ranges = missing.flatMap((shard, position) => {
-    if (missing[position - 1] !== shard - 1) return [`, ${shard}`];
-    return missing[position + 1] === shard + 1 ? [] : [`..${shard}`];
-  });
-  return missing.length === 0 ? "" : `Missing shards: ${ranges.join("").slice(2)}.`;
+  if (missing.length === 0) return "";
+
+  const ranges: { readonly first: number; last: number }[] = [];
+  for (const shard of missing) {
+    const current = ranges.at(-1);
+    if (current?.last === shard - 1) current.last = shard;
+    else ranges.push({ first: shard, last: shard });
+  }
+
+  const texts = ranges.map(({ first, last }) => (first === last ? `${first}` : `${first}..${last}`));
+  return `Missing shards: ${texts.join(", ")}.`;
 }

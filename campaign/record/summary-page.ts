@@ -12,6 +12,7 @@ import type { Summary, SummaryRow } from "./summary.js";
 /** The page, with links that lead from `directory` to the reports. A `live` page reloads itself. */
 export function summaryPage(summary: Summary, directory: string, live = false): string {
   const { stopped, canary, hunt, combinations } = summary;
+  // A hunt and a large campaign list only some runs, so their page also gets the total.
   const listsAll = hunt === null && combinations === null;
   const sentences = [
     `${describeSummary(summary)}.`,
@@ -60,6 +61,7 @@ function pageRun(row: SummaryRow, directory: string): CampaignPageRun {
   const { run, title, settings, seed, exit_code: code, attempts, counts, again } = row;
   const state = code === null ? "not run" : exitLabels[code];
   const { ok = 0, fail = 0, info = 0 } = counts ?? {};
+  /** What the page shows both for the run's result and for an earlier attempt on an overloaded machine. */
   const attemptOf = (attempt: Pick<SummaryRow, "summary" | "duration_ms" | "report" | "machine">) => ({
     detail: attempt.summary ?? "",
     durationMs: attempt.duration_ms ?? 0,

@@ -7,7 +7,7 @@ import { findLines } from "./finds.js";
 import { isMostlyInconclusive, type Summary } from "./summary.js";
 import type { HuntFigures } from "./tally.js";
 
-/** Takes the place of "Valid" if the only violations are known bugs. */
+/** The heading that replaces "Valid" if there are violations, and all are accepted known bugs. Otherwise null. */
 export const headingOf = ({ valid, accepted }: Summary) => (valid === true && accepted > 0 ? "Only known bugs" : null);
 
 /** The counts in one line, as in `24 runs: 23 valid, 1 violation`. */
@@ -27,7 +27,7 @@ export function describeSummary({ runs, counts, starved, accepted, not_run: notR
 /** How many damaged records are named. A broken disk may damage thousands, and `summary.json` names them all. */
 const maxDamaged = 10;
 
-/** Names the damaged records, and says what to do. */
+/** Names the records (the files in which results are logged) that could not be read, and says what to do. */
 function damageLines({ damaged, kind }: Summary): readonly string[] {
   if (damaged.length === 0) return [];
   return [
@@ -39,7 +39,7 @@ function damageLines({ damaged, kind }: Summary): readonly string[] {
 
 const formatCount = (number: number): string => Math.round(number).toLocaleString("en-US");
 
-/** How far a hunt has come, and whether it still finds new behaviour. */
+/** One line about how far a hunt has come, and whether its runs still reach new states (see `tally.ts`). */
 export function figuresLine(figures: HuntFigures, isSimulated = true): string {
   const { simulated_ms: simulatedMs, elapsed_ms: elapsedMs, processor_ms: processorMs } = figures;
   const parts: string[] = [];
@@ -54,7 +54,7 @@ export function figuresLine(figures: HuntFigures, isSimulated = true): string {
     parts.push(`${formatCount(figures.faults)} faults`);
   }
 
-  // A system without a status has no states, however long it runs.
+  // A system whose nodes report no status never has a state. Leave out the count then, which would always be 0.
   const lacksStates = figures.states === 0 && simulatedMs > 0;
   if (!lacksStates) {
     const percent = (figures.chance_of_news * 100).toFixed(figures.chance_of_news < 0.1 ? 1 : 0);
@@ -72,7 +72,8 @@ const barCharacters = "▁▂▃▄▅▆▇█";
 function growthLines(statesOverTime: readonly number[], chanceOfNewState: number): readonly string[] {
   const total = statesOverTime.at(-1) ?? 0;
   if (total === 0) return [];
-  const inLastThird = total - (statesOverTime.at(-1 - statesOverTime.length / 3) ?? 0);
+  const afterTwoThirds = statesOverTime.at(-1 - statesOverTime.length / 3) ?? 0;
+  const inLastThird = total - afterTwoThirds;
 
   const barOf = (count: number) => barCharacters.charAt(Math.floor((count / total) * (barCharacters.length - 1)));
   const plot = statesOverTime.map(barOf).join("");
@@ -90,13 +91,14 @@ const sizeRows = [
   ["simulated_ms", "simulated seconds", 1000],
 ] as const;
 
-/** What the runs have covered, and how much it proves that they found nothing. */
+/** The lines that say what the runs have covered, and so how much it means if they found no violation. */
 export function confidenceLines(summary: Summary): readonly string[] {
   const { hunt } = summary;
   const covered = findingLines(summary);
   if (hunt?.per_run == null) return covered;
 
   const { per_run: perRun } = hunt;
+  // Only a hunt on real nodes has a list of finds.
   const isSimulated = summary.finds === null;
   const sizeLines = sizeRows.map(([name, title, unit]) => {
     const percentiles = Object.values(perRun[name]).map((size) => formatCount(size / unit));
@@ -115,10 +117,11 @@ export function confidenceLines(summary: Summary): readonly string[] {
   ];
 }
 
-/** The lines that campaigns and hunts share: known bugs, finds, what is untested, coverage, and damage. */
+/** The lines that campaigns and hunts share: known bugs, distinct failures, what is untested, coverage, and damage. */
 function findingLines(summary: Summary): readonly string[] {
   const { hunt, pairs, runs, damaged, accepted } = summary;
   const { valid = 0, violation = 0 } = summary.counts;
+  // The valid runs that were large enough to have shown a bug.
   const clean = valid - (hunt?.void ?? 0);
 
   const lines = summary.known_bugs.map(({ bug, runs: count }) => `known    ${plural(count, "run")}: ${bug}`);

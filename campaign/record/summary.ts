@@ -1,11 +1,17 @@
-// Turns a tally into the summary of a campaign or a hunt, which is stored as `summary.json` and decides the exit code.
-// The tally may be that of one session, of one folder, or of the folders of several shards.
+// Turns the results of a campaign or a hunt (its `Tally`) into its summary, which is stored as `summary.json` and
+// decides the exit code. The results may be those of all runs, or of one shard: the part that one machine makes.
 import { UsageError } from "../../common/index.js";
 import { combineExitCodes, exitCodes, quoted, violationBound, type ExitCode } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import type { Validity } from "../../checker/index.js";
 import { exitLabels, labelOf, type RunSummary, type Untested } from "../batch/run-summary.js";
-import { canaryExitCode, canaryResult, summariseCanary, type CanarySummary } from "./canary-summary.js";
+import {
+  canaryExitCode,
+  canaryResult,
+  summariseCanary,
+  type CanaryResult,
+  type CanarySummary,
+} from "./canary-summary.js";
 import { sumCoverage, type CampaignCoverage } from "./coverage.js";
 import { findsOf, type Find } from "./finds.js";
 import type { BatchFolder } from "./folder.js";
@@ -19,12 +25,14 @@ import type { HuntFigures, SizeDistributions, Tally } from "./tally.js";
 /** The named fields of `RunSummary`, all optional, without its index signature. */
 type KnownFields = { readonly [K in keyof RunSummary as string extends K ? never : K]?: RunSummary[K] };
 
-/** One run of a summary. It also has all fields that the record keeps of the run's own summary. */
+/** One run of a summary. It also has all stored fields of the run's own result. */
 export interface SummaryRow
   extends Omit<KnownFields, "exit_code" | "seed">, Pick<Cell, "workload" | "nemesis" | "settings" | "seed"> {
   /** The run's number, counted from 1. */
   readonly run: number;
+  /** The options that set the run apart, as in `register standard seed 3`. */
   readonly title: string;
+  /** The backend, or null if the run has that of the plan. */
   readonly on: string | null;
   /** Null if the run was not made. */
   readonly exit_code: ExitCode | null;
@@ -59,12 +67,13 @@ export interface Summary {
   readonly exit_code: ExitCode;
   /** Why the runs ended early, or null if they did not. */
   readonly stopped: string | null;
-  /** How many runs have a result, without those of the canaries. */
+  /** How many runs have a result. Canaries, the runs with falsified answers, are not counted. */
   readonly runs: number;
+  /** How many of the planned runs have no result. */
   readonly not_run: number;
   /** The shards that lack the result of some run. */
   readonly missing_shards: readonly number[];
-  /** A sentence for each record that could not be read in full. */
+  /** A sentence for each record (a file in which results are logged) that could not be read in full. */
   readonly damaged: readonly string[];
   readonly counts: Counts;
   /** How many of the runs with a violation have only known bugs that the user has accepted. */
@@ -73,7 +82,7 @@ export interface Summary {
   readonly known_bugs: readonly { readonly bug: string; readonly runs: number }[];
   /** How many runs are unknown because the machine was overloaded. */
   readonly starved: number;
-  /** All runs. A hunt and a large campaign list only those that are not valid: up to 1,000 of each result. */
+  /** All runs. A hunt and a large campaign list only some of those that are not valid (see `large-campaign.ts`). */
   readonly results: readonly SummaryRow[];
   /** Only for a large campaign: the counts of the runs that differ only in their seeds. */
   readonly combinations: readonly Combination[] | null;
@@ -81,8 +90,9 @@ export interface Summary {
   readonly pairs: CampaignCoverage;
   /** What none of the valid runs has tested. */
   readonly not_tested: readonly Untested[];
-  /** At 95 % confidence, a smaller share of such runs has a violation. Null if the runs give no bound. */
+  /** An upper bound, at 95 % confidence, of the share of such runs that have a violation. Null if there is none. */
   readonly violation_rate_below: number | null;
+  /** Null unless this summary covers the canaries of a campaign. */
   readonly canary: CanarySummary | null;
   /** The working time of all sessions and workers together. */
   readonly elapsed_ms: number;
@@ -117,7 +127,7 @@ function rowOf(tally: Tally, run: number): SummaryRow {
   };
 }
 
-/** The shards that lack a result. A shard of a hunt that ends at its first violation is complete. */
+/** The shards that lack the result of some run. A shard that has stopped its hunt at a violation does not count. */
 function missingShardsOf(tally: Tally): readonly number[] {
   const { header, shard } = tally;
   if (header.shards === null) return [];
@@ -142,17 +152,19 @@ function missingShardsOf(tally: Tally): readonly number[] {
 function canarySummaryOf(tally: Tally) {
   const { work } = tally.header;
   if (work.kind === "hunt" || work.canaries_not_applicable === null || (tally.shard?.index ?? 1) !== 1) return null;
-  const canaries = work.cells.flatMap(({ canary }, run) =>
-    canary ? [canaryResult(canary, tally.state(run).last)] : [],
-  );
+
+  const canaries: CanaryResult[] = [];
+  for (const [run, { canary }] of work.cells.entries()) {
+    if (canary !== undefined) canaries.push(canaryResult(canary, tally.state(run).last));
+  }
   return summariseCanary(canaries, work.canaries_not_applicable);
 }
 
-/** How many runs the shard has to make, without the canaries. Null for a hunt that only the time ends. */
+/** How many runs the tally should have in the end, without canaries. Null for a hunt that runs until its time is up. */
 export const runsAsked = ({ header: { work }, shard }: Tally): number | null =>
   work.runs === null || shard === null ? work.runs : shardSize(work.runs, shard);
 
-/** Whether most runs could not have shown a bug. `clean` counts those that are valid and not inconclusive. */
+/** Whether most runs could not have shown a bug. `clean` counts the runs that are valid and not too small for that. */
 export const isMostlyInconclusive = (clean: number, runs: number): boolean => 2 * clean < runs;
 
 function validityOf(exitCode: ExitCode): Validity {
@@ -160,9 +172,23 @@ function validityOf(exitCode: ExitCode): Validity {
   return exitCode === exitCodes.violation ? false : "unknown";
 }
 
+/** How many runs are valid, and had enough operations and faults to have shown a bug. */
+const cleanRunsOf = ({ counts, tooSmallRuns }: Tally): number => counts[exitCodes.valid] - tooSmallRuns;
+
+/** Whether some run lacks a verdict that the campaign or the hunt needs in order to be valid. */
+function isIncomplete(tally: Tally, stopped: string | null, notRun: number): boolean {
+  // A campaign promises a verdict for each of its runs.
+  if (tally.header.work.kind === "campaign") return notRun > 0 || tally.counts[exitCodes.unknown] > 0;
+
+  // A hunt may run out of time before it runs out of seeds, and its harsh faults leave some runs unknown. Neither
+  // counts against it. Errors do, and so does stopping because of them.
+  const hasGivenUp = ![null, timeIsUp, "interrupted"].includes(stopped);
+  return tally.runsWithErrors > 0 || hasGivenUp;
+}
+
 /** Summarises a tally. `stopped` says why the runs ended early, or is null. */
 export function summarise(tally: Tally, stopped: string | null): Summary {
-  const { header, shard, counts, runs, runsWithout: without, accepted } = tally;
+  const { header, shard, counts, runs, accepted } = tally;
   const { work } = header;
   const isHunt = work.kind === "hunt";
   const listed = isHunt ? tally.listed() : [...runsOf(header, shard)].filter((run) => !isCanaryRun(header, run));
@@ -171,21 +197,19 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
   const notRun = (runsAsked(tally) ?? runs) - runs;
   const missing = missingShardsOf(tally);
   const canary = canarySummaryOf(tally);
-  const clean = counts[exitCodes.valid] - without.substance;
-  const seen = Object.values(exitCodes).filter((code) => counts[code] > 0);
+  const clean = cleanRunsOf(tally);
+  const seenCodes = Object.values(exitCodes).filter((code) => counts[code] > 0);
 
-  // A hunt ends at whichever limit comes first, and its rough faults leave some runs unknown.
-  // A campaign promises a verdict for each of its runs, and a shard promises all its seeds.
-  const hasGivenUp = ![null, timeIsUp, "interrupted"].includes(stopped);
-  const isIncomplete = isHunt ? without.verdict > 0 || hasGivenUp : notRun > 0 || seen.includes(exitCodes.unknown);
-  const provesTooLittle = isIncomplete || clean <= 0 || isMostlyInconclusive(clean, runs) || missing.length > 0;
-  // Unknown runs count only through `provesTooLittle`, and violations only if some are not accepted known bugs.
-  const decidesAlone = (code: ExitCode): boolean =>
+  const hasTooFewCleanRuns = clean <= 0 || isMostlyInconclusive(clean, runs);
+  const provesTooLittle = isIncomplete(tally, stopped, notRun) || hasTooFewCleanRuns || missing.length > 0;
+  // The exit code of any single run carries over to the whole, with two exceptions. Unknown runs count only through
+  // `provesTooLittle`, and violations only if some are not accepted known bugs.
+  const carriesOver = (code: ExitCode): boolean =>
     code !== exitCodes.unknown && (code !== exitCodes.violation || counts[code] > accepted);
   const exitCode = combineExitCodes([
-    ...seen.filter(decidesAlone),
+    ...seenCodes.filter(carriesOver),
     provesTooLittle ? exitCodes.unknown : exitCodes.valid,
-    // A damaged line may have held a violation, even if its run has another result by now.
+    // A damaged line of a record may have held a violation, even if its run was repeated and is valid by now.
     tally.damaged.length > 0 ? exitCodes.unknown : exitCodes.valid,
     canary === null ? exitCodes.valid : canaryExitCode(canary),
   ]);
@@ -202,13 +226,13 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
     not_run: notRun,
     missing_shards: missing,
     damaged: [...tally.damaged],
-    counts: Object.fromEntries(seen.map((code) => [exitLabels[code], counts[code]])) as Counts,
+    counts: Object.fromEntries(seenCodes.map((code) => [exitLabels[code], counts[code]])) as Counts,
     accepted,
     known_bugs: [...tally.knownBugs].map(([bug, count]) => ({ bug, runs: count })),
     starved: rows.filter((row) => isStarved(row)).length,
     results: isLarge(header) ? rowsToList(rows) : rows,
     combinations: isLarge(header) ? combinationsOf(rows) : null,
-    pairs: sumCoverage(rows.flatMap(({ coverage }) => coverage ?? [])),
+    pairs: sumCoverage(rows.map(({ coverage }) => coverage).filter((coverage) => coverage !== undefined)),
     not_tested: tally.notTested ?? [],
     violation_rate_below: counts[exitCodes.violation] > 0 || tally.damaged.length > 0 ? null : violationBound(clean),
     canary,
@@ -233,6 +257,7 @@ export function summaryOfFolders([first, ...others]: readonly BatchFolder[], sto
   // A folder that is named twice counts once.
   const folders = new Map([first, ...others].map((folder) => [folder.directory, folder]));
   const summary = summarise(tallyOf(first.header, [...folders.values()], null), stopped);
+  // If shards are missing and the job's time limit has passed, give that as the reason.
   const isLate =
     summary.missing_shards.length > 0 && isJob(first.header) && first.ageMs >= (first.header.time_ms ?? Infinity);
   return stopped === null && isLate ? { ...summary, stopped: timeIsUp } : summary;

@@ -1,5 +1,5 @@
 // The tally of a campaign or a hunt: the latest result of each run, and the sums over all of them. It is filled from
-// the records on the disk, and from the runs of the current session as they end.
+// the records on the disk (the logs of `record.ts`), and from the runs of the current process as they end.
 //
 // A hunt may have millions of runs. So it keeps only the sizes of a valid run, and the details of only some others.
 //
@@ -14,22 +14,23 @@ import { cellOf, isSimulatedHunt, shardsOf, type Cell, type Header } from "./hea
 import { maxListed } from "./large-campaign.js";
 import type { Shard } from "./shards.js";
 
+/** What is known about one run, which may have been attempted several times. */
 export interface RunState {
   /** How often the run was started. */
   readonly attempts: number;
-  /** The process of an attempt whose end was not recorded. */
+  /** The process id of an attempt that has started and has no recorded end. Null if there is no such attempt. */
   readonly openPid: number | null;
   /** The result that counts, or null if no attempt has ended. */
   readonly last: RunSummary | null;
-  /** The result in `last` stays, and the run is not repeated. */
+  /** Whether the result in `last` is kept for good. If not, a resume repeats the run. */
   readonly final: boolean;
-  /** The first starved result, if the run has another one too. */
+  /** The first result that was unknown because the machine was overloaded, if another result counts in its place. */
   readonly starvedBefore?: RunSummary;
 }
 
 /** The sums over the runs of a hunt. The fields of `Sizes` are the totals of all runs. */
 export interface HuntFigures extends Sizes {
-  /** How many valid runs were too small to show anything. */
+  /** How many valid runs had too few operations or faults to show a bug. The output calls them inconclusive. */
   readonly void: number;
   readonly elapsed_ms: number;
   /** The processor time of all threads together. */
@@ -42,6 +43,7 @@ export interface HuntFigures extends Sizes {
   readonly chance_of_news: number;
 }
 
+/** The minimum, the 10th, 50th and 90th percentile, and the maximum of some numbers. */
 export interface Distribution {
   readonly least: number;
   readonly p10: number;
@@ -65,30 +67,34 @@ const stateWithoutDetails = (code: ExitCode): RunState => ({
 const validWithoutDetails = stateWithoutDetails(exitCodes.valid);
 
 export class Tally {
-  /** The runs of the shard by their exit codes, without the canary. */
-  readonly counts: Record<ExitCode, number> = { 0: 0, 1: 0, 2: 0, 254: 0, 255: 0 };
   /**
-   * `verdict` counts the runs that ended with an error, and `substance` the valid ones that were too small to show
-   * anything.
+   * How many runs have each exit code. Only the runs of `shard` count, and no canaries (runs with falsified answers).
    */
-  readonly runsWithout = { verdict: 0, substance: 0 };
+  readonly counts: Record<ExitCode, number> = { 0: 0, 1: 0, 2: 0, 254: 0, 255: 0 };
+  /** How many runs ended with an error, and so without a verdict. */
+  runsWithErrors = 0;
+  /** How many valid runs of a hunt had too few operations or faults to show a bug. */
+  tooSmallRuns = 0;
   /** How many of the runs with a violation have only known bugs that the user has accepted. */
   accepted = 0;
   /** How many runs show each known bug, by its title and link. */
   readonly knownBugs = new Map<string, number>();
+  /** The wall time and the processor time of all processes that have worked on the runs. */
   readonly spent = { elapsedMs: 0, processorMs: 0 };
   /** A sentence for each record that could not be read in full. */
   readonly damaged: string[] = [];
   /** What no valid run has tested. Null before the first valid run. */
   notTested: readonly Untested[] | null = null;
-  /** What a hunt on real nodes has drawn for each run. A draw depends on earlier results, so no seed repeats it. */
+  /** The options that a hunt on real nodes has drawn for each run. They depend on earlier results, so must be kept. */
   readonly drawn = new Map<number, Cell>();
-  /** For each run, the number of crash points at which it has injected the first fault. */
+  /** For each run, the number of crash points (places where Minos can kill a node) that it was the first to hit. */
   readonly newPoints = new Map<number, number>();
   readonly #runStates = new Map<number, RunState>();
   /** The runs of a hunt that are not valid and keep their details, by their label, such as "violation". */
   readonly #listedByLabel = new Map<string, number[]>();
+  /** For each measure of size, such as the number of operations: its sum, and its value in each run. */
   readonly #sizes = sizeNames.map((name) => ({ name, sum: 0, all: [] as number[] }));
+  /** How many runs have reached each state. */
   readonly #timesSeen = new Map<string, number>();
   /** For each state, the working time at which a run first reached it. */
   readonly #firstSeenMs: number[] = [];
@@ -110,6 +116,7 @@ export class Tally {
     return this.#runStates.get(run) ?? notBegun;
   }
 
+  /** The options in which a run differs from its plan. */
   cellOf(run: number): Cell {
     return this.drawn.get(run) ?? cellOf(this.header, run);
   }
@@ -124,14 +131,14 @@ export class Tally {
     return this.#timesSeen.get(state) ?? 0;
   }
 
-  /** Adds the time that the runs since the last call have taken. */
+  /** Adds to the working time. The states that are new since the last call count as first seen at the new time. */
   spend(elapsedMs: number, processorMs: number): void {
     this.spent.elapsedMs += elapsedMs;
     this.spent.processorMs += processorMs;
     while (this.#firstSeenMs.length < this.#timesSeen.size) this.#firstSeenMs.push(this.spent.elapsedMs);
   }
 
-  /** A run for each state that no other run has reached. */
+  /** For each state that only one run has reached, that run. A run with several such states is listed as often. */
   runsOfRareStates(): readonly number[] {
     return [...this.#runOfRareState.values()];
   }
@@ -144,7 +151,8 @@ export class Tally {
   /** Adds the result of a run. It replaces an earlier result, unless that one is final and at least as bad. */
   ended(run: number, { states = [], ...result }: RunSummary, final: boolean): void {
     const before = this.state(run);
-    // Two workers can make the same run, and no other result may undo or hide a violation.
+    // Two workers can make the same run, and a later result must not hide a violation. So results are ranked: a
+    // violation is worse than a known bug, and that is worse than any other label, for which `indexOf` gives -1.
     const badnessOf = (summary: RunSummary) => ["known bug", "violation"].indexOf(labelOf(summary));
     const earlier = before.last ?? result;
     const keepsEarlier = before.final && badnessOf(earlier) >= badnessOf(result);
@@ -164,7 +172,7 @@ export class Tally {
     if (isHunt && last.exit_code !== exitCodes.valid) this.#list(run, last);
   }
 
-  /** The runs of a hunt that are not valid and still have their details. */
+  /** The runs that a hunt's summary lists: the first `maxListed` of each label other than "valid". */
   listed(): readonly number[] {
     const lowest = [...this.#listedByLabel.values()].flatMap((runs) => runs.toSorted(ascending).slice(0, maxListed));
     return [...new Set(lowest)].toSorted(ascending);
@@ -177,7 +185,7 @@ export class Tally {
       this.#firstSeenMs.findLastIndex((ms) => ms <= share * this.spent.elapsedMs) + 1;
     return {
       ...(Object.fromEntries(this.#sizes.map(({ name, sum }) => [name, Math.round(sum)])) as Sizes),
-      void: this.runsWithout.substance,
+      void: this.tooSmallRuns,
       elapsed_ms: Math.round(this.spent.elapsedMs),
       processor_ms: Math.round(this.spent.processorMs),
       states: this.#timesSeen.size,
@@ -208,9 +216,10 @@ export class Tally {
   /** Adds a result to the counts with a `step` of 1, or takes a replaced one out with -1. */
   #count(result: RunSummary, step: number): void {
     this.counts[result.exit_code] += step;
-    // A real node may fail to boot just once. Any other error may have cost a violation.
+    // An error may have hidden a violation, and so makes a hunt unknown. The exception is a real system that fails to
+    // start, which can happen once by chance.
     const isTolerated = result.error?.code === "system" && !isSimulatedHunt(this.header);
-    if (result.error !== undefined && !isTolerated) this.runsWithout.verdict += step;
+    if (result.error !== undefined && !isTolerated) this.runsWithErrors += step;
     if (labelOf(result) === "known bug") this.accepted += step;
     for (const bug of knownBugsIn(result.violations)) this.knownBugs.set(bug, (this.knownBugs.get(bug) ?? 0) + step);
   }
@@ -239,18 +248,24 @@ export class Tally {
     const { work } = this.header;
     const isSmall =
       work.kind === "hunt" && (sizes.completed < work.least.completed || sizes.faults < work.least.faults);
-    if (isSmall && code === exitCodes.valid) this.runsWithout.substance += 1;
+    if (isSmall && code === exitCodes.valid) this.tooSmallRuns += 1;
   }
 
-  /** Lists a hunt's run that is not valid. When its label has twice too many, all but the lowest lose their details. */
+  /**
+   * Notes a hunt's run that is not valid, for `listed`. To bound the memory, a label with more than twice `maxListed`
+   * runs is cut back to its first `maxListed`. The other runs keep only their exit codes.
+   */
   #list(run: number, result: RunSummary): void {
     const code = result.exit_code;
     const runs = getOrCreate(this.#listedByLabel, labelOf(result), () => []);
     runs.push(run);
     if (runs.length <= 2 * maxListed) return;
 
-    for (const dropped of runs.sort(ascending).splice(maxListed))
+    runs.sort(ascending);
+    const droppedRuns = runs.splice(maxListed);
+    for (const dropped of droppedRuns) {
       if (this.state(dropped).last?.exit_code === code) this.#runStates.set(dropped, stateWithoutDetails(code));
+    }
   }
 }
 

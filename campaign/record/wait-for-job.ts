@@ -1,5 +1,6 @@
-// Lets the last step of a job, which merges the results, wait until all workers are done. Neither Kubernetes nor Swarm
-// can start one job after another, so that step starts together with the workers, and polls their shared folder.
+// A job is a campaign or a hunt whose runs are divided into shards, each with a worker (see `folder.ts`). This file
+// lets its last step, which merges the results, wait until all workers are done. Neither Kubernetes nor Swarm can start
+// that step after the others, so it starts together with the workers, and polls their shared folder.
 import { existsSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { UsageError, formatDuration } from "../../common/index.js";
@@ -13,7 +14,7 @@ export interface WaitOptions {
   /** How long all workers together may record nothing before they count as gone. `folder` is null until it exists. */
   patienceMs(folder: BatchFolder | null): number;
   readonly signal: AbortSignal;
-  /** Called when the number of closed shards changes. */
+  /** Called when the number of closed shards changes. A worker closes its shard when it has nothing left to run. */
   onProgress(closed: number, shards: number): void;
   readonly pollEveryMs?: number;
 }
@@ -25,8 +26,10 @@ export interface WaitOptions {
 export async function waitForJob(options: WaitOptions): Promise<string | null> {
   const { directory, limitMs, signal, pollEveryMs = 500 } = options;
   const beganMs = performance.now();
-  // When a shard was last closed or a record last grew. This machine's clock tells, so other clocks do no harm.
+  // When a shard was last seen to close or the records to grow, and their size in bytes. The time comes from this
+  // machine's clock, and not from the files, because the workers' clocks may differ.
   let lastSignOfLife = { atMs: beganMs, bytes: 0 };
+  // How many shards were open at the previous poll. Null until the folder has been seen.
   let openBefore: number | null = null;
   let folder: BatchFolder | null = null;
   let patienceMs = options.patienceMs(null);
@@ -36,7 +39,7 @@ export async function waitForJob(options: WaitOptions): Promise<string | null> {
     folder ??= existsSync(headerFile(directory)) ? BatchFolder.at(directory) : null;
     const nowMs = performance.now();
     if (folder !== null) {
-      // An ended job at the first look is an old one with the same name, whose verdict must not be taken for ours.
+      // If the job has ended at the first look, it is an old one with the same name. Its verdict would mislead.
       if (openBefore === null && folder.hasEnded)
         throw new UsageError(
           `the job ${directory} has ended, so there is nothing to wait for`,
@@ -54,7 +57,7 @@ export async function waitForJob(options: WaitOptions): Promise<string | null> {
     if (signal.aborted) return "interrupted";
     if (nowMs - beganMs >= limitMs) return `the workers did not end within ${formatDuration(limitMs)}`;
     if (nowMs - lastSignOfLife.atMs >= patienceMs) {
-      // A job can have thousands of records, so this check is rare.
+      // A job can have thousands of records, so their sizes are read only when the patience has run out.
       const bytes = folder?.growth().bytes ?? 0;
       if (bytes === lastSignOfLife.bytes) return `no worker has recorded anything for ${formatDuration(patienceMs)}`;
       lastSignOfLife = { atMs: nowMs, bytes };

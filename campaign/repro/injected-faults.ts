@@ -1,5 +1,6 @@
 // Reads from a history which faults really took place. They differ from the faults of the plan: a planned fault may
-// have found no target, and a trigger (a rule that injects a fault when a node sends or receives some message) adds more.
+// have found no target, and a trigger (a rule that injects a fault when a node sends or receives some message) adds
+// more.
 import { groupBy } from "../../checker/index.js";
 import type { FaultEvent, HistoryEvent } from "../../history/index.js";
 import { parseFaults, builtInKinds, type Fault, type FaultKinds } from "../../nemesis/index.js";
@@ -26,22 +27,25 @@ export function injectedFaults(
   kinds: FaultKinds,
 ): readonly InjectedFault[] {
   const faultEvents = events.filter((event): event is FaultEvent => event.type === "fault");
-  return [...groupBy(faultEvents, ({ fault }) => fault)].flatMap(([index, eventsOfFault]) => {
+  const injected: InjectedFault[] = [];
+
+  for (const [index, eventsOfFault] of groupBy(faultEvents, ({ fault }) => fault)) {
     const first = eventsOfFault[0];
     const last = eventsOfFault.at(-1);
     const foundNoTarget = eventsOfFault.some(({ stage }) => stage === "void");
-    if (first === undefined || last === undefined || foundNoTarget) return [];
+    if (first === undefined || last === undefined || foundNoTarget) continue;
 
     const healNs = eventsOfFault.find(({ stage }) => stage === "heal-requested")?.time ?? null;
     const observed = { index, targets: first.targets, startNs: first.time, healNs, endNs: last.time };
-    return parseFaults([last.spec], kinds).map((fault) => ({ ...observed, fault }));
-  });
+    for (const fault of parseFaults([last.spec], kinds)) injected.push({ ...observed, fault });
+  }
+  return injected;
 }
 
 /**
- * Turns a simulated run into a plan for the real backend `on`, with the faults that its `events` show at the same times.
- * `ratePerS` replaces the plan's rate, unless it is null.
- * Messages interleave differently on real nodes, so only some runs of the plan may reproduce the violation.
+ * Turns a simulated run into a plan for the real backend `on`, with the faults that its `events` show at the same
+ * times. `ratePerS` replaces the plan's rate, unless it is null. Messages interleave differently on real nodes, so only
+ * some runs of the plan may reproduce the violation.
  */
 export function realPlan(
   plan: Plan,
@@ -53,6 +57,7 @@ export function realPlan(
   const faults = injectedFaults(events, builtInKinds).map(({ fault, startNs }) => ({
     ...fault,
     at_ms: Math.max(0, Math.round((startNs - originNs) / 1e6)),
+    // A simulated fault may be shorter than a real plan normally allows. This flag lifts that limit.
     glitch: true,
   }));
 

@@ -32,7 +32,8 @@ export function wilson(reproduced: number, runs: number): Interval {
 export function rateLowerBound({ reproduced, runs }: Rate, errorChance: number): number {
   if (reproduced === 0) return 0;
 
-  // Bisect for the rate at which so many failures have exactly that probability. 60 halvings exhaust a double.
+  // The bound is the rate at which at least `reproduced` failures have the probability `errorChance`. Find it by binary
+  // search; 60 halvings exceed the precision of a double.
   let low = 0;
   let high = 1;
   for (let step = 0; step < 60; step += 1) {
@@ -55,7 +56,7 @@ function chanceOfAtLeast(reproduced: number, runs: number, rate: number): number
   return Math.min(1, sum);
 }
 
-/** Runs needed to miss a failure of this rate with a probability of at most `errorChance`. */
+/** After this many clean runs, the probability that they have all missed a failure of this rate is `errorChance`. */
 export function cleanRunsNeeded(rate: number, errorChance: number): number {
   if (rate <= 0) return Infinity;
   if (rate >= 1) return 1;

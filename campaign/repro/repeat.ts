@@ -1,6 +1,6 @@
-// Runs a failed plan again and again, and counts how often the same failure comes back.
-// Shrinking, bisect and regressions all use `repeat`. Each brings a `Runner`, which makes the runs on its kind of
-// build.
+// Runs a failed plan again and again, and counts how often the same failure comes back. A signature (`signature.ts`)
+// says which violations are the same failure. Shrinking, bisect and regressions all use `repeat`. Each of them brings
+// a `Runner`, which knows how to make one of its runs: in this thread, in a worker thread or in a process.
 import type { Validity } from "../../checker/index.js";
 import type { Plan } from "../../run/index.js";
 import type { Rate } from "./rates.js";
@@ -20,7 +20,7 @@ export interface Tally {
   readonly reproduced: number;
   /** Valid runs. */
   readonly clean: number;
-  /** Runs with another failure. They are inconclusive, because they may have ended too early. */
+  /** Runs with only another failure. They are inconclusive: it may have ended them before the wanted one could come. */
   readonly other: number;
   /** Runs whose verdict is unknown, or that ended with an error. */
   readonly unknown: number;
@@ -31,14 +31,17 @@ export const noRuns: Tally = { reproduced: 0, clean: 0, other: 0, unknown: 0 };
 export const violatedRuns = ({ reproduced, other }: Tally): number => reproduced + other;
 export const inconclusiveRuns = ({ other, unknown }: Tally): number => other + unknown;
 export const allRuns = (tally: Tally): number => violatedRuns(tally) + tally.clean + tally.unknown;
-/** Counts only the conclusive runs. */
+/** How often the failure came, among the runs that reproduced it or were clean. */
 export const rateOf = ({ reproduced, clean }: Tally): Rate => ({ reproduced, runs: reproduced + clean });
 
 /** The violation with which a run reproduces the failure, if it does. */
 export const reproductionIn = ({ valid, violations = [] }: Result, signature: Signature): Symptom | undefined =>
   valid === false ? violations.find((violation) => matches(signature, violation)) : undefined;
 
-/** Adds a run to a tally. The recorded run, whose seed is null, does not count: it was chosen because it failed. */
+/**
+ * Adds a run to a tally. The seed null stands for a repeat of the very run that first showed the failure. That one is
+ * not counted: it was picked because it failed, and would bias the rate.
+ */
 export function withRun(tally: Tally, seed: number | null, run: Result, signature: Signature): Tally {
   if (seed === null) return tally;
   const kind = kindOfRun(run, signature);
@@ -85,7 +88,7 @@ export interface RepeatOptions<P, R, S> {
   onRun?(run: R, seed: S): void;
 }
 
-/** Runs the plan until the seeds end or the tally is enough. Rejects if the runner does. */
+/** Runs the plan with one seed after another, until they end or `until` or `isDecided` says so. Returns the tally. */
 export async function repeat<P, R extends Result, S extends number | null>(
   { plan, signature }: Repro<P>,
   { runner, seeds, from = noRuns, until, isDecided, onRun }: RepeatOptions<P, R, S>,

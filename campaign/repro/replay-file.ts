@@ -28,19 +28,21 @@ const replayVersion = 2;
 
 /** The fields of a replay file besides its format and its plan. "A program" is one that speaks Maelstrom's protocol. */
 const resultFields = v.object({
-  /** A copy of the user's patch of the system, if the plan's settings name one. */
+  /** A copy of the patch with which the user has put a bug into the system, if the plan's settings name one. */
   patch: v.exactOptional(patchSchema),
+  /** The sentence of the run's verdict. */
   summary: v.string(),
   valid: v.union([v.boolean(), v.literal("unknown")]),
+  /** The distinct classes and fingerprints of the run's violations. */
   classes: v.array(v.string()),
   fingerprints: v.array(v.string()),
-  /** Hash of `history.jsonl` without the findings in its last line. A replay gives the same bytes. */
+  /** The hash of `history.jsonl`, without the checkers' findings in its last line. A replay must give the same hash. */
   history_sha256: v.string(),
-  /** Only for a program: the version of Node.js that ran it. Another version may compute other numbers. */
+  /** Only for a program: the version of Node.js that ran it. Under another version, the replay may differ. */
   node: v.exactOptional(v.string()),
   /** Only for a program: the options of the hunt that found this run. */
   hunt: v.exactOptional(loadSchema),
-  /** Only for a program: how many variations of the plan's timing showed a violation too (see `variations.ts`). */
+  /** Only for a program: of `runs` runs with other timings, `shown` had a violation too (see `variations.ts`). */
   variations: v.exactOptional(v.object({ shown: v.number(), runs: v.number() })),
 });
 
@@ -51,7 +53,10 @@ export interface ReplayFile extends fields.Frozen<v.InferOutput<typeof resultFie
   readonly plan: Plan;
 }
 
-/** Throws UsageError naming the file. The plan may name code: see `assertNoCode`. */
+/**
+ * Reads and validates a replay file. Throws a UsageError that names the file. The plan may name modules or commands,
+ * so call `assertNoCode` before running a file that is not trusted.
+ */
 export function readReplayFile(path: string): ReplayFile {
   const file = readJson(path) as Partial<ReplayFile> | null;
   if (file?.format === "minos-replay") assertNotOutdated(file, path, replayVersion);
@@ -72,7 +77,9 @@ export function readReplayFile(path: string): ReplayFile {
   return { format: "minos-replay", version: replayVersion, plan, ...rest };
 }
 
-/** Writes the file's patch, if it has one, below `parent`. Returns the plan with that path. */
+/**
+ * Writes the file's patch, if it has one, into a folder below `parent`. Returns the plan, which then names that copy.
+ */
 export function unpackPlan({ plan, patch }: ReplayFile, parent: string): Plan {
   const patchPath = patchFileOf(plan);
   if (patch === undefined || patchPath === null) return plan;
@@ -86,7 +93,7 @@ export function unpackPlan({ plan, patch }: ReplayFile, parent: string): Plan {
   return withKnownBad(plan, path);
 }
 
-/** Copies the plan's patch into the file. Its path would work on one machine only, and only until the patch changes. */
+/** Embeds the patch that a plan names. A path would work on one machine only, and only until the patch changes. */
 function packPlan(plan: Plan): Pick<ReplayFile, "plan" | "patch"> {
   const path = patchFileOf(plan);
   return path === null ? { plan } : { plan: withKnownBad(plan, basename(path)), patch: findMutant(path).patch };
@@ -94,7 +101,7 @@ function packPlan(plan: Plan): Pick<ReplayFile, "plan" | "patch"> {
 
 type Replayed = Omit<JudgedSimulation, "run"> & { readonly run: Pick<JudgedSimulation["run"], "events"> };
 
-/** The replay file of a run in memory. */
+/** The content of the replay file for a simulated run that has ended. */
 export function replayOf({ plan, run, verdict }: Replayed): ReplayFile {
   return {
     format: "minos-replay",

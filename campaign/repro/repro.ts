@@ -37,8 +37,9 @@ export interface StoredRepro extends Repro {
 const regressionSchema = v.object({ title: v.string(), classes: v.optional(v.array(v.string()), []) });
 
 /**
- * Reads a replay file, or the folder of a run or of a regression. Throws UsageError naming the file.
- * The plan may name code (see `assertNoCode`), and its run may have had no violation (see `assertViolation`).
+ * Reads a replay file, or the folder of a run or of a regression. Throws a UsageError that names the file.
+ * Two checks are left to the caller: that the plan runs no untrusted code (`assertNoCode`), and that the run had
+ * a violation (`assertViolation`).
  */
 export function readRepro(path: string): StoredRepro {
   const repro = readRecordedRun(path);
@@ -60,7 +61,8 @@ function readRecordedRun(path: string): StoredRepro {
 function readReplay(path: string): StoredRepro {
   const replay = readReplayFile(path);
   const { plan, valid, summary, classes, fingerprints } = replay;
-  // The file does not say whether the system's documentation allows its violation, so such a violation must count too.
+  // Normally a signature ignores violations that the system's documentation allows. A replay file does not say whether
+  // its own violation is such a one, so none is ignored.
   const signature = { ...signatureOf(classes.map((name) => ({ class: name }))), excludesDocumented: false };
   return { path, plan, signature, valid, summary, classes, fingerprints, replay };
 }
@@ -92,7 +94,7 @@ export function assertBugOfBuild(repro: StoredRepro): void {
   if (plan.canary !== undefined) throw new UsageError(`${path} is a canary run, so the system is not to blame`);
 }
 
-/** The error for comparing builds of a Maelstrom program, which the user edits in place. */
+/** The error for a Maelstrom program. Minos knows only its current files, and so cannot compare two builds of it. */
 export const noBuildsToCompare = (path: string): UsageError =>
   new UsageError(
     `${path} is the plan of a program, which has no builds to compare`,

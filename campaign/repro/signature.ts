@@ -14,7 +14,7 @@ export type Symptom = Pick<Violation, "class"> &
 export interface Signature {
   /** A violation of any of these classes counts. */
   readonly classes: readonly string[];
-  /** Every other symptom of lost data counts too. */
+  /** Whether the failure may be lost data. A violation of any class that lost data can cause then counts too. */
   readonly isLoss?: boolean;
   /** A violation that the system's documentation allows does not count. */
   readonly excludesDocumented?: boolean;
@@ -40,7 +40,10 @@ const classesOfLoss = [
   "replica divergence",
 ];
 
-/** Whether a violation may be lost data. A stale read is not, if the system's own log shows that the write was kept. */
+/**
+ * Whether a violation may be lost data. A stale read is not if its evidence is the system's own log of decided
+ * commands, which shows that the write still exists.
+ */
 const mayBeLoss = ({ class: name, evidence }: Symptom): boolean =>
   classesOfLoss.includes(name) && !(name === "stale read" && evidence === "decided-log");
 
@@ -58,9 +61,9 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
   return {
     classes: askedClasses ?? seenClasses.filter((name) => isAsBad(name, worst.class)),
     isLoss: askedClasses === undefined && mayBeLoss(worst),
-    // A bug must not shrink to what the system's documentation allows.
+    // Unless the failure itself is documented behaviour, shrinking must not turn it into such behaviour.
     excludesDocumented: worst.documented === undefined,
-    // Each assertion is a bug of its own.
+    // All failed assertions have the same class, but each is another bug. So only the same fingerprint counts.
     ...(worst.class === "assertion" && worst.fingerprint !== undefined && { fingerprints: [worst.fingerprint] }),
   };
 }
@@ -79,9 +82,12 @@ export const classesOfSignature = ({ classes, isLoss = false }: Signature): read
   ...new Set([...classes, ...(isLoss ? classesOfLoss : [])]),
 ];
 
-/** The time by which the damage was certainly done. Infinity if no violation tells. */
+/**
+ * The time of the earliest violation. No later fault can have caused the failure. Infinity if no violation has a time.
+ */
 export function firstSeenMs(violations: readonly Pick<Violation, "checker" | "timeNs">[]): number {
-  // This checker gives the time of the missing write, and the fault that loses it comes later.
+  // The checker `acknowledged` dates a lost write by when it was written. The fault that lost it came later, so this
+  // checker's times are ignored.
   const timed = violations.filter(({ checker }) => checker !== "acknowledged");
   return timed.reduce((firstMs, { timeNs }) => Math.min(firstMs, (timeNs ?? Infinity) / 1e6), Infinity);
 }

@@ -16,8 +16,8 @@ const seedStep = 104_729;
 export const variationSeeds = ({ seed }: Plan, count: number) => seedsFrom(seed, { count, step: seedStep });
 
 /**
- * Counts how many variations of a case show any violation, for its replay file.
- * The count ends early at a run that ends with an error, or after `limitMs`.
+ * Counts how many variations of a case show any violation. Its replay file stores the result, which later tells how
+ * much clean variations prove. The count ends early at a run that ends with an error, or after `limitMs`.
  */
 export async function measureVariations(plan: Plan, tryRun: TryRun, limitMs: number) {
   const untilMs = performance.now() + limitMs;
@@ -41,8 +41,9 @@ const withoutFaults = (plan: Plan): Plan => ({
   rate_per_s: 20,
 });
 
+/** The result of running a case again. `undecided` means that there was no violation, but some run was unknown. */
 export type Retried =
-  /** `isWithoutFaults`: the case showed no violation, and `plan` is another load, without faults. */
+  /** `plan` has failed. With `isWithoutFaults`, it is no variation of the case, but the extra run without faults. */
   | { readonly kind: "violated"; readonly plan: Plan; readonly isWithoutFaults: boolean }
   | { readonly kind: "passed" | "undecided"; readonly why: string };
 
@@ -69,8 +70,8 @@ export async function retryCase(file: Pick<ReplayFile, "plan" | "variations">, t
   if (violatedRuns(tally) > 0) return { kind: "violated", plan, isWithoutFaults: false };
 
   const tried = `the case and ${variationCount} variations of its timing`;
-  // A correct program may refuse the few requests of a case, but so does one that was "fixed" by refusing all requests
-  // of some type. A longer run without faults tells them apart.
+  // A case has so few requests that a correct program may refuse them all. But a program that was "fixed" by refusing
+  // every request of some type would pass in the same way. So a longer run without faults must be valid too.
   const faultlessPlan = withoutFaults(file.plan);
   const faultless = assertHasVerdict(await tryRun(faultlessPlan));
   if (faultless.valid === false) return { kind: "violated", plan: faultlessPlan, isWithoutFaults: true };

@@ -42,7 +42,7 @@ function testcaseOf(testCase: Case): string {
   return `    <testcase classname="minos.${group}" name="${escapeXml(name)}" time="${time}">${contentOf(testCase)}</testcase>`;
 }
 
-/** JUnit XML. Violations are failures; all that has no verdict is an error. */
+/** The results as JUnit XML. A violation is a `<failure>`, and a case that ran without a verdict is an `<error>`. */
 export function junitOf(command: string, results: Results): string {
   const cases = casesOf(results);
   const countOf = (element: string): number => cases.filter(({ state }) => junitElements[state] === element).length;
@@ -73,7 +73,7 @@ export function sarifOf(command: string, results: Results, version: string, toUr
         invocations: [{ executionSuccessful: hasVerdict, exitCode }],
         results: failed.map(({ name, file, label, why, more, fingerprint }) => ({
           ruleId: label,
-          // Code scanning fails a pull request for an error, and lets it pass with a warning.
+          // Code scanning fails a pull request for an error. If the command as a whole has passed, only warn.
           level: exitCode === exitCodes.valid ? "warning" : "error",
           message: { text: [`${name}: ${why}`, ...more].join("\n") },
           locations: file === null ? [] : [{ physicalLocation: { artifactLocation: { uri: encodeURI(toUri(file)) } } }],

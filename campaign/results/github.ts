@@ -2,6 +2,7 @@
 // such as `::error title=…::message`, and as the Markdown of the job's summary page.
 import { casesOf, needsAnnotation, oneLine, type Results } from "./results.js";
 
+/** Escapes the message of a workflow command. `escapeProperty` does so for a value such as its title. */
 const escapeData = (text: string): string =>
   text.replaceAll("%", "%25").replaceAll("\r", "%0D").replaceAll("\n", "%0A");
 const escapeProperty = (text: string): string => escapeData(text).replaceAll(":", "%3A").replaceAll(",", "%2C");

@@ -15,6 +15,7 @@ type EndedRun = Pick<
   "exit_code" | "summary" | "violations" | "duration_ms" | "report" | "again" | "error" | "not_tested"
 >;
 
+/** The test case for one run. `file` is where GitHub shows its annotation. A known bug counts as skipped. */
 function caseOf(name: string, file: string | null, run: EndedRun, isKnownBug = false): Case {
   const { exit_code: code, summary = "", violations: [violation] = [], report, again } = run;
   const notTested = code === exitCodes.valid ? topicsOf(run.not_tested ?? []) : "";
@@ -57,10 +58,14 @@ const maxLines = 50;
 /** The order of the cases by exit code. Null stands for a run that was not made. */
 const worstFirst = [exitCodes.violation, exitCodes.crash, exitCodes.usage, exitCodes.unknown, null, exitCodes.valid];
 
-/** A case for each run, and one for the whole: a missed canary or a missing shard is no run's fault. */
+/**
+ * The results of a campaign or a hunt: a case for each listed run, and one for the whole. The whole can be unknown
+ * although no run is, for example if a machine has not delivered its runs.
+ */
 export function resultsOfSummary(summary: Summary, file: string | null): Results {
   const { exit_code: exitCode, canary, stopped, missing_shards: missing } = summary;
-  // The rough faults of a hunt leave many runs unknown, and that does not count against it.
+  // The harsh faults of a hunt leave many runs unknown, and that does not count against it. So only its violations
+  // become cases, and its errors if the hunt is not valid.
   const mattersInHunt = (row: SummaryRow) =>
     row.valid === false || (row.error !== undefined && exitCode !== exitCodes.valid);
   const rows = summary.results.filter((row) => summary.hunt === null || mattersInHunt(row));

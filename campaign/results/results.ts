@@ -34,9 +34,10 @@ export interface Results {
   readonly cases: readonly Case[];
 }
 
-/** Removes control characters, so that answers cannot inject GitHub or terminal commands. */
+/** Replaces line breaks and control characters by spaces, so that a quoted answer cannot inject a command of GitHub. */
 export const oneLine = (text: string): string => text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, " ").trim();
 
+/** The state of a case that has ended with this exit code. */
 export const stateOf = (exitCode: ExitCode): Case["state"] =>
   ({ 0: "passed", 1: "violated", 2: "unknown", 254: "failed", 255: "failed" } as const)[exitCode];
 

@@ -18,7 +18,7 @@ declare module "vitest" {
   }
 }
 
-/** Three lines for the end of a message. */
+/** The lines with the seed, the report and the command, for the end of an error's message. */
 export function attachmentLines({ seed, report, again }: RunAttachment): readonly string[] {
   return [`seed     ${seed}`, `report   ${report ?? "none was written"}`, `rerun    ${again}`];
 }

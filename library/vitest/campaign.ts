@@ -62,7 +62,7 @@ function timeLimitMsOf({ time_limit_ms: limit }: PlanFields): number {
   return typeof limit === "string" ? parseDuration(limit, "time_limit_ms") : defaultLimitMs;
 }
 
-/** The body of one test: makes the run, and throws unless it is valid. */
+/** The body of one test: makes the run of one `cell` of the matrix, and throws unless it is valid. */
 async function runCell(cell: Cell, plan: PlanFields, results: string, context: TestContext): Promise<void> {
   const folder = scratchFolder("plan");
   context.onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
@@ -83,7 +83,7 @@ async function runCell(cell: Cell, plan: PlanFields, results: string, context: T
 /** Returns null if the run did not get as far as a seed and a report. */
 function attachmentOf({ seed, report }: RunSummary): RunAttachment | null {
   if (seed === undefined || report === undefined) return null;
-  // The stored plan holds everything that was drawn from the seed.
+  // The run's stored plan has all its options and the faults that it drew, so it alone repeats the run.
   const planFile = relative(process.cwd(), join(dirname(report), "plan.json"));
   const again = allowingCode(`minos run --plan ${quoted(planFile)}`, readPlanFields(planFile));
   return { seed, report, again: asTyped(again) };

@@ -61,6 +61,7 @@ export interface BootInput {
 }
 
 const maxClients = 1_000;
+/** How long `kill` waits for a node to be gone, and the least that `start` waits for it to be ready. */
 const confirmWithinMs = 10_000;
 const pollEveryMs = 20;
 
@@ -76,6 +77,7 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
   if (on.isVirtual === true)
     throw new UsageError("clusterTest: a simulated cluster runs in virtual time", "campaign(…) runs in simulation");
 
+  // The number of clients is not known in advance, so the plan states the most that a test may have.
   const plan: Plan = { ...prepared.plan, concurrency: maxClients };
   const directory = createRunDirectory(results, plan.name, new Date());
   const runId = runIdOf(directory, plan.seed);
@@ -103,6 +105,7 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
     sink: new FileSink(directory.historyFile),
     header: historyHeader({ ...prepared, plan }, runId, new Date()),
   });
+  // `clientsRoute` says that the system's clients choose their servers themselves. An operation then has no known node.
   const { servers, clientsRoute } = servingOf(system, cluster.nodes);
   const clients: TestClient[] = [];
   const stop = new AbortController();
@@ -161,7 +164,7 @@ export async function bootFixture({ plan: fields, results, seed, signal }: BootI
         rebuildReport(directory);
         return directory.reportFile;
       } catch {
-        // The test has failed already, for a reason of its own; the history is kept.
+        // The test has already failed, and an error about its report would hide why. The history is kept anyway.
         return null;
       }
     },
@@ -199,6 +202,7 @@ function nodeOf({ nodes }: Pick<Cluster, "nodes">, wanted: string): NodeName {
   return node;
 }
 
+/** Kills a node, and waits until the same process (its incarnation) is seen to have exited. */
 async function kill({ processes }: Cluster, node: NodeName): Promise<void> {
   const { incarnation } = await processes.observe(node);
   await processes.kill(node);

@@ -57,9 +57,11 @@ export function clusterTest(options: ClusterTestOptions = {}): TestAPI<{ cluster
         again: `${seedVariable}=${booted.fixture.seed} npx --no-install vitest run ${quoted(task.file.name)} -t ${quotedPattern(task.name)}`,
       };
       attachToFailure(task, attachment);
-      // A test that has failed already got the attachment with its own error.
       if (problems.length === 0) return;
-      throw new Error([...problems, ...(hasFailed ? [] : ["", ...attachmentLines(attachment)])].join("\n"));
+
+      // The cluster's problems fail the test too. If it had failed before, its own error already has the attachment.
+      const closingLines = hasFailed ? [] : ["", ...attachmentLines(attachment)];
+      throw new Error([...problems, ...closingLines].join("\n"));
     },
   });
 }

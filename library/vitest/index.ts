@@ -1,9 +1,9 @@
 // Minos inside vitest: matchers for histories, campaigns as tests, and a cluster fixture. Importing
 // this file registers the matchers.
 //
-// vitest's `toSatisfy` passes on any truthy result, so a checker function would always pass. Our
-// version also accepts checkers as objects with a `check` method. Without this import, vitest
-// rejects such an object instead of passing.
+// vitest's own `toSatisfy` calls a function, and passes on any truthy result. A checker returns an object even for
+// a violation, so as a function it would always pass. Checkers are therefore objects with a `check` method, which the
+// `toSatisfy` of this file understands. If a test forgets this import, vitest rejects the object, and does not pass.
 import { expect } from "vitest";
 import type { AnyModel } from "../../checker/index.js";
 import {

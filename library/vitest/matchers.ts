@@ -46,11 +46,13 @@ const shownViolations = 3;
 /** Turns a judgement into a matcher's result. `property` continues "expected the history to". */
 function toMatched(property: string, result: Judgement, isNot: boolean): Matched {
   const { valid } = result;
-  // Under `.not`, vitest fails the test if `pass` is true.
+  // An unknown result must fail either way. A plain matcher fails if `pass` is false, and one under `.not` if it is
+  // true.
   const pass = valid === "unknown" ? isNot : valid;
   const opposite = isNot ? "it is" : "it is not";
   const finding = valid === "unknown" ? "the result is unknown" : opposite;
-  const headline = `expected the history ${isNot ? "not " : ""}to ${property}: ${finding}`;
+  const expectation = isNot ? `not to ${property}` : `to ${property}`;
+  const headline = `expected the history ${expectation}: ${finding}`;
   return { pass, message: () => [headline, "", ...detailLines(result)].join("\n") };
 }
 
@@ -66,7 +68,8 @@ export function matchLinearizable(
 ): Matched {
   const name = typeof model === "string" ? model : model.name;
   const checked = runToCompletion(checkInSlices(historyIn(received), model, options));
-  // If the search runs out of budget, it may still prove a weaker property. That is not what this matcher asserts.
+  // A search that runs out of budget may still prove a weaker property, which `proved` then names. This matcher asserts
+  // linearizability, so that counts as unknown.
   const message = `the search did not end; it is only proved that ${checked.proved}`;
   const result = checked.proved === undefined ? checked : unknownResult({ code: "budget", message });
   return toMatched(`be linearizable by ${name}`, result, isNot);
@@ -92,7 +95,7 @@ function judgeWith(history: GivenHistory, checker: HistoryChecker): Judgement {
     return unknownResult({ code: "malformed", message: error.message });
   }
 
-  // Every model would accept a history without answers.
+  // Any checker would accept a history without a successful operation, so such a history is unknown and not valid.
   if (!operations.some(({ outcome }) => outcome === "ok"))
     return unknownResult({ code: "nothing-to-judge", message: "the history holds no answered operation" });
   return completed(checker.name, checker.check({ operations: [...operations] }), operations);
@@ -143,7 +146,7 @@ export function matchPredicate(
   if (typeof answer === "object" && answer !== null)
     throw new TypeError("toSatisfy: the function gave an object, not a boolean; give a checker as { name, check }");
 
-  const headline = `expected the value ${isNot ? "not " : ""}to satisfy`;
+  const headline = isNot ? "expected the value not to satisfy" : "expected the value to satisfy";
   const lines = () => [
     headline,
     message ?? utils.printExpected(expected),

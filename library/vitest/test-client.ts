@@ -8,7 +8,10 @@ export interface TestClientInput {
   readonly node: string | null;
   /** The number of this client among those of the test. It is also its first process number. */
   readonly thread: number;
-  /** The most clients that a test may have. The process number grows by this much after an indeterminate operation. */
+  /**
+   * The most clients that a test may have. After an indeterminate operation, a client's process number grows by this
+   * much, as in Jepsen, so that it never equals that of another client.
+   */
   readonly threads: number;
   readonly recorder: Recorder;
   readonly timeoutMs: number;
@@ -59,6 +62,8 @@ export class TestClient {
     const process = this.#process;
     let isCalled = false;
     let receiveTime: ReceiveTime | null = null;
+    // The system's client calls these two when it sends the request, and when the answer arrives. So the recorded
+    // times include neither the connecting before nor the parsing after.
     const called = (): void => {
       isCalled = true;
       recorder.call({ process, thread, node, function: name, key, input });
@@ -74,7 +79,7 @@ export class TestClient {
     const reply = await invokeClient(connect, { function: name, key, input, timeoutMs }, { called, returned });
     if (!isCalled) {
       if (reply.outcome === "ok") throw new Error(neverCalled);
-      // Nothing was handed to the socket: the call is recorded late, with its certain failure.
+      // The request was never sent, as when no connection could be made. Record its call now, so that it can complete.
       called();
     }
 
@@ -96,6 +101,7 @@ export class TestClient {
     return reply;
   }
 
+  /** Closes the connection. The next operation opens a new one. */
   close(): void {
     this.#client?.close();
     this.#client = null;

@@ -18,7 +18,7 @@ export type FalsifiedAnswer = {
   readonly node: string;
   readonly function: string;
   readonly key: JsonValue;
-  /** What the system answered, or what became of the operation. */
+  /** The true output of the operation, or a text that says what really became of it, such as "never asked for". */
   readonly truth: JsonValue;
   /** For a stale read: the time from the first reply that showed the newer value to this call. Otherwise null. */
   readonly stale_ms: number | null;
@@ -30,16 +30,18 @@ export interface CanaryDriver extends Driver {
   readonly falsified: readonly FalsifiedAnswer[];
 }
 
-/** The first falsified answer comes within this many opportunities. */
+/** The first answer is falsified within this many opportunities, so that even a short run has one. */
 const firstWithin = 10;
-/** The timeout of a request that the history does not record. */
+/** The timeout of a request that the canary sends on its own, and that the history does not record. */
 const hiddenTimeoutMs = 1_000;
 
+/** What a wrapper of a driver gets to know of the run's plan. */
 type WrappedPlan = Parameters<NonNullable<System["wrapDriver"]>>[1];
 
 /**
  * Wraps a driver with the canary `name`. Answers are falsified until the final reads begin. The exception is the canary
- * `stale-read` under a model that allows stale reads: there only a final read can reveal it, so it goes on to the end.
+ * `stale-read` under a consistency model that allows stale reads. There only a stale final read is a violation, so it
+ * falsifies those too.
  */
 export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan): CanaryDriver {
   const { oneIn, begin } = canaryKinds[name];
@@ -47,9 +49,11 @@ export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan
   const falsified: FalsifiedAnswer[] = [];
   let operationCount = 0;
   let opportunities = 0;
-  // Unrecorded requests use the threads from `concurrency` on, which the load never does.
+  // The load uses the threads below `concurrency`. Each unrecorded request gets a new thread above those.
   let nextHiddenThread = plan.concurrency;
+  // The number of the opportunity at which the next answer is falsified.
   let nextDue = random.integer(1, firstWithin);
+  // Once this is set, calls bypass the falsifier.
   let isHonest = false;
 
   const falsify = begin({
@@ -59,7 +63,7 @@ export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan
     isDue() {
       opportunities += 1;
       if (opportunities < nextDue) return false;
-      // The gaps between falsified answers are uniform between 1 and twice the mean.
+      // The gap to the next falsified answer is uniform from 1 to `2 * oneIn - 1`, and so is `oneIn` on average.
       nextDue += random.integer(1, 2 * oneIn - 1);
       return true;
     },
@@ -73,12 +77,14 @@ export function canaryDriver(driver: Driver, name: CanaryName, plan: WrappedPlan
     },
   });
 
+  /** Wraps an invocation for the falsifier. `events` are the callbacks through which the run records it. */
   function callOf(invocation: Invocation, events: InvocationEvents): Call {
     const { thread, node, function: functionName, key } = invocation;
     let index: number | null = null;
     let hasReturned: boolean = false;
 
-    // The history numbers an operation at its call, or at its answer if it was never sent. This does the same.
+    // The history gives an operation its index when it is sent, or when it completes if it never was. Counting at the
+    // same moments here gives the same index.
     const assignIndex = (): number => {
       if (index === null) {
         index = operationCount;

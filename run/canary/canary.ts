@@ -77,7 +77,10 @@ export interface CanaryOutcome {
   readonly staleness: Staleness | null;
 }
 
-/** The checkers that use more than the clients' history. A violation that they find is not the canary's. */
+/**
+ * The checkers that judge the nodes' own state or behaviour, and not only the clients' history. Falsified answers are
+ * not what they are meant to find, so their violations do not count as catching the canary.
+ */
 const notFromHistory = ["crash", "assertions", "availability", "agreement", "ballots", "acknowledged", "invariants"];
 
 /** Reads from a verdict whether the canary of its run was caught. Returns null if the run had no canary. */

@@ -2,8 +2,7 @@
 //
 // A canary sees every call of a run. An opportunity is a call whose answer it could falsify, such as a read of a key
 // that has an earlier value. The seed picks about one in `oneIn` opportunities, so most answers stay true, as with a
-// real bug.
-// A canary has no clock or socket of its own, and so works in real and in simulated runs.
+// real bug. A canary gets its time and its randomness from a `CanaryContext`, and so works in real and simulated runs.
 import { allowsStaleReads, getOrCreate, arrayOrEmpty } from "../../checker/index.js";
 import type { ClientReply, ClientRequest, Invocation } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
@@ -14,7 +13,9 @@ interface CanaryKind {
   readonly meaning: string;
   /** Functions that both the workload and the system must have. */
   readonly needs: readonly string[];
-  /** The canary also works with the `send` and `poll` of logs, in place of `put` and `get`. */
+  /**
+   * Whether the canary also works on logs such as Kafka's, with `send` in place of `put` and `poll` in place of `get`.
+   */
   readonly fitsLogs?: true;
   /** The mean number of opportunities per falsified answer. */
   readonly oneIn: number;
@@ -87,7 +88,10 @@ export interface Call extends Invocation {
   ask(onReply: (reply: ClientReply) => void, request?: ClientRequest): void;
   /** Gives the run its answer, which the history records. */
   answer(reply: ClientReply): void;
-  /** Notes that the answer is falsified, and what the truth is. */
+  /**
+   * Notes that the answer is falsified. `truth` is the true output, or says what really happened. For a stale read,
+   * `staleMs` says how long its value had been replaced.
+   */
   noteFalsified(truth: JsonValue, staleMs?: number | null): void;
 }
 
@@ -95,6 +99,7 @@ export interface Call extends Invocation {
 export interface CanaryContext {
   readonly random: Random;
   nowMs(): number;
+  /** Calls back after this time, on the run's clock. */
   after(ms: number, callback: () => void): void;
   /** Counts an opportunity, and returns whether to falsify an answer now. */
   isDue(): boolean;
@@ -105,7 +110,7 @@ export interface CanaryContext {
 /** Handles each call of a run. It must call `ask` once and `answer` once. */
 type Falsifier = (call: Call) => void;
 
-/** A canary that only changes replies. `change` returns null to keep the true reply. */
+/** Makes a falsifier that sends each request as it is, and may change its reply. `change` returns null to keep it. */
 const changingReplies =
   (change: (call: Call, reply: ClientReply) => ClientReply | null): Falsifier =>
   (call) =>
@@ -117,9 +122,10 @@ const changingReplies =
 
 const jsonOf = (value: JsonValue): string => JSON.stringify(value);
 
-/** Whether this is a successful cas. */
+/** Whether this is a cas that found the expected value and wrote. A cas that found another value is `ok` too. */
 const wasSwapped = (call: Call, reply: ClientReply): boolean =>
   call.function === "cas" && reply.outcome === "ok" && fieldOf(reply.output, "status") === "ok";
+/** Whether the call is a plain write: a put, or a send to a log. */
 const isPut = (call: Call): boolean => call.function === "put" || call.function === "send";
 const wasPut = (call: Call, reply: ClientReply): boolean => isPut(call) && reply.outcome === "ok";
 const wasRead = (call: Call, reply: ClientReply): boolean => call.function === "get" && reply.outcome === "ok";
@@ -142,12 +148,14 @@ interface Version {
   readonly sinceMs: number;
 }
 
+/** Answers a read with the previous version of its key. The canary learns the versions from the true replies. */
 function staleRead({ nowMs, isDue }: CanaryContext): Falsifier {
   /** The latest two versions of each key, latest first. */
   const versions = new Map<string, readonly Version[]>();
   /**
-   * The first value of each key, which its final reads return if they are falsified too. For every second key only
-   * `node` returns it, like a replica that never caught up. For the others, `node` is null and all nodes do.
+   * The first value that each key was seen with. If the final reads are falsified too, they return this value. For
+   * every second key only `node` does so, like a replica that never caught up. For the other keys `node` is null, and
+   * all do.
    */
   const firstValues = new Map<string, { readonly output: JsonValue; readonly node: string | null }>();
 
@@ -168,13 +176,15 @@ function staleRead({ nowMs, isDue }: CanaryContext): Falsifier {
 
     const [current, previous] = versions.get(key) ?? [];
     if (current === undefined || jsonOf(current.value) !== jsonOf(value)) {
-      // A late answer may show the previous version, which is not a new one.
+      // The reply shows another value than the current one, which normally is a new version. But a slow read may still
+      // show the previous version, and must not make that the current one again.
       const isLateRead = previous !== undefined && jsonOf(previous.value) === jsonOf(value) && wasRead(call, reply);
       if (!isLateRead) versions.set(key, [{ value, sinceMs: nowMs() }, ...(current === undefined ? [] : [current])]);
       return reply;
     }
 
-    // A read concurrent with the write may legally return the previous version.
+    // `staleMs` is negative if the read began before the current version was seen. The previous version may then be
+    // a legal answer, so the read is no opportunity.
     const staleMs = askedMs - current.sinceMs;
     if (!wasRead(call, reply) || previous === undefined || staleMs < 0 || !isDue()) return reply;
     call.noteFalsified(reply.output, staleMs);
@@ -187,8 +197,9 @@ function staleRead({ nowMs, isDue }: CanaryContext): Falsifier {
   };
 }
 
+/** Acknowledges a put without sending it. */
 function droppedPut({ isDue }: CanaryContext): Falsifier {
-  /** A true output of a put, as a model for the invented ones. Undefined until the first put has succeeded. */
+  /** The output of a real put, which the invented outputs copy. Undefined until the first put has succeeded. */
   let trueOutput: JsonValue | undefined;
   const honestly = changingReplies((call, reply) => {
     if (wasPut(call, reply)) trueOutput ??= reply.output;
@@ -202,12 +213,14 @@ function droppedPut({ isDue }: CanaryContext): Falsifier {
       call.noteFalsified("never asked for");
       call.answer({ ...reply, output: withField(trueOutput ?? null, "previous", reply.output) });
     };
-    // Send a read instead. It takes as long, fails as often, and returns what the put would have replaced.
+    // Send a read in place of the put. A read takes about as long and fails about as often, so the history looks
+    // natural. It also returns the value that the put would have reported as `previous`.
     const read = call.function === "send" ? { function: "poll", input: 0 } : { function: "get", input: null };
     call.ask(asPut, { key: call.key, ...read });
   };
 }
 
+/** Answers a put truthfully, and secretly sends it again later, when it may overwrite a newer value. */
 function latePut({ random, after, isDue, askUnrecorded }: CanaryContext): Falsifier {
   return changingReplies((call, reply) => {
     if (wasPut(call, reply) && isDue()) {
@@ -222,10 +235,13 @@ function latePut({ random, after, isDue, askUnrecorded }: CanaryContext): Falsif
 /** How many replaced values are remembered per key. */
 const maxSwapped = 8;
 
+/**
+ * Reports success for a refused cas whose expected value another cas has already replaced. So both seem to have won.
+ */
 function forkedCas({ isDue }: CanaryContext): Falsifier {
   /** For each key, the latest values that a successful cas has replaced, as JSON. */
   const swappedAway = new Map<string, readonly string[]>();
-  /** A true output of a successful cas, as a model for the invented ones. */
+  /** The output of a real successful cas, which the invented outputs copy. */
   let trueOutput: JsonValue | undefined;
   return changingReplies((call, reply) => {
     if (call.function !== "cas" || reply.outcome !== "ok") return null;
@@ -244,6 +260,7 @@ function forkedCas({ isDue }: CanaryContext): Falsifier {
   });
 }
 
+/** Reports a successful write as refused. */
 function failedButApplied({ isDue }: CanaryContext): Falsifier {
   return changingReplies((call, reply) => {
     if (!(wasPut(call, reply) || wasSwapped(call, reply)) || !isDue()) return null;
@@ -251,6 +268,7 @@ function failedButApplied({ isDue }: CanaryContext): Falsifier {
   });
 }
 
+/** Replaces the value of a read by one that no client writes. */
 function readFromNowhere({ isDue }: CanaryContext): Falsifier {
   let invented = 0;
   return changingReplies((call, reply) => {
@@ -263,7 +281,7 @@ function readFromNowhere({ isDue }: CanaryContext): Falsifier {
       return { ...reply, output: [[offset, `?${invented}`], ...rest] };
     }
 
-    // We can invent similar values only for strings and numbers.
+    // A falsified value should have the type of the true one. That is easy only for strings and numbers.
     if (!wasRead(call, reply) || (typeof output !== "string" && typeof output !== "number") || !isDue()) return null;
     invented += 1;
     return {
@@ -276,6 +294,7 @@ function readFromNowhere({ isDue }: CanaryContext): Falsifier {
 /** How long an answer waits for a partner to swap with. */
 const heldForMs = 50;
 
+/** Holds back the answer of a read until a concurrent read returns another value, and then swaps the two values. */
 function swappedReplies({ after, isDue }: CanaryContext): Falsifier {
   /** The reads that are under way. */
   const open = new Set<Call>();

@@ -1,4 +1,5 @@
-// Measures how stale a read must be for the checker to find it, from the run of the canary `stale-read`.
+// Measures how stale a read must be for the checker to find it. The input is the run of the canary `stale-read`, in
+// which Minos has falsified some reads so that they return the previous value (see `canary.ts`).
 //
 // That run has many stale reads, and one violation would hide the others. So each stale read is judged alone, in a copy
 // of its key's history in which all other falsified answers are true again. The results are counted in bins, by how
@@ -13,15 +14,19 @@ type Bin = { readonly from_ms: number; falsified: number; caught: number };
 export type Staleness = {
   /** The bins that have any stale read, in ascending order. */
   readonly bins: readonly Readonly<Bin>[];
-  /** From this staleness on, the checker finds at least 90 % of the stale reads. Null if it never does. */
+  /** From this staleness on, the checker finds at least 90 % of the stale reads. Null if there is no such staleness. */
   readonly smallest_caught_ms: number | null;
 };
 
 const binStartsMs = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000];
-/** Limits the stale reads that are judged, because each costs a check of its key. */
+/** Only the first this many stale reads are judged, because each costs a linearizability check of its key. */
 const maxJudged = 400;
+/** The limits of each such check. A stale read whose check exceeds them counts as not caught. */
 const budgetOfCheck = { timeMs: 2_000, configurations: 200_000 };
 const minCaughtShare = 0.9;
+
+const isStaleRead = (answer: FalsifiedAnswer): answer is FalsifiedAnswer & { readonly stale_ms: number } =>
+  answer.stale_ms !== null;
 
 /** How many of the stale reads the checker finds, by their staleness. */
 export function stalenessOf(
@@ -30,14 +35,13 @@ export function stalenessOf(
   { model, initial }: Pick<HistoryDocument, "model" | "initial">,
 ): Staleness {
   const truthByIndex = new Map(falsified.map(({ operation, truth }) => [operation, truth]));
-  const staleReads = falsified.flatMap(({ operation, key, stale_ms: staleMs }) =>
-    staleMs === null ? [] : [{ index: operation, key: JSON.stringify(key), staleMs }],
-  );
+  const staleReads = falsified.filter(isStaleRead);
   const operationsByKey = groupBy(operations, ({ key }) => JSON.stringify(key));
   const bins = binStartsMs.map((fromMs): Bin => ({ from_ms: fromMs, falsified: 0, caught: 0 }));
 
-  for (const { index, key, staleMs } of staleReads.slice(0, maxJudged)) {
-    const withOneStaleRead = (operationsByKey.get(key) ?? []).map((operation) => {
+  for (const { operation: index, key, stale_ms: staleMs } of staleReads.slice(0, maxJudged)) {
+    const operationsOfKey = operationsByKey.get(JSON.stringify(key)) ?? [];
+    const withOneStaleRead = operationsOfKey.map((operation) => {
       const truth = operation.index === index ? undefined : truthByIndex.get(operation.index);
       return truth === undefined ? operation : { ...operation, output: truth };
     });

@@ -40,8 +40,8 @@ export function codeOfDamage(error: unknown): string {
 }
 
 /**
- * Calls `read` if the path is a regular file with content; reading a pipe might never end.
- * Throws DamagedFile if it is not, or if `read` fails because of the file.
+ * Calls `read` only if the path is a regular file with content, because reading anything else, such as a pipe, might
+ * never end. Throws DamagedFile if it is not, or if `read` fails because of the file.
  */
 export function withStoredFile<T>(path: string, read: () => T): T {
   try {

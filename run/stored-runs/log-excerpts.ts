@@ -1,8 +1,9 @@
 // Cuts the excerpt of a node's log that the report shows: the lines around the violation, or else the last lines.
 // This file also masks the secrets in stored logs.
 //
-// Log lines need not have timestamps. The runner therefore polls each log while it grows, and stores marks that say up
-// to which byte it had come at which time (`LogMark`). The marks lead from the violation's time to a part of the file.
+// Log lines need not have timestamps. The runner therefore polls each log while it grows, and stores a mark for each
+// new piece: `[endByte, previousPollMs, seenMs]` (`LogMark`). The marks lead from the violation's time to a part of the
+// file.
 import { closeSync, openSync, readSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
@@ -14,10 +15,12 @@ import { maxLineBytes } from "../read-lines.js";
 import { markSchema, timeOfLine } from "./node-logs.js";
 import { readJsonLines, storedNodes, type RunDirectory } from "./results-folder.js";
 
+/** How many lines an excerpt shows before and after the violation. */
 const linesBefore = 40;
 const linesAfter = 20;
 /** At most this much of a log is read, around the time of the violation. */
 const windowBytes = 16 * 2 ** 20;
+/** A log is masked in pieces of this size. */
 const maskedPieceBytes = 2 ** 20;
 
 /** A restart of a node: the size of its log in bytes at that moment, and the Unix time in milliseconds. */
@@ -34,7 +37,9 @@ export interface ExcerptInput {
   readonly zeroMs: number | null;
   /** The time of the violation on the run's clock, or null to take the end of the log. */
   readonly causeNs: number | null;
-  /** Shows only what the node logged between the two restarts around the violation. Default: false. */
+  /**
+   * Shows only what one process of the node logged: the part between the restarts around the violation. Default: false.
+   */
   readonly isOneLife?: boolean;
 }
 
@@ -46,12 +51,14 @@ export function logExcerpt({ folder, node, zeroMs, causeNs, isOneLife = false }:
 
   const marks = readJsonLines(join(folder, logTimesFile), markSchema) as readonly LogMark[];
   const causeMs = zeroMs === null || causeNs === null ? Infinity : zeroMs + causeNs / 1e6;
+  // The end of the first piece of the log that the runner saw at or after the violation.
   const causeByte = marks.find(([, , seenMs]) => seenMs >= causeMs)?.[0] ?? size;
 
   const restarts = isOneLife ? (readJsonLines(join(folder, logRestartsFile), restartSchema) as readonly Restart[]) : [];
   const firstByte = restarts.findLast(([, atMs]) => atMs <= causeMs)?.[0] ?? 0;
   const endByte = Math.min(size, restarts.find(([, atMs]) => atMs > causeMs)?.[0] ?? size);
 
+  // Read a window around that byte. If less than half a window follows it, the window begins earlier.
   const fromByte = Math.max(firstByte, Math.min(endByte, causeByte + windowBytes / 2) - windowBytes);
   const text = readRange(file, fromByte, Math.max(0, Math.min(endByte - fromByte, windowBytes))).trimEnd();
   if (text === "") return null;
@@ -71,8 +78,8 @@ export function logExcerpt({ folder, node, zeroMs, causeNs, isOneLife = false }:
 }
 
 /**
- * Masks the secrets in a run's logs. This happens at the end of the run, because a process that builds a report later
- * does not know the secrets. Each line keeps its offset, so the marks stay true.
+ * Masks the secrets in a run's logs. This must happen at the end of the run, because a process that builds a report
+ * later does not know the secrets. A mask is as long as its secret, so the byte offsets in the marks stay true.
  */
 export function maskLogs(directory: RunDirectory): void {
   if (hiddenValues().length === 0) return;
@@ -93,8 +100,10 @@ function maskLog(file: string): void {
       const length = readSync(descriptor, buffer, 0, buffer.length, offset);
       if (length === 0) break;
 
-      // A full buffer ends at its last line break, if it has one. Latin-1 keeps one character for each byte.
-      const end = length < buffer.length ? length : buffer.lastIndexOf("\n") + 1 || length;
+      // A secret must not be split between two pieces, so a full buffer is cut at its last line break, if it has one.
+      const endOfLastLine = buffer.lastIndexOf("\n") + 1;
+      const end = length < buffer.length || endOfLastLine === 0 ? length : endOfLastLine;
+      // Latin-1 maps each byte to one character and back, so all other bytes are written back unchanged.
       const text = buffer.toString("latin1", 0, end);
       const maskedText = masked(text, true);
       if (maskedText !== text) writeSync(descriptor, maskedText, offset, "latin1");
@@ -125,7 +134,7 @@ function timesOf(lines: readonly string[], fromByte: number, marks: readonly Log
   return lines.map((line) => {
     endByte += Buffer.byteLength(line) + 1;
     while ((marks[markIndex]?.[0] ?? Infinity) < endByte) markIndex++;
-    // Lines without a mark were written after the runner's last poll.
+    // A line without a mark was written after the runner's last poll. It gets a mark that begins there and has no end.
     const mark = marks[markIndex] ?? ([Infinity, lastSeenMs, Infinity] as const);
     lastNs = Math.max(lastNs, Math.round((timeOfLine(line, mark).atMs - zeroMs) * 1e6));
     return lastNs;

@@ -2,8 +2,9 @@
 // streamed, so only the requested window of time is ever in memory.
 //
 // A log line gets its time from a mark (`LogMark`). While a node runs, the runner polls its log, and stores for each
-// new piece the byte at which it ends, the time of the previous poll, and the time of this one. A line was written
-// between those two times. If it has a timestamp of its own that lies between them, that more exact time is used.
+// new piece `[endByte, previousPollMs, seenMs]`: where it ends, and the Unix times of the previous poll and of this
+// one. A line was written between those two times. If it has a timestamp of its own that lies between them, that is
+// used.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
@@ -50,7 +51,7 @@ export const markSchema = v.tuple([v.number(), v.number(), v.number()]);
 const clockSchema = v.object({ clock_zero_unix_ms: v.nullish(v.number()) });
 const eventSchema = v.object({ type: v.string() });
 
-/** Unix time in ms of the run clock's zero. Throws UsageError if the run did not store it. */
+/** The Unix time in milliseconds at which the run's clock was 0. Throws UsageError if the run did not store it. */
 function clockZeroOf(directory: RunDirectory): number {
   if (!existsSync(directory.environmentFile)) throw new UsageError(`${directory.path} has no environment.json`);
   const environment = readStored(directory.environmentFile, clockSchema) as Partial<Environment>;
@@ -117,16 +118,18 @@ export async function* linesOf(
     let mark: LogMark = [0, -Infinity, -Infinity];
     let skippedBytes = 0;
     for (let next = await marks.next(); next.done !== true; next = await marks.next()) {
-      [skippedBytes] = mark;
+      const [endByte] = mark;
+      skippedBytes = endByte;
       mark = next.value;
-      if (mark[2] >= fromMs) break;
+      const [, , seenMs] = mark;
+      if (seenMs >= fromMs) break;
     }
 
     let lastNs = -Infinity;
     for await (const line of readLines(log, await lineStart(log, skippedBytes))) {
       while (line.endByte > mark[0]) {
         const next = await marks.next();
-        // Lines without a mark were written after the runner's last poll.
+        // A line without a mark was written after the runner's last poll. It gets a mark from then on, without an end.
         mark = next.done === true ? [Infinity, mark[2], Infinity] : next.value;
       }
 
@@ -142,7 +145,10 @@ export async function* linesOf(
   }
 }
 
-/** A line's own timestamp if it is plausible, else the time when the runner saw the line. */
+/**
+ * The Unix time of a line: its own timestamp if that lies within the times of its mark, and otherwise the time at which
+ * the runner saw it. A line that the runner never saw gets the time of the last poll.
+ */
 export function timeOfLine(text: string, [, sinceMs, seenMs]: LogMark): Pick<LogLine, "clock"> & { atMs: number } {
   const stampMs = timestampMsOf(text);
   if (stampMs !== null && stampMs >= sinceMs - slackMs && stampMs <= seenMs + slackMs)
@@ -164,6 +170,7 @@ export function timestampMsOf(text: string): number | null {
   return Number.isNaN(ms) ? null : ms;
 }
 
+/** Streams the history's events that fit the query: faults, events of nodes and of the runner, and perhaps errors. */
 async function* eventsOf(directory: RunDirectory, query: LogQuery): AsyncGenerator<LogEvent> {
   for await (const event of streamJsonLines<HistoryEvent>(directory.historyFile)) {
     if (event.type === "header") continue;

@@ -77,7 +77,7 @@ export function timeOfStamp(name: string): number | null {
   return iso === name || Number.isNaN(ms) ? null : ms;
 }
 
-/** Like `mkdir -p`. Recursive `mkdirSync` hangs below folders such as /proc. */
+/** Like `mkdir -p`. It does not use the `recursive` option of `mkdirSync`, which hangs below folders such as /proc. */
 export function makeFolder(path: string): void {
   if (existsSync(path)) return;
   makeFolder(dirname(path));
@@ -96,6 +96,7 @@ export function makeResultsFolder(path: string): void {
     accessSync(`${path}/.`, constants.W_OK);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
+    // A full disk or an exceeded quota is no mistake of the user's, so it does not become a UsageError.
     if (code === "ENOSPC" || code === "EDQUOT") throw error;
     throw new UsageError(
       `the results folder cannot be written: ${messageOf(error)}`,
@@ -132,7 +133,8 @@ function pointLatestAt(resultsFolder: string, path: string): void {
   const link = join(resultsFolder, "latest");
   try {
     if (process.platform === "win32") {
-      // There a symlink needs a privilege, and no rename replaces a link to a folder.
+      // On Windows a symlink needs a privilege, so a junction is used. A rename cannot replace it, so it is removed
+      // first.
       if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true) unlinkSync(link);
       return symlinkSync(path, link, "junction");
     }
@@ -179,8 +181,8 @@ export function storedNodes({ path }: RunDirectory): readonly NodeName[] {
 }
 
 /**
- * Removes the nodes' data from a run's folder, except what holds the files to keep. A valid run needs no evidence
- * on disk, and three idle members of etcd alone take 370 MB.
+ * Removes the nodes' data from a run's folder, to save space: three idle members of etcd alone take 370 MB.
+ * `filesToKeep` are paths within a node's data folder, and "." keeps everything.
  */
 export async function trimData(runFolder: string, filesToKeep: readonly string[]): Promise<void> {
   // Data is removed by top-level entry, so a file to keep also keeps the whole entry that contains it.
@@ -193,6 +195,6 @@ export async function trimData(runFolder: string, filesToKeep: readonly string[]
       .filter((name) => !keptEntries.has(name))
       .map((name) => join(folder, name)),
   );
-  // A file that cannot be removed only costs space, so it must not cost the verdict.
+  // Errors are ignored. A file that cannot be removed only costs space, and must not make the run fail.
   await Promise.allSettled(paths.map((path) => rm(path, { recursive: true })));
 }

@@ -32,6 +32,7 @@ export const planSchema = v.object({
 
 export const validitySchema = v.union([v.boolean(), v.literal("unknown")]);
 
+/** The measures of test strength in a verdict, such as the number of confirmed faults, each with its required bound. */
 const measuresSchema = v.array(
   v.looseObject({
     value: v.nullable(number),
@@ -40,7 +41,10 @@ const measuresSchema = v.array(
   }),
 );
 
-/** Accepts a verdict or a run's JSON output whose measures of test strength this version of Minos can describe. */
+/**
+ * Accepts a verdict, or a run's JSON output, only if this version of Minos knows all its measures of test strength.
+ * Otherwise a later attempt to describe one would throw.
+ */
 export const withKnownMeasures = v.custom((document) => {
   try {
     const measures = strengthOf(document as object);
@@ -51,6 +55,7 @@ export const withKnownMeasures = v.custom((document) => {
   }
 });
 
+/** The result for one key. Its linearization lists the indexes of its operations in a legal order. */
 const keySchema = v.object({ linearization: v.nullable(v.array(number)) });
 const verdictFields = {
   valid: validitySchema,
@@ -75,12 +80,15 @@ export const readStoredPlan = ({ planFile }: RunDirectory): Plan =>
   readStored(planFile, planSchema, planVersion) as Plan;
 
 /**
- * The verdict of a larger run is stored without its linearizations. They take up to 9 bytes for each operation, and the
- * file must stay below `maxBytesOf.document` to be read again.
+ * The verdict of a run with more operations is stored without its linearizations. They take up to 9 bytes for each
+ * operation, and the file must stay below `maxBytesOf.document` to be read again.
  */
 const maxOperationsWithLinearizations = 10_000_000;
 
-/** Writes `verdict.json` with the hash of the history. The history is synced first, so a power cut cannot part them. */
+/**
+ * Writes `verdict.json` with the hash of the history. The history is synced first, so that a power cut cannot leave
+ * a verdict without the history that it is about.
+ */
 export function storeVerdict(
   { historyFile, verdictFile }: RunDirectory,
   verdict: Verdict,
@@ -100,9 +108,8 @@ export function storeVerdict(
     return mark;
   };
 
-  const pieces = `${JSON.stringify({ ...maskedValue(verdict), historySha256 }, replaceLinearization, 2)}\n`.split(
-    `"${mark}"`,
-  );
+  const json = JSON.stringify({ ...maskedValue(verdict), historySha256 }, replaceLinearization, 2);
+  const pieces = `${json}\n`.split(`"${mark}"`);
   writeAtomically(verdictFile, interleave(pieces, linearizations));
 }
 
@@ -125,12 +132,14 @@ export function readStoredVerdict({ historyFile, verdictFile }: RunDirectory): V
   return verdict;
 }
 
-/** A run with a plan but neither verdict nor damage is under way, or was killed. */
+/**
+ * A run's plan and verdict, or why one cannot be read. With neither verdict nor damage, it is under way or was killed.
+ */
 export type RunFiles =
   | { readonly plan: Plan; readonly verdict: Verdict | null; readonly damage: null }
   | { readonly plan: Plan | null; readonly verdict: null; readonly damage: DamagedFile };
 
-/** Reads a run's plan and verdict for a listing. Damage is returned; only a failure of the process itself is thrown. */
+/** Reads a run's plan and verdict for a listing. It returns damage, and throws only other errors, such as EMFILE. */
 export function readRunFiles(directory: RunDirectory): RunFiles {
   const plan = orDamage(() => readStoredPlan(directory));
   if (plan instanceof DamagedFile) return { plan: null, verdict: null, damage: plan };

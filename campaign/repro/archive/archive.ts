@@ -1,8 +1,9 @@
 // Collects the files with which someone else can repeat a run in an empty folder, for a bug report.
 //
-// The archive holds the plan, and every file that the plan's commands and its source lead to (`inputs.ts`). The files
-// keep their positions relative to each other, so that relative paths between them still work. Each secret that is
-// found is replaced by a stand-in: a harmless value that is the same wherever the secret appears.
+// The archive holds the plan, the files that the plan names (such as a compose file or a client's script), and the
+// files that these name in turn (`inputs.ts`). The files keep their positions relative to each other, so that relative
+// paths between them still work. Each secret that is found is replaced by a stand-in: a harmless value that is the same
+// wherever the secret appears.
 import { isUtf8 } from "node:buffer";
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
@@ -39,7 +40,7 @@ export interface Archive {
 
 /** Matches each word of a text that could be a path. */
 const pathLikeWord = /[\w.@+/-]+/g;
-/** Matches the folders of the operating system, and the interpreters of Python, Java and Node.js. */
+/** Matches paths below /usr/bin, /dev and /etc, and the interpreters of Python, Java and Node.js. */
 const systemPath = /^\/(?:usr\/bin|dev|etc)\/|\/bin\/(?:python|java$|node$)/;
 
 const changedMsOf = (path: string): number | undefined => statSync(path, { throwIfNoEntry: false })?.mtimeMs;
@@ -59,12 +60,14 @@ function pathsIn(command: string): readonly string[] {
 }
 
 /**
- * The text of a plan's file, in which `absolutePaths` are relative and each masked secret has become a stand-in.
- * Throws UsageError if this machine does not know the value behind a masked secret.
+ * The text of a plan's file, fit for another machine. Each of `absolutePaths` becomes relative. A stored plan has
+ * placeholders for its secrets, which only this machine can resolve, and each of those becomes a stand-in.
+ * Throws UsageError if this machine does not know the value behind a placeholder.
  */
 function portablePlanText(planFile: object, absolutePaths: readonly string[]): string {
   const text = JSON.stringify(planFile, null, 2).replaceAll(placeholder, (name) => {
     const secret = unmasked(name, "the option with");
+    // Register the secret, and any password inside it, so that they also get stand-ins in the other files.
     hide(secret, "");
     hideCredentials(secret);
     return withStandIns(standInOf(secret)).text;
@@ -92,13 +95,14 @@ export async function archiveOf(
 
   const namedPaths = [...commands.flatMap(pathsIn), ...paths.map((path) => resolve(path))];
   const inputs = readInputs(namedPaths, writable, resultFile, !plan);
+  // `variables` has the environment variables that the system needs, as lines to append to files such as `.env`.
   for (const [path, assignments] of Object.entries(variables)) {
     if (assignments === "") continue;
     const existing = String(inputs.get(path)?.content ?? "");
     inputs.set(path, { content: `${existing}\n${assignments}\n`, mode: 0o644 });
   }
 
-  // All secrets must be known before any file is written, because one file may repeat the secret of another.
+  // Register the secrets of all files before any file is packed, because one file may repeat the secret of another.
   for (const [path, { content }] of inputs) {
     if (typeof content === "string") hideInFile(content, !plan || !isConfiguration(path));
   }
@@ -107,6 +111,7 @@ export async function archiveOf(
     inputs.set(resolve(archivedPlan), { content, mode: 0o644 });
   }
 
+  // The root of the archive is the nearest folder, from the working directory upwards, that contains all inputs.
   const holdsAll = (folder: string) => [...inputs.keys()].every((path) => !relative(folder, path).startsWith(".."));
   const root = [...upwards(process.cwd())].find(holdsAll) ?? sep;
   const runBeganMs = (plan && changedMsOf(join(dirname(resultFile), "plan.json"))) ?? Infinity;
@@ -128,7 +133,10 @@ export async function archiveOf(
 const isSettingsFile = ({ path, content }: ArchiveEntry): boolean =>
   content !== null && isUtf8(content) && isConfiguration(path) && !path.endsWith(archivedPlan);
 
-/** Turns the inputs into entries below `root`, with stand-ins for their secrets, and describes each in a line. */
+/**
+ * Turns the inputs into entries below `root`, with stand-ins for their secrets, and describes each in a line.
+ * The line warns of a file that was changed after the Unix time `runBeganMs`.
+ */
 function packInputs(
   inputs: ReadonlyMap<string, Input>,
   root: string,

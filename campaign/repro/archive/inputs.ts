@@ -17,8 +17,9 @@ export interface Input {
   readonly leftOut?: string;
 }
 
+/** A folder with more files than this is packed empty. */
 const maxFilesInFolder = 200;
-/** GitHub takes attachments of up to 25 MB. */
+/** A larger file is left out, because GitHub takes attachments of only up to 25 MB. */
 const maxFileBytes = 20 * 2 ** 20;
 
 /** Matches hidden files other than `.dockerignore`, and the folders of installed packages and of build output. */
@@ -37,8 +38,8 @@ const isText = (content: Buffer): boolean => isUtf8(content) && !content.include
 const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
 
 /**
- * Whether a file may hold settings, and so passwords. A manifest does not count: like a password file, it may consist
- * of a single word, but that word is the name of a package.
+ * Whether a file may hold settings, and so passwords. Such a file is searched for secrets more eagerly than code: if it
+ * has only a single word, that may be a password. A manifest is exempt, because its single word names a package.
  */
 export const isConfiguration = (path: string): boolean =>
   !isCode(path) && ![...manifests, ".dockerignore"].includes(basename(path));
@@ -94,7 +95,8 @@ export function readInputs(
     const files = filesBelow(path);
     if (files.length > maxFilesInFolder) return { mode: 0o777, leftOut: `it has ${files.length} files` };
 
-    // Binary files are not packed, and a database that finds only the rest of its files may not start.
+    // Binary files are not packed, and a database that finds only its text files may refuse to start. So a data folder
+    // is packed empty.
     const holdsData = writable.includes(path) && files.some((file) => !isText(readFileSync(file)));
     if (holdsData) return { mode: 0o777, leftOut: "it holds data" };
     for (const file of files) queue.add(file);
@@ -110,6 +112,7 @@ export function readInputs(
     const content = readFileSync(path);
     const isExecutable = (stats.mode & 0o111) !== 0;
     const mode = isExecutable ? 0o755 : 0o644;
+    // Compiled programs are packed although they are binary. An executable of Linux has "ELF" after its first byte.
     const isProgram = content.toString("latin1", 1, 4) === "ELF" || /\.(?:jar|class|wasm)$/.test(path);
     if (isProgram || (isHistory && (isLarge || !isText(content)))) return { content, mode };
     if (!isText(content)) return { leftOut: "it is not text, and may be a key" };

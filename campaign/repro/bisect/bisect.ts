@@ -34,9 +34,11 @@ export interface BisectInput {
   readonly commits: readonly Commit[];
   /** The plan of the failed run, and the signature by which its failure is recognised. */
   readonly repro: Repro;
+  /** Builds a commit, and gives access to runs on it. */
   readonly atCommit: AtCommit;
   /** Simulated runs are cheap and repeat exactly, unlike real ones. */
   readonly isSimulated: boolean;
+  /** The runs use this seed and later ones. */
   readonly firstSeed: number;
   /** The time for the whole search. No run starts after it. */
   readonly budgetMs: number;
@@ -47,7 +49,8 @@ export interface BisectInput {
 }
 
 /**
- * Runs the plan with each seed on the system of one commit. The seed `null` asks for the recorded run itself.
+ * Runs the plan with each seed on the system of one commit. The seed `null` asks for the recorded run: the very plan
+ * that failed and started the search.
  * Throws Untestable if the commit cannot run the plan.
  */
 export type CommitRunner = Runner<Plan, Result & { readonly summary: string }, number | null>;
@@ -62,10 +65,11 @@ export interface BisectProgress {
   readonly commit: Commit;
   /** `measuring` estimates the failure's rate on a bad commit; `deciding` finds out whether a commit is good or bad. */
   readonly stage: "building" | "measuring" | "deciding";
+  /** The results of the runs on this commit so far. */
   readonly tally: Tally;
-  /** Clean runs that make it good; null while the rate is measured. */
+  /** How many clean runs make the commit good. Null unless the stage is `deciding`. */
   readonly needed: number | null;
-  /** Number of remaining suspects. */
+  /** How many commits may still be the first bad one. */
   readonly left: number;
 }
 
@@ -91,15 +95,16 @@ export type BisectOutcome =
   | { readonly kind: "cannot narrow"; readonly commits: readonly Commit[]; readonly confidence: number }
   /** The user's good commit is not good, the bad one is not bad, or one of them cannot be tested. */
   | { readonly kind: "not as said"; readonly why: string }
-  /** `commits`: the remaining suspects. */
+  /** The search ended early. `commits` may still be the first bad one. */
   | { readonly kind: "stopped"; readonly by: "budget" | "interrupt"; readonly commits: readonly Commit[] };
 
 export interface BisectReport {
   readonly outcome: BisectOutcome;
+  /** Which violations counted as the failure. */
   readonly signature: Signature;
-  /** The failure's rate on the bad commit, measured with fresh seeds. */
+  /** The failure's rate on the user's bad commit, with its 95 % interval. Null if it could not be measured. */
   readonly rate: (Rate & Interval) | null;
-  /** Clean runs that make a commit good; null when it was never known. */
+  /** How many clean runs make a commit good. Null if the failure was never reproduced with a new seed. */
   readonly needed: number | null;
   /** The commits that were visited, in the order of their first visits. */
   readonly tried: readonly CommitEntry[];
@@ -109,38 +114,44 @@ export interface BisectReport {
   readonly elapsedMs: number;
 }
 
-/** Allowed probability that a measured rate is really below its lower bound. */
+// The error probability of 1 % is divided: 0.2 % for each of two measured rates, and 0.6 % for the good commits.
+
+/** The allowed probability that a true rate is below the lower bound that was measured for it. */
 const errorChanceOfRate = 0.002;
-/** Allowed probability that any commit is wrongly called good. */
+/** The allowed probability that any commit is wrongly called good. */
 const errorChanceOfGood = 0.006;
 /**
  * A commit is called good with only this share of the allowed error probability, and so gets a few more clean runs.
  * That spares it a second visit if a rate that is measured later is slightly lower.
  */
 const firstDecisionShare = 0.5;
-/** Failures needed to estimate a rate. Real runs are slow, so fewer must do. */
+/** The measurement of a rate ends after this many failures. Real runs are slow, so they get by with fewer. */
 const enoughFailures = { simulation: 20, real: 12 };
-/** Share of the budget for measuring one rate. */
+/** The measurement of a rate also ends when it has used this share of the time budget. */
 const measuringShare = 0.2;
-/** Distance between the seeds that measure rates and the seeds that judge commits. */
+/** The seeds that decide about commits begin this far after those that measure rates, so that they do not overlap. */
 const seedsApart = 2 ** 24;
-/** Inconclusive runs after which a commit counts as untestable. */
+/**
+ * A run is inconclusive if it has no verdict, or shows another failure. From this many on, a commit counts as
+ * untestable, unless it has enough conclusive runs too (see `isHopeless`).
+ */
 const maxInconclusiveRuns = { simulation: 40, real: 5 };
 
+/** Runs the search. It resolves with a report even if the budget or the signal ends it early. */
 export function bisect(input: BisectInput): Promise<BisectReport> {
   return new Bisection(input).perform();
 }
 
 /** A commit of the search, with the results of its runs. */
 class Suspect implements CommitEntry {
-  /** Keyed by seed, because a repeated seed gives the same result. */
+  /** The latest result of each seed. The tally counts a seed only once, because its repeats are not independent. */
   readonly #results = new Map<number | null, SeedResult>();
   tally = noRuns;
   recorded: boolean | null = null;
   state: CommitState = "open";
   reason: string | null = null;
   tookMs = 0;
-  /** The failure's rate, measured with separate seeds; null: not measured. */
+  /** The failure's rate in the runs that `#measure` has made on this commit, or null if it has made none. */
   measured: Rate | null = null;
 
   constructor(readonly commit: Commit) {}
@@ -149,6 +160,7 @@ class Suspect implements CommitEntry {
     return [...this.#results.values()];
   }
 
+  /** Whether this seed has been run on the commit. */
   has(seed: number): boolean {
     return this.#results.has(seed);
   }
@@ -172,6 +184,7 @@ class Suspect implements CommitEntry {
   }
 }
 
+/** Leaves the search when the budget has ended. */
 class OutOfTime extends Error {}
 
 /** The runs of one visit to a commit. The fields mean the same as in `RepeatOptions`. */
@@ -190,7 +203,7 @@ class Bisection {
   readonly #suspects: readonly Suspect[];
   #signature: Signature;
   readonly #tried = new Set<Suspect>();
-  /** Lower bounds of the rates that were measured. */
+  /** The lower bound of each rate that was measured. The smallest decides how many clean runs a good commit needs. */
   readonly #rateBounds: number[] = [];
   /** Seeds that reproduced the failure on some commit. Other commits try them first. */
   readonly #failingSeeds: number[] = [];
@@ -264,7 +277,8 @@ class Bisection {
       const range = rangeOf(this.#states());
       const lastGood = this.#suspectAt(range.good);
       const firstBad = this.#suspectAt(range.bad);
-      // The failure may be rarer here than on the user's bad commit. Clean runs then prove less.
+      // The failure may be rarer on the first bad commit than on the user's bad one. The clean runs of the last good
+      // commit would then prove too little. So measure the rate here, and make more runs there if it calls for them.
       if (!firstBad.measured) await this.#measure(firstBad);
       if (lastGood.tally.clean < this.#cleanRunsNeeded()) {
         await this.#decide(lastGood);
@@ -291,6 +305,7 @@ class Bisection {
     const results: SeedResult[] = [];
     const isTestable = await this.#repeatAt(suspect, "measuring", {
       seeds: seedsFrom(firstSeed),
+      // Even if the time is short, make at least one run.
       until: (tally) =>
         tally.reproduced >= this.#enoughFailures ||
         isHopeless(tally, this.#maxInconclusiveRuns) ||
@@ -305,11 +320,12 @@ class Bisection {
     suspect.measured = rate;
     if (rate.reproduced > 0) this.#rateBounds.push(rateLowerBound(rate, errorChanceOfRate));
     const failures = results.filter((result) => reproductionIn(result, this.#signature));
-    this.#failingSeeds.unshift(...failures.flatMap(({ seed }) => seed ?? []));
+    const failingSeeds = failures.map(({ seed }) => seed).filter((seed) => seed !== null);
+    this.#failingSeeds.unshift(...failingSeeds);
     this.input.onDecided(suspect);
   }
 
-  /** Runs seeds until one reproduces the failure, or enough were clean. */
+  /** Decides whether a commit is good or bad: runs seeds until one reproduces the failure, or enough were clean. */
   async #decide(suspect: Suspect): Promise<void> {
     const fresh = seedsFrom(this.input.firstSeed + seedsApart);
     const untried = function* (...lists: Iterable<number>[]) {
@@ -340,7 +356,7 @@ class Bisection {
     suspect.reason = `${other} runs showed another failure and ${unknown} gave no verdict, as: ${example}`;
   }
 
-  /** Runs seeds on a commit. Reports it and returns false if it cannot be built or run. */
+  /** Builds a commit, and runs seeds on it. If it cannot be built or run, marks it as untestable and returns false. */
   async #repeatAt(suspect: Suspect, stage: "measuring" | "deciding", attempt: Attempt): Promise<boolean> {
     const { atCommit, repro, isSimulated, budgetMs } = this.input;
     const beganMs = performance.now();
@@ -348,6 +364,7 @@ class Bisection {
     this.#reportProgress(suspect, "building");
 
     const seeds = function* () {
+      // A simulation repeats exactly, so the recorded run is the most likely to fail. Try it first, once per commit.
       if (isSimulated && suspect.recorded === null) yield null;
       yield* attempt.seeds;
     };
@@ -375,7 +392,8 @@ class Bisection {
     }
     suspect.tookMs += performance.now() - beganMs;
 
-    // A regression's signature has only classes. The first reproductions narrow it to their fingerprints.
+    // A signature may name only classes of violations, which another bug could show too. So narrow it to the
+    // fingerprints of the first reproductions, as soon as there are any.
     if (this.#signature.fingerprints === undefined) {
       this.#signature = withFingerprints(this.#signature, suspect.results);
       suspect.countAgain(this.#signature);
@@ -386,7 +404,10 @@ class Bisection {
     return false;
   }
 
-  /** Clean runs that make a commit good. All decisions share the error probability. */
+  /**
+   * How many clean runs make a commit good. `errorChanceOfGood` is divided among all commits that may be called good,
+   * and this decision uses `share` of its part.
+   */
   #cleanRunsNeeded(share = 1): number {
     return cleanRunsNeeded(Math.min(...this.#rateBounds), (share * errorChanceOfGood) / this.#maxGoodDecisions());
   }
@@ -397,7 +418,7 @@ class Bisection {
     return Math.ceil(Math.log2(Math.max(2, this.#suspects.length))) + 1 + skipped;
   }
 
-  /** The answer is wrong only if a commit was clean by chance, or a rate is below its bound. */
+  /** The probability that the answer is right. It is wrong if a bad commit was clean by chance, or a bound is wrong. */
   #confidenceIn(lastGood: Suspect): number {
     const missed = chanceOfMissing(Math.min(...this.#rateBounds), lastGood.tally.clean);
     return 1 - this.#rateBounds.length * errorChanceOfRate - this.#maxGoodDecisions() * missed;

@@ -1,6 +1,6 @@
 // Gives a bisection its runners: for each commit, a function that runs the failed plan with many seeds on the system
-// as it was at that commit. The store and modules run in threads; a compose file or a client's command runs in a
-// process.
+// as it was at that commit. The included store, and a system that a module describes, run in worker threads. A compose
+// file or a client's command needs the commit's files as its working directory, and so runs in a process.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -46,8 +46,10 @@ export const commitRunners =
       input.signal.throwIfAborted();
     });
 
+/** Runs seeds in worker threads, which load the commit's build. */
 const threadRunner = (built: Build, { threads, signal }: RunnersInput): CommitRunner =>
   async function* (plan, seeds) {
+    // The failed run may have had a deliberate bug (a mutant). Leave it out, because the commit itself is under test.
     const build = { ...built, settings: withKnownBad(plan, null).settings };
     const planOf = await loadBuild(build, plan.on)
       .then((system) => planFactoryFor(plan, system))
@@ -57,7 +59,7 @@ const threadRunner = (built: Build, { threads, signal }: RunnersInput): CommitRu
     const requests = function* () {
       for (const seed of seeds) yield { seed, plan: planOf(seed), build };
     };
-    // Real clusters would disturb each other.
+    // Real clusters would slow each other down, so they run one at a time.
     const limits = isSimulated(plan)
       ? { workers: threads, hangMs: simulatedLimitMs }
       : { workers: 1, hangMs: plan.time_limit_ms + realGraceMs };
@@ -68,8 +70,8 @@ const threadRunner = (built: Build, { threads, signal }: RunnersInput): CommitRu
   };
 
 /**
- * The paths of a compose file or a client's command start at the working directory, and threads share ours.
- * So each run is a process in the commit's checkout. Each seed keeps the recorded schedule of faults.
+ * Runs each seed as a process in the commit's checkout. The paths in a compose file or in a client's command start at
+ * the working directory, which a thread cannot change. All seeds get the recorded schedule of faults.
  */
 const checkoutRunner = ({ cwd, paths }: Checkout, { executable, signal }: RunnersInput): CommitRunner =>
   async function* (plan, seeds) {
@@ -99,10 +101,9 @@ const checkoutRunner = ({ cwd, paths }: Checkout, { executable, signal }: Runner
 const lenientRequirements: Plan["requirements"] = { ...noRequirements, max_runner_lag_ms: 600_000 };
 
 /**
- * Returns a function that gives the plan for a seed on this system, or the recorded plan for `null`. No plan has a
- * mutant.
- * Whatever the recorded seed had decided is drawn anew, and whatever the user had specified is kept.
- * Rejects if the system cannot run the plan.
+ * Returns a function that gives the plan for a seed on this system, or the recorded plan for `null`. Whatever the
+ * recorded seed had decided is drawn anew, and whatever the user had specified is kept. A deliberate bug (a mutant) is
+ * removed from all plans. Rejects if the system cannot run the plan.
  */
 export async function planFactoryFor(plan: Plan, system: System): Promise<(seed: number | null) => Plan> {
   const problem = system.refuses(plan.nodes, plan.replication);
@@ -112,7 +113,8 @@ export async function planFactoryFor(plan: Plan, system: System): Promise<(seed:
   const deterministic = isSimulated(plan) ? await deterministicOf(system) : null;
 
   if (deterministic !== null && plan.nemesis.name === huntNemesisName && plan.rate_per_s !== "max") {
-    // A replay file was shrunk, so other seeds use full hunt plans again.
+    // The plan comes from a hunt, and was probably shrunk until it fails only with its own seed. So other seeds draw
+    // whole plans, as the hunt did.
     const timeLimitMs = Math.max(defaultLoad.timeLimitMs, plan.time_limit_ms);
     const base = { system, deterministic, timeLimitMs, ratePerS: plan.rate_per_s, ...loadOf(plan) };
     return (seed) => (seed === null ? recordedPlan : huntPlan(seed, base));

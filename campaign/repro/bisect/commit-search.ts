@@ -25,7 +25,8 @@ export function nextSuspect(states: readonly CommitState[]): number | null {
   const farthest = nearestFirst.at(-1);
   if (farthest === undefined) return null;
 
-  // Broken commits are usually adjacent, so each skip doubles the distance from the middle.
+  // The neighbours of an untestable commit are often untestable too. So each one that was found doubles the distance
+  // that the next try keeps from the middle.
   const skipped = between.filter((index) => states[index] === "untestable").length;
   const minDistance = skipped === 0 ? 0 : 2 ** (skipped - 1);
   return nearestFirst.find((index) => distanceOf(index) >= minDistance) ?? farthest;

@@ -1,4 +1,5 @@
-// Evaluates the runs that a bisection has made on one commit.
+// Evaluates the runs that a bisection has made on one commit. A signature (`../signature.ts`) says which violations are
+// the failure that is looked for. The recorded run is the failed run from which the bisection started.
 import { inconclusiveRuns, noRuns, rateOf, reproductionIn, withRun, type Result, type Tally } from "../repeat.js";
 import { matches, type Signature } from "../signature.js";
 
@@ -8,11 +9,13 @@ export interface SeedResult extends Result {
   readonly summary: string;
 }
 
+/** Counts the results by how they ended. The recorded run is not counted. */
 export const tallyOf = (results: readonly SeedResult[], signature: Signature): Tally =>
   results.reduce((tally, result) => withRun(tally, result.seed, result, signature), noRuns);
 
 /**
- * Whether more runs would not help: at least `minInconclusive` were inconclusive, and over ten for each conclusive one.
+ * Whether more runs would not help. That is so if at least `minInconclusive` runs had no verdict or another failure,
+ * and these are more than ten times as many as the runs that were clean or reproduced the failure.
  */
 export function isHopeless(tally: Tally, minInconclusive: number): boolean {
   const inconclusive = inconclusiveRuns(tally);
@@ -29,7 +32,8 @@ export function withFingerprints(signature: Signature, results: readonly SeedRes
 
   const narrowedTo = ({ violations = [] }: SeedResult): Signature => {
     const matching = violations.filter((violation) => matches(signature, violation));
-    return { ...signature, fingerprints: [...new Set(matching.flatMap(({ fingerprint }) => fingerprint ?? []))] };
+    const fingerprints = matching.map(({ fingerprint }) => fingerprint).filter((text) => text !== undefined);
+    return { ...signature, fingerprints: [...new Set(fingerprints)] };
   };
 
   const candidates = results

@@ -16,14 +16,14 @@ export interface Commit {
 /** Makes git print a commit as one line: hash, author, date and subject, separated by NUL. */
 const commitFormat = "--format=%H%x00%an%x00%aI%x00%s";
 const maxCommits = 100_000;
-/** Enough for a large tree on a slow disk. */
+/** The time limit of one git command. It is enough to export a large tree to a slow disk. */
 const gitTimeoutMs = 120_000;
 
 export class Repository {
   private constructor(
     /** The top of the working copy. */
     readonly root: string,
-    /** The folder that the user named. The store's sources are below it. */
+    /** The folder that the user named: `root`, or a folder below it. Relative paths of the system start here. */
     readonly folder: string,
     private readonly signal: AbortSignal | undefined,
   ) {}
@@ -96,7 +96,7 @@ export class Repository {
   /** Writes a commit's files into `target`: all of them, or only those of a subfolder of `this.folder`. */
   async checkOut(commit: Commit, target: string, subfolder: string | null): Promise<void> {
     mkdirSync(target, { recursive: true });
-    // A separate index leaves the user's index unchanged.
+    // Git exports files by way of an index (its staging area). A temporary one keeps the user's index unchanged.
     const index = `${target}.index`;
     const environment = { GIT_INDEX_FILE: index };
     try {

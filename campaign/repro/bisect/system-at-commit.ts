@@ -30,14 +30,16 @@ export interface SystemAtCommitInput {
   readonly commit: Commit;
   /** The plan of the recorded run. */
   readonly plan: SystemChoice;
-  /** A name, or the path of a module in the working copy. A relative one starts at the repository's `folder`. */
+  /** A system's name, or the path of its module in the working copy. A relative path starts at `repository.folder`. */
   readonly system: string;
   /** A command to run in the commit's files before the module is loaded. */
   readonly prepare: string | null;
   readonly signal: AbortSignal;
 }
 
-/** The store's sources are in the subfolder `store`, or directly here in old commits. */
+/**
+ * The folder with the included store's sources. They are in its subfolder `store`, or in some commits directly in it.
+ */
 const includedSystemsFolder = "system";
 const prepareTimeoutMs = 15 * 60_000;
 /** How many characters of a failed build's output are shown. */
@@ -52,7 +54,8 @@ export async function withSystemAt<T>(
   input: SystemAtCommitInput,
   use: (built: SystemAtCommit) => Promise<T>,
 ): Promise<T> {
-  // A user's module must be below the project to find its packages. The build of the store needs none.
+  // Node.js looks for a module's packages in the folders above it, so a user's system is checked out inside the
+  // project. The included store needs no packages, and goes to a scratch folder.
   const folder = isUsersSystem(input) ? projectFolder("commit") : scratchFolder("commit");
   try {
     return await use(await buildAtCommit(input, folder));
@@ -134,7 +137,7 @@ function pathWithin({ root }: Pick<Repository, "root">, file: string): string {
   return path;
 }
 
-/** Links the working copy's `node_modules` folders, because commits do not contain them. */
+/** Links the `node_modules` of `folder` and its parents from the working copy into `tree`. Commits do not have them. */
 function linkPackages(root: string, tree: string, folder: string): void {
   const parts = folder === "." ? [] : folder.split(sep);
   for (let depth = 0; depth <= parts.length; depth += 1) {

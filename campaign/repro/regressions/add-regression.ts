@@ -1,6 +1,7 @@
 // `minos ci add`: turns a failed run into a regression, after checking that the regression would detect its bug.
 //
-// The kind of the regression (see `regressions.ts`) follows from the run:
+// A known-bad build is a version of the system that still has the bug. The kind of the regression (`regressions.ts`
+// describes them) follows from the run, and from whether there is such a build:
 //
 //   the system is a Maelstrom program                    case
 //   a known-bad build and a measure are given            performance
@@ -31,7 +32,7 @@ import type { MeasureName } from "./measures.js";
 import type { CiContext } from "./cluster-runs.js";
 import { regressionFolder, writeRegression, type RegressionDraft, type RegressionFile } from "./regressions.js";
 import {
-  createCampaignRegression,
+  createRealRegressionWithKnownBad,
   createRepeatsRegression,
   describePinnedFields,
   defaultRepeats,
@@ -43,15 +44,18 @@ export interface AddInput extends CiContext {
   readonly root: string;
   /** A replay file, or a run's folder. */
   readonly from: string;
-  /** The name of the regression's folder. Default: made of the known-bad build or the violation, and the seed. */
+  /** The name of the regression's folder. Default: the known-bad build or the violation's class, and then the seed. */
   readonly name?: string;
   /** A sentence about the bug. Default: the description of the mutant, or of the violation. */
   readonly title?: string;
   /** Makes it a performance regression with this measure. */
   readonly measure?: MeasureName;
-  /** The build that still has the bug: a mutant's id, or the path of a patch or a module. Default: that of the run. */
+  /**
+   * The build that still has the bug: the id of a mutant (a deliberate bug of the included store), or the path of a
+   * patch or of a module. Default: the mutant or the patch with which the run was made, if any.
+   */
   readonly knownBad?: string;
-  /** Without a known-bad build: the most repeats that measure how often the run fails. */
+  /** Without a known-bad build, the run is repeated to measure how often it fails. This limits those repeats. */
   readonly repeats?: number;
   /** Whether a module or patch that the run names may run. Default: false. */
   readonly allowCode?: boolean;
@@ -74,6 +78,7 @@ const slugOf = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9
 export async function addRegression(input: AddInput): Promise<AddedRegression> {
   const repro = readRepro(input.from);
   const plan = repro.replay === undefined ? repro.plan : unpackPlan(repro.replay, processFolder());
+  // A known-bad build that the user names replaces the one in the plan, so that one need not be trusted.
   if (input.allowCode !== true)
     assertNoCode(input.knownBad === undefined ? plan : withKnownBad(plan, null), input.from);
 
@@ -131,14 +136,14 @@ async function createWithKnownBad(repro: StoredRepro, input: MakeInput, knownBad
   const portable = withRelativePaths(plan);
   const measureWithPlanFile = (planFile: string): Promise<RegressionFile> =>
     measure === undefined
-      ? createCampaignRegression(repro, { planFile, knownBad }, input)
+      ? createRealRegressionWithKnownBad(repro, { planFile, knownBad }, input)
       : createPerformanceRegression(from, { plan: portable, planFile, knownBad, measure }, input);
   const { file, run } =
     measure === undefined && isSimulated(plan)
       ? await createScheduleRegression(from, plan, knownBad)
       : { file: await withPlanFile(portable, measureWithPlanFile), run: portable };
 
-  // A patch is copied into the folder. A module stays with its dependencies.
+  // A patch is copied into the regression's folder. A module is only referred to, because it may import other files.
   const patch = isPath(knownBad) && !isModule(knownBad) ? knownBad : undefined;
   const storedAs = patch === undefined ? knownBadFrom(folder, knownBad) : basename(patch);
   const title = descriptionOf(knownBad) ?? file.title;
@@ -146,7 +151,7 @@ async function createWithKnownBad(repro: StoredRepro, input: MakeInput, knownBad
   return { file: { ...file, ...named }, run, patch };
 }
 
-/** How a regression in `folder` names a mutant or a module. */
+/** The value of `known_bad` for a regression in `folder`: a mutant's id as it is, or a module's path from there. */
 const knownBadFrom = (folder: string, knownBad: string): string =>
   isPath(knownBad) ? relative(folder, knownBad) : knownBad;
 

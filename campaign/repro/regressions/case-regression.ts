@@ -1,12 +1,13 @@
 // The regression of the kind `case`. A case is the shrunk failing run that a hunt has found in a Maelstrom program.
-// The user edits such a program in place, so there is no known-bad build to compare with, and the case can be added
-// before or after the fix. To make up for that, it also runs with other timings (`../variations.ts`).
+// The user fixes such a program by editing it, so Minos has no build with the bug that could show that the case still
+// detects it. To make up for that, the case also runs with other timings (`../variations.ts`). A case can be added
+// before or after the fix.
 import { buildOf, loadBuild, simulateAndJudge, sourceOf } from "../../../plan/index.js";
 import { withGuard } from "../../batch/guard.js";
 import { notRepeatable } from "../../hunt/hunt.js";
 import { withSource, type ReplayFile } from "../replay-file.js";
 import { retryCase } from "../variations.js";
-import { header, processorMsSince, type RegressionDraft } from "./regressions.js";
+import { formatFields, processorMsSince, type RegressionDraft } from "./regressions.js";
 import { reasonOf, type Outcome } from "./check.js";
 
 /** Runs the case and its variations on the program as it is now. */
@@ -16,7 +17,8 @@ export async function performCase(replay: ReplayFile): Promise<Outcome> {
   const retried = await withGuard((tryRun) => retryCase({ ...replay, plan }, tryRun));
   if (retried.kind !== "violated") return retried;
 
-  // The guarded thread returns only a summary, so the failing plan runs again here, for the replay file and the report.
+  // The worker thread has returned only a summary, but the replay file and the report need the whole history. So the
+  // failing plan runs again in this thread.
   const simulation = await simulateAndJudge(retried.plan, system);
   const [violation] = simulation.verdict.violations;
   if (violation === undefined) throw notRepeatable(retried.plan);
@@ -28,7 +30,7 @@ export async function performCase(replay: ReplayFile): Promise<Outcome> {
  * Throws UsageError, or SystemFailed if the program cannot run.
  */
 export async function createCaseRegression(found: ReplayFile): Promise<RegressionDraft & { notes: string[] }> {
-  // An absolute path would work on one machine only.
+  // Store the program's path relative to the working directory, because an absolute one would work only here.
   const replay = withSource(found, sourceOf(found.plan).relocate(process.cwd()));
 
   const cpu = process.cpuUsage();
@@ -38,7 +40,7 @@ export async function createCaseRegression(found: ReplayFile): Promise<Regressio
     outcome.kind === "violated" ? "it still fails, so minos ci is red until you fix it" : reasonOf(outcome);
 
   return {
-    file: { ...header, kind: "case", ...fields },
+    file: { ...formatFields, kind: "case", ...fields },
     run: replay,
     notes: [`it runs ${sourceOf(replay.plan).name}`, currentState],
   };

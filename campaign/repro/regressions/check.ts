@@ -19,13 +19,15 @@ export interface Check {
   readonly title: string;
   /** The file beside which GitHub shows an annotation about the check, if there is one. */
   readonly file: string | null;
-  /** The expected processor time. A check with 0 adapts to the budget that is left. */
+  /**
+   * The time that the check is expected to take on an idle machine. It is 0 if it adapts to the budget that is left.
+   */
   readonly needMs: number;
-  /** True for a regression without a known-bad build, so nothing shows that it can still detect its bug. */
+  /** True for a regression without a build that still has the bug. Nothing shows that it could still detect the bug. */
   readonly lacksKnownBad?: boolean;
   /** Skipping an optional check is reported, but does not make the result unknown. */
   readonly isOptional?: boolean;
-  /** `leftMs`: the remaining budget, or Infinity. */
+  /** Runs the check. `leftMs` is the remaining budget, or Infinity. */
   perform(leftMs: number): Promise<Outcome>;
 }
 
@@ -52,7 +54,7 @@ export type Outcome =
       readonly remarks?: readonly string[];
       readonly runs?: number;
     }
-  /** The check would not have seen its bug: for example, the known-bad build passes it too. */
+  /** The check would not have seen its bug. For example, a build that is known to have the bug passes it too. */
   | { readonly kind: "ineffective"; readonly why: string }
   /** The current build got no verdict, in all runs or in `share` of them. */
   | { readonly kind: "undecided"; readonly why: string; readonly share?: number; readonly runs?: number }
@@ -60,7 +62,7 @@ export type Outcome =
   | { readonly kind: "starved"; readonly why: string; readonly share?: number; readonly runs?: number }
   /** The check was not started, because of the budget or an interrupt. */
   | { readonly kind: "skipped"; readonly why: string }
-  /** An error ended the check. `exitCode` tells wrong usage and a failing system from the default, a crash of Minos. */
+  /** An error ended the check. Without an `exitCode`, such as that for wrong usage, it counts as a crash of Minos. */
   | { readonly kind: "crashed"; readonly why: string; readonly exitCode?: ExitCode };
 
 /** The violation's message, or the reason for another outcome. */
@@ -86,7 +88,7 @@ interface ChecksInput {
 
 /** A check starts only if this multiple of its expected time is left, because the machine may get busier. */
 const safetyFactor = 1.5;
-/** A machine that is slower by this factor counts as starved. */
+/** If the machine is at least this many times slower than expected, a check that does not fit counts as starved. */
 const starvedSlowness = 2;
 
 /** Performs checks in order. A check that would exceed the budget is reported but not started. */
@@ -149,7 +151,10 @@ function outcomeWithoutTime(
   return { kind: "skipped", why: shortage };
 }
 
-/** The share of a check that has no verdict, from 0 to 1. An ineffective check counts 0, because it fails CI anyway. */
+/**
+ * The share of a check that has no verdict, from 0 to 1, which `--allow-unknown` may tolerate. An ineffective check
+ * counts 0 here, because it is never tolerated.
+ */
 export function unknownShareOf({ check, outcome }: Pick<CheckResult, "check" | "outcome">): number {
   if (outcome.kind === "undecided" || outcome.kind === "starved") return outcome.share ?? 1;
   return outcome.kind === "skipped" && check.isOptional !== true ? 1 : 0;

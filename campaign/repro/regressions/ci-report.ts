@@ -1,5 +1,6 @@
-// Turns the results of the checks of `minos ci` into its exit code, its terminal output, and the cases for JUnit,
-// SARIF and GitHub. The output leads with the worst result, and lists the other checks that did not pass below it.
+// Turns the results of the checks of `minos ci` (see `check.ts`) into its exit code, its terminal output, and the test
+// cases for JUnit, SARIF and GitHub. The output leads with the worst result, and then lists the other checks that did
+// not pass.
 import { dirname } from "node:path";
 import { combineExitCodes, exitCodes, quoted, type ExitCode, type Plan } from "../../../run/index.js";
 import { allowingCode, sourceOf, type JudgedSimulation } from "../../../plan/index.js";
@@ -38,13 +39,14 @@ const exitCodeByKind: Partial<Record<Outcome["kind"], ExitCode>> = {
   ineffective: exitCodes.unknown,
 };
 
+/** The exit code that an outcome forces, or undefined if it forces none. */
 const exitCodeOfOutcome = (outcome: Outcome): ExitCode | undefined =>
   (outcome.kind === "crashed" ? outcome.exitCode : undefined) ?? exitCodeByKind[outcome.kind];
 
 /** The exit code of `minos ci`. `allowed` is the share that may be skipped or undecided. */
 export function exitCodeOfCi(results: readonly CheckResult[], allowed = 0): ExitCode {
   const isUnknown = unknownShareOfCi(results, allowed).share > allowed;
-  const ofOutcomes = results.flatMap(({ outcome }) => exitCodeOfOutcome(outcome) ?? []);
+  const ofOutcomes = results.map(({ outcome }) => exitCodeOfOutcome(outcome)).filter((code) => code !== undefined);
   return combineExitCodes([...ofOutcomes, isUnknown ? exitCodes.unknown : exitCodes.valid]);
 }
 
@@ -65,7 +67,10 @@ export function rerunCommandOf({ check, outcome, replayFile }: CiResult): string
   return outcome.again ?? (check.file === null ? null : commandOfRegression(dirname(check.file)));
 }
 
-/** The command that finds the commit behind a violation. Null if no run was kept, or if the system is a program. */
+/**
+ * The command that finds the commit behind a violation. Null if no run was kept, or if the system is a Maelstrom
+ * program, which `minos bisect` does not take.
+ */
 export function bisectCommandOf({ outcome, replayFile, reportFile }: CiResult): string | null {
   const run = replayFile ?? (reportFile === null ? null : dirname(reportFile));
   if (outcome.kind !== "violated" || run === null || sourceOf(outcome.simulation?.plan ?? {}).isEditedInPlace)
@@ -88,7 +93,7 @@ export const inOrder = (results: readonly CiResult[]): readonly CiResult[] =>
 const operationCountOf = (outcome: Outcome): number =>
   outcome.kind === "violated" ? (outcome.simulation?.verdict.counts.operations ?? 0) : 0;
 
-/** A short summary, followed by each check that did not pass. */
+/** The terminal output: a short summary, followed by each check that did not pass. Control characters are removed. */
 export const ciLines = (results: readonly CiResult[], allowed = 0): readonly string[] =>
   linesOf(results, allowed).map((line) => (line.startsWith("  ") ? `  ${oneLine(line)}` : oneLine(line)));
 
@@ -124,7 +129,7 @@ function detailLines({ check, outcome }: CiResult): readonly string[] {
   return outcome.leftOut === undefined ? [] : [`  ${check.name}: left out: ${outcome.leftOut}`];
 }
 
-/** `25 regressions: 24 passed, 1 skipped; 7 canaries: 7 passed; 50 fixed seeds`. */
+/** Counts the checks, as in `25 regressions: 24 passed, 1 skipped; 7 canaries: 7 passed; 50 fixed seeds`. */
 function countsOf(results: readonly CiResult[]): string {
   const counts: string[] = [];
   for (const part of parts) {
@@ -208,40 +213,44 @@ export function faultInForce(timeNs: number | null, events: readonly HistoryEven
  * which are scripted sequences of faults.
  */
 function directedFaults(plan: Plan): string {
-  const phrases = [
-    ...triggersIn
-      .of(plan)
-      .map(({ do: act, on, what }) => `${act} when ${typeof on === "string" ? on : "a rare message"} is ${what}`),
-    ...scenesIn.of(plan).map(({ scene }) => `the scene ${scene}`),
-  ];
+  const triggers = triggersIn.of(plan).map(({ do: action, on, what: sentOrReceived }) => {
+    const message = typeof on === "string" ? on : "a rare message";
+    return `${action} when ${message} is ${sentOrReceived}`;
+  });
+  const scenes = scenesIn.of(plan).map(({ scene }) => `the scene ${scene}`);
+  const phrases = [...triggers, ...scenes];
   return phrases.length === 0 ? "none is needed" : phrases.join("; ");
 }
 
-function passedLines(results: readonly CiResult[], count: string): readonly string[] {
-  const passed = (part: Part): number =>
-    results.filter(({ check, outcome }) => check.part === part && outcome.kind === "passed").length;
+/** The first lines of the output if all is well. `countLine` is the line that counts the checks. */
+function passedLines(results: readonly CiResult[], countLine: string): readonly string[] {
+  const passed = results.filter(({ outcome }) => outcome.kind === "passed");
+  const passedRegressions = passed.filter(({ check }) => check.part === "regressions").length;
+  const passedCanaries = passed.filter(({ check }) => check.part === "canary").length;
   const took = seconds(results.reduce((sum, { tookMs }) => sum + tookMs, 0));
-  const canaries = passed("canary") === 0 ? "" : `, and ${passed("canary")} canaries were detected`;
 
-  const repeated = results.filter(({ check, outcome }) => check.lacksKnownBad === true && outcome.kind === "passed");
-  const detecting = passed("regressions") - repeated.length;
-  const which =
-    repeated.length === 0
+  // A known-bad build still has the bug. A regression that has none was only repeated, and gets a line of its own.
+  const onlyRepeated = passed.filter(({ check }) => check.lacksKnownBad === true);
+  const detecting = passedRegressions - onlyRepeated.length;
+  const whichDetect =
+    onlyRepeated.length === 0
       ? "each of these regressions still detects its"
       : `${detecting} regressions still detect their`;
+  const canaries = passedCanaries === 0 ? "" : `, and ${passedCanaries} canaries were detected`;
+  const hasOnlyRepeats = onlyRepeated.length > 0 && detecting === 0;
   const whatLooksFurther = detecting === 0 ? "minos campaign looks" : "minos hunt and minos campaign look";
-  const hasOnlyRepeats = repeated.length > 0 && detecting === 0;
 
   return [
-    // We reserve "valid" for runs that meet all requirements of a verdict.
-    `PASSED   ${passed("regressions")} regressions in ${took}, no violation`,
-    count,
-    ...(hasOnlyRepeats ? [] : [`checked  ${which} known-bad build${canaries}`]),
-    ...repeated.map(({ check, outcome }) => `repeated ${check.name}: ${reasonOf(outcome)}`),
+    // The heading is not "VALID", because these short runs need not meet the test strength that a valid verdict does.
+    `PASSED   ${passedRegressions} regressions in ${took}, no violation`,
+    countLine,
+    ...(hasOnlyRepeats ? [] : [`checked  ${whichDetect} known-bad build${canaries}`]),
+    ...onlyRepeated.map(({ check, outcome }) => `repeated ${check.name}: ${reasonOf(outcome)}`),
     `bound    these schedules and seeds only: ${whatLooksFurther} for what is not yet known`,
   ];
 }
 
+/** The state of a test case, as JUnit and the like get it, for each outcome of a check. */
 const caseStates = {
   passed: "passed",
   violated: "violated",
@@ -263,7 +272,7 @@ function caseOf(result: CiResult): Case {
     state: outcome.kind === "skipped" && check.isOptional === true ? "unneeded" : caseStates[outcome.kind],
     label: violation?.class ?? outcome.kind,
     why: whyOf(outcome),
-    more: [rerunCommandOf(result) ?? [], bisectCommandOf(result) ?? []].flat(),
+    more: [rerunCommandOf(result), bisectCommandOf(result)].filter((command) => command !== null),
     fingerprint: violation?.fingerprint,
   };
 }

@@ -24,10 +24,11 @@ export type ClusterResult = Partial<RunSummary> & { readonly outcome: Outcome };
 export interface ClusterRun {
   readonly planFile: string;
   readonly seed: number;
-  /** The known-bad build to run, or null for the current build. */
+  /** The known-bad build to run (a version of the system that still has the bug), or null for the current build. */
   readonly knownBad: string | null;
 }
 
+/** Makes one run, and waits for its end. */
 export async function runOnCluster(
   { planFile, seed, knownBad }: ClusterRun,
   { executable, resultsFolder, signal }: CiContext,
@@ -48,7 +49,7 @@ interface ClusterRepeats extends Pick<ClusterRun, "knownBad"> {
   progressOf?(tally: Tally): string;
 }
 
-/** Repeats the plan in a file, on the current build or on a known-bad one. */
+/** Repeats the plan in the file `repro.plan`, on the current build or on a known-bad one. */
 export async function repeatOnCluster(repro: Repro<string>, context: CiContext, options: ClusterRepeats) {
   const { knownBad, seeds, until, progressOf } = options;
   const runs: ClusterResult[] = [];
@@ -67,7 +68,7 @@ export async function repeatOnCluster(repro: Repro<string>, context: CiContext, 
   return { tally, runs, outcomes: runs.map(({ outcome }) => outcome) };
 }
 
-/** Combines the outcomes of the current build; null if every run was valid. */
+/** The worst outcome of several runs of the current build, with how many had it. Null if every run was valid. */
 export function outcomeOfCurrent(outcomes: readonly Outcome[]): Outcome | null {
   const total = outcomes.length;
   const violated = outcomes.filter((outcome) => outcome.kind === "violated");

@@ -18,20 +18,21 @@ export interface Measure {
   readonly of: (run: MeasuredRun) => number | null;
 }
 
-const answered = ({ operations }: MeasuredRun): readonly Operation[] =>
+const successfulOperations = ({ operations }: MeasuredRun): readonly Operation[] =>
   operations.filter(({ outcome }) => outcome === "ok");
 
+/** Makes the measure that divides a run's messages or disk writes by its successful operations. */
 function perOperation(name: "messages" | "writes"): Measure["of"] {
   return (run) => {
-    const done = answered(run).length;
-    return done === 0 || run.counts === null ? null : run.counts[name] / done;
+    const successes = successfulOperations(run).length;
+    return successes === 0 || run.counts === null ? null : run.counts[name] / successes;
   };
 }
 
 /** The latency in milliseconds that this share of the successful operations does not exceed (by nearest rank). */
 function latencyAt(share: number): Measure["of"] {
   return (run) => {
-    const sorted = answered(run)
+    const sorted = successfulOperations(run)
       .map(({ callNs, returnNs }) => ((returnNs ?? callNs) - callNs) / 1e6)
       .toSorted((one, other) => one - other);
     return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? null;
@@ -46,8 +47,8 @@ export const measures: Readonly<Record<MeasureName, Measure>> = {
 };
 
 /**
- * The geometric mean over runs, so that runs with fast and slow links weigh the same.
- * Null if there is no run, or if one has no positive figure.
+ * The figure of several runs. It is their geometric mean, so that a relative change counts the same in a run with small
+ * figures as in one with large figures. Null if there is no run, or if one has no positive figure.
  */
 export function figureOf(name: MeasureName, runs: readonly MeasuredRun[]): number | null {
   const figures = runs.map((run) => measures[name].of(run) ?? 0);

@@ -2,7 +2,7 @@
 //
 // Each check measures two builds: the current one, and a known-bad one that is slow. The current figure is compared
 // with the stored baseline. An increase within the noise band passes, one of twice the band is a violation, and one
-// in between is inconclusive. The known-bad build must still count as slower, or the regression has become blind.
+// in between is inconclusive. The known-bad build must still count as slower, or the regression could not detect it.
 //
 // Times on real clusters depend on the machine. So there the figure is the ratio of the two builds, which run in
 // turns, so that other load on the machine affects both.
@@ -15,7 +15,7 @@ import { deterministicOf, isSimulated, simulateAndJudge, systemNamed, withKnownB
 import { outcomeOfCurrent, runOnCluster, type CiContext, type ClusterRun } from "./cluster-runs.js";
 import { figureOf, measures, type MeasuredRun, type MeasureName } from "./measures.js";
 import {
-  header,
+  formatFields,
   knownBadBuildOf,
   processorMsSince,
   type PerformanceRegression,
@@ -23,9 +23,10 @@ import {
 } from "./regressions.js";
 import { reasonOf, type Outcome } from "./check.js";
 
-/** `inside`: within the noise band. `slower`: at least twice the band above the baseline. */
+/** How a figure compares with the baseline: `inside` the noise band, `slower` by twice the band, or `between` those. */
 export type Change = "inside" | "between" | "slower";
 
+/** `band` is the relative increase that counts as noise, such as 0.05. */
 export function changeOf(figure: number, baseline: number, band: number): Change {
   const increase = figure / baseline - 1;
   if (increase <= band) return "inside";
@@ -38,6 +39,7 @@ interface Figures {
   readonly bad: number;
 }
 
+/** What to run in order to compare the current build with the known-bad one. */
 interface Comparison {
   readonly measure: MeasureName;
   readonly seeds: readonly number[];
@@ -67,11 +69,11 @@ async function figuresOf(comparison: Comparison, context: CiContext): Promise<Fi
   const costBad = figureOf(measure, knownBadRuns);
   if (costNow === null || costBad === null)
     return { kind: "undecided", why: "no operation was answered that could be measured" };
-  // On a real cluster the slow build is the unit.
+  // Real times depend on the machine, so both figures are divided by that of the known-bad build.
   return isSimulated(plan) ? { now: costNow, bad: costBad } : { now: costNow / costBad, bad: 1 };
 }
 
-/** A failure of the known-bad build says nothing about the current build. */
+/** A failure of the known-bad build says nothing about the current one. It only keeps the regression from working. */
 function outcomeOfKnownBad(outcome: Outcome, knownBad: string): Outcome {
   const kind = outcome.kind === "starved" ? "starved" : "ineffective";
   return { kind, why: `the known-bad build ${knownBad}: ${reasonOf(outcome)}` };
@@ -107,7 +109,10 @@ export async function performPerformance(regression: PerformanceRegression, cont
   if ("kind" in figures) return figures;
 
   const { now, bad } = figures;
-  const comparison = `${formatFigure(now, plan, measure)}, and was ${formatFigure(baseline, plan, measure)}: ${percent(now / baseline - 1)}`;
+  const currentText = formatFigure(now, plan, measure);
+  const baselineText = formatFigure(baseline, plan, measure);
+  const comparison = `${currentText}, and was ${baselineText}: ${percent(now / baseline - 1)}`;
+
   const change = changeOf(now, baseline, band);
   if (change === "slower")
     return {
@@ -130,14 +135,20 @@ export async function performPerformance(regression: PerformanceRegression, cont
   return { kind: "passed", why: comparison, runs: seeds.length };
 }
 
-const percent = (share: number): string => `${share > 0 ? "+" : ""}${(share * 100).toFixed(1)} %`;
+/** Formats a relative change with its sign, as in `+12.5 %`. */
+function percent(share: number): string {
+  const plus = share > 0 ? "+" : "";
+  return `${plus}${(share * 100).toFixed(1)} %`;
+}
+
 const formatFigure = (figure: number, plan: Plan, measure: MeasureName): string =>
   isSimulated(plan)
     ? `${figure.toFixed(2)} ${measures[measure].unit}`
     : `${figure.toFixed(2)} times what the slow build takes`;
 
 /**
- * The relative increase that counts as noise. Even a simulation has some, because a change of code shifts elections.
+ * The relative increase that counts as noise. Even a simulation has noise: any change of the code shifts its timing,
+ * and with that the number of elections and messages.
  */
 const bands = { simulated: 0.05, real: 0.25 } as const;
 /** A figure is the mean over this many seeds, which evens out some of the noise. */
@@ -162,15 +173,17 @@ export async function createPerformanceRegression(
   if ("kind" in figures) throw new UsageError(`${from} gives no figure: ${reasonOf(figures)}`);
 
   const { now, bad } = figures;
+  const currentText = formatFigure(now, plan, measure);
+  const knownBadText = formatFigure(bad, plan, measure);
   if (changeOf(bad, now, band) !== "slower")
     throw new UsageError(
-      `${knownBad} is not clearly slower: ${formatFigure(bad, plan, measure)}, and the system ${formatFigure(now, plan, measure)}`,
+      `${knownBad} is not clearly slower: ${knownBadText}, and the system ${currentText}`,
       `it has to be ${percent(2 * band)} or more, or a regression could not see such a bug`,
     );
   return {
-    ...header,
+    ...formatFields,
     kind: "performance",
-    title: `An operation takes ${formatFigure(now, plan, measure)}, and with ${basename(knownBad)} ${formatFigure(bad, plan, measure)}.`,
+    title: `An operation takes ${currentText}, and with ${basename(knownBad)} ${knownBadText}.`,
     took_ms: tookMs,
     measure,
     baseline: Number(now.toPrecision(5)),

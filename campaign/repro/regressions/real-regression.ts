@@ -1,10 +1,11 @@
 // The two kinds of regression that run a plan on a real cluster, where no run repeats exactly.
 //
-// `campaign` has a known-bad build. The current build must be valid with a few seeds, and the known-bad build must fail
-// with at least one of them.
+// The first kind has a known-bad build: a version of the system that still has the bug. The current build must be valid
+// with a few seeds, and the known-bad build must fail with at least one of them. Its `kind` is stored as "campaign",
+// but it does not use `minos campaign`.
 //
-// `repeats` has none, and is added while the bug is still there. Minos measures how often the plan fails, and derives
-// from that rate how many valid repeats show that the bug is gone.
+// The kind `repeats` has no known-bad build, and is added while the bug is still there. Minos measures how often the
+// plan fails, and derives from that rate how many clean (valid) repeats show that the bug is gone.
 import { join } from "node:path";
 import { UsageError } from "../../../common/index.js";
 import { type Plan } from "../../../run/index.js";
@@ -17,37 +18,43 @@ import { signatureOf } from "../signature.js";
 import { reasonOf, type Outcome } from "./check.js";
 import { outcomeOfCurrent, repeatOnCluster, type CiContext } from "./cluster-runs.js";
 import {
-  header,
+  formatFields,
   knownBadBuildOf,
-  type CampaignRegression,
+  type RealRegressionWithKnownBad,
   type RegressionFile,
   type RepeatsRegression,
 } from "./regressions.js";
 
 /** A system that still has the bug fails the regression with at least this probability. */
 export const fixedConfidence = 0.95;
-/** Half of the error probability is for the measured rate, and half for the repeats. */
+/** The answer can be wrong in two ways, and each gets half of the 5 %: a rate below its bound, or lucky repeats. */
 const errorChance = (1 - fixedConfidence) / 2;
 /** The measurement of the rate ends at this many failures. A more exact rate would save only a few repeats. */
 const enoughFailures = 5;
-/** The default of `--repeats`: the most runs that the measurement makes. */
+/** The default of `--repeats`: the measurement ends after this many runs with a verdict, even with few failures. */
 export const defaultRepeats = 20;
 /** A regression that needs more clean repeats is refused, because it would hold up every commit. */
 const maxCleanRepeats = 60;
-/** Runs without a verdict after which more repeats are of no use. */
+/**
+ * A check of a regression gives up after this many runs without a verdict. The measurement of the rate gives up when
+ * such runs outnumber the others by this many.
+ */
 const maxUnknownRuns = 3;
 
-/** How many valid repeats make a bug of this rate fixed; Infinity if it was never reproduced. */
+/** How many clean repeats show that a bug of this rate is fixed. Infinity if the bug was never reproduced. */
 export const cleanRepeatsFor = (rate: Rate): number => cleanRunsNeeded(rateLowerBound(rate, errorChance), errorChance);
 
-/** The repro names the plan's file and does not copy it, because the user may edit that file. */
-const reproOf = ({ folder, classes, ...rest }: CampaignRegression | RepeatsRegression): Repro<string> => ({
+/** The path of a regression's plan, and the signature that says which violations count as its bug. */
+const reproOf = ({ folder, classes, ...rest }: RealRegressionWithKnownBad | RepeatsRegression): Repro<string> => ({
   plan: join(folder, "plan.json"),
   signature: { classes, fingerprints: rest.kind === "campaign" ? rest.fingerprints : undefined },
 });
 
 /** Runs all seeds on the current build, and then on the known-bad build until that shows the bug. */
-export async function performCampaign(regression: CampaignRegression, context: CiContext): Promise<Outcome> {
+export async function performRealWithKnownBad(
+  regression: RealRegressionWithKnownBad,
+  context: CiContext,
+): Promise<Outcome> {
   const { seeds, known_bad: name, classes, fingerprints = classes } = regression;
   const repro = reproOf(regression);
   const currentRuns = await repeatOnCluster(repro, context, { knownBad: null, seeds });
@@ -83,6 +90,7 @@ export async function performRepeats(regression: RepeatsRegression, context: CiC
       soFar.clean >= needed ||
       violatedRuns(soFar) > 0 ||
       last?.kind === "crashed" ||
+      // After an interrupt, the run that was cut short has no verdict, and ends the repeats at once.
       soFar.unknown >= (context.signal.aborted ? 1 : maxUnknownRuns),
     progressOf: ({ clean }) => `${name}: ${clean} of ${needed} clean repeats`,
   });
@@ -103,11 +111,12 @@ export async function performRepeats(regression: RepeatsRegression, context: CiC
 }
 
 /**
- * A sentence for each of the plan's `settings` and `system_version`. If the fix is another setting or release, and not
- * a change of code, the regression keeps failing until the user changes its plan too.
+ * Reminds the user of the plan's `settings` and `system_version`, with one sentence for each that it has. If the fix is
+ * another setting or release, and not a change of code, the regression keeps failing until its plan is changed too.
  */
 export function describePinnedFields(plan: Partial<Plan> | undefined, planFile: string): readonly string[] {
-  // With a command of the user's own, that is the code under test, and the version is only its surroundings.
+  // If the plan runs a command of the user's, such as a client, the bug is presumably in that command. A new release of
+  // the system is then unlikely to be the fix, so its version is not mentioned.
   const version = sourceOf(plan ?? {}).commands.length === 0 ? plan?.system_version : undefined;
   const pinned = Object.entries({ settings: plan?.settings, system_version: version });
   return pinned
@@ -121,7 +130,7 @@ const seedCount = 3;
 const minDetections = 2;
 
 /** Creates a regression with a known-bad build. Throws UsageError if it would not detect its bug. */
-export async function createCampaignRegression(
+export async function createRealRegressionWithKnownBad(
   { path, plan, signature }: StoredRepro,
   { planFile, knownBad }: { readonly planFile: string; readonly knownBad: string },
   context: CiContext,
@@ -149,10 +158,11 @@ export async function createCampaignRegression(
       "find the bug in simulation, where it comes every time: minos hunt, then minos ci add",
     );
 
-  // Only a failed assertion gives a signature fingerprints. They are kept if each violating run has one.
+  // All failed assertions have the same class, so only their fingerprints tell them apart. If each violating run has
+  // failed an assertion, the regression requires one of these fingerprints. For other violations the list is empty.
   const assertions = violating.flatMap(({ violations = [] }) => signatureOf(violations).fingerprints ?? []);
   return {
-    ...header,
+    ...formatFields,
     kind: "campaign",
     title: reasonOf(first.outcome),
     took_ms: Math.ceil(performance.now() - beganMs),
@@ -195,10 +205,12 @@ export async function createRepeatsRegression(
   const needed = cleanRepeatsFor(measured);
   if (needed > maxCleanRepeats) throw tooRareError(path, measured, needed);
   return {
-    ...header,
+    ...formatFields,
     kind: "repeats",
-    // The run's own summary names operations that no repeat has.
+    // The summary of the failed run would be a poor title, because it names single operations, and each repeat has
+    // other ones. So the title names only the workload, the classes of the violations, and the nemesis.
     title: `The workload ${plan.workload.name} showed ${classes.join(" and ")} (faults: ${plan.nemesis.name}).`,
+    // `minos ci` will need this long: all clean repeats, each as slow as the slowest run here.
     took_ms: needed * Math.max(plan.time_limit_ms, ...runs.map((run) => run.duration_ms ?? 0)),
     classes: [...classes],
     seed: plan.seed,

@@ -1,6 +1,7 @@
-// Lists the checks of `minos ci`. Each regression is one check. Each system or program that has a simulated regression
-// also gets a check of some fixed seeds, and one of new seeds that the commit decides. A system gets canaries too:
-// runs in which Minos falsifies answers, to show that the checker would notice a bug.
+// Lists the checks of `minos ci`. Each regression is one check. Each system or Maelstrom program that has a simulated
+// regression also gets two checks that look for new bugs: one with fixed seeds, and one with seeds that are derived
+// from the commit. A system, unlike a program, gets canaries too: runs in which Minos falsifies answers, to show that
+// the checker would notice a bug.
 import { join } from "node:path";
 import { simulateAndJudge, subjectOf, systemNamed, workloadNamed } from "../../../plan/index.js";
 import { defaultLoad, huntPlan, type HuntBase } from "../../hunt/hunt-plan.js";
@@ -9,7 +10,7 @@ import { performCase } from "./case-regression.js";
 import type { CiContext } from "./cluster-runs.js";
 import { performPerformance } from "./performance-regression.js";
 import type { Regression } from "./regressions.js";
-import { performCampaign, performRepeats } from "./real-regression.js";
+import { performRealWithKnownBad, performRepeats } from "./real-regression.js";
 import { performSchedule } from "./schedule-regression.js";
 import { commitSeedsCheck, fixedSeedsCheck } from "./seed-checks.js";
 import type { Check, Outcome, Part } from "./check.js";
@@ -40,7 +41,7 @@ export function performRegression(regression: Regression, context: CiContext): P
     case "case":
       return performCase(regression.replay);
     case "campaign":
-      return performCampaign(regression, context);
+      return performRealWithKnownBad(regression, context);
     case "repeats":
       return performRepeats(regression, context);
     case "performance":
@@ -48,6 +49,7 @@ export function performRegression(regression: Regression, context: CiContext): P
   }
 }
 
+/** What `minos ci` is asked to check. */
 export interface CheckChoice {
   readonly regressions: readonly Regression[];
   readonly parts: readonly Part[];
@@ -63,12 +65,12 @@ export async function checksOf(choice: CheckChoice, context: CiContext): Promise
   const { signal } = context;
   const subjects = [...(await systemsOf(regressions)), ...(await programsOf(regressions))];
 
-  const simulated = subjects.flatMap(({ name, hunt, canary }, index) => {
+  const simulated = subjects.flatMap(({ name, hunt, canaries }, index) => {
     const seedSource = commit ?? `build ${hunt.system.buildHash ?? "without a hash"}`;
     // The subjects that are still to come share the remaining budget equally.
     const commitSeeds = commitSeedsCheck(hunt, seedSource, 1 / (subjects.length - index), signal);
     const suffix = subjects.length === 1 ? "" : ` of ${name}`;
-    return [...canary, fixedSeedsCheck(hunt, signal), commitSeeds].map((check) => ({
+    return [...canaries, fixedSeedsCheck(hunt, signal), commitSeeds].map((check) => ({
       ...check,
       name: check.name + suffix,
     }));
@@ -81,33 +83,38 @@ export async function checksOf(choice: CheckChoice, context: CiContext): Promise
 /** A system or a program that has simulated regressions, and so also gets checks of seeds. */
 interface Subject {
   readonly name: string;
+  /** Draws the plan of each seed. */
   readonly hunt: Hunt;
-  readonly canary: readonly Check[];
+  readonly canaries: readonly Check[];
 }
 
+/** The systems that have a regression of the kind `schedule`, and can be simulated. */
 async function systemsOf(regressions: readonly Regression[]): Promise<readonly Subject[]> {
+  const schedules = regressions.filter((regression) => regression.kind === "schedule");
+  const systemNames = new Set(schedules.map(({ replay }) => replay.plan.system));
+
   const subjects: Subject[] = [];
-  for (const name of new Set(
-    regressions.flatMap((regression) => (regression.kind === "schedule" ? [regression.replay.plan.system] : [])),
-  )) {
+  for (const name of systemNames) {
     const system = await systemNamed(name);
     const deterministic = await system.deterministic?.();
     if (deterministic === undefined) continue;
     const base = { system, deterministic, ...defaultLoad };
-    subjects.push({ name: subjectOf({ system: system.name }), hunt: huntFromBase(base), canary: canaryChecks(base) });
+    subjects.push({ name: subjectOf({ system: system.name }), hunt: huntFromBase(base), canaries: canaryChecks(base) });
   }
   return subjects;
 }
 
 /**
- * A program is hunted with the options of each hunt that found one of its cases.
- * Other faults could accuse it wrongly, because it may promise nothing under them.
+ * The Maelstrom programs that have a regression of the kind `case`, which is a failing run from a hunt. A program gets
+ * the options of each such hunt. Default options could report false violations, because the program need not tolerate
+ * faults that its user never asked for.
  */
 function programsOf(regressions: readonly Regression[]): Promise<readonly Subject[]> {
-  const loads = regressions.flatMap((regression) => (regression.kind === "case" ? (regression.replay.hunt ?? []) : []));
+  const cases = regressions.filter((regression) => regression.kind === "case");
+  const loads = cases.map(({ replay }) => replay.hunt).filter((load) => load !== undefined);
   const byArgs = new Map(loads.map((load) => [argsOfLoad(load, load.system).join(" "), load]));
   return Promise.all(
-    [...byArgs].map(async ([name, load]) => ({ name, hunt: await huntOf({ load, first_seed: 0 }), canary: [] })),
+    [...byArgs].map(async ([name, load]) => ({ name, hunt: await huntOf({ load, first_seed: 0 }), canaries: [] })),
   );
 }
 
@@ -115,7 +122,7 @@ function programsOf(regressions: readonly Regression[]): Promise<readonly Subjec
 const canaryNeedMs = 400;
 const canaryLoadMs = 5_000;
 const canaryRatePerS = 100;
-/** Several seeds, because a falsified answer may be legal by chance. */
+/** A canary tries these seeds until it is caught, because a falsified answer may happen to be a legal one. */
 const canarySeeds = [1, 2, 3] as const;
 
 /** One check for each canary that the system's functions allow. */
@@ -150,6 +157,8 @@ async function runCanary(base: HuntBase, canary: CanaryName): Promise<Outcome> {
     falsified += outcome?.falsified ?? 0;
   }
   const why =
-    falsified === 0 ? "there was no opportunity to tell it" : `it was told ${falsified} times and never found`;
+    falsified === 0
+      ? "there was no opportunity to falsify an answer"
+      : `no checker noticed any of ${falsified} falsified answers`;
   return { kind: "ineffective", why: `${why}, in ${canarySeeds.length} runs` };
 }

@@ -20,42 +20,48 @@ const seeds = v.pipe(v.array(integerFrom(0)), v.minLength(1));
 const positive = v.pipe(v.number(), v.finite(), v.gtValue(0));
 
 /** The fields with which every `regression.json` begins. */
-export const header = { format: "minos-regression", version: 1 } as const;
+export const formatFields = { format: "minos-regression", version: 1 } as const;
 
+/** The fields that all kinds have. */
 const common = {
-  format: v.literal(header.format),
-  version: v.literal(header.version),
+  format: v.literal(formatFields.format),
+  version: v.literal(formatFields.version),
   /** What went wrong, in a sentence. */
   title: text,
   /** How long the regression took when it was created. `minos ci` plans its budget with this. */
   took_ms: v.pipe(v.number(), v.minValue(0)),
 };
 
+/** The fields of the kinds that have a known-bad build. */
 const withKnownBad = {
   ...common,
-  /** A build that must fail: a mutant's id, or the relative path of a patch (`docs/simulation.md`) or a module. */
+  /**
+   * The build that must fail: the id of a mutant (a deliberate bug of the included store), or the path of a patch
+   * (`docs/simulation.md`) or of a module, relative to the regression's folder.
+   */
   known_bad: text,
 };
 
-/** A simulated schedule, in `replay.json`. */
+/** A simulated run with its schedule of faults, in `replay.json`. */
 const schedule = v.object({
   ...withKnownBad,
   kind: v.literal("schedule"),
   /** The known-bad build must show a violation of one of these classes. */
   classes: strings,
   /**
-   * The verdict that the current build must get. A shrunk schedule is often vacuous, for example
-   * without final reads. Then the known-bad build and the events show that it can detect the bug.
+   * The verdict that the current build must get. A shrunk run is often too small to be valid, for example because it
+   * has no final reads. "no violation" accepts an unknown verdict for that reason alone.
    */
   expect: v.picklist(["valid", "no violation"]),
   /**
-   * How often each trace event, such as `receive Prepare`, must occur in both builds. A run that does nothing fails.
+   * How often each event of the simulation, such as `receive Prepare`, must at least occur in both builds. This shows
+   * that the faults still reach the code that had the bug.
    */
   events: v.pipe(v.record(v.string(), integerFrom(1)), v.minEntries(1)),
 });
 
-/** Runs of `plan.json` on a real cluster. */
-const campaign = v.object({
+/** Runs of `plan.json` on a real cluster, with a known-bad build. Despite its `kind`, this is no `minos campaign`. */
+const realWithKnownBad = v.object({
   ...withKnownBad,
   kind: v.literal("campaign"),
   classes: strings,
@@ -71,8 +77,8 @@ const performance = v.object({
   kind: v.literal("performance"),
   measure: v.picklist(measureNames),
   /**
-   * The figure at creation. In simulation it has the measure's unit. On real clusters it is the
-   * ratio to the known-bad build, because machines differ in speed.
+   * The figure of the current build when the regression was created. In simulation it has the measure's unit. On real
+   * clusters it is the ratio to the figure of the known-bad build, because machines differ in speed.
    */
   baseline: positive,
   /** The relative increase that counts as noise. Twice as much counts as slower. */
@@ -95,7 +101,7 @@ const repeats = v.object({
 /** The failing run that a hunt has found in a Maelstrom program, in `replay.json`. It has no known-bad build. */
 const huntedCase = v.object({ ...common, kind: v.literal("case"), classes: strings });
 
-const regression = v.variant("kind", [schedule, huntedCase, campaign, performance, repeats]);
+const regression = v.variant("kind", [schedule, huntedCase, realWithKnownBad, performance, repeats]);
 
 export type RegressionFile = v.InferOutput<typeof regression>;
 
@@ -105,17 +111,18 @@ interface Location {
   readonly folder: string;
 }
 export type ScheduleRegression = v.InferOutput<typeof schedule> & Location & { readonly replay: ReplayFile };
-export type CampaignRegression = v.InferOutput<typeof campaign> & Location;
+export type RealRegressionWithKnownBad = v.InferOutput<typeof realWithKnownBad> & Location;
 export type PerformanceRegression = v.InferOutput<typeof performance> & Location;
 export type RepeatsRegression = v.InferOutput<typeof repeats> & Location;
 export type CaseRegression = v.InferOutput<typeof huntedCase> & Location & { readonly replay: ReplayFile };
 export type Regression =
   | ScheduleRegression
   | CaseRegression
-  | CampaignRegression
+  | RealRegressionWithKnownBad
   | PerformanceRegression
   | RepeatsRegression;
 
+/** Whether the regression stores its run as `replay.json`. The other kinds have a `plan.json`. */
 const hasReplay = (file: RegressionFile) => file.kind === "schedule" || file.kind === "case";
 
 const maxRegressions = 1_000;
@@ -171,7 +178,7 @@ export function commandOfRegression(folder: string): string {
 export function knownBadBuildOf({
   known_bad: knownBad,
   folder,
-}: Pick<CampaignRegression, "known_bad" | "folder">): string {
+}: Pick<RealRegressionWithKnownBad, "known_bad" | "folder">): string {
   return isPath(knownBad) ? join(folder, knownBad) : knownBad;
 }
 
@@ -204,7 +211,7 @@ export function regressionFolder(root: string, name: string): string {
   return folder;
 }
 
-/** Processor time since `before`. Other load affects it much less than wall time. */
+/** The processor time of this process since `before`. It depends much less on the machine's load than wall time. */
 export function processorMsSince(before: NodeJS.CpuUsage): number {
   const { user, system } = process.cpuUsage(before);
   return Math.ceil((user + system) / 1000);

@@ -1,5 +1,5 @@
-// The regression of the kind `schedule`: a simulated run, which the current build must pass and the known-bad build
-// must fail.
+// The regression of the kind `schedule`: a simulated run, which the current build must pass, and which the known-bad
+// build (a version of the system that still has the bug) must fail.
 //
 // A change of the system shifts the timing of a simulation, so the same faults may one day miss the code that had the
 // bug. To notice that, the regression also stores some trace events that its faults cause, such as a node receiving
@@ -25,7 +25,7 @@ import { loadOf, defaultLoad } from "../../hunt/hunt-plan.js";
 import { huntFromBase } from "../../hunt/hunt.js";
 import { shrinkSimulation } from "../shrink/shrink-simulation.js";
 import {
-  header,
+  formatFields,
   knownBadBuildOf,
   processorMsSince,
   writeRegression,
@@ -36,7 +36,7 @@ import {
 import { seconds, type Outcome } from "./check.js";
 import { findViolation, maxSeeds, shrinkMs } from "./seed-checks.js";
 
-/** A run's node events by name, such as `cut`, `receive Prepare` or `become leader, accept`. */
+/** The trace events of a run, counted by name, such as `cut`, `receive Prepare` or `become leader, accept`. */
 type Events = ReadonlyMap<string, CountedEvent>;
 
 interface CountedEvent {
@@ -66,6 +66,7 @@ export async function tryPlan(basePlan: Plan, knownBad: string | null) {
 
 const countIn = (events: Events, name: string): number => events.get(name)?.count ?? 0;
 
+/** The events that are counted under their type alone. */
 const eventsWithoutDetails: readonly TraceEvent["what"][] = [
   "start",
   "pause",
@@ -94,6 +95,9 @@ function describeEvent(event: TraceEvent): Omit<CountedEvent, "count"> & { reado
   }
 }
 
+/**
+ * Checks the regression: the current build must pass, the known-bad build must fail, and both must reach its events.
+ */
 export async function performSchedule(regression: ScheduleRegression): Promise<Outcome> {
   const { plan } = regression.replay;
   const current = await tryPlan(plan, null);
@@ -139,7 +143,10 @@ function describeMissingEvents(
   return `${buildName} does not reach the required events: ${descriptions.join(", ")}`;
 }
 
-/** A kind of message that is received more often than this share of the most frequent kind is background traffic. */
+/**
+ * A kind of message, such as a heartbeat, is background traffic if it is received more than this share as often as the
+ * most frequent kind. It comes with or without the bug, so a regression does not require it.
+ */
 const backgroundShare = 0.1;
 
 /**
@@ -163,7 +170,8 @@ function eventsToReach(current: Events, knownBad: Events, faultless: Events): Sc
 
   const onlyWithFaults = common.filter((name) => !faultless.has(name));
   if (onlyWithFaults.length > 0) {
-    // Use lost messages only as a last resort: any change of timing loses different ones.
+    // Which messages are lost depends on the exact timing, so such events would soon vanish. They are required only if
+    // there are no others.
     const stable = onlyWithFaults.filter((name) => knownBad.get(name)?.isLoss !== true);
     return required(stable.length > 0 ? stable : onlyWithFaults, () => 1);
   }
@@ -173,7 +181,9 @@ function eventsToReach(current: Events, knownBad: Events, faultless: Events): Sc
   return required(common, () => 1);
 }
 
-/** The plan without faults, or without load if it has no faults. */
+/**
+ * The plan to compare with, in order to see what the faults cause. A plan that has no faults loses its load instead.
+ */
 function withoutFaults(plan: Plan): Plan {
   const { triggers: _triggers, scenes: _scenes, ...options } = plan.nemesis.options;
   const needsFaults = [plan.nemesis.faults, triggersIn.of(plan), scenesIn.of(plan)].some((list) => list.length > 0);
@@ -205,11 +215,11 @@ export async function createScheduleRegression(from: string, plan: Plan, knownBa
     throw new UsageError(`${from} reaches no event that both builds have in common`);
 
   const replay = replayOf(bad.judged);
-  // An absolute path would work on one machine only.
+  // Store a module's path relative to the working directory, because an absolute one would work only here.
   const system = isPath(plan.system) ? relative(process.cwd(), plan.system) : plan.system;
   return {
     file: {
-      ...header,
+      ...formatFields,
       kind: "schedule",
       title: summary,
       known_bad: knownBad,
@@ -229,7 +239,10 @@ interface RenewOptions {
   readonly onProgress: (doing: string) => void;
 }
 
-/** Why the regression needs renewal, or null. A violation needs a fix of the system instead. */
+/**
+ * Why the regression no longer detects its bug, or null if it needs no new schedule. A regression that the current
+ * build fails needs none: the system has to be fixed.
+ */
 export async function whyRenew(regression: ScheduleRegression): Promise<string | null> {
   const outcome = await performSchedule(regression);
   return outcome.kind === "ineffective" ? outcome.why : null;

@@ -11,25 +11,28 @@ import { shrinkSimulation, type ShrinkOptions } from "../shrink/shrink-simulatio
 import { processorMsSince } from "./regressions.js";
 import { seconds, type Outcome, type Check } from "./check.js";
 
+/** A range of consecutive seeds. */
 interface Seeds {
   readonly first: number;
   readonly count: number;
 }
 
 const fixedSeeds: Seeds = { first: 1, count: 50 };
-/** Upper limit of a commit's seeds. Usually the budget ends first. */
+/** The count for a search that should go on until its time is up. It is too large to be reached. */
 export const maxSeeds = 1_000_000;
 /** The time limit for shrinking a failing run. */
 export const shrinkMs = 30_000;
-/** Starting threads does not pay off for less time. */
+/** With less time than this, neither seeds are run nor is a failure shrunk. Starting the threads would use it up. */
 const minUsefulMs = 3_000;
 /** A run takes hundredths of a second; one that takes this long hangs. */
 const hangMs = 180_000;
-/** Threads that got less than this share of their processors were starved. */
+/** If this process got less than this share of all processors' time, the machine counts as overloaded (starved). */
 const starvedShare = 0.5;
 
+/** What both checks share: they adapt to the time that is left, and may be skipped. */
 const optionalCheck = { file: null, needMs: 0, isOptional: true } as const;
 
+/** The check that runs the same seeds at every commit. */
 export const fixedSeedsCheck = (hunt: Hunt, signal: AbortSignal): Check => ({
   ...optionalCheck,
   part: "fixed seeds",
@@ -81,7 +84,7 @@ export async function findViolation(
     spentMs += run.duration_ms;
     onRun(run);
     if (run.valid === false) return { system, plan };
-    // Each further seed could hang for just as long.
+    // Stop at a run that hangs, because each further seed could hang for just as long.
     if (run.error?.code === "hung") break;
   }
   return null;
@@ -126,9 +129,11 @@ async function runSeeds(hunt: Hunt, seeds: Seeds, leftMs: number, signal: AbortS
   };
 }
 
+/** Whether all reasons for a run's unknown verdict could come from a lack of processor time. */
 const ranOutOfTime = ({ unknown = [] }: RunSummary): boolean =>
   unknown.every(({ code }) => code === "starved" || code === "budget" || smallRunCodes.has(code));
 
+/** Shrinks the failing run if there is time, and makes it the outcome. `runs` is how many runs it took to find it. */
 async function shrinkToOutcome(found: Omit<ShrinkOptions, "onProgress">, runs: number): Promise<Outcome> {
   const { plan, system, limitMs } = found;
   const original = await simulateAndJudge(plan, system);

@@ -7,8 +7,8 @@
 //   compacted    |--B--D--|
 //   asRecorded   |-------------B-------------D---|
 //
-// Paced faults have no fixed times: each begins when the system serves again. A series is a group of faults that the
-// nemesis drew as one.
+// A plan's faults either have fixed times, or are paced: each then begins when the system serves again after the one
+// before, and its `at_ms` is only the earliest start. A series is a group of faults that the nemesis drew together.
 import {
   checkSchedule,
   confirmationMs,
@@ -26,19 +26,22 @@ import type { InjectedFault } from "../injected-faults.js";
 export interface Candidate {
   /** The faults that are kept, with their new times. */
   readonly injected: readonly InjectedFault[];
-  /** The length of the load. With paced faults it is an estimate, which is used if all of them are dropped later. */
+  /**
+   * The length of the load. A plan with paced faults ends by itself, and does not use this. For such a plan it is an
+   * estimate, which is needed only if its last fault is removed too.
+   */
   readonly loadMs: number;
 }
 
 /** A way to give new times to the faults that are kept: `compacted` or `asRecorded`. */
 export type Timing = (injected: readonly InjectedFault[]) => Candidate;
 
-/** Load before the first fault, so that there is something to lose. */
+/** The load runs this long before the first fault, so that the system has data to lose. */
 const warmUpMs = 2_000;
-/** Load after the last fault. A run goes on by itself until the system has settled. */
+/** The load runs this long after the last fault. That can be short, because a run also waits for recovery after it. */
 const tailMs = 3_000;
 
-/** Sorts faults by their planned starts. */
+/** Sorts faults by their planned starts. Paced faults keep the order in which they were injected. */
 export const inOrder = (injected: readonly InjectedFault[]): readonly InjectedFault[] =>
   injected.toSorted((one, other) => {
     const byTime = timingOfAll([one]) === "paced" ? 0 : one.fault.at_ms - other.fault.at_ms;
@@ -48,16 +51,20 @@ export const inOrder = (injected: readonly InjectedFault[]): readonly InjectedFa
 const startMsOf = ({ startNs }: InjectedFault): number => Math.floor(startNs / 1e6);
 const lengthMsOf = (injected: InjectedFault): number => Math.ceil(injected.endNs / 1e6) - startMsOf(injected);
 const faultsOf = (injected: readonly InjectedFault[]): readonly Fault[] => injected.map(({ fault }) => fault);
+/** Whether these faults are paced, or have fixed times. */
 const timingOfAll = (injected: readonly InjectedFault[]) => timingOf({ faults: faultsOf(injected) });
 
+/** The fault with the new start `atMs`. A paced fault is kept early enough to end within the time limit. */
 function movedTo(atMs: number, injected: InjectedFault, { kinds, timeLimitMs }: ScheduleLimits): InjectedFault {
-  // A paced plan keeps its time limit, so its faults must fit into that.
   const latestMs =
     timingOfAll([injected]) === "paced" ? timeLimitMs - endOf({ ...injected.fault, at_ms: 0 }, kinds) : Infinity;
   return { ...injected, fault: { ...injected.fault, at_ms: Math.max(0, Math.min(atMs, latestMs)) } };
 }
 
-/** Closes the holes that dropped faults leave. Faults that overlap, and those of a series, keep their distances. */
+/**
+ * Moves the faults to the start of the run, and closes the gaps that removed faults have left. Faults that overlap, and
+ * those of a series, keep their distances. `timing` is that of the recorded plan.
+ */
 export const compacted =
   (limits: ScheduleLimits, timing: Schedule["timing"] = "timetable"): Timing =>
   (kept) => {
@@ -82,13 +89,15 @@ export const compacted =
     for (const [index, recorded] of sorted.entries()) {
       const { at_ms: atMs, series } = recorded.fault;
       const quietMs = atMs - shiftMs - endMs;
+      // Shorten the quiet time before this fault, but leave the minimum gap, and time to confirm the previous fault.
       if (index > tiedUntil && quietMs >= 0) {
         const keptQuietMs = Math.max(gapMs, Math.min(quietMs, gapMs + confirmationMs));
         shiftMs += quietMs - keptQuietMs;
       }
       if (series !== undefined) tiedUntil = Math.max(tiedUntil, lastIndexOfSeries.get(series) ?? index);
 
-      // A dropped fault may have bridged a gap that is too short by itself.
+      // Two faults may have been close together only because a third overlapped both. Without it they break the
+      // minimum gap, and the schedule would be refused. If so, start this fault one gap later.
       const soFar = faultsOf([...injected, movedTo(atMs - shiftMs, recorded, limits)]);
       const problems = checkSchedule({ timing, faults: soFar }, { ...limits, timeLimitMs: Infinity });
       if (problems.length > 0) shiftMs -= gapMs;
@@ -100,7 +109,10 @@ export const compacted =
     return { injected, loadMs: Math.ceil(Math.max(endMs, warmUpMs) + Math.max(tailMs, gapMs)) };
   };
 
-/** Keeps the times of the stored run, for a failure that needs much data. The load lasts beyond `untilMs`. */
+/**
+ * Keeps the times of the stored run, for a failure that needs much data. The load lasts a little beyond the last fault
+ * and beyond `untilMs`, the time of the violation, but no longer than it did in that run.
+ */
 export const asRecorded =
   (limits: ScheduleLimits, untilMs: number): Timing =>
   (kept) => {
@@ -112,8 +124,8 @@ export const asRecorded =
   };
 
 /**
- * The content of a candidate's plan file. It keeps only the requirements that do not grow with the run: the upper
- * limits, and those that were turned off. `minos run` computes the others anew.
+ * The content of a candidate's plan file. Of the test-strength requirements, it keeps the upper limits and those that
+ * were turned off with 0. The minimums would be too high for a shorter run, so `minos run` computes them anew.
  */
 export function planFileFor(plan: Plan, { injected, loadMs }: Candidate) {
   const { requirements, requirements_not_asked: _waived, nemesis, upgrade_to, ...rest } = plan;
@@ -124,14 +136,16 @@ export function planFileFor(plan: Plan, { injected, loadMs }: Candidate) {
   return {
     ...rest,
     ...(hasUpgrade(faultsOf(injected)) ? { upgrade_to } : {}),
-    // The load ends by itself after the last paced fault.
+    // With paced faults the load ends by itself after the last one, so the time limit can stay as it is.
     time_limit_ms: timingOfAll(injected) === "paced" ? plan.time_limit_ms : loadMs,
     nemesis: {
       ...nemesis,
       name: injected.length === 0 ? "none" : nemesis.name,
-      // The faults that triggers injected are in the list of faults, so the triggers must not fire again.
+      // Triggers inject faults when a node sends or receives some message. Those that they injected in the recorded
+      // run are now in the list of faults, so the triggers are removed.
       ...(timingOf(nemesis) === "overlapping" ? { options: { triggers: [] } } : {}),
-      // Each fault that is left may be needed, so the time limit must not drop it.
+      // A run that is short of time may skip its `droppable` faults. Any of these may be needed, so none keeps that
+      // flag.
       faults: injected.map(({ fault: { droppable: _droppable, ...fault } }): Fault => fault),
     },
     requirements: Object.fromEntries(kept),

@@ -1,5 +1,6 @@
-// Rewrites the faults of a simulated run so that each names its time and its nodes, for shrinking.
-// Such a fault acts in the same way when the other faults are removed. A trigger, or a fault on "the leader", does not.
+// Rewrites the faults of a simulated run so that each names its time and its nodes, for shrinking. Such a fault hits
+// the same nodes at the same time when other faults are removed. A fault on "the leader" would not, and neither would
+// a trigger, which injects a fault when a node sends or receives some message.
 import type { NodeName } from "../../../cluster/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { builtInKinds, renamed, type Fault } from "../../../nemesis/index.js";
@@ -7,27 +8,29 @@ import { noRequirements, type Plan } from "../../../run/index.js";
 import { injectedFaults } from "../injected-faults.js";
 import { faultsIn, operationsIn } from "./plan-lists.js";
 
-/** A fault ends this much earlier, because the next one may need its target at the same instant. */
+/** Each fault ends this much earlier than recorded, because the next one may need its target at that very instant. */
 const healEarlierNs = 1_000;
 
 /** The plan with the faults that were injected in its run, and without triggers. */
 export function withNamedFaults(plan: Plan, events: readonly HistoryEvent[], nodes: readonly NodeName[]): Plan {
   const faults = injectedFaults(events, builtInKinds).map(({ fault, targets, startNs, healNs }): Fault => {
     const forNs = (healNs ?? plan.time_limit_ms * 1e6) - startNs - healEarlierNs;
+    // `glitch` allows a fault that is shorter than a plan's usual minimum.
     const times = { at_ms: startNs / 1e6, for_ms: Math.max(1, forNs / 1e6), glitch: true };
 
     const { series: _series, ...spec } = fault;
+    // A partition has a `shape`, such as a bridge. It becomes the list of the links that it has cut.
     if ("shape" in spec) return { kind: spec.kind, ...times, shape: "custom", mode: spec.mode, links: targets };
     if ("links" in spec) return { ...spec, ...times, links: targets };
-    // A fault that targets a node's links is recorded as those links. It has hit the node whose outgoing links it all
-    // has.
+    // Any other fault targets nodes. If it acts on a node's links, such as a delay, the history lists those links as
+    // its targets. The node is then the one all of whose outgoing links are listed.
     const isHit = (node: NodeName): boolean =>
       targets.includes(node) ||
       targets.filter((link) => link.startsWith(`${node}>`)).length === Math.max(1, nodes.length - 1);
     return { ...spec, ...times, target: { by: "name", nodes: nodes.filter(isHit) } };
   });
 
-  // The load went on past the time limit while the nodes settled, and those operations must still fit.
+  // The recorded load went on past its time limit while the nodes recovered. Extend the limit to its last operation.
   const endMs = operationsIn
     .of(plan)
     .reduce((max, operation) => Math.max(max, Math.ceil(operation.at_ms)), plan.time_limit_ms);
@@ -42,7 +45,7 @@ export function withNamedFaults(plan: Plan, events: readonly HistoryEvent[], nod
 
 /**
  * The plan for a cluster of only `keptNodes`, which are renamed to the first names of `allNodes`: n2 and n4 become n1
- * and n2. The plan must list its operations.
+ * and n2. Faults on other nodes are dropped. The plan must list its operations, and not draw them from its seed.
  */
 export function withOnlyNodes(plan: Plan, allNodes: readonly NodeName[], keptNodes: readonly string[]): Plan {
   const faults = faultsIn.of(plan).flatMap((fault) => renamed(fault, (node) => allNodes[keptNodes.indexOf(node)]));
@@ -57,7 +60,7 @@ export function withOnlyNodes(plan: Plan, allNodes: readonly NodeName[], keptNod
 }
 
 /**
- * Simpler faults that may have the same effect: one node fewer, or a cut that drops messages instead of holding them.
+ * Simpler faults that may have the same effect: the fault on one node fewer, or a partition that just drops messages.
  */
 export function simplerFaultsFor(fault: Fault, nodes: readonly NodeName[]): readonly Fault[] {
   if ("target" in fault && fault.target.by === "name" && fault.target.nodes.length > 1)

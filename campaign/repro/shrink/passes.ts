@@ -3,13 +3,18 @@
 //
 // A plan normally draws its operations and the settings of the simulated world (its network, disks and clocks) from the
 // seed, so removing one thing would change all others. The first pass therefore pins them: it writes them into the
-// plan.
-// The other passes then remove scenes (scripted sequences of faults), triggers (faults that fire on a message), timed
-// faults, noise (small random faults of the world) and operations.
+// plan. The other passes then remove scenes (scripted sequences of faults), triggers (faults that fire on a message),
+// timed faults, noise (small random faults of the world) and operations.
 //
 // A Maelstrom program is a black box without such a world. Its faults are pinned instead (`named-faults.ts`), and
 // `simpler-plans.ts` has its further candidates.
-import { finalReadsOption, listOperations, type ListedOperation, type SystemWithParts } from "../../../run/index.js";
+import {
+  finalReadsOption,
+  listOperations,
+  type ListedOperation,
+  type Plan,
+  type SystemWithParts,
+} from "../../../run/index.js";
 import { settingsOption } from "../../../cluster/simulation/index.js";
 import { isConnectivity } from "../../../nemesis/index.js";
 import { workloadNamed, type JudgedSimulation } from "../../../plan/index.js";
@@ -30,13 +35,14 @@ import { withNamedFaults } from "./named-faults.js";
 import * as simpler from "./simpler-plans.js";
 import { ddmin, firstEffort, type Pass, type Search } from "./shrink.js";
 
+/** A failing plan together with its run and its verdict. */
 export type SimulatedRepro = Repro & JudgedSimulation;
 type SimulatedPass = Pass<SimulatedRepro>;
 type SimulatedSearch = Search<SimulatedRepro>;
 
-/** A load shorter than this shows nothing. */
+/** The load is never cut to less than this. */
 const shortestLoadMs = 500;
-/** Load that is kept after the violation. */
+/** This much of the load is kept after the violation. */
 const tailMs = 200;
 /** A run with at most this many operations and faults is easy to read. */
 export const smallOperations = 20;
@@ -51,7 +57,7 @@ const certainCrashSettings = [
 ];
 /** The smallest group that survives the loss of a node. */
 const fewestNodes = 3;
-/** Settings without spontaneous faults. */
+/** The world's settings without noise: no resets, slow messages, slow fsyncs or short writes, and hardly any drift. */
 const noiselessSettings = { resetEveryMs: 0, tailChance: 0, slowFsyncChance: 0, driftPpm: 1, shortWriteChance: 0 };
 /** A fault is not halved below this length. */
 const shortestFaultMs = 20;
@@ -73,15 +79,19 @@ export const worldPasses = (system: SystemWithParts): readonly SimulatedPass[] =
 ];
 
 /**
- * The passes for a Maelstrom program. Each of its nodes and links has random numbers of its own, so a removal changes
- * less of the run, and many passes do with half the seeds.
+ * The passes for a Maelstrom program. Each of its nodes and links has a random stream of its own, so a removal disturbs
+ * the rest of the run less, and many passes need only half the seeds. With `keepsNodes`, no pass removes a node.
  */
 export function blackBoxPasses(system: SystemWithParts, keepsNodes: boolean): readonly SimulatedPass[] {
   let hasNamedFaults = false;
   const nameFaults: SimulatedPass = async ({ best, accepts }, seeds) => {
     hasNamedFaults ||= await accepts(withNamedFaults(best.plan, best.run.events, simpler.nodesOf(best)), seeds);
   };
-  const isSmall = ({ plan }: JudgedSimulation): boolean => operationsIn.of(plan).length <= smallOperations;
+  // Nodes can be removed only from a plan whose faults name their nodes.
+  const fewerNamedNodes: simpler.Candidates = (best) => (hasNamedFaults && !keepsNodes ? simpler.fewerNodes(best) : []);
+  // This has a candidate for each operation, so it is worth its time only in a small run.
+  const fewerClientsIfSmall: simpler.Candidates = (best) =>
+    operationsIn.of(best.plan).length <= smallOperations ? simpler.fewerClients(best) : [];
 
   return [
     pinLoad(system),
@@ -97,9 +107,9 @@ export function blackBoxPasses(system: SystemWithParts, keepsNodes: boolean): re
     shorterLoad,
     tryEach(simpler.shorterPauses),
     withHalfEffort(tryEach(simpler.mergedFaults)),
-    withHalfEffort(tryEach((best) => (hasNamedFaults && !keepsNodes ? simpler.fewerNodes(best) : []))),
-    (search) => tryEach(simpler.simplerFaults)(search, 1),
-    (search) => tryEach((best) => (isSmall(best) ? simpler.fewerClients(best) : []))(search, 1),
+    withHalfEffort(tryEach(fewerNamedNodes)),
+    withOneSeed(tryEach(simpler.simplerFaults)),
+    withOneSeed(tryEach(fewerClientsIfSmall)),
     withHalfEffort(tryEach(simpler.noIdleClients)),
   ];
 }
@@ -108,7 +118,14 @@ function withHalfEffort(pass: SimulatedPass): SimulatedPass {
   return (search, seeds) => pass(search, seeds / 2);
 }
 
-/** Tries the candidates in turn. After a success it goes on at the same index among those of the new run. */
+function withOneSeed(pass: SimulatedPass): SimulatedPass {
+  return (search) => pass(search, 1);
+}
+
+/**
+ * Tries one candidate after another. A candidate that still fails becomes the best plan, which has a new list of
+ * candidates. The pass continues at the same index of that list, because the earlier ones were already tried.
+ */
 function tryEach(candidatesOf: simpler.Candidates): SimulatedPass {
   return async (search, seeds) => {
     for (let index = 0; search.hasTime();) {
@@ -134,10 +151,12 @@ function shrinkList<T>({ of, put }: ListIn<T>): SimulatedPass {
  */
 function pinLoad(system: SystemWithParts): SimulatedPass {
   return async (search, seeds) => {
+    // The first round cuts the run short before it pins the operations. A later round tries again only if that failed.
     if (seeds === firstEffort) await cutAfterViolation(search);
     else if (listedOperationsOf(search.best.plan) !== null) return;
 
     const { plan, run } = search.best;
+    // A workload that chooses its operations by earlier answers cannot be replaced by a fixed list.
     if (workloadNamed(plan.workload.name, system).dependsOnAnswers === true) return;
     const pinned =
       run.worldSettings === null ? plan : withNemesis(plan, { [settingsOption]: { ...run.worldSettings } });
@@ -149,10 +168,10 @@ function pinLoad(system: SystemWithParts): SimulatedPass {
 
 /** Removes load and faults after the first violation. */
 async function cutAfterViolation({ best: { plan, verdict }, accepts }: SimulatedSearch): Promise<void> {
-  const times = verdict.violations.flatMap(({ timeNs }) => (timeNs === null ? [] : [timeNs / 1e6]));
-  if (times.length === 0) return;
+  const timesNs = verdict.violations.map(({ timeNs }) => timeNs).filter((timeNs) => timeNs !== null);
+  if (timesNs.length === 0) return;
 
-  const violatedMs = Math.min(...times);
+  const violatedMs = Math.min(...timesNs) / 1e6;
   const endMs = Math.max(shortestLoadMs, Math.ceil(violatedMs) + tailMs);
   const faults = plan.nemesis.faults.filter((fault) => fault.at_ms < endMs);
 
@@ -163,12 +182,13 @@ async function cutAfterViolation({ best: { plan, verdict }, accepts }: Simulated
   await accepts(keptOperations === null ? cut : operationsIn.put(cut, keptOperations), 1);
 }
 
-/** Keeps only what happened shortly before the violation, moved to the beginning. */
+/** Keeps only the last seconds of the load and its faults, and moves them to the beginning of the run. */
 async function lastSeconds({ best: { plan }, accepts }: SimulatedSearch, seeds: number): Promise<void> {
   const operations = listedOperationsOf(plan);
   if (operations === null) return;
   for (const keptMs of keptLengthsMs) {
     const fromMs = plan.time_limit_ms - keptMs;
+    // Stop if this would remove less than a third of the run.
     if (fromMs < keptMs / 2) return;
     const keepLate = <T extends { readonly at_ms: number }>(list: readonly T[]): T[] =>
       list.filter((item) => item.at_ms >= fromMs).map((item) => ({ ...item, at_ms: item.at_ms - fromMs }));
@@ -184,7 +204,7 @@ async function lastSeconds({ best: { plan }, accepts }: SimulatedSearch, seeds: 
   }
 }
 
-/** Uses as few nodes as possible. Operations must be listed, because generators depend on the nodes. */
+/** Tries a group of three. The operations must be pinned, because other nodes would make the seed draw other ones. */
 function fewerNodes(system: SystemWithParts): SimulatedPass {
   return async ({ best: { plan }, accepts }, seeds) => {
     if (plan.nodes <= fewestNodes || listedOperationsOf(plan) === null) return;
@@ -211,7 +231,10 @@ async function fewerTriggers(search: SimulatedSearch): Promise<void> {
     }
 }
 
-/** Makes the effect of crashes certain, and turns off spontaneous faults: all at once, or one setting at a time. */
+/**
+ * Removes chance from the simulated world. First it makes all crashes treat unsynced writes alike. Then it turns off
+ * the noise: all at once if the run still fails then, and otherwise one setting at a time.
+ */
 async function lessNoise(search: SimulatedSearch): Promise<void> {
   type Pinned = Readonly<Record<string, number>>;
   const pinned = () => search.best.plan.nemesis.options[settingsOption] as Pinned | undefined;
@@ -231,7 +254,10 @@ async function lessNoise(search: SimulatedSearch): Promise<void> {
   for (const [name, value] of noisy) await pin({ [name]: value }, 2);
 }
 
-/** Tries coarse cuts first: only the last operations, then no operations on a key or of a thread. Then single ones. */
+/**
+ * Removes operations, with the coarse cuts first. It tries to keep only the last ones, then to drop all operations on
+ * one key or of one client, and finally to drop ever smaller pieces of the list.
+ */
 async function fewerOperations(search: SimulatedSearch, seeds: number): Promise<void> {
   const all = () => operationsIn.of(search.best.plan);
   const keep = async (operations: readonly ListedOperation[]): Promise<boolean> =>
@@ -257,7 +283,10 @@ async function shorterLoad({ best: { plan }, accepts }: SimulatedSearch): Promis
   if (endMs < plan.time_limit_ms) await accepts({ ...plan, time_limit_ms: endMs }, 2);
 }
 
-/** Lets unanswered final reads wait once instead of repeating them. */
+/**
+ * A final read that times out is repeated until the recovery bound has passed, and each attempt clutters the history.
+ * With a timeout as long as that bound, there is only one attempt.
+ */
 async function longerReadTimeout({ best: { plan }, accepts }: SimulatedSearch): Promise<void> {
   const { recovery_bound_ms: boundMs, operation_timeout_ms: timeoutMs, workload } = plan;
   if (workload.options[finalReadsOption] !== false && timeoutMs < boundMs)
@@ -266,10 +295,14 @@ async function longerReadTimeout({ best: { plan }, accepts }: SimulatedSearch): 
 
 /** Halves each fault for as long as the run still fails. */
 function shorterFaults(search: SimulatedSearch): Promise<unknown> {
-  return tryEach(({ plan }) =>
-    plan.nemesis.faults.flatMap((fault, index, all) => {
+  const halvings: simpler.Candidates = ({ plan }) => {
+    const { faults } = plan.nemesis;
+    const candidates: Plan[] = [];
+    for (const [index, fault] of faults.entries()) {
       const for_ms = Math.floor(fault.for_ms / 2);
-      return for_ms < shortestFaultMs ? [] : [faultsIn.put(plan, all.with(index, { ...fault, for_ms }))];
-    }),
-  )(search, 1);
+      if (for_ms >= shortestFaultMs) candidates.push(faultsIn.put(plan, faults.with(index, { ...fault, for_ms })));
+    }
+    return candidates;
+  };
+  return tryEach(halvings)(search, 1);
 }

@@ -1,5 +1,6 @@
-// Reads and replaces the lists of a plan that shrinking can shorten: its faults, scenes, triggers and operations.
-// Each list is stored in another part of the plan. `ListIn` hides where, so that one pass can shorten any of them.
+// Reads and replaces the lists of a plan that shrinking can shorten: its faults, its scenes (scripted sequences of
+// faults), its triggers (faults that fire on a message) and its operations. Each list is stored in another part of the
+// plan. `ListIn` hides where, so that the same code can shorten any of them.
 import { nodeNames } from "../../../cluster/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import {
@@ -54,7 +55,7 @@ export const operationsIn: ListIn<ListedOperation> = {
   put: (plan, operations) => withWorkload(plan, { [listOption]: operations }),
 };
 
-/** The plan's listed operations; null if a generator draws them. */
+/** The operations that the plan lists, or null if its workload draws them from the seed. */
 export const listedOperationsOf = (plan: Plan): readonly ListedOperation[] | null =>
   parseOperations(plan.workload.options[listOption]);
 
@@ -72,7 +73,8 @@ export function withWorkload(plan: Plan, options: { readonly [name: string]: Jso
 export function withNodes(plan: Plan, nodes: number): Plan {
   const operations = operationsIn.of(plan).map((operation) => {
     const { node, ...rest } = operation;
-    // Only a thread that moves between nodes names one. For the others, the node follows from the thread's number.
+    // An operation names its node only if its client moves between nodes. It gets the client's home node in the new
+    // cluster. Without a name, the node follows from the number of the client's thread anyway.
     return node === undefined ? rest : { ...rest, node: nodeNames(nodes)[operation.thread % nodes] ?? node };
   });
 

@@ -6,6 +6,9 @@
 // The count then measures the result with fresh runs: how often it fails with all its faults, and how often without
 // each one. That tells the user which faults are needed. The search keeps whichever candidate happened to fail, so its
 // runs would overstate the rates, and none of them is counted.
+//
+// A run is conclusive if it reproduces the failure or is clean (valid). A series is a group of faults that the nemesis
+// drew together. A candidate is a subset of the faults with new times (`candidate.ts`).
 import { groupBy } from "../../../checker/index.js";
 import type { RunSummary } from "../../batch/run-summary.js";
 import type { InjectedFault } from "../injected-faults.js";
@@ -38,6 +41,7 @@ export interface SearchLimits {
 export interface SearchOptions extends SearchLimits {
   /** The faults of the recorded run, up to its violation. */
   readonly injected: readonly InjectedFault[];
+  /** Which violations count as the failure. */
   readonly signature: Signature;
   /** Moves faults to the start of the run (see `candidate.ts`). */
   readonly compacted: Timing;
@@ -65,7 +69,8 @@ export interface Need extends InjectedFault {
   /** Fresh runs of the result without this fault. */
   readonly without: Tally;
   /**
-   * False if the failure came without this fault, and true if so many runs were clean that chance cannot explain it.
+   * False if the failure also came without this fault. True if so many runs without it were clean that chance cannot
+   * explain that. Otherwise "unknown".
    */
   readonly needed: boolean | "unknown";
 }
@@ -77,25 +82,29 @@ export interface SearchResult {
   readonly best: Candidate;
   /** Fresh runs of `best`. */
   readonly withAll: Tally;
+  /** For each fault of `best`, whether the failure needs it. */
   readonly needs: readonly Need[];
   readonly runs: readonly EndedRun[];
 }
 
-/** One failure may be luck, and would lead to a plan that hardly ever fails. */
+/** A candidate must fail this often to be kept. A single failure may be luck, with a plan that hardly ever fails. */
 const reproductionsNeeded = 2;
-/** The limit of the effort, which here is the number of clean runs after which a candidate is rejected. */
+/** A candidate is rejected after `effort` clean runs. The effort doubles in each round of the search, up to this. */
 const maxEffort = 8;
 /** Once the plan has at most this many series of faults, a further round with more effort is not worth its time. */
 const fewSeries = 3;
 /** The search may use this share of the budget once it has reproduced the failure. The rest is for the count. */
 const shareOfSearch = 0.6;
-/** The error probability of the rate's lower bound, and again of the clean runs without a fault: 5 % together. */
+/**
+ * A fault can be wrongly called needed in two ways: the true rate with all faults is below its lower bound, or the runs
+ * without the fault were clean by luck. Each may have this probability, which makes 5 % together.
+ */
 const errorChance = 0.025;
 
 export const searchFaults = (options: SearchOptions): Promise<SearchResult> => new FaultSearch(options).perform();
 
 const reproductionRateOf = ({ reproduced, clean }: Tally): number => reproduced / Math.max(1, reproduced + clean);
-/** Whether a tally has fewer than `wanted` conclusive runs. That many inconclusive runs end the attempt too. */
+/** Whether a tally has fewer than `wanted` conclusive runs, and also fewer than `wanted` inconclusive ones. */
 const needsMoreRuns = (tally: Tally, wanted: number): boolean =>
   Math.max(rateOf(tally).runs, inconclusiveRuns(tally)) < wanted;
 
@@ -122,6 +131,7 @@ class FaultSearch {
   readonly #tallies = new Map<string, Tally>();
   #best: Candidate;
   #isReproduced = false;
+  /** Whether the budget or an interrupt has kept a run from starting. */
   #isCutShort = false;
 
   constructor(private readonly options: SearchOptions) {
@@ -143,6 +153,7 @@ class FaultSearch {
   async #search(): Promise<void> {
     const { injected, signature, asRecorded } = this.options;
     const passes: readonly Pass<Choice>[] = [
+      // The first pass looks for any candidate that fails, and the second removes faults from it.
       async (search, effort) => {
         for (const start of this.#startingPoints()) if (!this.#isReproduced) await search.accepts(start, effort);
       },
@@ -157,7 +168,7 @@ class FaultSearch {
     });
   }
 
-  /** The last 1, 2, 3, 6, 12, … series of faults, and finally all. The first that reproduces the failure is shrunk. */
+  /** The last 1, 2, 3, 6, 12, … series, and finally all faults. The first of these that fails is shrunk further. */
   *#startingPoints(): Generator<Choice["plan"]> {
     const { injected, compacted, asRecorded } = this.options;
     const series = seriesOf(injected);
@@ -166,7 +177,10 @@ class FaultSearch {
     for (const timing of [compacted, asRecorded]) yield { injected, timing };
   }
 
-  /** Runs a candidate until it is rejected, or becomes the best one. Its earlier runs count. */
+  /**
+   * Runs a candidate until it is rejected, or has failed often enough to become the best one. Returns the choice in
+   * that case, and otherwise null. Runs of the same candidate from earlier rounds count too.
+   */
   async #reproduces(choice: Choice, effort: number): Promise<Choice | null> {
     const candidate = choice.plan.timing(choice.plan.injected);
     const key = JSON.stringify(candidate);
@@ -198,6 +212,8 @@ class FaultSearch {
     const cleanNeeded = cleanRunsNeeded(rateLowerBound(rateOf(withAll), errorChance), errorChance);
 
     const rows = best.injected.map((fault) => ({ ...fault, without: noRuns }));
+    // Whether the candidate without a fault needs more runs. As long as they are all clean, they go on until the fault
+    // is shown to be needed, but for at most twice the repeats. After a failure they only measure the rate.
     const isUndecided = ({ without }: Pick<Need, "without">): boolean => {
       const wanted = without.reproduced > 0 ? repeats : Math.min(cleanNeeded, 2 * repeats);
       return withAll.reproduced > 0 && needsMoreRuns(without, wanted);
@@ -216,7 +232,8 @@ class FaultSearch {
           reproductionRateOf(row.without) >= Math.min(0.5, reproductionRateOf(withAll));
         if (isUndecided(row) || !failsAsOften) continue;
 
-        // The search has missed this smaller candidate by chance. Take it, and count anew.
+        // The plan fails about as often without this fault, and the search has missed that by chance. So drop the
+        // fault, and count anew.
         this.#keepAsBest(fewer);
         return this.#count();
       }
@@ -244,7 +261,7 @@ class FaultSearch {
     return mayStart;
   }
 
-  /** Runs a candidate until its tally is enough, or the budget ends. */
+  /** Runs a candidate until `isEnough` holds, or the budget ends. The runs are added to the tally `from`. */
   #repeat(phase: EndedRun["phase"], candidate: Candidate, from: Tally, isEnough: (tally: Tally) => boolean) {
     const { signature, signal, run: start, onRun } = this.options;
     const runner = oneByOne((plan: Candidate) => start(plan).then((run) => (signal.aborted ? null : run)));

@@ -1,5 +1,5 @@
-// `minos shrink`: shrinks a stored run of a real cluster. This file reads the run's faults, and makes each candidate's
-// run as a `minos run --plan`. `search.ts` decides which candidates to try.
+// `minos shrink`: looks for a shorter plan with fewer faults that fails like a stored run of a real cluster. This file
+// reads the run's faults, and runs each candidate as a `minos run --plan`. `search.ts` decides which ones to try.
 import { existsSync, mkdirSync, realpathSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
@@ -28,6 +28,7 @@ export interface ShrinkRequest {
   readonly allowCode: boolean;
   /** The classes that count as the failure. Default: see `signatureOf`. */
   readonly classes: readonly string[] | undefined;
+  /** The user's options for the cluster, such as the path of Toxiproxy. */
   readonly cluster: ClusterSettings;
 }
 
@@ -50,12 +51,14 @@ export async function prepareShrink(repro: StoredRepro, { allowCode, classes, cl
   const signature = signatureOf(violations, classes);
   const prepared = await prepareRun({ flags: {}, file }, cluster);
   const limits = await scheduleLimits(prepared);
+  // Faults that began after the violation cannot have caused it.
   const untilMs = firstSeenMs(violations.filter((violation) => matches(signature, violation)));
   const injected = inOrder(faultsOfRun(directory, limits.kinds)).filter(
     ({ startNs }) => Math.floor(startNs / 1e6) <= untilMs,
   );
 
-  // A workload that brings its own faults expects them at their times.
+  // A workload that brings its own faults times its operations by them. So such faults are never moved, and the load
+  // keeps its length.
   const timings =
     prepared.workload.ownFaults == null
       ? { compacted: compacted(limits, timingOf(plan.nemesis)), asRecorded: asRecorded(limits, untilMs) }
@@ -69,7 +72,7 @@ const faultEvent = v.looseObject({ type: v.literal("fault"), fault: v.number(), 
  * Reads the faults from `faults.jsonl`, which repeats the history's fault events. The history may be too long to read.
  */
 function faultsOfRun({ faultsFile }: RunDirectory, kinds: FaultKinds): readonly InjectedFault[] {
-  // A violation may end a run before its first paced fault.
+  // The file is empty if a violation ended the run before its first fault. That is no damage.
   if (statSync(faultsFile, { throwIfNoEntry: false })?.size === 0) return [];
   const lines = readStoredText(faultsFile).trimEnd().split("\n");
   try {
@@ -94,7 +97,7 @@ export async function shrinkRun(prepared: PreparedShrink, options: ShrinkRunOpti
   const { plan, cluster } = prepared;
   const { executable, signal, onStart } = options;
   const folder = createShrinkFolder(prepared.directory.path);
-  // A file with the name plan.json counts as a stored plan, and so still needs --allow-code.
+  // The name matters: `minos run` treats a `plan.json` as a stored plan, whose code runs only with --allow-code.
   const planFile = join(folder, "plan.json");
   const candidateFile = join(folder, "candidate.json");
 
@@ -103,10 +106,12 @@ export async function shrinkRun(prepared: PreparedShrink, options: ShrinkRunOpti
     results: join(folder, "runs"),
     toxiproxy: cluster.toxiproxy,
     "base-image": cluster.baseImage,
-    // No user waits to inspect frozen nodes.
+    // Nobody is there to inspect the frozen nodes of a candidate, so its run ends at a violation instead.
     "on-violation": plan.on_violation === "freeze" ? "end" : null,
   };
-  const args = Object.entries(flags).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, value]));
+  const args = Object.entries(flags)
+    .filter(([, value]) => value != null)
+    .flatMap(([name, value]) => [`--${name}`, String(value)]);
 
   const result = await searchFaults({
     ...prepared,

@@ -16,12 +16,14 @@ import { shrink } from "./shrink.js";
 export interface ShrinkOptions {
   readonly plan: Plan;
   readonly system: SystemWithParts;
-  /** Do not try fewer nodes for a Maelstrom program, which may work with no other number. */
+  /** Whether to keep the number of nodes of a Maelstrom program, which may not work with any other number. */
   readonly keepsNodes?: boolean;
-  /** Runs a program's candidates in a thread that can be stopped (see `withGuard`). Default: a new thread. */
+  /**
+   * Runs a Maelstrom program's candidates in a worker thread, where an endless loop can be stopped. Default: a new one.
+   */
   readonly tryRun?: TryRun;
   readonly limitMs: number;
-  /** Clock of the limit; default: wall time. Use processor time on a shared machine. */
+  /** The clock for `limitMs`. Default: wall time. On a shared machine, processor time gives steadier results. */
   readonly nowMs?: () => number;
   /** Gets the size of the original run, and then that of each smaller one. */
   onProgress(progress: { readonly tried: number; readonly faults: number; readonly operations: number }): void;
@@ -36,7 +38,7 @@ export interface Shrunk {
   readonly elapsedMs: number;
   /** Whether the time limit ended the search. */
   readonly isOutOfTime: boolean;
-  /** Why the first candidate without a verdict had none, such as a program that never waits. */
+  /** The error of the first candidate that could not be judged, such as an endless loop in a program. Null if none. */
   readonly unjudged: string | null;
 }
 
@@ -53,8 +55,10 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
   const [worst] = original.verdict.violations;
   if (worst === undefined) return null;
 
+  // A black box is a Maelstrom program, of which Minos sees only the messages.
   const isBlackBox = sourceOf(options.plan).shrinkPasses === "black-box";
-  // One mistake in a black box shows in many classes, and the simplest one explains it best.
+  // One mistake in such a program can show as many classes of violations, and the smallest run explains it best,
+  // whatever its class. So any violation that the same checker finds counts as the same failure.
   const signature: Signature = {
     ...signatureOf(original.verdict.violations),
     ...(isBlackBox ? { checker: worst.checker } : {}),
@@ -65,10 +69,10 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
   let unjudged: string | null = null;
   /** The hashes of a program's candidates that did not fail. Without them, each round would try many of these again. */
   const passed = new Set<string>();
-  /** Whether the slowest candidate so far would still fit into the limit. */
+  /** Whether another run may start: even one as slow as the slowest so far would end within the limit. */
   const hasTime = (): boolean => tried < maxTries && nowMs() - beganMs + longestMs < limitMs;
 
-  /** Tries a program's plan where an endless loop can be stopped. Only a plan that fails there runs in this thread. */
+  /** Whether a program's plan fails in the worker thread. Only then is it known to end, and run in this thread too. */
   async function failsInThread(plan: Plan): Promise<boolean> {
     const hash = createHash("sha1").update(JSON.stringify(plan)).digest("base64");
     if (passed.has(hash)) return false;
@@ -98,6 +102,7 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
     return { ...judged, signature };
   }
 
+  /** Tries a candidate with up to `seeds` seeds. Returns the first run that reproduces the failure, or null. */
   async function reproduces(candidate: Repro, seeds: number): Promise<SimulatedRepro | null> {
     let last: JudgedSimulation | undefined;
     const runner = oneByOne((plan, seed) => simulate({ ...plan, seed }));
@@ -120,8 +125,8 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
 }
 
 /**
- * A round that made the plan smaller is followed by another. Otherwise the rounds end at 8 seeds, or at 64 for a large
- * run.
+ * A round that has changed the plan is followed by another. After one that has not, shrinking ends if each candidate
+ * had at least 8 seeds. A run that is still too large to read goes on up to 64 seeds.
  */
 function deservesAnotherRound(seeds: number, before: SimulatedRepro, { plan, run, verdict }: SimulatedRepro): boolean {
   const isSmall = verdict.counts.operations <= smallOperations && run.faults <= smallFaults;

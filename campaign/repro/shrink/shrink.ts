@@ -6,7 +6,7 @@
 // ones (`passes.ts`) differ only in their passes, and in what it takes to reproduce the failure.
 import type { Repro } from "../repro.js";
 
-/** What a pass works with. `R` is a repro together with what is known about its run. */
+/** What a pass works with. `R` is a repro (a failing plan, see `../repro.ts`) with what is known about its run. */
 export interface Search<R extends Repro<unknown>> {
   /** The smallest repro so far. */
   readonly best: R;
@@ -27,7 +27,10 @@ interface Limits<R> {
 /** The effort of the first round. */
 export const firstEffort = 2;
 
-/** Applies the passes in rounds. A plan may pass by chance, so each round has twice the effort. Returns the best. */
+/**
+ * Applies the passes in rounds, and returns the smallest repro. A proposal may have missed the failure by chance, so
+ * each round has twice the effort of the one before. `reproduces` runs a proposal, and returns null unless it fails.
+ */
 export async function shrink<R extends Repro<unknown>>(
   repro: R,
   passes: readonly Pass<R>[],

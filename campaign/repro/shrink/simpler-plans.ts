@@ -6,12 +6,13 @@ import { listOperations, type Plan } from "../../../run/index.js";
 import { withOnlyNodes, simplerFaultsFor } from "./named-faults.js";
 import { faultsIn, listedOperationsOf, operationsIn } from "./plan-lists.js";
 
+/** Lists simpler plans for a failing run. */
 export type Candidates = (failing: JudgedSimulation) => readonly Plan[];
 
 /** The nodes of a simulated run. Each node has a log, even if it is empty. */
 export const nodesOf = ({ run }: JudgedSimulation): readonly NodeName[] => [...run.logs.keys()];
 
-/** Only the operations that the violation names, or those on their keys. */
+/** Keeps only the operations that the worst violation names, or else all operations on their keys. */
 export const onlyCore: Candidates = ({ plan, run, verdict }) => {
   const all = listOperations(run.events);
   const core = all.filter((_, index) => verdict.violations[0]?.operations.includes(index));
@@ -20,7 +21,7 @@ export const onlyCore: Candidates = ({ plan, run, verdict }) => {
   return fewer.map((operations) => operationsIn.put(plan, operations));
 };
 
-/** Three of the nodes, or all but one. */
+/** Keeps any three consecutive nodes, where the first node follows the last, or keeps all nodes but one. */
 export const fewerNodes: Candidates = (failing) => {
   const all = nodesOf(failing);
   const { plan } = failing;
@@ -34,6 +35,7 @@ export const fewerNodes: Candidates = (failing) => {
   const isListed = listedOperationsOf(plan) !== null;
   return kept.map((nodes) => ({
     ...withOnlyNodes(plan, all, nodes),
+    // A workload that draws its operations must not get the empty list of operations that `withOnlyNodes` puts in.
     ...(isListed ? {} : { workload: plan.workload }),
   }));
 };
@@ -60,7 +62,7 @@ export const mergedFaults: Candidates = ({ plan }) => {
 /** A pause or a load that is no longer than this is not worth shortening. */
 const shortPauseMs = 700;
 
-/** Shortens one of the pauses in which no operation starts, and no fault starts or ends. */
+/** Shortens a pause, in which no operation starts and no fault starts or ends: to `shortPauseMs`, or by half. */
 export const shorterPauses: Candidates = ({ plan }) => {
   const faults = faultsIn.of(plan);
   const operations = listedOperationsOf(plan);
@@ -88,17 +90,20 @@ export const shorterPauses: Candidates = ({ plan }) => {
   });
 };
 
-/** Moves an operation to the first client of its node, so that the diagram needs fewer lanes. */
+/** Moves an operation to the first client of its node, so that the report's diagram shows fewer clients. */
 export const fewerClients: Candidates = ({ plan }) => {
   const operations = operationsIn.of(plan);
-  return operations.flatMap((operation, index) =>
-    operation.thread < plan.nodes
-      ? []
-      : operationsIn.put(plan, operations.with(index, { ...operation, thread: operation.thread % plan.nodes })),
-  );
+  const candidates: Plan[] = [];
+  for (const [index, operation] of operations.entries()) {
+    // Thread `t` talks to the node at index `t % nodes`, so the threads below `nodes` are the first clients.
+    if (operation.thread < plan.nodes) continue;
+    const moved = { ...operation, thread: operation.thread % plan.nodes };
+    candidates.push(operationsIn.put(plan, operations.with(index, moved)));
+  }
+  return candidates;
 };
 
-/** Drops the clients after the last one that has a listed operation. They make only final reads. */
+/** Drops the clients after the last one that has a listed operation. Such clients would only add final reads. */
 export const noIdleClients: Candidates = ({ plan }) => {
   const concurrency = operationsIn.of(plan).reduce((max, { thread }) => Math.max(max, thread + 1), plan.nodes);
   return concurrency < plan.concurrency ? [{ ...plan, concurrency }] : [];
@@ -117,14 +122,17 @@ export const lighterLoad: Candidates = ({ plan }) => {
   ];
 };
 
-/** Changes one of the plan's settings to the value under which it is not random. Each of those is `NAME=VALUE`. */
+/** Replaces one of the plan's settings by its counterpart in `deterministicSettings`, such as `loss=0`. */
 export const lessRandom =
   (deterministicSettings: readonly string[]): Candidates =>
   ({ plan }) => {
     const settings = plan.settings?.split(",") ?? [];
     const nameOf = (setting: string) => setting.split("=")[0];
-    return deterministicSettings.flatMap((wanted) => {
+
+    const candidates: Plan[] = [];
+    for (const wanted of deterministicSettings) {
       const index = settings.findIndex((setting) => setting !== wanted && nameOf(setting) === nameOf(wanted));
-      return index === -1 ? [] : { ...plan, settings: settings.with(index, wanted).join(",") };
-    });
+      if (index !== -1) candidates.push({ ...plan, settings: settings.with(index, wanted).join(",") });
+    }
+    return candidates;
   };
