@@ -28,7 +28,11 @@ function runOf(rounds: readonly (readonly string[])[], level = "strict-serializa
     concurrency: 99,
     startedAt: "",
   };
-  const recorder = new Recorder({ clock: () => (nowNs += 1e6), sink: null, header });
+const clock = (): number => {
+nowNs += 1e6;
+return nowNs;
+};
+  const recorder = new Recorder({ clock, sink: null, header });
   recorder.record({ type: "phase", phase: "quiet" });
   for (const round of rounds) {
     const phase = round === rounds.at(-1) ? "final-read" : "load";

@@ -1,4 +1,6 @@
-// The checkers that a workload can choose from.
+// The checkers that a workload can choose from: linearizability, isolation levels, at-least-once delivery and monotonic
+// reads. Each wraps an algorithm from another folder in the `Checker` interface, and declares the name of its model, so
+// that `minos check` can judge the stored history of a run in the same way.
 import { transactionFunction, transactionModels, type TransactionModel } from "../history/index.js";
 import { checkDelivery } from "./checkers/delivery.js";
 import { checkDurability } from "./checkers/durability.js";
@@ -11,7 +13,7 @@ import { isWeaker } from "./common/consistency.js";
 import { isolationLevels, type IsolationLevel } from "./common/isolation.js";
 import type { Recorded } from "./common/judge-input.js";
 import { keysIn } from "./common/keys.js";
-import { anyValue, emptyList, isEnqueue, listOfElements, withModel } from "./common/model-traits.js";
+import { anyValue, emptyList, isEnqueue, listOfElements, withModel, type ModelOption } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
 import { copyOf, sequencesOf, withSequences } from "./common/packed-run.js";
 import { canonical, getOrCreate } from "./common/values.js";
@@ -22,70 +24,61 @@ import * as models from "./models/index.js";
 import { measureCorruptions } from "./strength/corruptions.js";
 import { checkWeaker, withModelsThatHold } from "./consistency/check-weaker.js";
 
-/** These models also get a check that needs no search, and so outlasts the search's budget. */
-const withFailedButSeen: readonly AnyModel[] = [models.register, models.casRegister, models.kv];
-
-/** It leaves out the keys that have a verified linearization, because no failed write shows there. */
-const failedButSeen = (judged: readonly KeyResult[]): Checker => ({
-  name: "failed-but-seen",
-  check(run) {
-    const proved = new Set(judged.flatMap(({ key, linearization }) => (linearization === null ? [] : canonical(key))));
-    const unproved = keysIn(sequencesOf(run).operations).filter(({ key }) => !proved.has(canonical(key)));
-    return checkFailedButSeen(unproved, run.initial);
-  },
-});
-
 /**
  * Checks that each key behaves like one copy of the model, in an order that respects real time.
  * `model` is a built-in model's name, such as "cas-register", "counter" or "set", or comes from
  * `defineModel`. Throws an Error for any other. If the run's `consistency` is weaker, a register must satisfy only that.
+ *
+ * @example
+ * ```ts
+ * import { linearizable } from "minos-suite";
+ *
+ * // The `checker` of a workload whose clients call get, put and cas.
+ * const checker = linearizable("cas-register");
+ * ```
  */
 export function linearizable(model: string | AnyModel): Checker {
-  const chosen = models.resolveModel(model);
-  const { functions, initial } = models.declarationOf(chosen);
-  const name = "linearizability";
-  const measured = (run: Recorded): CheckerResult => {
-    const result = search(run, chosen);
-    if (result.valid !== true) return withModelsThatHold(result, withSequences(run), chosen);
-    return { ...result, measures: measureCorruptions(withSequences(run), chosen, result.keys) };
-  };
-  const growing = new WeakMap<object, GrowingHistory>();
-  return withModel(functions === undefined ? undefined : chosen.name, {
-    name,
-    question: `whether the answers are linearizable for the model \`${chosen.name}\``,
+  const resolvedModel = models.resolveModel(model);
+  const { functions, initial } = models.declarationOf(resolvedModel);
+  const options: ModelOption[] = ["consistency", "writeAnswer"];
+  if (functions?.includes("cas")) options.push("failedCas");
+  // One run always passes the same list of operations to `checkPrefix`, so that list identifies the run's progress.
+  const growingHistories = new WeakMap<object, GrowingHistory>();
+
+  return withModel(functions === undefined ? undefined : resolvedModel.name, {
+    name: "linearizability",
+    question: `whether the answers are linearizable for the model \`${resolvedModel.name}\``,
     functions,
     traits: {
       initial,
-      options: ["consistency", "writeAnswer", ...(functions?.includes("cas") ? (["failedCas"] as const) : [])],
+      options,
       // The search has already required a write, by asking the model what changes its state.
       provesWrite: () => true,
     },
     checkPrefix(run) {
-      if (isWeaker(run.consistency)) return checkWeaker(withSequences(run), chosen, run.consistency, true);
+      if (isWeaker(run.consistency)) return checkWeaker(withSequences(run), resolvedModel, run.consistency, true);
+
       const { operations } = sequencesOf(run);
-      const history = getOrCreate(growing, operations, () => new GrowingHistory(chosen, run.initial));
+      const history = getOrCreate(growingHistories, operations, () => new GrowingHistory(resolvedModel, run.initial));
       return history.check(operations, run.budget);
     },
     check(run) {
-      if ((run.consistency ?? "linearizable") !== "linearizable")
-        return checkWeaker(withSequences(run), chosen, run.consistency);
-      const searched = resultsOf({ name, check: measured }, run);
-      // The further checker would misread operations that the model rejects.
-      const isRejected = searched.some(({ unknown }) => unknown.some(({ code }) => rejections.includes(code)));
-      const further =
-        isRejected || !withFailedButSeen.includes(chosen)
-          ? []
-          : [failedButSeen(searched.flatMap(({ keys = [] }) => keys))];
-      const proved = searched.flatMap(({ violations }) => violations);
-      return composed([
-        ...searched,
-        ...further.flatMap((one) => resultsOf(one, run).map((result) => withoutRepeats(result, proved))),
-      ]);
+      const { consistency = "linearizable" } = run;
+      if (consistency !== "linearizable") return checkWeaker(withSequences(run), resolvedModel, consistency);
+
+      const searchChecker: Checker = { name: "linearizability", check: (copy) => searchAndMeasure(copy, resolvedModel) };
+      const searchResults = resultsOf(searchChecker, run);
+      return composed([...searchResults, ...findFailedButSeen(run, resolvedModel, searchResults)]);
     },
   });
 }
 
-const rejections: readonly string[] = ["malformed", "checker-threw"];
+/** A valid result gains measures of how much the history could have shown. A violation gains the weaker models that hold. */
+function searchAndMeasure(run: Recorded, model: AnyModel): CheckerResult {
+  const result = search(run, model);
+  if (result.valid !== true) return withModelsThatHold(result, withSequences(run), model);
+  return { ...result, measures: measureCorruptions(withSequences(run), model, result.keys) };
+}
 
 function search(run: Recorded, model: AnyModel): LinearizabilityResult {
   const { initial, budget, engine, logs = null, isUnsettled = false } = run;
@@ -102,11 +95,43 @@ function search(run: Recorded, model: AnyModel): LinearizabilityResult {
   });
 }
 
-/** Drops the violations that the search has already proved. */
-function withoutRepeats(result: CheckerResult, proved: readonly Violation[]): CheckerResult {
+/** The models whose values `checkFailedButSeen` understands. */
+const failedButSeenModels: readonly AnyModel[] = [models.register, models.casRegister, models.kv];
+
+/** Looks for reads of failed writes. That needs no search, so it works even where the search ran out of budget. */
+function findFailedButSeen(
+  run: Recorded,
+  model: AnyModel,
+  searchResults: readonly CheckerResult[],
+): readonly CheckerResult[] {
+  // This check would misread operations that the model has rejected.
+  const reasons = searchResults.flatMap(({ unknown }) => unknown);
+  const isRejected = reasons.some(({ code }) => code === "malformed" || code === "checker-threw");
+  if (isRejected || !failedButSeenModels.includes(model)) return [];
+
+  const checker = failedButSeenChecker(searchResults.flatMap(({ keys = [] }) => keys));
+  const knownViolations = searchResults.flatMap(({ violations }) => violations);
+  return resultsOf(checker, run).map((result) => withoutRepeats(result, knownViolations));
+}
+
+/** The checker skips the keys that have a linearization, because no failed write can show on those. */
+function failedButSeenChecker(keyResults: readonly KeyResult[]): Checker {
+  return {
+    name: "failed-but-seen",
+    check(run) {
+      const linearized = keyResults.filter(({ linearization }) => linearization !== null);
+      const linearizedKeys = new Set(linearized.map(({ key }) => canonical(key)));
+      const remainingKeys = keysIn(sequencesOf(run).operations).filter(({ key }) => !linearizedKeys.has(canonical(key)));
+      return checkFailedButSeen(remainingKeys, run.initial);
+    },
+  };
+}
+
+/** Drops each violation whose class and key are already among the known ones. */
+function withoutRepeats(result: CheckerResult, knownViolations: readonly Violation[]): CheckerResult {
   const idOf = ({ class: name, key }: Violation): string => `${name} ${canonical(key)}`;
-  const said = new Set(proved.map(idOf));
-  return { ...result, violations: result.violations.filter((one) => !said.has(idOf(one))) };
+  const knownIds = new Set(knownViolations.map(idOf));
+  return { ...result, violations: result.violations.filter((violation) => !knownIds.has(idOf(violation))) };
 }
 
 const durability: Checker = { name: "durability", check: (run) => checkDurability(withSequences(run)) };
@@ -115,15 +140,25 @@ const durability: Checker = { name: "durability", check: (run) => checkDurabilit
  * Checks that transactions satisfy an isolation level, such as "serializable". With "planned", the
  * plan's `consistency` names the level. `model` says whether transactions append to lists or write
  * registers. Throws an Error for an unknown level or model.
+ *
+ * @example
+ * ```ts
+ * import { isolation } from "minos-suite";
+ *
+ * // The `checker` of a workload whose transactions read and write registers.
+ * const checker = isolation("snapshot-isolation", "rw-register");
+ * ```
  */
 export function isolation(level: IsolationLevel | "planned", model: TransactionModel = "list-append"): Checker {
   if (level !== "planned" && !isolationLevels.includes(level))
     throw new Error(`isolation level "${level}" is not one of ${isolationLevels.join(", ")}`);
   if (!transactionModels.includes(model))
     throw new Error(`model "${model}" is not one of ${transactionModels.join(", ")}`);
+
   const name = "isolation";
   const atLevel = (run: Recorded): Recorded => (level === "planned" ? run : copyOf(run, { consistency: level }));
   const check = (run: Recorded): Result => checkIsolation(atLevel(run), model);
+
   return withModel(model, {
     name,
     question: `whether the transactions of the model \`${model}\` satisfy the isolation level`,
@@ -133,17 +168,27 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
     checkPrefix: (run) => checkIsolation(atLevel(run), model, true),
     check(run) {
       const results = resultsOf({ name, check }, run);
-      // Only the final reads of a settled run must show every append.
-      const mustHoldAll = model === "list-append" && run.isUnsettled !== true;
-      const holds = results.every(({ valid }) => valid === true);
-      return composed([...results, ...(mustHoldAll && holds ? resultsOf(durability, run) : [])]);
+
+      // Only lists keep every write visible, and only the final reads of a settled system must show them all.
+      const mustShowAllAppends = model === "list-append" && run.isUnsettled !== true;
+      const isIsolated = results.every(({ valid }) => valid === true);
+      const durabilityResults = mustShowAllAppends && isIsolated ? resultsOf(durability, run) : [];
+      return composed([...results, ...durabilityResults]);
     },
   });
 }
 
 /**
  * Checks queues with `enqueue`, `dequeue` and `is-empty`. Each acknowledged message must come out
- * at least once, and no other may. The run must end with a drain.
+ * at least once, and no other may. The run must end with a drain, which dequeues until each queue is empty.
+ *
+ * @example
+ * ```ts
+ * import { atLeastOnceQueue } from "minos-suite";
+ *
+ * // The `checker` of a workload for a message broker.
+ * const checker = atLeastOnceQueue;
+ * ```
  */
 export const atLeastOnceQueue = withModel("at-least-once-queue", {
   name: "delivery",

@@ -1,10 +1,13 @@
-// The public entry for transactions: judges a history at an isolation level.
+// `checkTransactions`, the library's entry for transactions that a user has recorded: it judges them at an isolation
+// level. This file turns each accepted form of a history into the typed columns that checker/transactions/ works on,
+// and lets the event loop run between two levels.
 import { setImmediate } from "node:timers/promises";
 import {
   canonical,
   isMicroOperation,
   MalformedHistory,
   notJsonIn,
+  orMalformed,
   hasStepsBeyond,
   transactionFunction,
   transactionModels,
@@ -29,9 +32,9 @@ import type { TransactionOptions, TransactionResult } from "./transactions/resul
 
 /** One transaction, as your test or tool records it. */
 export interface RecordedTransaction {
-  /** The sequential client. It may go on after an indeterminate operation: that transaction may take effect later. */
+  /** The sequential client. A client may go on after an indeterminate transaction, which may then take effect later. */
   readonly process: number;
-  /** Its reads with their answers, and its writes. Write each value at most once to a key. */
+  /** The transaction's reads with their answers, and its writes. Write each value at most once to a key. */
   readonly steps: readonly MicroOperation[];
   /** `fail`: it certainly did not commit. Default: `info` if `returnNs` is null, otherwise `ok`. */
   readonly outcome?: "ok" | "fail" | "info";
@@ -43,6 +46,7 @@ export interface RecordedTransaction {
   readonly returnNs?: number | null;
 }
 
+/** The forms in which `checkTransactions` accepts a history. The last three come from the readers of files. */
 export type GivenTransactions =
   | readonly RecordedTransaction[]
   | readonly Operation[]
@@ -51,6 +55,7 @@ export type GivenTransactions =
   | TransactionDocument
   | TransactionHistory;
 
+/** How far a check has come. `transactions` and `levels` are totals. */
 export interface TransactionProgress {
   readonly transactions: number;
   readonly levels: number;
@@ -64,7 +69,7 @@ export interface CheckTransactionsOptions extends TransactionOptions {
   /** The same as `level`, under the name that runs and `check` have for it. */
   readonly consistency?: NonNullable<TransactionOptions["level"]>;
   readonly budget?: BudgetLimits;
-  /** Default: told from the steps. */
+  /** Whether the transactions append to lists or write registers. Default: inferred from the steps. */
   readonly model?: TransactionModel;
   /** What every register holds at first. Default: the value in the history's header, or null. */
   readonly initial?: JsonValue;
@@ -87,30 +92,47 @@ const optionNames = ["consistency", "level", "onlyLevel", "budget", "model", "in
  *
  * Rejects if the name of an option, the level or the model is unknown, or the signal aborts. It also rejects if
  * the verifier refutes an answer, which is a bug in Minos.
+ *
+ * @example
+ * ```ts
+ * import { checkTransactions } from "minos-suite/checker";
+ *
+ * // Write skew: each transaction misses the other one's append.
+ * const result = await checkTransactions(
+ *   [
+ *     { process: 0, steps: [["r", "x", []], ["append", "y", 1]] },
+ *     { process: 1, steps: [["r", "y", []], ["append", "x", 1]] },
+ *   ],
+ *   { level: "serializable" },
+ * );
+ * console.log(result.valid); // false
+ * ```
  */
 export async function checkTransactions(
-  given: GivenTransactions,
-  { consistency, ...others }: CheckTransactionsOptions = {},
+  transactions: GivenTransactions,
+  { consistency, ...otherOptions }: CheckTransactionsOptions = {},
 ): Promise<TransactionResult> {
-  const options = consistency === undefined ? others : { ...others, level: consistency };
+  const options = consistency === undefined ? otherOptions : { ...otherOptions, level: consistency };
   const { signal, onProgress } = options;
   signal?.throwIfAborted();
   requireKnownOptions(options, optionNames);
-  let history: TransactionHistory;
-  try {
-    history = columnsOf(given, options);
-  } catch (error) {
-    if (!(error instanceof MalformedHistory)) throw error;
-    return unusableResult(options, { code: "malformed", message: error.message });
-  }
+
+  const history = orMalformed(() => toColumns(transactions, options));
+  if (history instanceof MalformedHistory)
+    return unusableResult(options, { code: "malformed", message: history.message });
+
   let configurations = 0;
-  const onVisited = (more: number): void => void (configurations += more);
-  const judging = judgeLevelByLevel(history, { ...options, budget: { ...options.budget, onVisited } });
+  const onVisited = (count: number): void => {
+    configurations += count;
+  };
+  const levelByLevel = judgeLevelByLevel(history, { ...options, budget: { ...options.budget, onVisited } });
   const deadline = new Deadline(options.budget?.timeMs);
+
   for (;;) {
-    const step = deadline.enforced(() => judging.next());
+    const step = deadline.enforced(() => levelByLevel.next());
     if (step === null) return unusableResult(options, deadline.missedBy("the check"));
-    if (step.done === true) return withUnjudged(step.value, given, options);
+    if (step.done === true) return accountForUnjudgedFields(step.value, transactions, options);
+
     const levelsDecided = isolationLevels.filter((level) => step.value[level] !== "unknown").length;
     onProgress?.({ transactions: history.count, levels: isolationLevels.length, levelsDecided, configurations });
     await setImmediate();
@@ -118,59 +140,97 @@ export async function checkTransactions(
   }
 }
 
-function withUnjudged(result: TransactionResult, given: GivenTransactions, asked: TransactionOptions) {
-  const records = isRecorded(given) ? given.map((one) => ({ ...one, function: "txn", steps: undefined })) : given;
-  const { warnings, ambiguity } = unjudgedIn(Array.isArray(records) ? records : []);
-  const message = ("ambiguity" in given ? given.ambiguity : ambiguity)?.problem;
-  if (result.valid === false && message !== undefined) return unusableResult(asked, { code: "malformed", message });
-  return withWarnings(result, warnings);
+/** Warns of fields that were not judged. A violation becomes unknown if such a field could explain it. */
+function accountForUnjudgedFields(
+  result: TransactionResult,
+  transactions: GivenTransactions,
+  options: TransactionOptions,
+): TransactionResult {
+  const records = isRecorded(transactions)
+    ? transactions.map((transaction) => ({ ...transaction, function: "txn", steps: undefined }))
+    : transactions;
+  const unjudged = unjudgedIn(Array.isArray(records) ? records : []);
+
+  const ambiguity = "ambiguity" in transactions ? transactions.ambiguity : unjudged.ambiguity;
+  if (result.valid === false && ambiguity !== undefined)
+    return unusableResult(options, { code: "malformed", message: ambiguity.problem });
+  return withWarnings(result, unjudged.warnings);
 }
 
-function columnsOf(given: GivenTransactions, { model, initial }: CheckTransactionsOptions): TransactionHistory {
+/** Throws MalformedHistory, and an Error for an unknown model. */
+function toColumns(transactions: GivenTransactions, options: CheckTransactionsOptions): TransactionHistory {
+  const { model } = options;
   if (model !== undefined && !transactionModels.includes(model))
     throw new Error(`unknown model "${model}"; known are ${transactionModels.join(", ")}`);
-  if ("firstStep" in given || "history" in given) {
-    const columns = "history" in given ? given.history : given;
-    if (initial !== undefined && canonical(initial) !== canonical(columns.initial))
-      throw new MalformedHistory("the history was read with another initial value; give `initial` to its reader");
-    if (model === undefined || model === columns.model) return columns;
-    throw new MalformedHistory(`the history was read as ${columns.model}; give the model ${model} to its reader`);
+
+  // `readTransactions` has already made columns, either bare or inside a document.
+  if ("firstStep" in transactions || "history" in transactions) {
+    const columns = "history" in transactions ? transactions.history : transactions;
+    requireSameOptionsAsReader(columns, options);
+    return columns;
   }
-  let time: TransactionHistory["time"] =
-    "reading" in given && given.reading.clock !== "times" ? "order" : "nanoseconds";
-  let history = given as GivenHistory;
-  if (isRecorded(given)) {
-    if (given.every((one) => Object(one) !== one || (one.callNs === undefined && (one.returnNs ?? null) === null)))
-      time = "none";
-    history = given.map((one, index) =>
-      Object(one) === one ? operationOf(one, index, time !== "none") : one,
-    ) as GivenHistory;
-  }
+
+  const time = clockOf(transactions);
+  const history = (isRecorded(transactions) ? toOperations(transactions, time !== "none") : transactions) as GivenHistory;
   const operations = operationsIn(history);
-  const first = initial ?? initialOf(history);
-  requireJson(first, "the initial value");
-  if ("ambiguity" in given && given.ambiguity.other !== undefined) throw new MalformedHistory(given.ambiguity.problem);
-  return transactionsOf(operations, {
-    time,
-    initial: first,
-    model,
-    placeOf: "placeOf" in given ? given.placeOf : undefined,
+  const initial = options.initial ?? initialOf(history);
+  requireJson(initial, "the initial value");
+  if ("ambiguity" in transactions && transactions.ambiguity.other !== undefined)
+    throw new MalformedHistory(transactions.ambiguity.problem);
+
+  const placeOf = "placeOf" in transactions ? transactions.placeOf : undefined;
+  return transactionsOf(operations, { time, initial, model, placeOf });
+}
+
+/** The model and the initial value are built into the columns, so they cannot be changed afterwards. */
+function requireSameOptionsAsReader(columns: TransactionHistory, { model, initial }: CheckTransactionsOptions): void {
+  if (initial !== undefined && canonical(initial) !== canonical(columns.initial))
+    throw new MalformedHistory("the history was read with another initial value; give `initial` to its reader");
+  if (model !== undefined && model !== columns.model)
+    throw new MalformedHistory(`the history was read as ${columns.model}; give the model ${model} to its reader`);
+}
+
+/** Whether the history has real times, only an order of its events, or neither. */
+function clockOf(transactions: GivenTransactions): TransactionHistory["time"] {
+  if (isRecorded(transactions) && transactions.every(lacksTimes)) return "none";
+  return "reading" in transactions && transactions.reading.clock !== "times" ? "order" : "nanoseconds";
+}
+
+/** A caller in JavaScript may put anything into a list. `operationsIn` reports an item that is no object. */
+const isObject = (value: unknown): boolean => Object(value) === value;
+
+const lacksTimes = (transaction: RecordedTransaction): boolean =>
+  !isObject(transaction) || (transaction.callNs === undefined && (transaction.returnNs ?? null) === null);
+
+function isRecorded(transactions: GivenTransactions): transactions is readonly RecordedTransaction[] {
+  return Array.isArray(transactions) && transactions.some((item: unknown) => "steps" in Object(item));
+}
+
+/**
+ * Gives each transaction the form of an operation, whose fields `operationsIn` then checks. In a history without times,
+ * a transaction's position stands in for them. Throws MalformedHistory.
+ */
+function toOperations(transactions: readonly RecordedTransaction[], hasTimes: boolean): readonly object[] {
+  return transactions.map((transaction, position) => {
+    if (!isObject(transaction)) return transaction;
+
+    const { steps, ...fields } = transaction;
+    rejectStrayStepsIn(fields, steps, position);
+    const times = hasTimes ? {} : { callNs: position, returnNs: fields.returnNs === null ? null : position };
+    return { ...fields, ...times, function: transactionFunction, input: steps, output: steps };
   });
 }
 
-function isRecorded(given: GivenTransactions): given is readonly RecordedTransaction[] {
-  return Array.isArray(given) && given.some((one: unknown) => "steps" in Object(one));
-}
+/** Only `steps` is judged. If another field holds further reads or writes, ignoring them could falsify the verdict. */
+function rejectStrayStepsIn(fields: object, steps: readonly MicroOperation[], position: number): void {
+  for (const [name, value] of Object.entries(fields) as [string, unknown][]) {
+    if (!Array.isArray(value) || !Array.isArray(steps) || notJsonIn([value, steps]) !== null) continue;
 
-/** `operationsIn` checks the fields. `position` stands in for missing times. Throws MalformedHistory. */
-function operationOf({ steps, ...fields }: RecordedTransaction, position: number, hasTimes: boolean): object {
-  for (const [name, value] of Object.entries<unknown>(fields)) {
-    const other = Array.isArray(value) && notJsonIn([value, steps]) === null ? value.filter(isMicroOperation) : [];
-    if (other.length > 0 && Array.isArray(steps) && hasStepsBeyond(other, steps.filter(isMicroOperation)))
+    const stepsInField = value.filter(isMicroOperation);
+    if (stepsInField.length > 0 && hasStepsBeyond(stepsInField, steps.filter(isMicroOperation))) {
       throw new MalformedHistory(
         `operation ${position}: \`${name}\` has steps that \`steps\` lacks; move them, or remove the field`,
       );
+    }
   }
-  const times = hasTimes ? {} : { callNs: position, returnNs: fields.returnNs === null ? null : position };
-  return { ...fields, ...times, function: transactionFunction, input: steps, output: steps };
 }

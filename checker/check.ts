@@ -1,6 +1,13 @@
-// The public entry: judges a history against a model, and keeps the types of a user's model.
+// `check`, the library's entry for a history that a user has recorded: it judges the history against a model.
+//
+// A check may take minutes, and it runs in the user's process. So it works in slices of a few milliseconds, key by key,
+// and lets the event loop run between them. That keeps timers, progress reports and an AbortSignal working.
+//
+// Some files can be read in two ways, for example if it is unclear what the answer of a write means. Both readings are
+// then judged, and the result stands only if they agree.
 import {
   MalformedHistory,
+  orMalformed,
   unjudgedIn,
   type HistoryDocument,
   type HistoryEvent,
@@ -39,6 +46,7 @@ import { checkWeaker, withModelsThatHold } from "./consistency/check-weaker.js";
 
 export type { RecordedOperation };
 
+/** How far a check has come. `keys` and `operations` are the totals of the history. */
 export interface CheckProgress {
   readonly keys: number;
   readonly keysJudged: number;
@@ -46,7 +54,7 @@ export interface CheckProgress {
   readonly operationsJudged: number;
   /** Keys found inconsistent so far. */
   readonly violations: number;
-  /** Visited so far, in all keys. */
+  /** The states that the search has visited so far, over all keys. */
   readonly configurations: number;
 }
 
@@ -67,7 +75,7 @@ export interface CheckOptions {
   readonly signal?: AbortSignal;
   /** Called after each key. */
   readonly onProgress?: (progress: CheckProgress) => void;
-  /** Time for explaining one key's violation. Default 5,000. */
+  /** The time for explaining one key's violation, in milliseconds. Default 5,000. */
   readonly explainMs?: number;
 }
 
@@ -84,6 +92,20 @@ const sliceMs = 20;
  *
  * Rejects if the name of the model or of an option is unknown, the signal aborts, or your model throws. It also rejects
  * if the verifier refutes an engine's answer, which is a bug in Minos.
+ *
+ * @example
+ * ```ts
+ * import { check } from "minos-suite/checker";
+ *
+ * const result = await check(
+ *   [
+ *     { process: 0, function: "put", input: 1, output: null, callNs: 0, returnNs: 10 },
+ *     { process: 1, function: "get", input: null, output: null, callNs: 20, returnNs: 30 },
+ *   ],
+ *   "register",
+ * );
+ * console.log(result.valid); // false: the get misses a put that had already returned
+ * ```
  */
 export function check<State, Functions extends FunctionTable<Functions>>(
   history: readonly RecordedOperation<Functions>[],
@@ -96,11 +118,11 @@ export function check(
   options?: CheckOptions,
 ): Promise<LinearizabilityResult>;
 export async function check(
-  given: HistoryDocument | readonly object[],
+  history: HistoryDocument | readonly object[],
   model: string | AnyModel,
   options: CheckOptions = {},
 ): Promise<LinearizabilityResult> {
-  const slices = checkInSlices(given as GivenHistory, model, options);
+  const slices = checkInSlices(history as GivenHistory, model, options);
   for (;;) {
     const step = slices.next();
     if (step.done === true) return step.value;
@@ -116,80 +138,109 @@ export function* checkInSlices(
   deadline = new Deadline(options.budget?.timeMs),
 ): Generator<void, LinearizabilityResult> {
   requireKnownOptions(options, ["consistency", "initial", "budget", "engine", "signal", "onProgress", "explainMs"]);
-  const judged = yield* checkReading(history, model, options, deadline);
+  const judged = yield* checkOneReading(history, model, options, deadline);
+
+  // A document already names the fields that are not judged in its own warnings.
   const { warnings, ambiguity } = isDocument(history)
-    ? // A document names such fields in its own warnings.
-      { warnings: [], ambiguity: history.ambiguity }
-    : unjudgedOf(judged.valid === "unknown" ? [] : history, model);
+    ? { warnings: [], ambiguity: history.ambiguity }
+    : findUnjudgedFields(judged.valid === "unknown" ? [] : history, model);
   const result = withWarnings(judged, warnings);
   if (ambiguity === undefined) return result;
-  const other = ambiguity.other?.();
-  // The other reading may have two meanings itself.
-  const agrees =
-    other === undefined
-      ? result.valid !== false
-      : !(other instanceof Error) && (yield* checkInSlices(other, model, options, deadline)).valid === result.valid;
-  return agrees ? result : malformedResult(new MalformedHistory(ambiguity.problem));
+
+  const otherReading = ambiguity.other?.();
+  let readingsAgree: boolean;
+  if (otherReading === undefined) {
+    // No model has the other meaning, so it can only cast doubt on a violation.
+    readingsAgree = result.valid !== false;
+  } else if (otherReading instanceof Error) {
+    readingsAgree = false;
+  } else {
+    // This recurses, because the other reading may be ambiguous itself.
+    const otherResult = yield* checkInSlices(otherReading, model, options, deadline);
+    readingsAgree = otherResult.valid === result.valid;
+  }
+  return readingsAgree ? result : malformedResult(new MalformedHistory(ambiguity.problem));
 }
 
-function unjudgedOf(history: readonly object[], model: string | AnyModel) {
-  // A user's model may judge all that is in an input or an output.
-  const isOwn = typeof model !== "string" && modelNamed(model.name) !== model;
-  return unjudgedIn(isOwn ? history.map((one) => ({ ...one, input: null, output: null })) : history);
+/** Finds the fields of a user's records that Minos does not judge, although they may change what a record means. */
+function findUnjudgedFields(history: readonly object[], model: string | AnyModel) {
+  // A user's model may judge everything that is in an input or an output.
+  const isUserModel = typeof model !== "string" && modelNamed(model.name) !== model;
+  return unjudgedIn(isUserModel ? history.map((record) => ({ ...record, input: null, output: null })) : history);
 }
 
-function* checkReading(
+/** Validates the history and the initial value, and returns the operations. Throws MalformedHistory. */
+function validatedOperations(history: GivenHistory, model: AnyModel, options: CheckOptions): readonly Operation[] {
+  const operations = operationsIn(history, model);
+  requireJson(options.initial ?? initialOf(history), "the initial value");
+
+  const problem = problemOfInitial(model.name, declarationOf(model).initial, options.initial ?? null);
+  if (problem !== null) throw new MalformedHistory(problem);
+  return operations;
+}
+
+/** The events of a history. A list of operations has none. */
+function eventsIn(history: GivenHistory): readonly HistoryEvent[] {
+  if (isDocument(history)) return history.events;
+  const holdsOperations = "callNs" in Object(history[0]);
+  return holdsOperations ? [] : (history as readonly HistoryEvent[]);
+}
+
+/** Judges the history as it was read, whether or not it has a second meaning. */
+function* checkOneReading(
   history: GivenHistory,
-  model: string | AnyModel,
+  modelOrName: string | AnyModel,
   options: CheckOptions,
   deadline: Deadline,
 ): Generator<void, LinearizabilityResult> {
   const { signal } = options;
   signal?.throwIfAborted();
-  const chosen = resolveModel(model);
-  let operations: readonly Operation[];
-  try {
-    operations = operationsIn(history, chosen);
-    requireJson(options.initial ?? initialOf(history), "the initial value");
-    const problem = problemOfInitial(chosen.name, declarationOf(chosen).initial, options.initial ?? null);
-    if (problem !== null) throw new MalformedHistory(problem);
-  } catch (error) {
-    if (!(error instanceof MalformedHistory)) throw error;
-    return malformedResult(error);
-  }
-  const totals = { operationsJudged: 0, violations: 0, configurations: 0 };
-  const onVisited = (configurations: number): void => void (totals.configurations += configurations);
+  const model = resolveModel(modelOrName);
+  const operations = orMalformed(() => validatedOperations(history, model, options));
+  if (operations instanceof MalformedHistory) return malformedResult(operations);
+
+  const progress = { operationsJudged: 0, violations: 0, configurations: 0 };
+  const onVisited = (configurations: number): void => {
+    progress.configurations += configurations;
+  };
   const initial = asJson(options.initial ?? initialOf(history));
   const budget = { ...options.budget, onVisited, isChosen: options.budget?.timeMs !== undefined };
-  const events = isDocument(history)
-    ? history.events
-    : "callNs" in Object(history[0])
-      ? []
-      : (history as readonly HistoryEvent[]);
+  const events = eventsIn(history);
   const clock = isDocument(history) ? history.reading.clock : "times";
   const input = { operations, events, others: events, initial, budget, clock };
+
   const { consistency = promiseIn(events) ?? "linearizable" } = options;
-  if (consistency !== "linearizable")
-    return byClock({ ...deadline.during(() => checkWeaker(input, chosen, consistency)), keys: [] }, operations, clock);
-  const judging = judgeKeyByKey(operations, chosen, { ...options, initial, budget });
-  const judged: LinearizabilityResult[] = [];
-  const judgeSlice = (): LinearizabilityResult | "more" => {
-    for (const beganMs = performance.now(); ;) {
-      const step = judging.next();
+  if (consistency !== "linearizable") {
+    const result = deadline.during(() => checkWeaker(input, model, consistency));
+    return byClock({ ...result, keys: [] }, operations, clock);
+  }
+
+  const keyByKey = judgeKeyByKey(operations, model, { ...options, initial, budget });
+  const keyResults: LinearizabilityResult[] = [];
+  const judgeSlice = (): LinearizabilityResult | "unfinished" => {
+    const beganMs = performance.now();
+    for (;;) {
+      const step = keyByKey.next();
       if (step.done === true) return step.value;
-      const [result, keys] = step.value;
-      const keysJudged = judged.push(result);
-      totals.operationsJudged += result.keys[0]?.operations ?? 0;
-      totals.violations += result.violations.length;
-      options.onProgress?.({ keys, keysJudged, operations: operations.length, ...totals });
-      if (keysJudged === keys) continue;
-      if (performance.now() - beganMs > sliceMs) return "more";
+
+      const [keyResult, keys] = step.value;
+      keyResults.push(keyResult);
+      progress.operationsJudged += keyResult.keys[0]?.operations ?? 0;
+      progress.violations += keyResult.violations.length;
+      options.onProgress?.({ keys, keysJudged: keyResults.length, operations: operations.length, ...progress });
+
+      // After the last key, the next step only returns the result, so there is no reason to pause or to abort.
+      if (keyResults.length === keys) continue;
+      if (performance.now() - beganMs > sliceMs) return "unfinished";
       signal?.throwIfAborted();
     }
   };
+  // If the deadline stops a slice, the violations of the keys before it still stand.
+  const resultAfterTimeout = () => joined([...keyResults, unknownResult(deadline.missedBy("the check"))]);
+
   for (;;) {
-    const result = deadline.enforced(judgeSlice) ?? joined([...judged, unknownResult(deadline.missedBy("the check"))]);
-    if (result !== "more") return byClock(withModelsThatHold(result, input, chosen), operations, clock);
+    const result = deadline.enforced(judgeSlice) ?? resultAfterTimeout();
+    if (result !== "unfinished") return byClock(withModelsThatHold(result, input, model), operations, clock);
     yield;
     signal?.throwIfAborted();
   }

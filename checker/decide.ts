@@ -1,5 +1,6 @@
-// Gives a verdict without an explanation, for benchmarks and for callers that judge many histories.
-// `check` and `checkLinearizability` also explain a violation, and require an observation.
+// Answers only whether a history is linearizable, as fast as possible, for benchmarks and for callers that judge many
+// histories. Unlike `check`, it does not explain a violation, and it calls a history valid even if no answer in it
+// could have contradicted the model.
 import type { JsonValue, Operation } from "../history/index.js";
 import { Budget, BudgetExhausted, type BudgetLimits } from "./common/budget.js";
 import { EngineDoesNotApply, judgeOperations, type EngineName } from "./engines/engine.js";
@@ -12,6 +13,7 @@ import { show } from "./common/values.js";
 import type { Validity } from "./common/verdict.js";
 
 export interface DecideOptions {
+  /** The value of each key before the first operation. */
   readonly initial: JsonValue;
   readonly budget?: BudgetLimits;
   readonly engine?: EngineName;
@@ -19,9 +21,9 @@ export interface DecideOptions {
 
 export interface Decision {
   readonly valid: Validity;
-  /** The engine that judged the last key. Null if it is unknown. */
+  /** The engine that judged the last key. Null if the answer is unknown, or the history is empty. */
   readonly engine: EngineName | null;
-  /** "unknown": why. */
+  /** Why the answer is unknown. Null for any other answer. */
   readonly reason: string | null;
 }
 
@@ -31,16 +33,18 @@ export interface Decision {
  * which is a bug in Minos.
  */
 export function decide(operations: readonly Operation[], model: string | AnyModel, options: DecideOptions): Decision {
-  const { initial, engine: asked } = options;
-  const chosen = resolveModel(model);
+  const { initial, engine: requestedEngine } = options;
+  const resolvedModel = resolveModel(model);
   const budget = new Budget(options.budget);
+
   let verify: ReturnType<typeof linearizationCheck> | null = null;
   const decideKey = (key: KeySequence, prepared: OneKey | null): Decision => {
     try {
-      const { engine, answer } = judgeOperations(key.operations, chosen, initial, budget, asked, undefined, prepared);
+      const { engine, answer } = judgeOperations(key.operations, resolvedModel, initial, budget, requestedEngine, undefined, prepared);
       if (answer.valid) {
         const order = prepared?.indices === null ? answer.order : indicesOf(answer.order, key.operations, prepared);
-        (verify ??= linearizationCheck(chosen, initial))(key, order);
+        verify ??= linearizationCheck(resolvedModel, initial);
+        verify(key, order);
       }
       return { valid: answer.valid, engine, reason: null };
     } catch (error) {
@@ -48,15 +52,20 @@ export function decide(operations: readonly Operation[], model: string | AnyMode
       return { valid: "unknown", engine: null, reason: `key ${show(key.key)}: ${error.message}` };
     }
   };
-  const quick = withOneKey(operations, chosen, initial, decideKey);
-  if (quick !== null) return quick;
-  const malformed = refusedOperation(operations, chosen);
+
+  // A history of a single key has a fast path, which needs no separate passes to validate and split it.
+  const singleKeyDecision = withOneKey(operations, resolvedModel, initial, decideKey);
+  if (singleKeyDecision !== null) return singleKeyDecision;
+
+  const malformed = refusedOperation(operations, resolvedModel);
   if (malformed !== null) return { valid: "unknown", engine: null, reason: malformed.message };
+
   let decision: Decision = { valid: true, engine: null, reason: null };
-  for (const key of smallestFirst(splitByKey(operations, chosen.partition))) {
-    const next = decideKey(key, null);
-    if (next.valid === false) return next;
-    if (decision.valid === true || next.valid === "unknown") decision = next;
+  for (const key of smallestFirst(splitByKey(operations, resolvedModel.partition))) {
+    const keyDecision = decideKey(key, null);
+    if (keyDecision.valid === false) return keyDecision;
+    // A valid key does not replace an unknown one.
+    if (decision.valid === true || keyDecision.valid === "unknown") decision = keyDecision;
   }
   return decision;
 }

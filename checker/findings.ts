@@ -1,21 +1,32 @@
-// What a run has found, in the last line of its history. A run also judges statuses, logs, test strength and
-// a user's code, which no history holds. With its findings, a stored history gets the run's verdict.
+// Stores what a run has found in the last line of its history, and reads it back for `minos check`.
+//
+// A run judges more than its history: the statuses and logs of its nodes, its test strength, and whatever a user's
+// checkers look at. `minos check` has only the history file. By itself it could call a history valid whose run had
+// found diverging replicas. So the run appends its *findings*, a short form of each checker's result, and
+// `minos check` adds them to its own results. A hash of the operations ties the findings to the history, so that they
+// are not applied to a file that someone has edited.
+//
+// A file may hold anything, so the readers here check each field that they use.
 import { digestOf, type JsonValue, type Operation, type Sequence } from "../history/index.js";
 import { completed } from "./common/complete-result.js";
 import type { Observed } from "./common/judge-input.js";
-import { fieldOf, firstOfEach, arrayOrEmpty, stringIn } from "./common/values.js";
+import { arrayOrEmpty, fieldOf, firstOfEach, stringIn } from "./common/values.js";
 import { resultOf, type CheckerResult, type Result, type Verdict, type Violation } from "./common/verdict.js";
 
-/** Of each checker. The run's verdict.json has all. */
-const maxKept = 20;
+/** The findings keep this many violations, and this many reasons, of each checker. The run's verdict.json has all. */
+const maxKeptPerChecker = 20;
 
+/** What the checkers of a stored history need to know about its run. */
 type Circumstances = Pick<Observed, "nodes" | "onlyLeaderServes" | "interrupted" | "interruptedByClient">;
 
-/** The findings of a run about these operations. They hold no measured duration, so a seed repeats them. */
+/** The findings to store. They hold no measured durations, so a simulated run with the same seed repeats them. */
 export function findingsOf(verdict: Verdict, operations: Sequence<Operation>, run: Circumstances): JsonValue {
-  const said = new Set(verdict.checkers.flatMap(({ unknown }) => unknown.map(({ message }) => message)));
-  const deeper = verdict.unknown.filter(({ message }) => !said.has(message));
-  const results = [...verdict.checkers, ...(deeper.length === 0 ? [] : [resultOf("diagnosis", [], undefined, deeper)])];
+  // The diagnosis adds reasons that belong to no checker. They are stored as the result of one more checker.
+  const checkerMessages = new Set(verdict.checkers.flatMap(({ unknown }) => unknown.map(({ message }) => message)));
+  const diagnosedReasons = verdict.unknown.filter(({ message }) => !checkerMessages.has(message));
+  const results = [...verdict.checkers];
+  if (diagnosedReasons.length > 0) results.push(resultOf("diagnosis", [], undefined, diagnosedReasons));
+
   const findings = {
     operationsSha256: digestOf(operations),
     nodes: run.nodes,
@@ -26,27 +37,28 @@ export function findingsOf(verdict: Verdict, operations: Sequence<Operation>, ru
     results: results.map(({ checker, valid, violations, unknown }) => ({
       checker,
       valid,
-      violations: briefly(violations),
-      unknown: unknown.slice(0, maxKept),
+      violations: abridgeViolations(violations),
+      unknown: unknown.slice(0, maxKeptPerChecker),
     })),
   };
+  // The round trip drops the undefined fields.
   return JSON.parse(JSON.stringify(findings)) as JsonValue;
 }
 
-/** The first violation of each kind, without its proof. */
-function briefly(violations: readonly Violation[]) {
-  const firsts = firstOfEach(violations, ({ fingerprint }) => fingerprint);
-  return firsts.slice(0, maxKept).map(({ class: name, checker, message, key, operations, timeNs, fingerprint }) => {
+/** The first violation with each fingerprint, without its proof and explanation. */
+function abridgeViolations(violations: readonly Violation[]) {
+  const distinct = firstOfEach(violations, ({ fingerprint }) => fingerprint).slice(0, maxKeptPerChecker);
+  return distinct.map(({ class: name, checker, message, key, operations, timeNs, fingerprint }) => {
     return { class: name, by: checker, message, key, operations, timeNs, fingerprint };
   });
 }
 
-/** What the checkers of a stored history must know of its run. A file may hold anything. */
+/** Reads the circumstances of the run from its stored findings. */
 export function circumstancesIn(findings: JsonValue): Circumstances {
   const nodes = arrayOrEmpty(fieldOf(findings, "nodes")).filter((node) => typeof node === "string");
-  const reasons = arrayOrEmpty(fieldOf(findings, "results")).flatMap((result) =>
-    arrayOrEmpty(fieldOf(result, "unknown")),
-  );
+  const results = arrayOrEmpty(fieldOf(findings, "results"));
+  const reasons = results.flatMap((result) => arrayOrEmpty(fieldOf(result, "unknown")));
+
   return {
     ...(nodes.length === 0 ? {} : { nodes }),
     onlyLeaderServes: fieldOf(findings, "onlyLeaderServes") === true,
@@ -57,48 +69,70 @@ export function circumstancesIn(findings: JsonValue): Circumstances {
   };
 }
 
-/** What the run has tested, and what not. Empty if the findings have no such lists. A file may hold anything. */
+/** Reads the lists of what the run has and has not tested. Returns an empty object if the findings lack them. */
 export function testedInFindings(findings: JsonValue): Pick<Verdict, "notTested" | "tested"> {
-  const entries = (name: string): readonly unknown[] =>
-    arrayOrEmpty(fieldOf(findings, name)).filter(
-      (one) => stringIn(one, "id") !== null && stringIn(one, "message") !== null,
-    );
-  const lists = { notTested: entries("notTested"), tested: entries("tested") };
+  const isEntry = (entry: JsonValue): boolean => stringIn(entry, "id") !== null && stringIn(entry, "message") !== null;
+  const entriesOf = (list: string): readonly unknown[] => arrayOrEmpty(fieldOf(findings, list)).filter(isEntry);
+
+  const lists = { notTested: entriesOf("notTested"), tested: entriesOf("tested") };
   return lists.notTested.length === 0 ? {} : (lists as Pick<Verdict, "notTested" | "tested">);
 }
 
-/** The results of the run's checkers. Null if they are missing, or are about other operations. */
+/** Reads the results of the run's checkers. Returns null if there are none, or if they are about other operations. */
 export function resultsIn(findings: JsonValue, operations: Sequence<Operation>): readonly CheckerResult[] | null {
-  const results = arrayOrEmpty(fieldOf(findings, "results"));
-  if (results.length === 0 || fieldOf(findings, "operationsSha256") !== digestOf(operations)) return null;
-  return results.map((one) => {
-    const [valid, violations, unknown] = ["valid", "violations", "unknown"].map((name) => fieldOf(one, name));
-    // `completed` trusts nothing in a result.
-    const result = { valid, violations, unknown } as unknown as Result;
-    const whole = completed(stringIn(one, "checker") ?? "recorded", result, operations);
-    const by = (at: number): string => stringIn(arrayOrEmpty(violations)[at], "by") ?? "recorded";
-    return { ...whole, violations: whole.violations.map((violation, at) => ({ ...violation, checker: by(at) })) };
-  });
+  const storedResults = arrayOrEmpty(fieldOf(findings, "results"));
+  if (storedResults.length === 0 || fieldOf(findings, "operationsSha256") !== digestOf(operations)) return null;
+  return storedResults.map((stored) => readResult(stored, operations));
 }
 
-/** Adds to the results of a stored history what only its run could find. */
+function readResult(stored: JsonValue, operations: Sequence<Operation>): CheckerResult {
+  const storedViolations = fieldOf(stored, "violations");
+  // The cast is safe, because `completed` checks every field of a result.
+  const unchecked = {
+    valid: fieldOf(stored, "valid"),
+    violations: storedViolations,
+    unknown: fieldOf(stored, "unknown"),
+  } as unknown as Result;
+  const result = completed(stringIn(stored, "checker") ?? "recorded", unchecked, operations);
+
+  const violations = result.violations.map((violation, index) => ({
+    ...violation,
+    checker: stringIn(arrayOrEmpty(storedViolations)[index], "by") ?? "recorded",
+  }));
+  return { ...result, violations };
+}
+
+/** Merges the fresh results of checking a stored history with the results that its run has recorded. */
 export function withRecorded(
   fresh: readonly CheckerResult[],
   recorded: readonly CheckerResult[],
 ): readonly CheckerResult[] {
-  const named = (results: readonly CheckerResult[], { checker }: CheckerResult) =>
-    results.filter((one) => one.checker === checker);
-  // Only the run knew whether the machine is to blame for a missed time bound.
-  const isExempt = (one: CheckerResult): boolean =>
-    one.isBoundByTime === true &&
-    named(recorded, one).some(({ valid }) => valid === "unknown") &&
-    named(recorded, one).every(({ valid }) => valid !== false);
-  const kept = fresh.filter((one) => !isExempt(one));
-  const isRepeated = (one: CheckerResult): boolean => {
-    const again = named(kept, one);
-    if (one.valid === false) return again.some(({ valid }) => valid === false);
-    // The check of a file has a budget of its own.
-    return again.length >= named(recorded, one).length && one.unknown.every(({ code }) => code === "budget");
-  };
-  return [...kept, ...recorded.filter((one) => !isRepeated(one))];
+  const keptFresh = fresh.filter((result) => !wasExcusedByRun(result, recorded));
+  const keptRecorded = recorded.filter((result) => !isSuperseded(result, keptFresh, recorded));
+  return [...keptFresh, ...keptRecorded];
+}
+
+const ofSameChecker = (results: readonly CheckerResult[], { checker }: CheckerResult): readonly CheckerResult[] =>
+  results.filter((result) => result.checker === checker);
+
+/** Only the run knew whether the machine was to blame for a missed time bound, so its unknown result stands. */
+function wasExcusedByRun(freshResult: CheckerResult, recorded: readonly CheckerResult[]): boolean {
+  if (freshResult.isBoundByTime !== true) return false;
+
+  const validities = ofSameChecker(recorded, freshResult).map(({ valid }) => valid);
+  return validities.includes("unknown") && !validities.includes(false);
+}
+
+/** Whether a recorded result adds nothing, because its checker has run again. */
+function isSuperseded(
+  recordedResult: CheckerResult,
+  fresh: readonly CheckerResult[],
+  recorded: readonly CheckerResult[],
+): boolean {
+  const freshResults = ofSameChecker(fresh, recordedResult);
+  if (recordedResult.valid === false) return freshResults.some(({ valid }) => valid === false);
+
+  const hasRunAgain = freshResults.length >= ofSameChecker(recorded, recordedResult).length;
+  // The new check had a budget of its own, so it does not matter that the run's budget was too small.
+  return hasRunAgain && recordedResult.unknown.every(({ code }) => code === "budget");
 }

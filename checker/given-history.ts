@@ -1,5 +1,9 @@
-// The histories that a caller of the library hands over. JavaScript has no type check, so each field
-// that bears on the meaning is used or refused.
+// Validates a history that a caller hands to the library, and turns it into operations.
+//
+// The caller may write JavaScript, where no compiler catches a misspelt field. If Minos ignored `result` where it
+// expects `output`, it would judge another history than the caller meant, and might accuse a correct system. So each
+// field that may bear on the meaning is either used or refused with a message. history/meaning/ has the rules that
+// recognise such fields.
 import { messageOf } from "../common/index.js";
 import {
   contradictionOfSuccess,
@@ -36,7 +40,7 @@ import { modelNamed } from "./models/index.js";
  */
 export type RecordedOperation<Functions extends FunctionTable<Functions> = AnyFunctions> = {
   [Name in keyof Functions & string]: {
-    /** The sequential client. It must not call again after an indeterminate operation. */
+    /** The sequential client. A client must not call again after an indeterminate operation. */
     readonly process: number;
     readonly function: Name;
     /** Default null: one object only. */
@@ -45,7 +49,7 @@ export type RecordedOperation<Functions extends FunctionTable<Functions> = AnyFu
     readonly callNs: number;
   } & (
     | { readonly outcome?: "ok"; readonly output: Functions[Name]["output"]; readonly returnNs: number }
-    /** It certainly did not happen. */
+    /** An operation that certainly did not happen. */
     | { readonly outcome: "fail"; readonly returnNs: number }
     | { readonly outcome?: "info"; readonly returnNs: null }
   );
@@ -65,19 +69,22 @@ export function initialOf(history: GivenHistory): JsonValue {
   return first !== undefined && "type" in first && first.type === "header" ? first.initial : null;
 }
 
-/** An ignored option, such as `isolation` or `initialValue`, could accuse a correct system. Throws Error. */
+/** Throws an Error for an unknown option. To ignore one, such as `initialValue`, could accuse a correct system. */
 export function requireKnownOptions(options: { readonly budget?: object }, names: readonly string[]): void {
-  for (const [name, limit = 0] of Object.entries<unknown>({ ...options.budget }))
-    if (!["timeMs", "memoryMb", "configurations"].includes(name) || typeof limit !== "number" || Number.isNaN(limit))
+  for (const [name, limit = 0] of Object.entries<unknown>({ ...options.budget })) {
+    const isKnownLimit = ["timeMs", "memoryMb", "configurations"].includes(name);
+    if (!isKnownLimit || typeof limit !== "number" || Number.isNaN(limit))
       throw new Error(`budget.${name} is no limit; give a number as timeMs, memoryMb or configurations`);
+  }
+
   const unknown = Object.keys(options).find((name) => !names.includes(name));
   if (unknown !== undefined) throw new Error(`unknown option "${unknown}"; known are ${names.join(", ")}`);
 }
 
-/** Throws MalformedHistory. */
-export function requireJson(value: unknown, place: string): void {
+/** Throws MalformedHistory if the value holds anything that JSON cannot, such as a Map. `subject` names the value. */
+export function requireJson(value: unknown, subject: string): void {
   const found = notJsonIn(value);
-  if (found !== null) throw new MalformedHistory(notJsonMessage(place, found));
+  if (found !== null) throw new MalformedHistory(notJsonMessage(subject, found));
 }
 
 /** The operations of a history in any accepted form. Throws MalformedHistory. */
@@ -91,6 +98,7 @@ export function operationsIn(history: GivenHistory, model?: AnyModel): readonly 
       "its values are pairs: read it with `keyed: true` if each is [key value], or with `keyed: false`",
     );
   }
+
   const events: HistoryEvent[] = [];
   const recorded: RecordedOperation[] = [];
   for (const item of history) {
@@ -99,113 +107,143 @@ export function operationsIn(history: GivenHistory, model?: AnyModel): readonly 
     if ("type" in item && !("callNs" in item)) events.push(item);
     else recorded.push(item as RecordedOperation);
   }
+
   if (events.length > 0 && recorded.length > 0) {
     if (recorded.some((item) => "callNs" in item)) throw new Error("a history holds events or operations, not both");
     throw new MalformedHistory(`event ${history.findIndex((item) => !("type" in item))}: \`type\` is missing`);
   }
+
   // Only the functions of a built-in model are known to need a value.
   const isBuiltIn = model !== undefined && modelNamed(model.name) === model;
-  const given = new Given(isBuiltIn);
+  const validator = new RecordValidator(isBuiltIn);
   const operations =
     events.length > 0
-      ? operationsOf(events.map((event, index) => given.event(event, index)))
-      : recorded.map((one, index) => given.operation(one, index));
-  if (model !== undefined && model.partition === undefined) given.requireKeys();
-  return isBuiltIn && !model.register ? operations.map((one) => asAnswer(one, model.name)) : operations;
+      ? operationsOf(events.map((event, index) => validator.toEvent(event, index)))
+      : recorded.map((operation, index) => validator.toOperation(operation, index));
+  if (model !== undefined && model.partition === undefined) validator.requireKeysOnAllOrNone();
+
+  if (!isBuiltIn || model.register) return operations;
+  return operations.map((operation) => normaliseEmptyAnswer(operation, model.name));
 }
 
-/** An empty queue is an answer, and a counter or a set does not exist before its first add. */
-function asAnswer(operation: Operation, model: string): Operation {
+/**
+ * Clients report "there is nothing" in several ways. A dequeue that "fails" on an empty queue has in truth got an
+ * answer, and a counter or a set that reads as null before its first add is 0 or empty.
+ */
+function normaliseEmptyAnswer(operation: Operation, model: string): Operation {
   const { function: name, outcome, output } = operation;
   if (foundQueueEmpty(model, outcome, operation)) return { ...operation, outcome: "ok", output: null };
-  const isNil = name === "get" && outcome === "ok" && output === null;
-  return isNil ? { ...operation, output: emptyValueOf(model) } : operation;
+
+  const readsNull = name === "get" && outcome === "ok" && output === null;
+  return readsNull ? { ...operation, output: emptyValueOf(model) } : operation;
 }
 
 const hasUndefined = (value: unknown): boolean =>
   value === undefined || (typeof value === "object" && value !== null && Object.values(value).some(hasUndefined));
 
-/** A value that `notJsonIn` has passed, without its undefined fields. */
+/** Drops the undefined fields of a value that `notJsonIn` has accepted. Undefined itself becomes null. */
 export function asJson(value: unknown): JsonValue {
   return (hasUndefined(value) ? JSON.parse(JSON.stringify(value ?? null)) : value) as JsonValue;
 }
 
-const needed = ["process", "function", "callNs", "returnNs"] as const;
-const optional = ["index", "key", "input", "output", "outcome", "error", "node", "callEvent", "returnEvent"];
-const known: ReadonlySet<string> = new Set([...needed, ...optional]);
-const reads: readonly unknown[] = ["get", "dequeue", "contains"];
+const requiredFields = ["process", "function", "callNs", "returnNs"] as const;
+const optionalFields = ["index", "key", "input", "output", "outcome", "error", "node", "callEvent", "returnEvent"];
+const knownFields: ReadonlySet<string> = new Set([...requiredFields, ...optionalFields]);
+const readFunctions: readonly unknown[] = ["get", "dequeue", "contains"];
+
 const isOutcome = (value: unknown): boolean => outcomes.some((outcome) => outcome === value);
-const list = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(", ");
+const quoteNames = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(", ");
 
-/** Methods throw MalformedHistory. */
-class Given {
+/** Names the required fields that an operation lacks, and the unknown ones that may be meant. Null if it lacks none. */
+function describeMissingFields(fields: Fields, outcome: string, extras: readonly ExtraField[]): string | null {
+  const mayBeOmitted = (name: string): boolean => name === "returnNs" && outcome === "info";
+  const missing: string[] = requiredFields.filter((name) => fields[name] === undefined && !mayBeOmitted(name));
+  if (missing.length === 0) return null;
+
+  if (extras.length > 0 && fields["input"] === undefined) missing.push("input");
+  const verb = missing.length === 1 ? "is" : "are";
+  const found = extras.length === 0 ? "" : `; found ${quoteNames(extras.map(([name]) => name))}`;
+  return `${quoteNames(missing)} ${verb} missing${found}`;
+}
+
+/** Describes an unknown field that contradicts the outcome, or that seems to hold the input or the output. Else null. */
+function describeMisleadingField(fields: Fields, outcome: string, extras: readonly ExtraField[]): string | null {
+  if (outcome === "fail") return unclearDequeue(fields, knownFields);
+
+  const contradiction = outcome === "ok" ? contradictionOfSuccess(fields, extras) : null;
+  if (contradiction !== null) return contradiction;
+
+  const { function: name, input, output } = fields;
+  const mayHaveInput = name !== "get" && name !== "dequeue";
+  if (mayHaveInput && (input === undefined || functionsWithInput.has(String(name)))) {
+    const misplacedInput = misplacedValueIn("input", input, extras);
+    if (misplacedInput !== null) return misplacedInput;
+  }
+
+  const mayLackOutput = outcome === "ok" && (readFunctions.includes(name) || !("output" in fields));
+  return mayLackOutput ? misplacedValueIn("output", output, extras) : null;
+}
+
+/** Validates the records of one history, which are all events or all operations. Methods throw MalformedHistory. */
+class RecordValidator {
+  /** What error messages call a record. */
+  #recordNoun = "operation";
   #hasKeys = false;
-  #withoutKey: number | null = null;
-  #noun = "operation";
-  #keyLike: string | null = null;
-  readonly #suspects = new KeySuspects();
+  /** The index of the first record without the field `key`. */
+  #firstWithoutKey: number | null = null;
+  /** The name of the first unknown field that looks like a key. */
+  #suspectedKeyField: string | null = null;
+  readonly #keySuspects = new KeySuspects();
 
-  constructor(private readonly isBuiltIn: boolean) {}
+  constructor(private readonly isBuiltInModel: boolean) {}
 
-  event(event: HistoryEvent, index: number): HistoryEvent {
-    this.#noun = "event";
+  /** Validates an event, and drops what is undefined in its key, input and output. */
+  toEvent(event: HistoryEvent, index: number): HistoryEvent {
+    this.#recordNoun = "event";
     const fields: Fields = { ...event };
     const { type } = fields;
     if (event.type === "header" || event.type === "phase") return event;
     if (event.type === "fault" || event.type === "node" || event.type === "runner") {
-      const problem = problemOfEvent(event);
-      if (problem !== null) throw this.#bad(index, problem);
+      this.#rejectIf(index, problemOfEvent(event));
       return event;
     }
+
     if (type !== "invoke" && !isOutcome(type))
-      throw this.#bad(index, `\`type\` must be "invoke", "ok", "fail" or "info", found ${String(type)}`);
-    if (typeof fields["function"] !== "string") throw this.#bad(index, "`function` is missing");
-    const problem = contradictionIn(fields);
-    if (problem !== null) throw this.#bad(index, problem);
-    if (type === "invoke") this.#detectKey(extrasOf(fields, knownEventFields), fields["process"]);
-    this.#values(fields, index, type === "invoke", type === "ok");
+      throw this.#malformed(index, `\`type\` must be "invoke", "ok", "fail" or "info", found ${String(type)}`);
+    if (typeof fields["function"] !== "string") throw this.#malformed(index, "`function` is missing");
+    this.#rejectIf(index, contradictionIn(fields));
+    if (type === "invoke") this.#lookForKeyField(extrasOf(fields, knownEventFields), fields["process"]);
+    this.#validateValues(fields, index, type === "invoke", type === "ok");
+
     const input = type === "invoke" ? { input: asJson(fields["input"]) } : {};
     const output = type === "ok" && "output" in fields ? { output: asJson(fields["output"]) } : {};
     return { ...event, key: asJson(fields["key"]), ...input, ...output } as HistoryEvent;
   }
 
-  /** Fills in the fields that a user's history may omit. */
-  operation(recorded: RecordedOperation, index: number): Operation {
+  /** Validates an operation, and fills in the fields that a user's history may omit. */
+  toOperation(recorded: RecordedOperation, index: number): Operation {
     const fields: Fields = recorded;
     const { process, function: name, key = null, callNs, returnNs } = recorded;
     const outcome = recorded.outcome ?? (returnNs === null ? "info" : "ok");
-    const extras = extrasOf(fields, known);
-    const missing = needed.filter(
-      (field) => fields[field] === undefined && !(field === "returnNs" && outcome === "info"),
-    );
-    if (missing.length > 0) {
-      const all = extras.length > 0 && fields["input"] === undefined ? [...missing, "input"] : missing;
-      const found = extras.length === 0 ? "" : `; found ${list(extras.map(([field]) => field))}`;
-      throw this.#bad(index, `${list(all)} ${all.length === 1 ? "is" : "are"} missing${found}`);
-    }
-    if (!isOutcome(outcome)) throw this.#bad(index, `\`outcome\` must be "ok", "fail" or "info", found ${outcome}`);
-    const isRead = reads.includes(name);
-    const problem =
-      (outcome === "ok" ? contradictionOfSuccess(fields, extras) : null) ??
-      (outcome === "fail" ? unclearDequeue(fields, known) : null) ??
-      (outcome === "fail" || name === "get" || name === "dequeue"
-        ? null
-        : this.#misplacedValueIn("input", fields, extras)) ??
-      (outcome === "ok" && (isRead || !("output" in fields))
-        ? misplacedValueIn("output", fields["output"], extras)
-        : null);
-    if (problem !== null) throw this.#bad(index, problem);
-    this.#detectKey(extras, process);
-    this.#values(fields, index, outcome !== "fail", outcome === "ok");
+    const extras = extrasOf(fields, knownFields);
+
+    this.#rejectIf(index, describeMissingFields(fields, outcome, extras));
+    if (!isOutcome(outcome))
+      throw this.#malformed(index, `\`outcome\` must be "ok", "fail" or "info", found ${outcome}`);
+    this.#rejectIf(index, describeMisleadingField(fields, outcome, extras));
+    this.#lookForKeyField(extras, process);
+    this.#validateValues(fields, index, outcome !== "fail", outcome === "ok");
+
+    // An operation that was read from a file has these fields already.
     const {
       node = null,
       error = null,
       callEvent = index,
       returnEvent = null,
-      index: own = index,
+      index: operationIndex = index,
     } = recorded as Partial<Operation>;
     return {
-      index: own,
+      index: operationIndex,
       node,
       // A caller may pass what it has caught.
       error: error === null || typeof error === "string" ? error : messageOf(error),
@@ -222,38 +260,46 @@ class Given {
     };
   }
 
-  /** An operation without a key would be judged apart from all others. */
-  requireKeys(): void {
-    if (this.#hasKeys && this.#withoutKey !== null)
-      throw this.#bad(this.#withoutKey, "`key` is missing, while others have one; null is a key of its own");
-    if (!this.#hasKeys && this.#keyLike !== null)
-      throw new MalformedHistory(`the field \`${this.#keyLike}\` may be the key: call it \`key\`, or remove it`);
+  /**
+   * Call this after the last record. An operation whose key was forgotten would be judged apart from all others, and
+   * operations whose key has another name would all be judged as one object.
+   */
+  requireKeysOnAllOrNone(): void {
+    if (this.#hasKeys && this.#firstWithoutKey !== null)
+      throw this.#malformed(this.#firstWithoutKey, "`key` is missing, while others have one; null is a key of its own");
+    if (!this.#hasKeys && this.#suspectedKeyField !== null)
+      throw new MalformedHistory(`the field \`${this.#suspectedKeyField}\` may be the key: call it \`key\`, or remove it`);
   }
 
-  #detectKey(extras: readonly ExtraField[], process: unknown): void {
-    for (const extra of extras)
-      if (notJsonIn(extra[1]) === null && this.#suspects.take(extra, process)) this.#keyLike ??= extra[0];
+  #lookForKeyField(extras: readonly ExtraField[], process: unknown): void {
+    for (const extra of extras) {
+      const [name, value] = extra;
+      if (notJsonIn(value) === null && this.#keySuspects.take(extra, process)) this.#suspectedKeyField ??= name;
+    }
   }
 
-  #misplacedValueIn(name: string, fields: Fields, extras: readonly ExtraField[]): string | null {
-    return fields[name] === undefined || functionsWithInput.has(String(fields["function"]))
-      ? misplacedValueIn(name, fields[name], extras)
-      : null;
-  }
-
-  #values(fields: Fields, index: number, hasInput: boolean, hasOutput: boolean): void {
+  /** Requires that the key, the input and the output are JSON, and that they are present where the model needs them. */
+  #validateValues(fields: Fields, index: number, hasInput: boolean, hasOutput: boolean): void {
     const { function: name, key, input, output } = fields;
-    if (key === undefined) this.#withoutKey ??= index;
+    if (key === undefined) this.#firstWithoutKey ??= index;
     else if (key !== null) this.#hasKeys = true;
-    if (this.isBuiltIn && hasInput && input === undefined && functionsWithInput.has(String(name)))
-      throw this.#bad(index, `\`input\` of a ${String(name)} is undefined; write null if that is the value`);
-    if (this.isBuiltIn && hasOutput && !("output" in fields) && reads.includes(name))
-      throw this.#bad(index, `\`output\` of a ${String(name)} is missing; write null if there was no value`);
-    const found = notJsonIn(key ?? null) ?? notJsonIn(input ?? null) ?? (hasOutput ? notJsonIn(output ?? null) : null);
-    if (found !== null) throw new MalformedHistory(notJsonMessage(`${this.#noun} ${index}`, found));
+
+    if (this.isBuiltInModel) {
+      if (hasInput && input === undefined && functionsWithInput.has(String(name)))
+        throw this.#malformed(index, `\`input\` of a ${String(name)} is undefined; write null if that is the value`);
+      if (hasOutput && !("output" in fields) && readFunctions.includes(name))
+        throw this.#malformed(index, `\`output\` of a ${String(name)} is missing; write null if there was no value`);
+    }
+
+    const notJson = notJsonIn(key ?? null) ?? notJsonIn(input ?? null) ?? (hasOutput ? notJsonIn(output ?? null) : null);
+    if (notJson !== null) throw new MalformedHistory(notJsonMessage(`${this.#recordNoun} ${index}`, notJson));
   }
 
-  #bad(index: number, problem: string): MalformedHistory {
-    return new MalformedHistory(`${this.#noun} ${index}: ${problem}`);
+  #rejectIf(index: number, problem: string | null): void {
+    if (problem !== null) throw this.#malformed(index, problem);
+  }
+
+  #malformed(index: number, problem: string): MalformedHistory {
+    return new MalformedHistory(`${this.#recordNoun} ${index}: ${problem}`);
   }
 }

@@ -1,14 +1,14 @@
-// The verdict on transactions in columns. `judge` needs an object for each event, which is too
-// much for a large file.
+// Makes the verdict for a file of transactions that another tool has recorded. Such a file is read into typed columns,
+// and has no events. So it bypasses `judge`, and only the isolation checker looks at it.
 import { outcomeCodes, type Outcome, type TransactionHistory } from "../history/index.js";
 import { isolationResult } from "./checkers/isolation.js";
 import { Deadline } from "./common/deadline.js";
-import { resultOf, verdictVersion, type Verdict } from "./common/verdict.js";
+import { resultOf, verdictVersion, type CheckerResult, type Verdict } from "./common/verdict.js";
 import { headlineOf } from "./common/worst-first.js";
-import { notTestedInHistories } from "./judge.js";
+import { limitationsOfHistories } from "./verdict-text.js";
 import type { TransactionOptions } from "./transactions/result.js";
 
-const nothingRead = "no committed transaction has a read, so this verdict rests only on version numbers";
+const nothingReadWarning = "no committed transaction has a read, so this verdict rests only on version numbers";
 
 /** Throws CertificateMismatch if the verifier refutes an answer, which is a bug in Minos. */
 export function transactionVerdict(
@@ -20,24 +20,32 @@ export function transactionVerdict(
   const result =
     deadline.enforced(() => isolationResult(history, options)) ??
     resultOf("isolation", [], undefined, [deadline.missedBy("the isolation checker")]);
-  const { valid, violations, unknown, level = "" } = result;
-  const byCode = [0, 0, 0];
-  for (const code of history.outcome) byCode[code] = (byCode[code] ?? 0) + 1;
-  const count = (outcome: Outcome): number => byCode[outcomeCodes[outcome]] ?? 0;
-  const claim = history.count === 1 ? "transaction satisfies" : "transactions satisfy";
-  const summary =
-    valid === true ? `Valid: ${history.count} ${claim} ${level}.` : `Unknown: ${unknown[0]?.message ?? ""}.`;
+  const { valid, violations, unknown } = result;
+
+  const countsByCode = [0, 0, 0];
+  for (const code of history.outcome) countsByCode[code] = (countsByCode[code] ?? 0) + 1;
+  const count = (outcome: Outcome): number => countsByCode[outcomeCodes[outcome]] ?? 0;
+  const isValidWithoutReads = valid === true && !history.isWrite.includes(0);
+
   return {
     version: verdictVersion,
     valid,
     consistency: result.level ?? options.level,
-    summary: valid === false ? headlineOf(violations) : summary,
+    summary: summarise(result, history.count),
     violations,
     unknown,
-    warnings: valid === true && !history.isWrite.includes(0) ? [...warnings, nothingRead] : warnings,
+    warnings: isValidWithoutReads ? [...warnings, nothingReadWarning] : warnings,
     checkers: [result],
     strength: [],
-    limitations: notTestedInHistories,
+    limitations: limitationsOfHistories,
     counts: { operations: history.count, ok: count("ok"), fail: count("fail"), info: count("info") },
   };
+}
+
+function summarise({ valid, violations, unknown, level = "" }: CheckerResult, transactions: number): string {
+  if (valid === false) return headlineOf(violations);
+  if (valid === "unknown") return `Unknown: ${unknown[0]?.message ?? ""}.`;
+
+  const claim = transactions === 1 ? "transaction satisfies" : "transactions satisfy";
+  return `Valid: ${transactions} ${claim} ${level}.`;
 }

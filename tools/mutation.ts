@@ -63,6 +63,10 @@ const parts: Readonly<Record<string, Part>> = {
   judge: {
     mutate: [
       "checker/judge.ts",
+      "checker/downgrade.ts",
+      "checker/interruptions.ts",
+      "checker/replica-checkers.ts",
+      "checker/verdict-text.ts",
       "checker/strength/vacuity.ts",
       "checker/common/faults.ts",
       "checker/strength/test-strength.ts",

@@ -1,62 +1,80 @@
-// Checks that every acknowledged write is in its group's decided log, if the system exposes that
-// log.
-import { toArray, transactionFunction, type History } from "../../history/index.js";
+// Checks that every acknowledged write is in its group's decided log, if the system exposes that log.
+//
+// Clients notice a lost write only if they read its key before the next write. The log shows the loss in any case.
+import { toArray, transactionFunction, type History, type JsonValue, type Operation } from "../../history/index.js";
 import type { DecidedLogs } from "./decided-logs.js";
 import { describeViolation } from "../explain/describe-violation.js";
 import { missingWrites, completeUntilNs, type MissingWrites } from "../explain/log-evidence.js";
 import { hasKey, keysWritten, touchedKeys } from "../common/access.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
-const maxNamed = 20;
-/** A system may answer another function without its log, for example if it changes nothing. */
-const logged: readonly string[] = ["put", "cas", transactionFunction];
+const maxListedOperations = 20;
+/** Only these must be in the log. A system may answer another function without it, for example a read. */
+const loggedFunctions: readonly string[] = ["put", "cas", transactionFunction];
 
 /**
  * Reports at most one violation per key.
  * Skips keys with an incomplete log, and writes that were acknowledged after the log's known end.
  */
 export function checkAcknowledged(history: History, logs: DecidedLogs): CheckerResult {
+  const logEndsNs = logEndsByGroup(history, logs);
   const violations: Violation[] = [];
-  let compared = 0;
-  let unknown = 0;
-  const keys = touchedKeys(history);
-  // A group has one log. So a command on any key shows how far it reaches, even if reads are not in it.
-  const untilNs = new Map<number, number>();
-  for (const { key, operations } of keys) {
-    const group = logs.groupOfKey(key);
-    const log = logs.onKey(key);
-    if (log !== null)
-      untilNs.set(group, Math.max(untilNs.get(group) ?? -Infinity, completeUntilNs(log, toArray(operations))));
-  }
-  for (const { key, operations } of keys) {
+  let comparedKeys = 0;
+  let keysWithoutLog = 0;
+
+  for (const { key, operations } of touchedKeys(history)) {
     const log = logs.onKey(key);
     if (log === null) {
-      unknown += 1;
+      keysWithoutLog += 1;
       continue;
     }
-    compared += 1;
-    const own = toArray(operations);
-    // List the writes that are certainly missing first: the log has no equal write at all.
-    const certain = (one: MissingWrites): number => (one.lacking === one.among.length ? 0 : 1);
-    const writers = own.filter((one) => logged.includes(one.function) && hasKey(keysWritten(one), key));
-    const missing = missingWrites(log, writers, untilNs.get(logs.groupOfKey(key))).toSorted(
-      (one, other) => certain(one) - certain(other),
+    comparedKeys += 1;
+
+    const operationsOnKey = toArray(operations);
+    const writes = operationsOnKey.filter(
+      (operation) => loggedFunctions.includes(operation.function) && hasKey(keysWritten(operation), key),
     );
-    if (missing.length === 0) continue;
-    const candidates = missing.flatMap(({ among }) => among);
-    const lacking = missing.reduce((sum, one) => sum + one.lacking, 0);
-    const among = candidates.map(({ index }) => index);
-    const violation = {
-      class: "lost write",
-      checker: "acknowledged",
-      claims: [{ says: "log lacks writes", key, lacking, among }],
-      key,
-      operations: among.slice(0, maxNamed),
-      evidence: "decided-log",
-      timeNs: candidates[0]?.returnNs ?? null,
-      fingerprint: "lost write/acknowledged/missing",
-    } as const;
-    violations.push(describeViolation(violation, own));
+    const missing = missingWrites(log, writes, logEndsNs.get(logs.groupOfKey(key)));
+    if (missing.length > 0) violations.push(lostWriteViolation(key, missing, operationsOnKey));
   }
-  return resultOf("acknowledged", violations, { compared, unknown });
+  return resultOf("acknowledged", violations, { compared: comparedKeys, unknown: keysWithoutLog });
+}
+
+/**
+ * For each group, the time up to which its log is known to be complete. All keys of a group share one log, so a
+ * command on any of them shows how far the log reaches.
+ */
+function logEndsByGroup(history: History, logs: DecidedLogs): ReadonlyMap<number, number> {
+  const endsNs = new Map<number, number>();
+  for (const { key, operations } of touchedKeys(history)) {
+    const group = logs.groupOfKey(key);
+    const log = logs.onKey(key);
+    if (log === null) continue;
+    endsNs.set(group, Math.max(endsNs.get(group) ?? -Infinity, completeUntilNs(log, toArray(operations))));
+  }
+  return endsNs;
+}
+
+function lostWriteViolation(
+  key: JsonValue,
+  missing: readonly MissingWrites[],
+  operationsOnKey: readonly Operation[],
+): Violation {
+  // Of several equal writes, the log may lack only some, and nobody knows which. The certain losses are listed first.
+  const rankOf = ({ lacking, among }: MissingWrites): number => (lacking === among.length ? 0 : 1);
+  const candidates = missing.toSorted((left, right) => rankOf(left) - rankOf(right)).flatMap(({ among }) => among);
+  const among = candidates.map(({ index }) => index);
+  const lacking = missing.reduce((sum, writes) => sum + writes.lacking, 0);
+
+  const violation = {
+    class: "lost write",
+    checker: "acknowledged",
+    claims: [{ says: "log lacks writes", key, lacking, among }],
+    key,
+    operations: among.slice(0, maxListedOperations),
+    evidence: "decided-log",
+    timeNs: candidates[0]?.returnNs ?? null,
+    fingerprint: "lost write/acknowledged/missing",
+  } as const;
+  return describeViolation(violation, operationsOnKey);
 }

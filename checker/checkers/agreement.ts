@@ -1,13 +1,24 @@
-// Agreement: replicas of a group that decided the same number of entries decided the same entries.
+// Checks agreement, the safety property of consensus: replicas of a group that have decided the same number of entries
+// have decided the same entries. Nodes report a hash of their log up to an index, in their status and in their final
+// logs. Two different hashes for one index prove that replicas have diverged, even if no client has noticed yet.
 import { getOrCreate } from "../common/values.js";
 import { seconds } from "../explain/moments.js";
 import type { NodeDecisions, StatusSample } from "../common/judge-input.js";
-import { resultOf, systemViolation, type CheckerResult } from "../common/verdict.js";
+import { resultOf, systemViolation, type CheckerResult, type Violation } from "../common/verdict.js";
 
+/** One report of a log's hash. */
 interface Observation {
   readonly node: string;
   readonly hash: string;
+  /** When the status was sampled. Null for a hash from a node's log. */
   readonly timeNs: number | null;
+}
+
+/** Two different hashes for the same index. */
+interface Divergence {
+  readonly index: number;
+  readonly first: Observation;
+  readonly second: Observation;
 }
 
 /** Checks that equal indices have equal hashes in logs and statuses. One violation per group. */
@@ -18,11 +29,13 @@ export function checkAgreement(decisions: readonly NodeDecisions[], statuses: re
   return agreement.result();
 }
 
-/** The same check, one status at a time, so that a run can end when replicas diverge. */
+/** The incremental form of `checkAgreement`. A run feeds it each status, so that it can end as soon as replicas diverge. */
 export class Agreement {
-  readonly #groups = new Map<number, Map<number, Observation>>();
-  /** By group: the lowest index with two hashes. */
-  readonly #first = new Map<number, Readonly<{ index: number; one: Observation; other: Observation }>>();
+  /** By group and then by index, the first hash that was reported. */
+  readonly #observations = new Map<number, Map<number, Observation>>();
+  /** By group, the divergence with the lowest index. */
+  readonly #divergences = new Map<number, Divergence>();
+  /** How many hashes were compared with that of another node. */
   #compared = 0;
 
   addStatus({ timeNs, node, groups }: StatusSample): void {
@@ -35,26 +48,30 @@ export class Agreement {
   }
 
   result(): CheckerResult {
-    const violations = [...this.#first].map(([group, { index, one, other }]) => {
-      const when = [one.timeNs, other.timeNs].filter((time) => time !== null);
-      const timeNs = when.length === 0 ? null : Math.max(...when);
-      const at = timeNs === null ? "" : ` (seen at ${seconds(timeNs)})`;
-      const who =
-        one.node === other.node
-          ? `node ${one.node} itself gave two`
-          : `nodes ${one.node} and ${other.node} have different`;
-      const message = `In group ${group}, ${who} logs of the first ${index} decisions: ${one.hash} and ${other.hash}${at}.`;
-      return systemViolation("replica divergence", "agreement", "log", timeNs, message);
-    });
+    const violations = [...this.#divergences].map(([group, divergence]) => divergenceViolation(group, divergence));
     return resultOf("agreement", violations, { compared: this.#compared });
   }
 
-  #compare(group: number, index: number, seen: Observation): void {
-    const known = getOrCreate(this.#groups, group, () => new Map<number, Observation>());
-    const other = getOrCreate(known, index, () => seen);
-    if (other.node !== seen.node) this.#compared += 1;
-    const worst = this.#first.get(group);
-    if (other.hash !== seen.hash && (worst === undefined || index < worst.index))
-      this.#first.set(group, { index, one: other, other: seen });
+  #compare(group: number, index: number, observation: Observation): void {
+    const byIndex = getOrCreate(this.#observations, group, () => new Map<number, Observation>());
+    const first = getOrCreate(byIndex, index, () => observation);
+    if (first.node !== observation.node) this.#compared += 1;
+    if (first.hash === observation.hash) return;
+
+    const known = this.#divergences.get(group);
+    if (known === undefined || index < known.index) this.#divergences.set(group, { index, first, second: observation });
   }
+}
+
+function divergenceViolation(group: number, { index, first, second }: Divergence): Violation {
+  const timesNs = [first.timeNs, second.timeNs].filter((timeNs) => timeNs !== null);
+  const timeNs = timesNs.length === 0 ? null : Math.max(...timesNs);
+  const seenAt = timeNs === null ? "" : ` (seen at ${seconds(timeNs)})`;
+  const subject =
+    first.node === second.node
+      ? `node ${first.node} itself gave two`
+      : `nodes ${first.node} and ${second.node} have different`;
+
+  const message = `In group ${group}, ${subject} logs of the first ${index} decisions: ${first.hash} and ${second.hash}${seenAt}.`;
+  return systemViolation("replica divergence", "agreement", "log", timeNs, message);
 }

@@ -1,12 +1,20 @@
-// Judges the assertions in a system's own code. cluster/real/assertion-file.ts has read them into the history.
+// Judges the assertions that a system makes in its own code. The nodes write them to a file, from which
+// cluster/real/assertion-file.ts records them in the history.
+//
+// A failed assertion is a violation, unless a fault excused it. Some assertions instead say that a state should be
+// reached at least once (`Sometimes` and `Reachable`). One that never was is *unmet*, and is listed as not tested.
 import { nodeEvents, type HistoryEvent, type NodeDetails } from "../../history/index.js";
 import type { Checker } from "../common/checker.js";
+import type { FaultSpan } from "../common/faults.js";
 import { sequencesOf } from "../common/packed-run.js";
 import { firstOfEach } from "../common/values.js";
 import { resultOf, systemViolation, withWarnings, type NotTested } from "../common/verdict.js";
 import { seconds } from "../explain/moments.js";
 
-/** The first event of each assertion that has one of these states, or any. Those with one id are one, over all nodes. */
+/**
+ * The first event of each assertion that is in one of these states, or in any state if none is given.
+ * Assertions with the same id count as one, on whichever nodes they are.
+ */
 export function assertionsIn(events: readonly HistoryEvent[], ...states: readonly NodeDetails["assertion"]["state"][]) {
   const found = nodeEvents(events, "assertion")
     .filter(({ detail }) => states.length === 0 || states.includes(detail.state))
@@ -18,7 +26,7 @@ export function assertionsIn(events: readonly HistoryEvent[], ...states: readonl
 export const reachedAssertions = (events: readonly HistoryEvent[]): readonly string[] =>
   assertionsIn(events, "reached", "failed", "excused").map(({ id }) => id);
 
-/** A `Sometimes` or a `Reachable` is meant for hours of search, so an unmet one makes no run unknown. */
+/** A `Sometimes` or a `Reachable` may need hours of search, so an unmet one does not make a run unknown. */
 export function unmetAssertions(events: readonly HistoryEvent[]): readonly NotTested[] {
   const reached = new Set(reachedAssertions(events));
   const topic = "unmet assertions";
@@ -26,17 +34,26 @@ export function unmetAssertions(events: readonly HistoryEvent[]): readonly NotTe
   return unmet.map(({ id }) => ({ id: `assertion ${id}`, topic, message: `The assertion "${id}" was never met.` }));
 }
 
+/** Names the faults that may have been active at a time, such as "fault 2 (kill) and fault 3 (partition)". */
+function describeActiveFaults(faults: readonly FaultSpan[], timeNs: number): string {
+  const active = faults.filter(
+    ({ requested, confirmedOff }) => (requested ?? Infinity) <= timeNs && timeNs <= (confirmedOff ?? Infinity),
+  );
+  if (active.length === 0) return "no fault";
+  return active.map(({ fault, kind }) => `fault ${fault} (${kind})`).join(" and ");
+}
+
 const check: Checker["check"] = (run) => {
   const { others: events } = sequencesOf(run);
   const violations = assertionsIn(events, "failed").map(({ node, id, line, time }) => {
-    const on = run.faults.filter((one) => (one.requested ?? Infinity) <= time && time <= (one.confirmedOff ?? time));
-    const faults = on.map(({ fault, kind }) => `fault ${fault} (${kind})`).join(" and ") || "no fault";
+    const faults = describeActiveFaults(run.faults, time);
     const message = `At ${seconds(time)}, during ${faults}, node ${node} failed the assertion ${line}.`;
     return systemViolation("assertion", "assertions", id, time, message);
   });
-  const excused = assertionsIn(events, "excused").map(({ node, line }) => `${node} had a reason to fail ${line}`);
+
+  const warnings = assertionsIn(events, "excused").map(({ node, line }) => `${node} had a reason to fail ${line}`);
   const message = `Assertions: ${reachedAssertions(events).length} reached, ${violations.length} failed.`;
-  return withWarnings({ ...resultOf("assertions", violations), message }, excused);
+  return withWarnings({ ...resultOf("assertions", violations), message }, warnings);
 };
 
 export const assertionChecker: Checker = { name: "assertions", check, checkPrefix: check };

@@ -1,5 +1,9 @@
-// Availability: after all faults are healed, each group answers within the bound. This checker also
-// measures the longest gap between answers, and the recovery time after each fault.
+// Checks that the system recovers. Safety alone is cheap: a system that never answers again violates no model.
+//
+// After the last fault is healed, the run enters its *quiet phase*. Each replication group must then answer a request
+// within the recovery bound. The bound starts with the first request that the group gets, because time without requests
+// says nothing about it. For the report, this checker also measures the longest gap between two answers, and how soon
+// after each fault the next answer came.
 import { lackedProcess, transactionFunction } from "../../history/index.js";
 import type { History, JsonValue, TimeNs } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
@@ -8,98 +12,137 @@ import { dueNs, startOfPhase } from "../common/events.js";
 import type { FaultSpan } from "../common/faults.js";
 import { secondsOf } from "../explain/moments.js";
 import type { JudgeGroup } from "../common/judge-input.js";
-import {
-  resultOf,
-  systemViolation,
-  type CheckerResult,
-  type UnknownReason,
-  type Violation,
-} from "../common/verdict.js";
+import { resultOf, systemViolation, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
 import { keysOf } from "../common/access.js";
 
 export interface AvailabilityInput {
   readonly history: History;
   readonly groups: readonly JudgeGroup[];
   readonly groupOfKey: (key: JsonValue) => number;
+  /** The recovery bound. */
   readonly boundMs: number;
   readonly faults?: readonly FaultSpan[];
   /** The functions that count neither as requests nor as answers. */
   readonly passive?: readonly string[] | undefined;
 }
 
+/** The groups that serve the keys of the operation with this index. */
+type GroupsOf = (index: number) => readonly number[];
+
+/** What one group did in the quiet phase. */
+interface Recovery {
+  /** What messages call the group: "group 2", or "the system" if there is only one. */
+  readonly subject: string;
+  readonly quietSinceNs: TimeNs;
+  /** Whether the operation with this index went to the group in the quiet phase. */
+  readonly isRequest: (index: number) => boolean;
+  readonly requests: number;
+  /** When the first answer was due at the latest. */
+  readonly deadlineNs: TimeNs;
+  readonly firstAnswerNs: TimeNs | null;
+}
+
+const maxListedOperations = 20;
+
 export function checkAvailability(input: AvailabilityInput): CheckerResult {
-  const { history, groups, boundMs } = input;
-  const since = startOfPhase(history.others, "quiet");
-  if (since === null)
-    return resultOf("availability", [], undefined, [
-      unknownReason("cut-short", "the run never reached its quiet phase", "vacuous"),
-    ]);
-  const end = history.endNs;
+  const quietSinceNs = startOfPhase(input.history.others, "quiet");
+  if (quietSinceNs === null) {
+    const reason = unknownReason("cut-short", "the run never reached its quiet phase", "vacuous");
+    return resultOf("availability", [], undefined, [reason]);
+  }
+
   const groupsOf = groupsOfOperations(input);
   const violations: Violation[] = [];
   const unknown: UnknownReason[] = [];
   const served: { group: number; after_ms: number | null }[] = [];
-  for (const { group } of groups) {
-    const subject = groups.length > 1 ? `group ${group}` : "the system";
-    const isOwn = (index: number): boolean => history.callNs(index) >= since && groupsOf(index).includes(group);
-    let tried = 0;
-    let asked = Infinity;
-    let answered = Infinity;
-    for (let index = history.calledBy(since - 1); index < history.length; index++) {
-      if (!isOwn(index)) continue;
-      tried += 1;
-      asked = Math.min(asked, dueNs(history, index));
-      if (history.outcome(index) === "ok") answered = Math.min(answered, history.completedNs(index));
-    }
-    // Time without requests does not count.
-    const deadline = (tried === 0 ? since : Math.max(since, asked)) + boundMs * 1e6;
-    const first = answered === Infinity ? null : answered;
-    served.push({ group, after_ms: first === null ? null : milliseconds(first - since) });
-    if (first !== null && first <= deadline) continue;
-    if (first === null && (tried === 0 || end < deadline)) {
-      const message =
-        tried === 0
-          ? `${subject} received no request in the quiet phase`
-          : `${subject} served no request in the quiet phase, but that ended before the recovery bound of ${boundMs / 1000} s${withCommonestError(history.where(isOwn))}`;
-      unknown.push(unknownReason(tried === 0 ? "keys-untouched" : "final-reads-missing", message));
-      continue;
-    }
-    const [healed = "", firstAnswer = ""] = secondsOf(since, first ?? since);
-    const how = first === null ? "served no request" : `served no request until ${firstAnswer}`;
-    const unserved = () => history.where((index) => isOwn(index) && history.callNs(index) < answered);
-    const errors = withCommonestError(unserved());
-    if (lackedProcess(commonestError(unserved())?.reason ?? "")) {
-      const message = `${subject} ${how}, but it may not have received any${errors}`;
-      unknown.push(unknownReason("client-broke-contract", message));
-      continue;
-    }
-    const named: number[] = [];
-    for (let index = 0; index < history.length && named.length < 20; index++) if (isOwn(index)) named.push(index);
-    const message = `${groups.length > 1 ? `Group ${group}` : "The system"} ${how}, although all faults were healed by ${healed} and it must recover within ${boundMs / 1000} s (${tried} operations tried${errors}).`;
-    violations.push({
-      ...systemViolation("unavailable", "availability", "group", deadline, message),
-      operations: named,
-    });
+  for (const { group } of input.groups) {
+    const recovery = recoveryOf(group, input, groupsOf, quietSinceNs);
+    const { firstAnswerNs, deadlineNs } = recovery;
+    served.push({ group, after_ms: firstAnswerNs === null ? null : milliseconds(firstAnswerNs - quietSinceNs) });
+    if (firstAnswerNs !== null && firstAnswerNs <= deadlineNs) continue;
+
+    const finding = whyBoundWasNotTested(recovery, input) ?? judgeMissedBound(recovery, input);
+    if ("code" in finding) unknown.push(finding);
+    else violations.push(finding);
   }
-  return resultOf("availability", violations, { quiet_since_ns: since, served, ...gapsOf(input, groupsOf) }, unknown);
+
+  const details = { quiet_since_ns: quietSinceNs, served, ...gapsOf(input, groupsOf) };
+  return resultOf("availability", violations, details, unknown);
 }
 
-type GroupsOf = (index: number) => readonly number[];
+function recoveryOf(group: number, input: AvailabilityInput, groupsOf: GroupsOf, quietSinceNs: TimeNs): Recovery {
+  const { history, groups, boundMs } = input;
+  const isRequest = (index: number): boolean =>
+    history.callNs(index) >= quietSinceNs && groupsOf(index).includes(group);
 
-/** The groups that serve the keys of an operation. The system is asked once for each key. */
+  let requests = 0;
+  let firstRequestNs = Infinity;
+  let firstAnswerNs = Infinity;
+  for (let index = history.calledBy(quietSinceNs - 1); index < history.length; index++) {
+    if (!isRequest(index)) continue;
+    requests += 1;
+    firstRequestNs = Math.min(firstRequestNs, dueNs(history, index));
+    if (history.outcome(index) === "ok") firstAnswerNs = Math.min(firstAnswerNs, history.completedNs(index));
+  }
+
+  const boundStartNs = requests === 0 ? quietSinceNs : Math.max(quietSinceNs, firstRequestNs);
+  return {
+    subject: groups.length > 1 ? `group ${group}` : "the system",
+    quietSinceNs,
+    isRequest,
+    requests,
+    deadlineNs: boundStartNs + boundMs * 1e6,
+    firstAnswerNs: firstAnswerNs === Infinity ? null : firstAnswerNs,
+  };
+}
+
+/** A silent group is not to blame if nobody asked it, or if the run ended before its deadline. Null otherwise. */
+function whyBoundWasNotTested(recovery: Recovery, { history, boundMs }: AvailabilityInput): UnknownReason | null {
+  const { subject, isRequest, requests, deadlineNs, firstAnswerNs } = recovery;
+  if (requests === 0) return unknownReason("keys-untouched", `${subject} received no request in the quiet phase`);
+  if (firstAnswerNs !== null || history.endNs >= deadlineNs) return null;
+
+  const errors = withCommonestError(history.where(isRequest));
+  const message = `${subject} served no request in the quiet phase, but that ended before the recovery bound of ${boundMs / 1000} s${errors}`;
+  return unknownReason("final-reads-missing", message);
+}
+
+/** A missed bound is a violation, unless most requests may never have left the client. */
+function judgeMissedBound(recovery: Recovery, { history, boundMs }: AvailabilityInput): Violation | UnknownReason {
+  const { subject, quietSinceNs, isRequest, requests, deadlineNs, firstAnswerNs } = recovery;
+  const [healedAt = "", answeredAt = ""] = secondsOf(quietSinceNs, firstAnswerNs ?? quietSinceNs);
+  const silence = firstAnswerNs === null ? "served no request" : `served no request until ${answeredAt}`;
+  const isUnserved = (index: number): boolean => isRequest(index) && history.callNs(index) < (firstAnswerNs ?? Infinity);
+  const errors = withCommonestError(history.where(isUnserved));
+
+  if (lackedProcess(commonestError(history.where(isUnserved))?.reason ?? ""))
+    return unknownReason("client-broke-contract", `${subject} ${silence}, but it may not have received any${errors}`);
+
+  const operations: number[] = [];
+  for (let index = 0; index < history.length && operations.length < maxListedOperations; index++)
+    if (isRequest(index)) operations.push(index);
+
+  const capitalised = subject.charAt(0).toUpperCase() + subject.slice(1);
+  const message = `${capitalised} ${silence}, although all faults were healed by ${healedAt} and it must recover within ${boundMs / 1000} s (${requests} operations tried${errors}).`;
+  return { ...systemViolation("unavailable", "availability", "group", deadlineNs, message), operations };
+}
+
+/** Passive operations belong to no group. The group of each key is cached, unless the history has transactions. */
 function groupsOfOperations({ history, groupOfKey, passive }: AvailabilityInput): GroupsOf {
-  const ofKey: (readonly number[] | undefined)[] = history.keys.map(() => undefined);
+  const groupsByKey: (readonly number[] | undefined)[] = history.keys.map(() => undefined);
   const hasTransactions = history.hasFunction(transactionFunction);
   return (index) => {
     if (passive?.includes(history.function(index)) === true) return [];
     const operation = hasTransactions ? history.at(index) : undefined;
     if (operation !== undefined) return keysOf(operation).map((key) => groupOfKey(key));
+
     const key = history.keyNumber(index);
-    return (ofKey[key] ??= [groupOfKey(history.keys[key] ?? null)]);
+    groupsByKey[key] ??= [groupOfKey(history.keys[key] ?? null)];
+    return groupsByKey[key];
   };
 }
 
-/** The longest gap between the first call and the last answer. The bound covers the rest. */
+/** Finds the longest time without an answer, between the first call and the last answer. */
 class LongestGap {
   #lastNs = Infinity;
   #gapNs = 0;
@@ -126,30 +169,37 @@ class LongestGap {
 /** The longest gap between answers, per group and overall, and each fault's recovery time. */
 function gapsOf({ history, groups, faults = [], passive }: AvailabilityInput, groupsOf: GroupsOf) {
   const overall = new LongestGap();
-  const ofGroups = new Map(groups.map(({ group }) => [group, new LongestGap()]));
+  const gapOfGroup = new Map(groups.map(({ group }) => [group, new LongestGap()]));
   for (let index = 0; index < history.length; index++) {
     overall.called(history.callNs(index));
-    for (const group of groupsOf(index)) ofGroups.get(group)?.called(history.callNs(index));
+    for (const group of groupsOf(index)) gapOfGroup.get(group)?.called(history.callNs(index));
   }
-  const waiting = faults.flatMap(({ confirmedOff }) => confirmedOff ?? []).toSorted((left, right) => right - left);
+
+  // The latest heal comes first, so that each answer can pop the heals before it off the end.
+  const healed = faults.filter((fault) => fault.confirmedOff !== null);
+  const unansweredHealsNs = healed.map(({ confirmedOff }) => confirmedOff ?? 0).toSorted((left, right) => right - left);
   const answeredAfterMs = new Map<TimeNs, number>();
   for (let position = 0, count = history.events.length; position < count; position++) {
     const index = history.completedBy(position);
     if (index < 0 || history.outcome(index) !== "ok" || passive?.includes(history.function(index)) === true) continue;
     const timeNs = history.completedNs(index);
     overall.answered(timeNs);
-    for (const group of groupsOf(index)) ofGroups.get(group)?.answered(timeNs);
-    for (let healedNs; (healedNs = waiting.at(-1) ?? Infinity) <= timeNs; waiting.pop())
+    for (const group of groupsOf(index)) gapOfGroup.get(group)?.answered(timeNs);
+    while ((unansweredHealsNs.at(-1) ?? Infinity) <= timeNs) {
+      const healedNs = unansweredHealsNs.pop() ?? 0;
       answeredAfterMs.set(healedNs, milliseconds(timeNs - healedNs));
+    }
   }
+
   return {
     longest_gap: overall.figures,
-    longest_gap_of_groups: [...ofGroups].map(([group, gap]) => ({ group, ...gap.figures })),
-    recoveries: faults.flatMap(({ fault, kind, confirmedOff }) =>
-      confirmedOff === null
-        ? []
-        : [{ fault, kind, healed_ns: confirmedOff, answered_after_ms: answeredAfterMs.get(confirmedOff) ?? null }],
-    ),
+    longest_gap_of_groups: [...gapOfGroup].map(([group, gap]) => ({ group, ...gap.figures })),
+    recoveries: healed.map(({ fault, kind, confirmedOff }) => ({
+      fault,
+      kind,
+      healed_ns: confirmedOff,
+      answered_after_ms: answeredAfterMs.get(confirmedOff ?? 0) ?? null,
+    })),
   };
 }
 

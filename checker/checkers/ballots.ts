@@ -1,71 +1,105 @@
-// Checks ballots, using the status that the nodes report:
+// Checks the rules that consensus protocols have for ballots (Raft calls them terms), in the statuses that the nodes
+// report. A broken rule is a bug even if no client has got a wrong answer yet.
+//
+// - A node's ballot is its promise to reject older leaders. That number never decreases, even across restarts.
+// - A node never returns to a ballot that it has left. This rule covers ballots that are not numbers.
+// - A restarted node does not lead under its old ballot, because it may have forgotten what it proposed.
 // - At most one node of a group leads under a ballot.
-// - A restarted node does not lead under its old ballot, because it forgot what it proposed.
-// - A node's ballot is its promise. It never decreases, even across restarts.
-// - A node never returns to a ballot that it left. This covers ballots that are not numbers.
 import { getOrCreate } from "../common/values.js";
 import { seconds, secondsOf } from "../explain/moments.js";
 import type { StatusSample } from "../common/judge-input.js";
 import { resultOf, systemViolation, type CheckerResult, type Violation } from "../common/verdict.js";
 
-interface Promised {
-  ballot: string;
-  readonly left: Set<string>;
+/** One node's status for one group. */
+interface BallotSample {
+  readonly timeNs: number;
+  readonly node: string;
+  readonly group: number;
+  readonly ballot: string;
 }
 
-/** Takes samples in time order. Reports at most one violation of each kind per group. */
+/** Takes samples in time order. Reports at most one violation of each rule per group. */
 export function checkBallots(statuses: readonly StatusSample[]): CheckerResult {
-  // Each holds the first sample that showed it.
-  const leaders = new Map<string, { readonly node: string; readonly timeNs: number }>();
-  const terms = new Map<string, { readonly incarnation: number | string; readonly timeNs: number }>();
-  const promises = new Map<string, Promised>();
-  const violations = new Map<string, Violation>();
+  const rules = new BallotRules();
   let samples = 0;
-  const found = (group: number, what: string, timeNs: number, message: string): void => {
-    const name = `${what} ${group}`;
-    if (violations.has(name)) return;
-    violations.set(name, systemViolation("replica divergence", "ballots", what, timeNs, message));
-  };
-  for (const { timeNs, node, incarnation, groups } of statuses)
+
+  for (const { timeNs, node, incarnation, groups } of statuses) {
     for (const { group, leader = null, leads, ballot = "" } of groups) {
       // A node that knows no leader may not have joined its group yet.
       if (ballot === "" || leader === null) continue;
       samples += 1;
-      const back = promise(promises, `${group} ${node}`, ballot);
-      if (back !== null) {
-        const message = `In group ${group}, node ${node} went from ballot ${back} to ${ballot} (seen at ${seconds(timeNs)}): it broke its promise.`;
-        found(group, "ballot fell", timeNs, message);
-      }
-      if (leads === true && incarnation !== undefined) {
-        // The node's own start count is not comparable with the process that Minos observed.
-        const who = `${group} ${ballot} ${node} ${typeof incarnation}`;
-        const term = getOrCreate(terms, who, () => ({ incarnation, timeNs }));
-        if (term.incarnation !== incarnation) {
-          const [before = "", now = ""] = secondsOf(term.timeNs, timeNs);
-          const message = `In group ${group}, node ${node} led under ballot ${ballot} (at ${before}), was restarted, and led on under it (seen at ${now}): two logs of one ballot may exist.`;
-          found(group, "led on after a restart", timeNs, message);
-        }
-      }
-      // Only a leader's own status links it to a ballot. Other nodes promise a ballot before they
-      // learn its leader.
-      if (leader !== node) continue;
-      const reign = getOrCreate(leaders, `${group} ${ballot}`, () => ({ node, timeNs }));
-      if (reign.node === node) continue;
-      const [before = "", now = ""] = secondsOf(reign.timeNs, timeNs);
-      const message = `In group ${group}, nodes ${reign.node} (at ${before}) and ${node} (at ${now}) both led under ballot ${ballot}.`;
-      found(group, "two leaders", timeNs, message);
+
+      const sample = { timeNs, node, group, ballot };
+      rules.checkPromiseIsKept(sample);
+      if (leads === true && incarnation !== undefined) rules.checkLeaderWasNotRestarted(sample, incarnation);
+      // Only a leader's own status links it to a ballot. Other nodes promise a ballot before they learn its leader.
+      if (leader === node) rules.checkLeaderIsUnique(sample);
     }
-  return resultOf("ballots", [...violations.values()], { samples, reigns: leaders.size });
+  }
+  return resultOf("ballots", rules.violations, { samples, reigns: rules.ballotsWithLeader });
 }
 
-/** Records a node's promise. Returns the previous ballot if the change is illegal, else null. */
-function promise(promises: Map<string, Promised>, who: string, ballot: string): string | null {
-  const known = getOrCreate(promises, who, () => ({ ballot, left: new Set<string>() }));
-  if (known.ballot === ballot) return null;
-  const before = known.ballot;
-  known.left.add(before);
-  known.ballot = ballot;
-  const [was, is] = [before, ballot].map((text) => /^\d+/.exec(text)?.[0]);
-  const fell = was !== undefined && is !== undefined && Number(is) < Number(was);
-  return fell || known.left.has(ballot) ? before : null;
+/** The number with which a ballot such as "7" or "7.n2" begins. NaN if it has none, so that it compares with nothing. */
+const roundOf = (ballot: string): number => Number(/^\d+/.exec(ballot)?.[0]);
+
+class BallotRules {
+  /** By group and node: the present ballot, and all earlier ones. */
+  readonly #promises = new Map<string, { current: string; readonly abandoned: Set<string> }>();
+  /** By group, ballot and node: the process that was first seen to lead. */
+  readonly #leadingProcesses = new Map<string, { readonly incarnation: number | string; readonly timeNs: number }>();
+  /** By group and ballot: the node that was first seen to lead. */
+  readonly #leaders = new Map<string, { readonly node: string; readonly timeNs: number }>();
+  /** By rule and group: the first violation. */
+  readonly #violations = new Map<string, Violation>();
+
+  get violations(): readonly Violation[] {
+    return [...this.#violations.values()];
+  }
+
+  get ballotsWithLeader(): number {
+    return this.#leaders.size;
+  }
+
+  checkPromiseIsKept(sample: BallotSample): void {
+    const { timeNs, node, group, ballot } = sample;
+    const promise = getOrCreate(this.#promises, `${group} ${node}`, () => ({ current: ballot, abandoned: new Set<string>() }));
+    const previous = promise.current;
+    if (previous === ballot) return;
+
+    promise.abandoned.add(previous);
+    promise.current = ballot;
+    if (roundOf(ballot) < roundOf(previous) || promise.abandoned.has(ballot)) {
+      const message = `In group ${group}, node ${node} went from ballot ${previous} to ${ballot} (seen at ${seconds(timeNs)}): it broke its promise.`;
+      this.#report("ballot fell", sample, message);
+    }
+  }
+
+  checkLeaderWasNotRestarted(sample: BallotSample, incarnation: number | string): void {
+    const { timeNs, node, group, ballot } = sample;
+    // An incarnation is either the node's own count of starts or the process that Minos observed. The two kinds have
+    // different types, and cannot be compared.
+    const id = `${group} ${ballot} ${node} ${typeof incarnation}`;
+    const first = getOrCreate(this.#leadingProcesses, id, () => ({ incarnation, timeNs }));
+    if (first.incarnation === incarnation) return;
+
+    const [before = "", now = ""] = secondsOf(first.timeNs, timeNs);
+    const message = `In group ${group}, node ${node} led under ballot ${ballot} (at ${before}), was restarted, and led on under it (seen at ${now}): two logs of one ballot may exist.`;
+    this.#report("led on after a restart", sample, message);
+  }
+
+  checkLeaderIsUnique(sample: BallotSample): void {
+    const { timeNs, node, group, ballot } = sample;
+    const first = getOrCreate(this.#leaders, `${group} ${ballot}`, () => ({ node, timeNs }));
+    if (first.node === node) return;
+
+    const [before = "", now = ""] = secondsOf(first.timeNs, timeNs);
+    const message = `In group ${group}, nodes ${first.node} (at ${before}) and ${node} (at ${now}) both led under ballot ${ballot}.`;
+    this.#report("two leaders", sample, message);
+  }
+
+  #report(rule: string, { group, timeNs }: BallotSample, message: string): void {
+    const id = `${rule} ${group}`;
+    if (this.#violations.has(id)) return;
+    this.#violations.set(id, systemViolation("replica divergence", "ballots", rule, timeNs, message));
+  }
 }

@@ -1,6 +1,8 @@
-// Catch-up: after all faults are healed, each replica reaches its group's decisions within the
-// bound. Clients do not notice a lagging replica, because it answers through the others. But the
-// group then has one replica less, and the next crash takes its majority.
+// Checks that each replica catches up with its group after all faults are healed.
+//
+// Clients do not notice a lagging replica, because it answers through the others. But the group then has one replica
+// less, and the next crash can take its majority. A busy group always has some lag, so a replica's last status is
+// compared with what the group had decided one recovery bound earlier.
 import { seconds } from "../explain/moments.js";
 import type { JudgeGroup, StatusSample } from "../common/judge-input.js";
 import { resultOf, systemViolation, type CheckerResult, type Violation } from "../common/verdict.js";
@@ -8,11 +10,13 @@ import { resultOf, systemViolation, type CheckerResult, type Violation } from ".
 export interface CatchUpInput {
   readonly statuses: readonly StatusSample[];
   readonly groups: readonly JudgeGroup[];
-  /** When everything was healed; null when the run never got there. */
+  /** When all faults were healed. Null if the run never got there. */
   readonly quietSinceNs: number | null;
+  /** The recovery bound. */
   readonly boundMs: number;
 }
 
+/** How many log entries a replica had decided at one time. */
 interface Progress {
   readonly timeNs: number;
   readonly decided: number;
@@ -23,20 +27,24 @@ export function checkCatchUp({ statuses, groups, quietSinceNs, boundMs }: CatchU
   const violations: Violation[] = [];
   let replicas = 0;
   let caughtUp = 0;
+
   for (const { group, members } of groups) {
     const progress = progressOf(statuses, group, members);
     for (const member of members) {
       const last = progress.get(member)?.at(-1);
       if (last === undefined || quietSinceNs === null) continue;
+
       replicas += 1;
       if (last.timeNs >= quietSinceNs && last.decided >= decidedBy(progress, quietSinceNs)) caughtUp += 1;
-      const fromNs = last.timeNs - boundMs * 1e6;
-      if (fromNs < quietSinceNs) continue;
-      const target = decidedBy(progress, fromNs);
-      const others = groups.length > 1 ? `group ${group}` : "the other replicas";
-      if (last.decided < target) violations.push(behind(others, member, last, target, boundMs));
+
+      const oneBoundEarlierNs = last.timeNs - boundMs * 1e6;
+      if (oneBoundEarlierNs < quietSinceNs) continue;
+      const target = decidedBy(progress, oneBoundEarlierNs);
+      const peers = groups.length > 1 ? `group ${group}` : "the other replicas";
+      if (last.decided < target) violations.push(lagViolation(peers, member, last, target, boundMs));
     }
   }
+
   return resultOf("catch-up", violations, { replicas, caught_up: caughtUp });
 }
 
@@ -46,15 +54,19 @@ const decidedBy = (progress: ReadonlyMap<string, readonly Progress[]>, atNs: num
     .flat()
     .reduce((max, { timeNs, decided }) => (timeNs <= atNs ? Math.max(max, decided) : max), 0);
 
+/** The samples of each member of a group, in time order. */
 function progressOf(statuses: readonly StatusSample[], group: number, members: readonly string[]) {
   const progress = new Map<string, Progress[]>(members.map((member) => [member, []]));
-  for (const { timeNs, node, groups } of statuses)
-    for (const { group: of, decidedIndex: decided } of groups)
-      if (of === group && decided !== undefined) progress.get(node)?.push({ timeNs, decided });
+  for (const { timeNs, node, groups } of statuses) {
+    for (const status of groups) {
+      if (status.group === group && status.decidedIndex !== undefined)
+        progress.get(node)?.push({ timeNs, decided: status.decidedIndex });
+    }
+  }
   return progress;
 }
 
-function behind(others: string, node: string, last: Progress, target: number, boundMs: number): Violation {
-  const message = `Node ${node} never caught up with ${others}: at ${seconds(last.timeNs)} it had ${last.decided} decisions, although all faults were healed and a replica had ${target} of them ${boundMs / 1000} s earlier.`;
+function lagViolation(peers: string, node: string, last: Progress, target: number, boundMs: number): Violation {
+  const message = `Node ${node} never caught up with ${peers}: at ${seconds(last.timeNs)} it had ${last.decided} decisions, although all faults were healed and a replica had ${target} of them ${boundMs / 1000} s earlier.`;
   return systemViolation("unavailable", "catch-up", "replica", last.timeNs, message);
 }

@@ -1,11 +1,12 @@
-// Reports the answers of a counter that are out of their bounds.
+// Like Jepsen's counter checker: each total that a client sees must lie between the lowest and the highest value that
+// the adds so far allow. checker/engines/direct/counter-bounds.ts computes those bounds.
 import { pickWhere, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { keysIn } from "../common/keys.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 import { outOfBounds, showsTotal } from "../engines/direct/counter-bounds.js";
 import { violationsOf } from "../explain/describe-violation.js";
 
-const maxShown = 5;
+const maxViolationsPerKey = 5;
 
 /**
  * Reports at most five violations per key. The counter starts at `initial`, or at 0.
@@ -13,11 +14,11 @@ const maxShown = 5;
  */
 export function checkCounter(operations: Sequence<Operation>, initial: JsonValue): CheckerResult {
   const violations: Violation[] = [];
-  let wrong = 0;
-  for (const { operations: own } of keysIn(operations)) {
-    const found = [...outOfBounds(own, typeof initial === "number" ? initial : 0)];
-    wrong += found.length;
-    violations.push(...violationsOf("counter", found.slice(0, maxShown), own));
+  let wrongAnswers = 0;
+  for (const { operations: operationsOnKey } of keysIn(operations)) {
+    const mistakes = [...outOfBounds(operationsOnKey, typeof initial === "number" ? initial : 0)];
+    wrongAnswers += mistakes.length;
+    violations.push(...violationsOf("counter", mistakes.slice(0, maxViolationsPerKey), operationsOnKey));
   }
-  return resultOf("counter", violations, { answers: pickWhere(operations, showsTotal).length, wrong });
+  return resultOf("counter", violations, { answers: pickWhere(operations, showsTotal).length, wrong: wrongAnswers });
 }

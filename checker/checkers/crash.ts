@@ -1,4 +1,8 @@
-// Reports the ends of nodes that were not expected. cluster/crashes.ts has judged each, and the history keeps its result.
+// Reports each node that ended although no fault asked for it.
+//
+// Whether such an end is the node's own doing was decided during the run, by cluster/crashes.ts, and the event holds
+// the answer. An end that something else may have caused, such as the kernel's OOM killer, has a `detail.unknown`,
+// and makes the verdict unknown. Any other is a violation of the class "crash".
 import {
   runnerEvents,
   type HistoryEvent,
@@ -28,50 +32,75 @@ function isUnexpectedEnd(event: NodeEvent): event is NodeEnd {
 /** Whether the event is an end for which only the node is to blame. */
 export const isCrash = (event: NodeEvent): boolean => isUnexpectedEnd(event) && event.detail.unknown === undefined;
 
-/** How and when the node ended, as the predicate of a sentence, and the line of its log that shows why. */
-function describeEnd(event: NodeEnd): { readonly end: string; readonly line: string } {
-  const time = seconds(event.time);
-  if (event.what === "panic") return { end: `panicked at ${time}`, line: quoted(event.detail.line) };
-  return { end: `exited at ${time}${howOf(event.detail)}`, line: lastLineOf(event.detail) };
-}
-
 export function checkCrashes(events: readonly HistoryEvent[]): CheckerResult {
   const violations: Violation[] = [];
-  const unknown = new Map<string, UnknownReason>();
+  // One reason for each node and cause is enough.
+  const reasons = new Map<string, UnknownReason>();
 
   for (const event of events) {
     if (event.type !== "node" || !isUnexpectedEnd(event)) continue;
-    const { node, what, time, detail } = event;
-    const { end, line } = describeEnd(event);
-
-    if (detail.unknown === undefined) {
-      const message =
-        what === "exited"
-          ? `Node ${node} ${end}, which was not requested.${line && ` Its log says: ${line}`}`
-          : `Node ${node} ${end}${line && `: ${line}`}.`;
-      violations.push({ ...systemViolation("crash", "crash", what, time, message), ...(line && { logLine: line }) });
+    if (event.detail.unknown === undefined) {
+      violations.push(crashViolation(event));
       continue;
     }
 
-    const { cause, why } = withKnownCause(detail.unknown);
-    const message = `${node} ${end}, which need not be a crash, because ${why}${line && ` (its log says: ${line})`}`;
-    if (!unknown.has(`${node} ${cause}`)) unknown.set(`${node} ${cause}`, unknownReason(cause, message));
+    const outsideCause = withKnownCause(event.detail.unknown);
+    const id = `${event.node} ${outsideCause.cause}`;
+    if (!reasons.has(id)) reasons.set(id, doubtfulEndReason(event, outsideCause));
   }
 
-  const result = resultOf("crash", violations, undefined, [...unknown.values()]);
-  return withWarnings(result, violations.length > 0 ? [] : hiddenEnds(events));
+  const result = resultOf("crash", violations, undefined, [...reasons.values()]);
+  return withWarnings(result, violations.length > 0 ? [] : warnOfReplacedServers(events));
 }
 
-/** Warns of servers that a supervisor has replaced. Start scripts do that too, so the boot does not count. */
-function hiddenEnds(events: readonly HistoryEvent[]): readonly string[] {
-  const loadNs = startOfPhase(events, "load") ?? 0;
-  const ends = runnerEvents(events, "server-replaced").filter(({ time }) => time >= loadNs);
-  return ends.slice(0, 1).map(({ time, detail }) => {
-    const { node } = detail;
-    const program = quoted(detail.program);
-    const more = ends.length > 1 ? ` Servers were replaced ${ends.length} times in all.` : "";
-    return `A server in ${node} (${program}) ended by itself, and was replaced at ${seconds(time)}.${more} A supervisor hides the exit code, so this may be a crash: read the node's log, or start the server without its supervisor.`;
-  });
+function crashViolation(event: NodeEnd): Violation {
+  const { node, what, time } = event;
+  const logLine = logLineOf(event);
+
+  let message: string;
+  if (what === "exited") {
+    const quote = logLine === "" ? "" : ` Its log says: ${logLine}`;
+    message = `Node ${node} ${describeEnd(event)}, which was not requested.${quote}`;
+  } else {
+    const quote = logLine === "" ? "" : `: ${logLine}`;
+    message = `Node ${node} ${describeEnd(event)}${quote}.`;
+  }
+
+  const violation = systemViolation("crash", "crash", what, time, message);
+  return logLine === "" ? violation : { ...violation, logLine };
+}
+
+function doubtfulEndReason(event: NodeEnd, { cause, why }: KnownOutsideCause): UnknownReason {
+  const logLine = logLineOf(event);
+  const quote = logLine === "" ? "" : ` (its log says: ${logLine})`;
+  return unknownReason(cause, `${event.node} ${describeEnd(event)}, which need not be a crash, because ${why}${quote}`);
+}
+
+/** How and when the node ended, such as "exited at 3.2 s with code 1". */
+function describeEnd(event: NodeEnd): string {
+  const time = seconds(event.time);
+  if (event.what === "panic") return `panicked at ${time}`;
+
+  const { signal, code } = event.detail;
+  if (signal !== null) return `exited at ${time} by ${signal}`;
+  return code === null ? `exited at ${time}` : `exited at ${time} with code ${code}`;
+}
+
+/**
+ * A supervisor inside a container may restart a server that has crashed, so that the node never exits.
+ * Start scripts replace processes too, so the time before the load does not count.
+ */
+function warnOfReplacedServers(events: readonly HistoryEvent[]): readonly string[] {
+  const loadStartNs = startOfPhase(events, "load") ?? 0;
+  const replacements = runnerEvents(events, "server-replaced").filter(({ time }) => time >= loadStartNs);
+  const [first] = replacements;
+  if (first === undefined) return [];
+
+  const { node, program } = first.detail;
+  const total = replacements.length > 1 ? ` Servers were replaced ${replacements.length} times in all.` : "";
+  return [
+    `A server in ${node} (${shorten(program)}) ended by itself, and was replaced at ${seconds(first.time)}.${total} A supervisor hides the exit code, so this may be a crash: read the node's log, or start the server without its supervisor.`,
+  ];
 }
 
 /** What may have kept a correct node from serving although no fault asked for it, such as a full disk. */
@@ -84,22 +113,26 @@ type KnownOutsideCause = OutsideCause & { readonly cause: Cause };
 
 /** A file may name any cause. One that Minos does not know counts as a failure of the infrastructure. */
 function withKnownCause(stored: OutsideCause): KnownOutsideCause {
-  const why = quoted(stored.why);
+  const why = shorten(stored.why);
   return { cause: causeOf({ code: "infrastructure", cause: stored.cause as Cause, message: why }), why };
 }
 
-function howOf({ signal, code }: NodeDetails["exited"]): string {
-  if (signal !== null) return ` by ${signal}`;
-  return code === null ? "" : ` with code ${code}`;
+/** An indented line or a closing bracket of a stack trace, or what Node.js, Rust and Go print after one. */
+const stackTraceLine = /^\s|^[}\]]$|^Node\.js v|^note: run with|^exit status \d+$/;
+
+/** The line of the node's log that most likely says why it ended. Empty if the log is. */
+function logLineOf(event: NodeEnd): string {
+  return shorten(event.what === "panic" ? event.detail.line : lastWordsOf(event.detail));
 }
 
-/** The line with which a node ended: its panic, the error above a final stack trace, or else its last line. */
-function lastLineOf(detail: NodeDetails["exited"]): string {
-  const lines = detail.log_tail.filter((line) => line.trim() !== "");
-  const isInTrace = (line: string): boolean => /^\s|^[}\]]$|^Node\.js v|^note: run with|^exit status \d+$/.test(line);
-  const trace = isInTrace(lines.at(-1) ?? "") ? lines.filter((line) => !isInTrace(line)) : [];
-  const error = trace.findLast((line) => /error|exception|panic/i.test(line)) ?? trace.at(-1);
-  return quoted(detail.panic ?? error ?? lines.at(-1));
+/** The node's panic, the error above a final stack trace, or else its last line. */
+function lastWordsOf(exit: NodeDetails["exited"]): string | undefined {
+  const lines = exit.log_tail.filter((line) => line.trim() !== "");
+  const endsInStackTrace = stackTraceLine.test(lines.at(-1) ?? "");
+  const candidates = endsInStackTrace ? lines.filter((line) => !stackTraceLine.test(line)) : [];
+  const errorLine = candidates.findLast((line) => /error|exception|panic/i.test(line)) ?? candidates.at(-1);
+  return exit.panic ?? errorLine ?? lines.at(-1);
 }
 
-const quoted = (line = ""): string => line.trim().slice(0, 200);
+const maxQuotedLength = 200;
+const shorten = (line = ""): string => line.trim().slice(0, maxQuotedLength);

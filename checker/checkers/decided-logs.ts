@@ -1,4 +1,7 @@
-// Derives a group's agreed log from the logs of its nodes, and splits it by key.
+// Derives the one log on which a group agrees from the logs of its nodes, and splits it by key.
+//
+// That log is evidence of what the system really did: a write that it lacks was lost, and a write that it has twice was
+// applied twice. Such claims need the complete log, so a group whose log has a gap yields none.
 import type { JsonValue } from "../../history/index.js";
 import type { Decided, JudgeGroup, LoggedCommand, NodeDecisions } from "../common/judge-input.js";
 import { addTo, canonical } from "../common/values.js";
@@ -8,7 +11,7 @@ export interface DecidedLogs {
   /** The commands on a key in log order. Null if the log is not completely known. */
   onKey(key: JsonValue): readonly LoggedCommand[] | null;
   groupOfKey(key: JsonValue): number;
-  /** A sentence for each group whose log was too long, or lacks a part that every node had trimmed. */
+  /** A warning for each group whose log was too long, or lacks a part that every node had trimmed. */
   readonly gaps: readonly string[];
 }
 
@@ -24,69 +27,81 @@ export function decidedLogs(
 ): DecidedLogs {
   const byGroup = new Map<number, ReadonlyMap<string, readonly LoggedCommand[]>>();
   const gaps: string[] = [];
+
   for (const { group, members } of groups) {
-    const all = decisions.filter((one) => one.group === group);
-    const cut = all.find(({ isTooLong }) => isTooLong === true);
-    if (cut !== undefined) {
+    const groupLogs = decisions.filter((nodeLog) => nodeLog.group === group);
+    const truncated = groupLogs.find(({ isTooLong }) => isTooLong === true);
+    if (truncated !== undefined) {
       gaps.push(
-        `Minos kept only ${cut.decisions.length} decisions of group ${group}, so its log was not searched for acknowledged writes`,
+        `Minos kept only ${truncated.decisions.length} decisions of group ${group}, so its log was not searched for acknowledged writes`,
       );
       continue;
     }
-    const own = all.filter((one) => members.includes(one.node) && one.isPartial !== true);
-    const log = own.length === members.length ? agreedLog(own, all) : null;
+
+    const memberLogs = groupLogs.filter(({ node, isPartial }) => members.includes(node) && isPartial !== true);
+    const log = memberLogs.length === members.length ? agreedLog(memberLogs, groupLogs) : null;
     if (log === null || log.some(({ command }) => command === undefined)) continue;
-    const missing = (log.at(-1)?.index ?? 0) - log.length;
-    if (missing > 0) {
+
+    const trimmedCount = (log.at(-1)?.index ?? 0) - log.length;
+    if (trimmedCount > 0) {
       gaps.push(
-        `${missing} decisions of group ${group} were trimmed before Minos read them, so its log was not searched for acknowledged writes`,
+        `${trimmedCount} decisions of group ${group} were trimmed before Minos read them, so its log was not searched for acknowledged writes`,
       );
       continue;
     }
-    const byKey = new Map<string, LoggedCommand[]>();
-    for (const { command = null } of log)
-      if (command !== null) for (const key of keysOf(command)) addTo(byKey, keyText(key), command);
-    byGroup.set(group, byKey);
+    byGroup.set(group, commandsByKey(log));
   }
-  return {
-    onKey: (key) => {
-      const keys = byGroup.get(groupOfKey(key));
-      return keys === undefined ? null : (keys.get(keyText(key)) ?? []);
-    },
-    groupOfKey,
-    gaps,
+
+  const onKey = (key: JsonValue): readonly LoggedCommand[] | null => {
+    const commands = byGroup.get(groupOfKey(key));
+    return commands === undefined ? null : (commands.get(keyText(key)) ?? []);
   };
+  return { onKey, groupOfKey, gaps };
+}
+
+function commandsByKey(log: readonly Decided[]): ReadonlyMap<string, readonly LoggedCommand[]> {
+  const byKey = new Map<string, LoggedCommand[]>();
+  for (const { command = null } of log) {
+    if (command === null) continue;
+    for (const key of keysOf(command)) addTo(byKey, keyText(key), command);
+  }
+  return byKey;
 }
 
 /**
- * The longest log that most members agree with; null without a majority.
- * Any node that agrees with it fills its gaps, also one that has left the group.
+ * The longest of the logs with which most members agree. Null if no majority agrees with any.
+ * Its trimmed entries are filled in from any node that agrees with it, even from one that has left the group.
  */
-function agreedLog(members: readonly NodeDecisions[], all: readonly NodeDecisions[]): readonly Decided[] | null {
-  const ranked = members
-    .map((one) => ({ one, friends: members.filter((other) => agree(one, other)).length }))
-    .sort((left, right) => right.friends - left.friends || endOf(right.one) - endOf(left.one));
-  const [best] = ranked;
-  if (best === undefined || best.friends * 2 <= members.length) return null;
-  const end = endOf(best.one);
-  if (best.one.decisions.length >= end) return best.one.decisions;
+function agreedLog(memberLogs: readonly NodeDecisions[], allLogs: readonly NodeDecisions[]): readonly Decided[] | null {
+  const [best] = memberLogs
+    .map((log) => ({ log, supporters: memberLogs.filter((memberLog) => agree(log, memberLog)).length }))
+    .sort((left, right) => right.supporters - left.supporters || lastIndexOf(right.log) - lastIndexOf(left.log));
+  if (best === undefined || best.supporters * 2 <= memberLogs.length) return null;
+
+  const lastIndex = lastIndexOf(best.log);
+  const isComplete = best.log.decisions.length >= lastIndex;
+  if (isComplete) return best.log.decisions;
+
   const byIndex = new Map<number, Decided>();
-  for (const { decisions } of [...all.filter((other) => agree(best.one, other)), best.one])
-    for (const decided of decisions) if (decided.index <= end) byIndex.set(decided.index, decided);
+  const agreeingLogs = allLogs.filter((log) => agree(best.log, log));
+  for (const { decisions } of [...agreeingLogs, best.log])
+    for (const decided of decisions) if (decided.index <= lastIndex) byIndex.set(decided.index, decided);
   return [...byIndex.values()].sort((left, right) => left.index - right.index);
 }
 
-const endOf = ({ decisions }: NodeDecisions): number => decisions.at(-1)?.index ?? 0;
+const lastIndexOf = ({ decisions }: NodeDecisions): number => decisions.at(-1)?.index ?? 0;
 
-/** Compares two logs at their last common index. The hash covers all earlier entries. */
-function agree({ decisions: one }: NodeDecisions, { decisions: other }: NodeDecisions): boolean {
-  for (let here = one.length - 1, there = other.length - 1; ;) {
-    const left = one[here];
-    const right = other[there];
+/** Compares two logs at their last common index, whose hash covers all earlier entries. Disjoint logs agree. */
+function agree(leftLog: NodeDecisions, rightLog: NodeDecisions): boolean {
+  let leftPosition = leftLog.decisions.length - 1;
+  let rightPosition = rightLog.decisions.length - 1;
+  for (;;) {
+    const left = leftLog.decisions[leftPosition];
+    const right = rightLog.decisions[rightPosition];
     if (left === undefined || right === undefined) return true;
     if (left.index === right.index) return left.hash === right.hash;
-    if (left.index > right.index) here -= 1;
-    else there -= 1;
+    if (left.index > right.index) leftPosition -= 1;
+    else rightPosition -= 1;
   }
 }
 

@@ -1,6 +1,14 @@
-// Checks that the final reads of each node show every acknowledged append. Isolation levels without
-// real time allow a lost append, because they can order its transaction after all reads.
-import { itemAt, toArray, type Operation, type TimeNs } from "../../history/index.js";
+// Checks that the final reads of a list-append workload show every acknowledged append.
+//
+// Isolation levels without real time allow a lost append, because they can order its transaction after all reads. So
+// the isolation checker alone would pass a database that forgets commits. For the same reason a final read may come from
+// an old snapshot, and a missing append proves a loss only if that read is known to be recent:
+//
+// - No final read shows the append, but one shows an append that began after it was acknowledged. That read went
+//   through the node that acknowledged it, or through the leader. This is a lost write.
+// - No final read shows the append, and there is no such read. The reads may be stale, so the result is unknown.
+// - Only some nodes lack the append. No read tells a loss from a replica's lag, so this is unknown too.
+import { itemAt, toArray, type JsonValue, type Operation, type TimeNs } from "../../history/index.js";
 import { placesByKey, stepsIn } from "../common/access.js";
 import { isCalledIn } from "../common/events.js";
 import type { Recorded } from "../common/judge-input.js";
@@ -11,75 +19,77 @@ import { secondsOf } from "../explain/moments.js";
 
 type DurabilityInput = Sequences & Pick<Recorded, "onlyLeaderServes">;
 
-/**
- * An append that no final read shows is lost, if the node that acknowledged it (or the leader)
- * shows an append that began later. Otherwise the read may use an old snapshot: that is unknown.
- * An append that only some nodes lack is unknown too: no read tells a loss from a replica's lag.
- */
+/** One step of a transaction that appends a value to a key. */
+interface Append {
+  readonly writer: Operation;
+  readonly key: JsonValue;
+  readonly value: JsonValue;
+  /** The key and the value as one text, which identifies the append, because no value is appended twice to a key. */
+  readonly id: string;
+}
+
 export function checkDurability({ events, operations, onlyLeaderServes = false }: DurabilityInput): CheckerResult {
-  const isFinal = (operation: Operation): boolean => isCalledIn(events, operation, "final-read");
-  const all = toArray(operations);
-  const committed = all.filter(({ outcome }) => outcome === "ok");
-  const shownThrough = new Map(
-    [...groupBy(committed.filter(isFinal), ({ node }) => node)].map(([node, reads]) => [
-      node,
-      new Set(reads.flatMap(elementsRead)),
-    ]),
-  );
-  const shows = (node: Operation["node"], { element }: Append): boolean =>
-    shownThrough.get(node)?.has(element) === true;
-  const beganNs = new Map(all.flatMap((one) => appendsOf(one).map(({ element }) => [element, one.callNs])));
-  const showsLater = (read: Operation, thanNs: TimeNs): boolean =>
-    elementsRead(read).some((element) => (beganNs.get(element) ?? -Infinity) > thanNs);
+  const transactions = toArray(operations);
+  const committed = transactions.filter(({ outcome }) => outcome === "ok");
+  const isFinalRead = (operation: Operation): boolean => isCalledIn(events, operation, "final-read");
+
+  const idsShownByNode = new Map<Operation["node"], ReadonlySet<string>>();
+  for (const [node, reads] of groupBy(committed.filter(isFinalRead), ({ node }) => node))
+    idsShownByNode.set(node, new Set(reads.flatMap(appendIdsReadBy)));
+  const shows = (node: Operation["node"], { id }: Append): boolean => idsShownByNode.get(node)?.has(id) === true;
+
+  const beganNsById = new Map(transactions.flatMap(appendsOf).map(({ id, writer }) => [id, writer.callNs]));
+  const showsAppendBegunAfter = (read: Operation, timeNs: TimeNs): boolean =>
+    appendIdsReadBy(read).some((id) => (beganNsById.get(id) ?? -Infinity) > timeNs);
+
   const violations: Violation[] = [];
   const unknown: UnknownReason[] = [];
-  for (const [key, places] of placesByKey(committed)) {
-    const own = places.map((place) => itemAt(committed, place));
-    const reads = own.filter(isFinal);
+  for (const [key, indices] of placesByKey(committed)) {
+    const transactionsOnKey = indices.map((index) => itemAt(committed, index));
+    const reads = transactionsOnKey.filter(isFinalRead);
     // The check for vacuity reports missing final reads.
     if (reads.length === 0) continue;
+
     const nodes = [...new Set(reads.map(({ node }) => node))];
-    const appends = own.flatMap(appendsOf).filter((one) => canonical(one.key) === canonical(key));
-    const isShown = (append: Append): boolean => nodes.some((node) => shows(node, append));
+    const appends = transactionsOnKey.flatMap(appendsOf).filter((append) => canonical(append.key) === canonical(key));
+    const isShownAnywhere = (append: Append): boolean => nodes.some((node) => shows(node, append));
+
     for (const node of nodes) {
-      const [first, ...others] = appends.filter((one) => !shows(node, one) && isShown(one));
+      const [first, ...rest] = appends.filter((append) => !shows(node, append) && isShownAnywhere(append));
       if (first === undefined) continue;
-      const lack = `the final reads of ${show(key)} through ${node ?? "one node"} lack ${appendText(first, others.length)}`;
-      unknown.push({
-        code: "not-settled",
-        message: `${lack}, which another node shows: the node lags or has lost data`,
-      });
+      const message = `the final reads of ${show(key)} through ${node ?? "one node"} lack ${describeAppends(first, rest.length)}, which another node shows: the node lags or has lost data`;
+      unknown.push({ code: "not-settled", message });
     }
-    const [first, ...others] = appends.filter((one) => !isShown(one));
+
+    const [first, ...rest] = appends.filter((append) => !isShownAnywhere(append));
     if (first === undefined) continue;
-    const { node, returnNs } = first.writer;
-    const lack = `final reads of ${show(key)} lack ${appendText(first, others.length)}`;
-    const proof = reads.find(
-      (read) => (onlyLeaderServes || read.node === node) && showsLater(read, returnNs ?? Infinity),
+    const { writer } = first;
+    const lack = `final reads of ${show(key)} lack ${describeAppends(first, rest.length)}`;
+    const recentRead = reads.find(
+      (read) => (onlyLeaderServes || read.node === writer.node) && showsAppendBegunAfter(read, writer.returnNs ?? Infinity),
     );
-    if (proof === undefined) unknown.push({ code: "not-settled", message: `all ${lack}, but they may be stale` });
-    else {
+    if (recentRead === undefined) {
+      unknown.push({ code: "not-settled", message: `all ${lack}, but they may be stale` });
+    } else {
       const message = `All ${lack}. They do show appends that began later.`;
-      violations.push({
-        ...violationAt("lost write", ["durability", "missing"], [first.writer, proof], message),
-        key,
-      });
+      violations.push({ ...violationAt("lost write", ["durability", "missing"], [writer, recentRead], message), key });
     }
   }
   return resultOf("durability", violations, undefined, unknown);
 }
 
-function appendText({ writer, value }: Append, more: number): string {
-  const [at = ""] = secondsOf(writer.returnNs ?? 0);
-  return `client ${writer.process}'s append of ${show(value)}, acknowledged at ${at}${more === 0 ? "" : `, and ${more} more`}`;
+function describeAppends({ writer, value }: Append, furtherCount: number): string {
+  const [time = ""] = secondsOf(writer.returnNs ?? 0);
+  const more = furtherCount === 0 ? "" : `, and ${furtherCount} more`;
+  return `client ${writer.process}'s append of ${show(value)}, acknowledged at ${time}${more}`;
 }
 
-type Append = ReturnType<typeof appendsOf>[number];
+const appendId = (key: JsonValue, value: JsonValue): string => canonical([key, value]);
 
-const appendsOf = (writer: Operation) =>
-  stepsIn(writer.input).flatMap(({ isWrite, key, value }) =>
-    isWrite ? [{ writer, key, value, element: canonical([key, value]) }] : [],
-  );
+function appendsOf(writer: Operation): readonly Append[] {
+  const writeSteps = stepsIn(writer.input).filter(({ isWrite }) => isWrite);
+  return writeSteps.map(({ key, value }) => ({ writer, key, value, id: appendId(key, value) }));
+}
 
-const elementsRead = ({ output }: Operation): readonly string[] =>
-  stepsIn(output).flatMap(({ key, value }) => arrayOrEmpty(value).map((one) => canonical([key, one])));
+const appendIdsReadBy = ({ output }: Operation): readonly string[] =>
+  stepsIn(output).flatMap(({ key, value: list }) => arrayOrEmpty(list).map((element) => appendId(key, element)));

@@ -1,4 +1,4 @@
-// Failed but seen: a client saw a value that only failed operations would have written. A system
+// Finds a client that saw a value which only failed operations would have written. A system
 // that reports a failure but keeps the write breaks every client that retries.
 //
 // The linearizability checker finds this too. This checker needs no search, so it also works when
@@ -14,48 +14,64 @@ import { resultOf, type CheckerResult, type Violation } from "../common/verdict.
 /** Checks registers, key-value stores and queues. Reports at most one violation per key. */
 export function checkFailedButSeen(keys: readonly KeySequence[], initial: JsonValue): CheckerResult {
   const violations: Violation[] = [];
-  for (const { operations } of keys) {
-    const own = toArray(operations);
-    const failed = new Map<string, Operation>();
-    // A queue's initial value is the list of its elements.
-    const possible = new Set([initial, null, ...arrayOrEmpty(initial)].map((value) => canonical(value)));
-    for (const operation of own) {
-      const value = valueWritten(operation);
-      if (value === undefined) continue;
-      const text = canonical(value);
-      const known = failed.get(text);
-      if (!certainlyNot(operation)) possible.add(text);
-      else if (known === undefined || operation.callNs < known.callNs) failed.set(text, operation);
-    }
-    for (const text of possible) failed.delete(text);
-    const violation = firstSeen(own, failed);
+  for (const key of keys) {
+    const operations = toArray(key.operations);
+    const violation = firstReadOfFailedWrite(operations, failedWritesByValue(operations, initial));
     if (violation !== null) violations.push(violation);
   }
   return resultOf("failed-but-seen", violations);
 }
 
-/** Finds the first read of a failed write. Ignores writes that began after the read ended. */
-function firstSeen(operations: readonly Operation[], failed: ReadonlyMap<string, Operation>): Violation | null {
-  if (failed.size === 0) return null;
-  for (const operation of operations)
-    for (const value of seenValues(operation)) {
-      const writer = failed.get(canonical(value));
-      if (writer === undefined || writer.callNs > (operation.returnNs ?? Infinity)) continue;
-      const { index } = operation;
-      const name = writer === operation ? "resurrected write" : "read of a failed write";
-      const why: readonly Claim[] =
-        writer === operation ? [{ says: "saw itself", value, operation: index }] : denial(value, index, writer);
-      return wrongAnswer(name, ["failed-but-seen", writer.function], [writer, operation], why, operations);
+/** For each value that nothing but failed writes can explain, the earliest of them. Values are canonical texts. */
+function failedWritesByValue(operations: readonly Operation[], initial: JsonValue): ReadonlyMap<string, Operation> {
+  const failedWrites = new Map<string, Operation>();
+  // A queue's initial value is the list of its elements.
+  const explainedValues = new Set([initial, null, ...arrayOrEmpty(initial)].map((value) => canonical(value)));
+
+  for (const operation of operations) {
+    const value = valueWritten(operation);
+    if (value === undefined) continue;
+
+    const text = canonical(value);
+    const earliest = failedWrites.get(text);
+    if (!certainlyWroteNothing(operation)) explainedValues.add(text);
+    else if (earliest === undefined || operation.callNs < earliest.callNs) failedWrites.set(text, operation);
+  }
+
+  for (const text of explainedValues) failedWrites.delete(text);
+  return failedWrites;
+}
+
+/** A write that began after the read had ended cannot be the source of its value, and is ignored. */
+function firstReadOfFailedWrite(
+  operations: readonly Operation[],
+  failedWrites: ReadonlyMap<string, Operation>,
+): Violation | null {
+  if (failedWrites.size === 0) return null;
+
+  for (const reader of operations) {
+    for (const value of valuesSeenBy(reader)) {
+      const writer = failedWrites.get(canonical(value));
+      if (writer === undefined || writer.callNs > (reader.returnNs ?? Infinity)) continue;
+
+      // A refused cas that reports its own new value has taken effect after all, for example in a retry.
+      const sawItself = writer === reader;
+      const name = sawItself ? "resurrected write" : "read of a failed write";
+      const claims: readonly Claim[] = sawItself
+        ? [{ says: "saw itself", value, operation: reader.index }]
+        : denial(value, reader.index, writer);
+      return wrongAnswer(name, ["failed-but-seen", writer.function], [writer, reader], claims, operations);
     }
+  }
   return null;
 }
 
-/** Whether the operation failed, or its comparison did. */
-function certainlyNot({ function: name, outcome, output }: Operation): boolean {
+/** Whether the operation failed, or is a cas whose comparison failed. */
+function certainlyWroteNothing({ function: name, outcome, output }: Operation): boolean {
   return outcome === "fail" || (name === "cas" && outcome === "ok" && fieldOf(output, "status") !== "ok");
 }
 
-function seenValues({ function: name, outcome, output }: Operation): readonly JsonValue[] {
+function valuesSeenBy({ function: name, outcome, output }: Operation): readonly JsonValue[] {
   if (outcome !== "ok") return [];
   if (name === "get" || name === "dequeue") return [output];
   return [fieldOf(output, "observed"), fieldOf(output, "previous")].filter((value) => value !== undefined);

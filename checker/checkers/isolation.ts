@@ -1,4 +1,5 @@
-// Judges the transactions of a verdict at the level that was asked for.
+// Connects the checker of transactions (checker/transactions/) to `judge`. It turns a run's operations into typed
+// columns, judges them at the promised isolation level, and turns the answer into a result for the verdict.
 import {
   toArray,
   MalformedHistory,
@@ -14,10 +15,12 @@ import { resultOf, type CheckerResult } from "../common/verdict.js";
 import { judgeTransactions } from "../transactions/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "../transactions/result.js";
 
+/** With `isPrefix`, the run is still going on, and only the promised level is judged, to save time. */
 export function checkIsolation(run: Recorded, model: TransactionModel, isPrefix = false): CheckerResult {
-  const { consistency: asked = defaultIsolation, initial, clock = "times", budget = {}, placeOf } = run;
-  const level = isolationLevels.find((one) => one === asked);
-  if (level === undefined) return malformed(whyNoLevel(asked));
+  const { consistency: promised = defaultIsolation, initial, clock = "times", budget = {}, placeOf } = run;
+  const level = isolationLevels.find((name) => name === promised);
+  if (level === undefined) return malformedResult(whyNoLevel(promised));
+
   try {
     const history = transactionsOf(toArray(sequencesOf(run).operations), {
       model,
@@ -27,32 +30,33 @@ export function checkIsolation(run: Recorded, model: TransactionModel, isPrefix 
     });
     return isolationResult(history, { level, budget, onlyLevel: isPrefix });
   } catch (error) {
-    if (error instanceof MalformedHistory) return malformed(error.message);
+    if (error instanceof MalformedHistory) return malformedResult(error.message);
     throw error;
   }
 }
 
-/** The answer as a verdict holds it, without the order. */
+/** Judges transactions, and leaves the order that proves a level out of the result, because it is as long as the history. */
 export function isolationResult(history: TransactionHistory, options: TransactionOptions): CheckerResult {
   const result = judgeTransactions(history, options);
-  const { order: _, class: worst, ...kept } = result;
-  return { ...kept, ...(kept.valid === true ? { message: otherLevels(result) } : {}), details: { class: worst } };
+  const { order: _order, class: worstClass, ...kept } = result;
+  const message = kept.valid === true ? { message: describeOtherLevels(result) } : {};
+  return { ...kept, ...message, details: { class: worstClass } };
 }
 
-const malformed = (message: string): CheckerResult =>
+const malformedResult = (message: string): CheckerResult =>
   resultOf("isolation", [], undefined, [{ code: "malformed", message }]);
 
-/** Says which levels fail beside the one that holds, and why. */
-function otherLevels({ levels, allowed }: TransactionResult): string {
-  const named = (answer: false | "unknown"): readonly IsolationLevel[] =>
+/** For a valid result: says which anomalies the level allowed, and which other levels fail or were not decided. */
+function describeOtherLevels({ levels, allowed }: TransactionResult): string {
+  const levelsWith = (answer: false | "unknown"): readonly IsolationLevel[] =>
     isolationLevels.filter((level) => levels[level] === answer);
-  const broken = named(false);
-  const open = named("unknown");
+  const broken = levelsWith(false);
+  const undecided = levelsWith("unknown");
   const anomalies = [...new Set(allowed.map(({ counterexample }) => counterexample.name))].join(", ");
-  const sentences = [
-    ...(anomalies === "" ? [] : [`Seen, and allowed at this level: ${anomalies}.`]),
-    ...(broken.length === 0 ? [] : [`Levels that fail: ${broken.join(", ")}.`]),
-    ...(open.length === 0 ? [] : [`Not decided: ${open.join(", ")}.`]),
-  ];
+
+  const sentences: string[] = [];
+  if (anomalies !== "") sentences.push(`Seen, and allowed at this level: ${anomalies}.`);
+  if (broken.length > 0) sentences.push(`Levels that fail: ${broken.join(", ")}.`);
+  if (undecided.length > 0) sentences.push(`Not decided: ${undecided.join(", ")}.`);
   return sentences.length === 0 ? "All other levels hold too." : sentences.join(" ");
 }

@@ -1,30 +1,33 @@
-// Monotonic reads for grow-only counters and sets: a process never sees less than it saw before.
-// This needs no search and no clock, only the order within each process. For registers, see the
-// session guarantees.
+// Checks monotonic reads on grow-only counters and sets: a process never sees less than it saw before.
+// This needs no search, only the order of each process's own operations. For registers, checker/consistency/ judges
+// the session guarantee of the same name.
 import { some, refusedAnswer, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { wrongAnswer } from "../explain/describe-violation.js";
 import { inOrderOfCall, keysIn, splitByKey, type KeySequence } from "../common/keys.js";
 import { canonical, numberIn } from "../common/values.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 
-const maxShown = 5;
+const maxViolationsPerKey = 5;
 
-/** Skips keys whose values may shrink. Reports at most five violations per key. */
+/** Judges the keys of any history whose values only grow, and skips the others. */
 export function checkMonotonic(operations: readonly Operation[]): CheckerResult {
-  const isGrowing = (own: readonly Operation[]): boolean =>
-    own.some(({ function: name }) => name === "add") && !own.some(shrinks);
-  return compare(splitByKey(operations).filter((key) => isGrowing(key.operations)));
+  const onlyGrows = (operationsOnKey: readonly Operation[]): boolean =>
+    operationsOnKey.some(({ function: name }) => name === "add") && !operationsOnKey.some(shrinks);
+  return compareAnswers(splitByKey(operations).filter((key) => onlyGrows(key.operations)));
 }
 
-/** The same for a history that `validateMonotonicOperation` accepts. It is unknown if no answers could be compared. */
+/** Judges all keys of a history that `validateMonotonicOperation` accepts. Unknown if no answers could be compared. */
 export function checkMonotonicReads(operations: Sequence<Operation>): CheckerResult {
-  // A counter or a set does not exist before its first add.
-  const nothing = some(operations, ({ output }) => Array.isArray(output)) ? [] : 0;
-  const filled = (one: Operation) => (one.function === "get" ? { ...one, output: one.output ?? nothing } : one);
-  const result = compare(keysIn(operations), filled);
-  const compared = numberIn(result.details ?? null, "compared");
-  if (compared !== 0)
+  // A counter or a set does not exist before its first add, so a read of null means 0 or the empty set.
+  const isSet = some(operations, ({ output }) => Array.isArray(output));
+  const emptyValue = isSet ? [] : 0;
+  const normalise = (operation: Operation): Operation =>
+    operation.function === "get" ? { ...operation, output: operation.output ?? emptyValue } : operation;
+
+  const result = compareAnswers(keysIn(operations), normalise);
+  if (numberIn(result.details ?? null, "compared") !== 0)
     return { ...result, message: "No process saw less than it had seen before. Nothing else was judged." };
+
   const message = "no process read a key again after it had seen a write, so none could see less than before";
   return resultOf("monotonic", [], undefined, [{ code: "nothing-to-judge", message }]);
 }
@@ -38,24 +41,29 @@ export function validateMonotonicOperation(operation: Operation): string | null 
   return name === "get" ? "a get answers a number or a list" : refusedAnswer(operation);
 }
 
-function compare(keys: readonly KeySequence[], filled = (one: Operation) => one): CheckerResult {
+/** Compares each answer with the previous one that its process got for the same key. */
+function compareAnswers(keys: readonly KeySequence[], normalise = (operation: Operation) => operation): CheckerResult {
   const violations: Violation[] = [];
   let compared = 0;
-  for (const { operations: own } of keys) {
-    const last = new Map<number, Operation>();
-    let shown = 0;
-    for (const given of Array.isArray(own) ? inOrderOfCall(own) : own) {
-      const operation = filled(given);
+
+  for (const { operations } of keys) {
+    const lastAnswerOf = new Map<number, Operation>();
+    let reported = 0;
+    for (const recorded of Array.isArray(operations) ? inOrderOfCall(operations) : operations) {
+      const operation = normalise(recorded);
       if (operation.outcome !== "ok" || sizeOf(operation.output) === null) continue;
-      const before = last.get(operation.process);
-      last.set(operation.process, operation);
-      // Two operations that touch may take effect in either order.
+      const before = lastAnswerOf.get(operation.process);
+      lastAnswerOf.set(operation.process, operation);
+      // If one operation returns at the very time at which the next is called, they may take effect in either order.
       if (before === undefined || (before.returnNs ?? Infinity) >= operation.callNs) continue;
-      // No answer is less than nothing.
-      compared += Number(sizeOf(before.output) !== 0);
-      if (!isLess(operation.output, before.output) || shown++ >= maxShown) continue;
-      const why = { says: "less than before", operation: operation.index, before: before.index } as const;
-      violations.push(wrongAnswer("stale read", ["monotonic", "less"], [before, operation], [why]));
+
+      // A comparison with an empty answer cannot fail, so it does not count as evidence.
+      if (sizeOf(before.output) !== 0) compared += 1;
+      if (!isLess(operation.output, before.output) || reported >= maxViolationsPerKey) continue;
+
+      reported += 1;
+      const claim = { says: "less than before", operation: operation.index, before: before.index } as const;
+      violations.push(wrongAnswer("stale read", ["monotonic", "less"], [before, operation], [claim]));
     }
   }
   return resultOf("monotonic", violations, { compared });
@@ -72,10 +80,10 @@ function sizeOf(output: JsonValue): number | null {
   return Array.isArray(output) ? output.length : null;
 }
 
-/** Something that was there is not there now. */
+/** Whether a counter has fallen, or a set lacks an element that it had before. */
 function isLess(now: JsonValue, before: JsonValue): boolean {
   if (typeof now === "number" && typeof before === "number") return now < before;
   if (!Array.isArray(now) || !Array.isArray(before)) return false;
-  const strings = new Set((now as readonly JsonValue[]).map((value) => canonical(value)));
-  return (before as readonly JsonValue[]).some((value) => !strings.has(canonical(value)));
+  const present = new Set((now as readonly JsonValue[]).map((value) => canonical(value)));
+  return (before as readonly JsonValue[]).some((value) => !present.has(canonical(value)));
 }

@@ -1,13 +1,15 @@
-// Handles a run whose system had not settled when the final reads began. A missing write may then
-// still exist: on the disk of a node that is down, or in an unconfirmed log.
+// After a fault, a run waits until the system has *settled*: each node answers, and each group accepts a write. If that
+// wait times out, the runner records `not-settled`. The final reads then prove no loss, because a write that they miss
+// may still exist: on the disk of a node that is down, or in a log that is not yet committed.
 import { runnerEvents, type History } from "../../history/index.js";
 import { withCommonestError } from "../common/errors.js";
 import type { UnknownReason } from "../common/verdict.js";
 
-/** A stall between paced faults does not count here, if the system has settled after the final heal. */
+/** Whether the wait after the final heal timed out. An earlier time-out, between two faults, does not count here. */
 export function endsUnsettled({ others }: History): boolean {
-  const stall = others.findLastIndex((one) => one.type === "runner" && one.what === "not-settled");
-  return stall > others.findIndex((one) => one.type === "phase" && one.phase === "heal");
+  const lastTimeout = others.findLastIndex((event) => event.type === "runner" && event.what === "not-settled");
+  const finalHeal = others.findIndex((event) => event.type === "phase" && event.phase === "heal");
+  return lastTimeout > finalHeal;
 }
 
 /** Why the system had not settled, or null if the run saw no such problem. */
@@ -15,16 +17,16 @@ export function notSettled(history: History): UnknownReason | null {
   const [event] = runnerEvents(history.others, "not-settled");
   if (event === undefined) return null;
 
-  const { nodes, groups, waited_ms: forMs } = event.detail;
-  const missing = [
+  const { nodes, groups, waited_ms: waitedMs } = event.detail;
+  const problems = [
     ...nodes.map((node) => `${node} answered nothing`),
     ...groups.map((group) => `group ${group} accepted no write`),
   ];
-  const meanwhile = history.where(
-    (index) => history.callNs(index) <= event.time && history.callNs(index) >= event.time - forMs * 1e6,
+  const callsDuringWait = history.where(
+    (index) => history.callNs(index) <= event.time && history.callNs(index) >= event.time - waitedMs * 1e6,
   );
   return {
     code: "not-settled",
-    message: `the system had not settled ${forMs} ms after its last fault was over: ${missing.join(", ")}${withCommonestError(meanwhile)}`,
+    message: `the system had not settled ${waitedMs} ms after its last fault was over: ${problems.join(", ")}${withCommonestError(callsDuringWait)}`,
   };
 }

@@ -1,4 +1,8 @@
-// Reports every element of a set that is lost, stale, duplicated or from nowhere.
+// Checks a set element by element, and reports each one that is:
+// - lost: known to be in the set, and missing from then on;
+// - stale: missing from a read although it was known to be in the set, and shown again later;
+// - duplicated: listed twice by one read;
+// - phantom: shown although no add of it had begun.
 import { findLast, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { answered, keysIn } from "../common/keys.js";
@@ -9,40 +13,54 @@ import { trackElements, type Element } from "../engines/direct/set-elements.js";
 import { violationsOf } from "../explain/describe-violation.js";
 
 /**
- * Like Jepsen's set-full checker, it follows each element by itself. `linearizable("set")` proves more.
- * `recovered` counts the elements that are shown after an indeterminate add, which is no violation.
- * `initial`: a list of elements, or null for none.
+ * Like Jepsen's set-full checker, this follows each element of a set by itself. `linearizable("set")` proves more.
+ * `initial` is a list of elements, or null for none. In the result's details, `recovered` counts the elements that are
+ * shown after an indeterminate add, which is no violation.
+ *
+ * @example
+ * ```ts
+ * import { readFileSync } from "node:fs";
+ * import { checkSet, MalformedHistory, readHistory } from "minos-suite/checker";
+ *
+ * const history = readHistory(readFileSync("history.edn"), { model: "set" });
+ * if (history instanceof MalformedHistory) throw history;
+ * console.log(checkSet(history.operations, history.initial).valid);
+ * ```
  */
 export function checkSet(operations: Sequence<Operation>, initial: JsonValue): CheckerResult {
   let violations: readonly Violation[] = [];
   const counts = { elements: 0, lost: 0, stale: 0, phantom: 0, duplicated: 0, recovered: 0, never_read: 0 };
-  for (const { operations: own } of keysIn(operations)) {
+
+  for (const { operations: operationsOnKey } of keysIn(operations)) {
     let unshown: Element | undefined;
-    const found = trackElements(own, initial, (element) => {
+    const mistakes = trackElements(operationsOnKey, initial, (element) => {
       const { shownBy, begun, isAcknowledged, removedNs } = element;
       if (isUnshown(element)) unshown ??= element;
+      // An element that a client tried to remove may rightly be missing, so it is not counted.
       if (removedNs < Infinity) return;
       counts.elements += 1;
       if (shownBy.length === 0) counts.never_read += 1;
       else if (begun !== null && !isAcknowledged) counts.recovered += 1;
     });
+
     for (const name of ["lost", "stale", "phantom", "duplicated"] as const)
-      counts[name] += found.filter(({ kind }) => kind === name).length;
-    violations = violations.concat(violationsOf("set", found, own), lostFromStart("set", unshown, own));
+      counts[name] += mistakes.filter(({ kind }) => kind === name).length;
+    violations = violations.concat(violationsOf("set", mistakes, operationsOnKey), lostFromStart("set", unshown, operationsOnKey));
   }
-  const isRead = answered(operations, "get", "contains").length > 0;
-  const unread = unknownReason("no-observation", "no read was answered, so no answer could show a lost element");
-  const unknown = isRead || violations.length > 0 ? [] : [unread];
+
+  const hasRead = answered(operations, "get", "contains").length > 0;
+  const noReadReason = unknownReason("no-observation", "no read was answered, so no answer could show a lost element");
+  const unknown = hasRead || violations.length > 0 ? [] : [noReadReason];
   return unknownUnlessWritten(resultOf("set", violations, counts, unknown), operations, initial, addsOrShowsElement);
 }
 
-/** An initial element that no read shows. `trackElements` follows only those that some answer proves. */
+/** Whether an element of the initial value was never shown by a read, although nobody removed it. */
 export const isUnshown = ({ isInitial, known, removedNs }: Element): boolean =>
   isInitial && known === null && removedNs === Infinity;
 
-/** Reports the first element of a key for which `isUnshown` holds. */
-export function lostFromStart(checker: string, lost: Element | undefined, own: Sequence<Operation>): Violation[] {
-  const read = lost && findLast(own, ({ function: name, outcome }) => name === "get" && outcome === "ok");
+/** The violation for an initial element that no read shows. Empty without such an element, or without a read. */
+export function lostFromStart(checker: string, lost: Element | undefined, operationsOnKey: Sequence<Operation>): Violation[] {
+  const read = lost && findLast(operationsOnKey, ({ function: name, outcome }) => name === "get" && outcome === "ok");
   if (read === undefined || lost === undefined) return [];
   const message = `The set began with ${show(lost.value)}, and no read shows it.`;
   return [violationAt("lost write", [checker, "initial"], [read], message)];

@@ -1,47 +1,60 @@
-// Counts and latencies by function. These never fail a run. Latency is measured from the call and,
-// in an open loop, also from the time the operation was due. Only the second measure includes the
-// wait for a free client during a stall.
+// Counts the outcomes of each function, and measures its latencies. These figures never fail a run.
+//
+// Latency is measured from the call, and with a fixed rate also from the time at which the operation was due. Only the
+// second measure includes the wait for a free client during a stall, and so avoids coordinated omission.
 import type { History, JsonValue } from "../../history/index.js";
 import { quantile } from "../common/quantile.js";
 import { getOrCreate } from "../common/values.js";
 import { resultOf, type CheckerResult } from "../common/verdict.js";
 
-interface Row {
+interface FunctionStats {
   readonly counts: { ok: number; fail: number; info: number };
-  /** Nanoseconds, of answered operations. Both measures use it, one after the other. */
-  latencies: Float64Array;
+  /** A buffer for the latencies of the successful operations. The two measures use it one after the other. */
+  latenciesNs: Float64Array;
+  /** How many entries of the buffer are in use. */
   filled: number;
+  /** The quantiles that have been computed, by their names in the result. */
+  readonly quantiles: Record<string, number | null>;
 }
 
 export function checkStats(history: History): CheckerResult {
-  const rows = new Map<string, Row>();
-  const newRow = (): Row => ({ counts: { ok: 0, fail: 0, info: 0 }, latencies: new Float64Array(), filled: 0 });
-  const rowOf = (index: number): Row => getOrCreate(rows, history.function(index), newRow);
-  for (let index = 0; index < history.length; index++) rowOf(index).counts[history.outcome(index)] += 1;
-  for (const row of rows.values()) row.latencies = new Float64Array(row.counts.ok);
-  const details = new Map(
-    [...rows].map(([name, { counts }]): [string, Record<string, JsonValue>] => [name, { ...counts }]),
-  );
-  for (const prefix of ["", "since_due_"]) {
+  const byFunction = new Map<string, FunctionStats>();
+  const statsOf = (index: number): FunctionStats => getOrCreate(byFunction, history.function(index), emptyStats);
+  for (let index = 0; index < history.length; index++) statsOf(index).counts[history.outcome(index)] += 1;
+  for (const stats of byFunction.values()) stats.latenciesNs = new Float64Array(stats.counts.ok);
+
+  const collectLatencies = (since: "call" | "due"): void => {
+    for (const stats of byFunction.values()) stats.filled = 0;
     for (let index = 0; index < history.length; index++) {
-      const startNs = prefix === "" ? history.callNs(index) : history.intendedNs(index);
+      const startNs = since === "call" ? history.callNs(index) : history.intendedNs(index);
       if (startNs === null || history.outcome(index) !== "ok") continue;
-      const row = rowOf(index);
-      row.latencies[row.filled++] = history.completedNs(index) - startNs;
+      const stats = statsOf(index);
+      stats.latenciesNs[stats.filled++] = history.completedNs(index) - startNs;
     }
-    for (const [name, row] of rows) {
-      if (prefix === "" || row.filled > 0)
-        details.set(name, { ...details.get(name), ...quantiles(prefix, row.latencies.subarray(0, row.filled)) });
-      row.filled = 0;
-    }
-  }
+  };
+  collectLatencies("call");
+  for (const stats of byFunction.values()) addQuantiles(stats, "");
+  collectLatencies("due");
+  for (const stats of byFunction.values()) if (stats.filled > 0) addQuantiles(stats, "since_due_");
+
+  const details = [...byFunction].map(([name, { counts, quantiles }]): [string, JsonValue] => [
+    name,
+    { ...counts, ...quantiles },
+  ]);
   return resultOf("stats", [], Object.fromEntries(details));
 }
 
-function quantiles(prefix: string, latencies: Float64Array): { readonly [name: string]: number | null } {
-  const ms = (share: number): number | null => {
-    const value = quantile(latencies, share);
-    return value === undefined ? null : Math.round(value / 1e4) / 100;
+function emptyStats(): FunctionStats {
+  return { counts: { ok: 0, fail: 0, info: 0 }, latenciesNs: new Float64Array(), filled: 0, quantiles: {} };
+}
+
+function addQuantiles({ latenciesNs, filled, quantiles }: FunctionStats, prefix: string): void {
+  const quantileMs = (share: number): number | null => {
+    const latencyNs = quantile(latenciesNs.subarray(0, filled), share);
+    // The result has two decimals.
+    return latencyNs === undefined ? null : Math.round(latencyNs / 1e4) / 100;
   };
-  return { [`${prefix}p50_ms`]: ms(0.5), [`${prefix}p99_ms`]: ms(0.99), [`${prefix}max_ms`]: ms(1) };
+  quantiles[`${prefix}p50_ms`] = quantileMs(0.5);
+  quantiles[`${prefix}p99_ms`] = quantileMs(0.99);
+  quantiles[`${prefix}max_ms`] = quantileMs(1);
 }

@@ -1,16 +1,27 @@
-// Which keys an operation reads and writes. Only a transaction has more than one.
+// Says which keys an operation reads and writes, and which values it writes or observes.
+//
+// Most operations have one key, in their field `key`. A transaction has its keys in its steps, such as
+// `[["r", "x", null], ["append", "y", 1]]`. The functions here hide that difference from the checkers.
 import { itemAt, logTransaction, lazySequence, SequenceView, transactionFunction } from "../../history/index.js";
 import type { History, JsonValue, Operation, Sequence } from "../../history/index.js";
 import { ByValue } from "./by-value.js";
 import type { KeyHistory } from "./keys.js";
 import { canonical, fieldOf, arrayOrEmpty } from "./values.js";
 
+/** The part of an operation that is known when it is called. */
 export type Request = Pick<Operation, "function" | "key" | "input">;
 
 export const isTransaction = ({ function: name }: Pick<Request, "function">): boolean => name === transactionFunction;
 
+export interface TransactionStep {
+  readonly isWrite: boolean;
+  readonly key: JsonValue;
+  /** The value that is written, or the answer of a read. */
+  readonly value: JsonValue;
+}
+
 /** The micro-operations in a transaction's input or output. */
-export function stepsIn(steps: JsonValue) {
+export function stepsIn(steps: JsonValue): TransactionStep[] {
   return arrayOrEmpty(steps).map((step) => {
     const [action, key = null, value = null] = arrayOrEmpty(step);
     return { isWrite: action !== "r", key, value };
@@ -19,18 +30,23 @@ export function stepsIn(steps: JsonValue) {
 
 /** Each key that a request touches, once. */
 export function keysOf(request: Request): readonly JsonValue[] {
-  // A poll of Jepsen names no key.
+  // In a transaction on a Kafka-style log, a step that polls names no key.
   if (request.function === logTransaction) {
     const keys = arrayOrEmpty(request.input).map((step) => arrayOrEmpty(step)[1] ?? null);
-    return keys.filter((key, at) => key !== null && keys.indexOf(key) === at);
+    return keys.filter((key, index) => key !== null && keys.indexOf(key) === index);
   }
   if (!isTransaction(request)) return [request.key];
-  return [...new Map(stepsIn(request.input).map(({ key }) => [canonical(key), key])).values()];
+
+  const distinctKeys = new Map(stepsIn(request.input).map(({ key }) => [canonical(key), key]));
+  return [...distinctKeys.values()];
 }
 
 /** The keys into which a request can bring a new value. `reads` are the functions that change nothing. */
 export function keysWritten(request: Request, reads: readonly string[] = ["get", "is-empty"]): readonly JsonValue[] {
-  if (isTransaction(request)) return stepsIn(request.input).flatMap(({ isWrite, key }) => (isWrite ? [key] : []));
+  if (isTransaction(request)) {
+    const writeSteps = stepsIn(request.input).filter(({ isWrite }) => isWrite);
+    return writeSteps.map(({ key }) => key);
+  }
   return reads.includes(request.function) || request.function === "dequeue" ? [] : [request.key];
 }
 
@@ -40,7 +56,7 @@ export function valueWritten({ function: name, input }: Pick<Request, "function"
   return name === "cas" ? fieldOf(input, "new") : undefined;
 }
 
-/** The value that an operation on a register has found, if its answer tells. */
+/** The value that an operation on a register found there. Undefined if its answer does not reveal that. */
 export function valueObserved({ function: name, input, output, outcome }: Operation): JsonValue | undefined {
   if (outcome !== "ok") return undefined;
   if (name === "get") return output;
@@ -54,40 +70,56 @@ export const isRefusedCas = ({ function: name, output }: Pick<Operation, "functi
 
 /** The keys whose content a request asks for. */
 export function keysRead(request: Request): readonly JsonValue[] {
-  if (isTransaction(request)) return stepsIn(request.input).flatMap(({ isWrite, key }) => (isWrite ? [] : [key]));
+  if (isTransaction(request)) {
+    const readSteps = stepsIn(request.input).filter(({ isWrite }) => !isWrite);
+    return readSteps.map(({ key }) => key);
+  }
   return ["get", "dequeue"].includes(request.function) ? [request.key] : [];
 }
 
+/** Whether a list holds the key, compared by content. */
 export const hasKey = (keys: readonly JsonValue[], key: JsonValue): boolean =>
-  keys.some((one) => one === key || canonical(one) === canonical(key));
+  keys.some((candidate) => candidate === key || canonical(candidate) === canonical(key));
 
-/** Several checkers ask for them, and each answer unpacks all inputs. A history only grows. */
-const touched = new WeakMap<History, { readonly length: number; readonly keys: ReturnType<History["byKey"]> }>();
+type OperationsByKey = readonly KeyHistory<SequenceView<Operation>>[];
+
+/**
+ * Several checkers call `touchedKeys`, and each call would unpack the inputs of all transactions.
+ * A history only grows, so its length tells whether the cached answer is still right.
+ */
+const touchedKeysCache = new WeakMap<History, { readonly length: number; readonly keys: OperationsByKey }>();
 
 /** The operations on each key. A transaction is listed under each of its keys. */
-export function touchedKeys(history: History): readonly KeyHistory<SequenceView<Operation>>[] {
+export function touchedKeys(history: History): OperationsByKey {
   if (!history.hasFunction(transactionFunction) && !history.hasFunction(logTransaction)) return history.byKey();
-  const known = touched.get(history);
-  if (known?.length === history.length) return known.keys;
+  const cached = touchedKeysCache.get(history);
+  if (cached?.length === history.length) return cached.keys;
+
   const requestAt = (index: number): Request => ({
     function: history.function(index),
     key: history.keys[history.keyNumber(index)] ?? null,
     input: history.input(index),
   });
-  const keys = placesByKey(lazySequence(history.length, requestAt)).map(([key, places]) => ({
+  const keys = placesByKey(lazySequence(history.length, requestAt)).map(([key, indices]) => ({
     key,
-    operations: new SequenceView(history, Int32Array.from(places)),
+    operations: new SequenceView(history, Int32Array.from(indices)),
   }));
-  touched.set(history, { length: history.length, keys });
+  touchedKeysCache.set(history, { length: history.length, keys });
   return keys;
 }
 
-/** The places of the requests that touch each key, in the order of the keys' first use. */
-export function placesByKey(requests: Sequence<Request>) {
-  const parts = [] as (readonly [JsonValue, number[]])[];
-  const byKey = new ByValue<number[]>();
-  for (let place = 0; place < requests.length; place++)
-    for (const key of keysOf(itemAt(requests, place)))
-      if (byKey.get(key)?.push(place) === undefined) parts.push([key, byKey.set(key, [place])]);
-  return parts;
+type KeyWithIndices = readonly [key: JsonValue, indices: number[]];
+
+/** For each key, the indices of the requests that touch it. The keys are in the order of their first use. */
+export function placesByKey(requests: Sequence<Request>): KeyWithIndices[] {
+  const entries: KeyWithIndices[] = [];
+  const indicesOfKey = new ByValue<number[]>();
+  for (let index = 0; index < requests.length; index++) {
+    for (const key of keysOf(itemAt(requests, index))) {
+      const indices = indicesOfKey.get(key);
+      if (indices === undefined) entries.push([key, indicesOfKey.set(key, [index])]);
+      else indices.push(index);
+    }
+  }
+  return entries;
 }

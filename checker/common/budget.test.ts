@@ -49,7 +49,10 @@ describe("a budget", () => {
       names(
         { memoryMb: 1 },
         () => 0,
-        () => (heap += 500_000),
+        () => {
+heap += 500_000;
+return heap;
+},
       ),
     ).toBe("memory");
     expect(

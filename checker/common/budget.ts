@@ -1,4 +1,9 @@
-// Limits every search. Each loop checks its budget, and stops with "unknown" when it runs out.
+// Limits the time, the memory and the work of a search.
+//
+// Deciding linearizability is NP-complete, so any search may be hopeless. Each loop that can take more than linear time
+// therefore counts its work with `Budget.spend`. When a limit is passed, that throws BudgetExhausted, and the engine
+// answers "unknown". The unit of work is a *configuration*: one state of the search, such as a set of linearized
+// operations together with the model's state.
 import { getHeapStatistics } from "node:v8";
 import { heapInUse, maxOldBytes } from "../../history/index.js";
 import { defaultTimeMs, timeLeftMs } from "./deadline.js";
@@ -14,11 +19,11 @@ export interface BudgetLimits {
 
 export type BudgetName = "time" | "memory" | "configurations";
 
-/** Limits whose caller follows the search. */
+/** Limits, together with what a search needs to know about its caller. */
 export interface WatchedLimits extends BudgetLimits {
   /** Called periodically with the number of configurations visited since the last call. */
   readonly onVisited?: ((configurations: number) => void) | undefined;
-  /** The user has chosen the time, so a search with little hope may use all of it. */
+  /** Whether the user has set the time limit. Only then may a search with little hope use all of it. */
   readonly isChosen?: boolean | undefined;
 }
 
@@ -43,76 +48,89 @@ export function withinBudget<Result>(search: () => Result): Result | null {
   }
 }
 
-/** The memory use at which a search must stop: `memoryMb` more than now, or a nearly full heap. */
-export function heapLimitFor(memoryMb: number, inUse: number = heapInUse()): number {
+const defaultMemoryMb = 1024;
+const defaultConfigurations = 20_000_000;
+/** A search stops at this share of the heap, because V8 ends the process without a verdict when the heap is full. */
+const usableHeapShare = 0.8;
+
+/** The memory use in bytes at which a search must stop: `memoryMb` more than now, or a nearly full heap. */
+export function heapLimitFor(memoryMb: number, inUseBytes: number = heapInUse()): number {
   const { heap_size_limit, external_memory } = getHeapStatistics();
-  return Math.min(inUse + memoryMb * 1024 * 1024, 0.8 * Math.min(heap_size_limit, maxOldBytes()) + external_memory);
+  const nearlyFullBytes = usableHeapShare * Math.min(heap_size_limit, maxOldBytes()) + external_memory;
+  return Math.min(inUseBytes + memoryMb * 1024 * 1024, nearlyFullBytes);
 }
 
 /**
- * The most configurations between two checks of the clock and the heap.
- * With a slow model the checks come sooner, about every `pollWithinMs`.
+ * Looking at the clock and the heap is slow, so a budget *polls* them only now and then. The number of configurations
+ * between two polls doubles up to this maximum.
  */
-const pollEvery = 1024;
-const pollWithinMs = 5;
-/** The first check of the heap comes after this many configurations or milliseconds. */
-const heapAfter = 512;
-const heapAfterMs = 1;
+const maxPollInterval = 1024;
+/** If two polls are further apart than this, the model is slow, and the interval starts again at one configuration. */
+const maxPollGapMs = 5;
+/** The heap is not measured until a search has visited this many configurations, or has run for `firstHeapCheckMs`. */
+const firstHeapCheckConfigurations = 512;
+const firstHeapCheckMs = 1;
 
 export class Budget {
   readonly #deadlineMs: number;
   readonly #startedMs: number;
-  /** Null until the heap is looked at. */
+  /** In bytes. Computed at the first look at the heap, and null before that. */
   #heapLimit: number | null = null;
   readonly #limits: Required<BudgetLimits>;
   #spent = 0;
-  #reported = 0;
-  #pollAfter = 1;
-  #nextPoll = 1;
+  /** The part of `#spent` that `onVisited` has already been told. */
+  #reportedSpent = 0;
+  #pollInterval = 1;
+  #nextPollAtSpent = 1;
   #polledMs: number;
-  #reached: (() => number) | null = null;
+  #progress: (() => number) | null = null;
 
+  /** `parentHeapLimit` is the limit in bytes of the budget of which this one is a part. */
   constructor(
-    private readonly given: WatchedLimits = {},
+    private readonly options: WatchedLimits = {},
     private readonly nowMs: () => number = () => performance.now(),
     private readonly heapBytes: () => number = heapInUse,
-    private readonly heapLimit: number = Infinity,
+    private readonly parentHeapLimit: number = Infinity,
   ) {
     this.#limits = {
-      timeMs: given.timeMs ?? defaultTimeMs,
-      memoryMb: given.memoryMb ?? 1024,
-      configurations: given.configurations ?? 20_000_000,
+      timeMs: options.timeMs ?? defaultTimeMs,
+      memoryMb: options.memoryMb ?? defaultMemoryMb,
+      configurations: options.configurations ?? defaultConfigurations,
     };
-    this.#polledMs = this.#startedMs = nowMs();
+    this.#startedMs = nowMs();
+    this.#polledMs = this.#startedMs;
+    // No budget outlasts the deadline of the check in which it is made.
     this.#deadlineMs = this.#startedMs + Math.min(this.#limits.timeMs, timeLeftMs());
   }
 
   /** Creates a budget within this one's time and memory, with its own count of configurations. */
   part(limits: BudgetLimits): Budget {
-    const left = this.leftMs;
+    const leftMs = this.leftMs;
     return new Budget(
       {
-        timeMs: Math.min(limits.timeMs ?? left, left),
+        timeMs: Math.min(limits.timeMs ?? leftMs, leftMs),
         memoryMb: Math.min(limits.memoryMb ?? this.#limits.memoryMb, this.#limits.memoryMb),
         configurations: Math.min(limits.configurations ?? this.#limits.configurations, this.#limits.configurations),
-        onVisited: this.given.onVisited,
-        isChosen: this.given.isChosen,
+        onVisited: this.options.onVisited,
+        isChosen: this.options.isChosen,
       },
       this.nowMs,
       this.heapBytes,
-      this.#limit(),
+      this.#heapLimitBytes(),
     );
   }
 
-  #limit(): number {
-    this.#heapLimit ??= Math.min(this.heapLimit, heapLimitFor(this.#limits.memoryMb, this.heapBytes()));
+  #heapLimitBytes(): number {
+    this.#heapLimit ??= Math.min(this.parentHeapLimit, heapLimitFor(this.#limits.memoryMb, this.heapBytes()));
     return this.#heapLimit;
   }
 
+  /** Whether the user has set the time limit. */
   get isChosen(): boolean {
-    return this.given.isChosen === true;
+    return this.options.isChosen === true;
   }
 
+  /** The configurations that were counted so far. */
   get spent(): number {
     return this.#spent;
   }
@@ -123,43 +141,45 @@ export class Budget {
 
   /** Registers a function that returns the engine's progress through the events, from 0 to 1. */
   measuredBy(reached: () => number): void {
-    this.#reached = reached;
+    this.#progress = reached;
   }
 
   /** The share of events processed so far, if the engine reports it. */
   get reached(): number | null {
-    return this.#reached?.() ?? null;
+    return this.#progress?.() ?? null;
   }
 
   /** Counts configurations. Throws BudgetExhausted when one of the limits is passed. */
   spend(configurations: number): void {
     this.#spent += configurations;
     if (this.#spent > this.#limits.configurations) {
-      this.#report();
+      this.#reportVisited();
       throw new BudgetExhausted("configurations", `more than ${this.#limits.configurations} configurations`);
     }
-    if (this.#spent >= this.#nextPoll) this.poll();
+    if (this.#spent >= this.#nextPollAtSpent) this.poll();
   }
 
-  /** Checks the clock and the heap now. */
+  /** Checks the clock and the heap now. Throws BudgetExhausted. */
   poll(): void {
     const now = this.nowMs();
-    this.#pollAfter = now - this.#polledMs > pollWithinMs ? 1 : Math.min(pollEvery, 2 * this.#pollAfter);
+    const isSlow = now - this.#polledMs > maxPollGapMs;
+    this.#pollInterval = isSlow ? 1 : Math.min(maxPollInterval, 2 * this.#pollInterval);
     this.#polledMs = now;
-    this.#nextPoll = this.#spent + this.#pollAfter;
-    this.#report();
+    this.#nextPollAtSpent = this.#spent + this.#pollInterval;
+    this.#reportVisited();
+
     if (now > this.#deadlineMs) throw new BudgetExhausted("time", `more than ${Math.round(this.#limits.timeMs)} ms`);
+
     // Measuring the heap costs as much as judging a small history, which cannot fill the heap.
-    if (this.#spent < heapAfter && now - this.#startedMs < heapAfterMs) return;
-    if (this.heapBytes() > this.#limit())
-      throw new BudgetExhausted(
-        "memory",
-        `more than ${this.#limits.memoryMb} MiB, or nearly all that the process may have`,
-      );
+    if (this.#spent < firstHeapCheckConfigurations && now - this.#startedMs < firstHeapCheckMs) return;
+    if (this.heapBytes() > this.#heapLimitBytes()) {
+      const message = `more than ${this.#limits.memoryMb} MiB, or nearly all that the process may have`;
+      throw new BudgetExhausted("memory", message);
+    }
   }
 
-  #report(): void {
-    if (this.#spent > this.#reported) this.given.onVisited?.(this.#spent - this.#reported);
-    this.#reported = this.#spent;
+  #reportVisited(): void {
+    if (this.#spent > this.#reportedSpent) this.options.onVisited?.(this.#spent - this.#reportedSpent);
+    this.#reportedSpent = this.#spent;
   }
 }

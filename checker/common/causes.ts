@@ -1,11 +1,15 @@
-// The closed list of what makes a verdict unknown. Each cause has the advice that removes it.
+// The closed list of what can make a verdict unknown, with the advice that removes each.
+//
+// A reason for an unknown verdict has a coarse `code`, such as "weak", and a precise `cause`, such as "no-contention".
+// Code decides by these two, and never by the wording of a message. docs/verdict.md lists the table below for users.
 import type { UnknownReason } from "./verdict.js";
 
-type Row = readonly [code: UnknownReason["code"], meaning: string, advice: string];
+/** `code` is the default code of a reason with this cause. */
+type CauseRow = readonly [code: UnknownReason["code"], meaning: string, advice: string];
 
 /**
- * A cause stands above everything that can follow from it, and a verdict lists its reasons in this order.
- * Most minimums grow with the time limit, so a longer run helps only where the advice says so.
+ * The order of the rows matters. A cause stands above everything that can follow from it, and a verdict lists its
+ * reasons in this order. Most requirements grow with the time limit, so a longer run helps only where the advice says so.
  */
 export const causes = {
   "test-failed": [
@@ -250,11 +254,11 @@ export const causes = {
     "a checker of your own did not see what it needs",
     "change the load or the faults, so that the checker sees what it asks for",
   ],
-} as const satisfies Record<string, Row>;
+} as const satisfies Record<string, CauseRow>;
 
 export type Cause = keyof typeof causes;
 
-/** For a reason that has only a code, as those of a user's checker do. */
+/** The cause that is assumed for a reason with only a code, such as one from a user's checker. */
 const causeOfCode: Readonly<Record<UnknownReason["code"], Cause>> = {
   vacuous: "checker-unsatisfied",
   weak: "checker-unsatisfied",
@@ -270,24 +274,26 @@ const causeOfCode: Readonly<Record<UnknownReason["code"], Cause>> = {
   "node-ended": "may-exit-by-design",
 };
 
-/** A reason for an unknown verdict. It gets the default code of its cause, unless `code` is given. */
-export function unknownReason(
-  cause: Cause,
-  message: string,
-  code: UnknownReason["code"] = causes[cause][0],
-): UnknownReason {
-  return { code, cause, message };
+/** Makes a reason for an unknown verdict. Without `code`, the reason gets the default code of its cause. */
+export function unknownReason(cause: Cause, message: string, code?: UnknownReason["code"]): UnknownReason {
+  const [defaultCode] = causes[cause];
+  return { code: code ?? defaultCode, cause, message };
 }
 
 /** The cause of any reason, also of one from a user's checker or from a stored file. */
 export const causeOf = ({ cause, code }: UnknownReason): Cause =>
   cause !== undefined && Object.hasOwn(causes, cause) ? cause : causeOfCode[code];
 
-/** What removes a reason in the next run. */
-export const adviceOf = (reason: UnknownReason): string => reason.advice ?? causes[causeOf(reason)][2];
+/** What a user can do so that the next run does not have this reason. */
+export function adviceOf(reason: UnknownReason): string {
+  if (reason.advice != null) return reason.advice;
+  const [, , advice] = causes[causeOf(reason)];
+  return advice;
+}
 
-const order = Object.keys(causes);
+const causeOrder = Object.keys(causes);
+const rankOf = (reason: UnknownReason): number => causeOrder.indexOf(causeOf(reason));
 
 /** Sorts reasons, so that a cause comes before its symptoms. */
 export const causesFirst = (reasons: readonly UnknownReason[]): readonly UnknownReason[] =>
-  reasons.toSorted((one, other) => order.indexOf(causeOf(one)) - order.indexOf(causeOf(other)));
+  reasons.toSorted((left, right) => rankOf(left) - rankOf(right));

@@ -1,5 +1,6 @@
-// If the verifier contradicts an engine, neither can be trusted, so no checker catches this error.
-// The caller names the saved history, and the command exits as a crash.
+// An engine backs each answer with a *certificate*: a linearization for "valid", or a small contradictory set of
+// operations for a violation. checker/verifier/ checks it with code of its own. If the two disagree, neither can be
+// trusted. So no checker catches this error, and the command exits as a crash and names the saved history.
 
 /** The verifier rejected the certificate of a verdict. This is a bug in Minos. */
 export class CertificateMismatch extends Error {

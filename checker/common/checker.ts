@@ -1,4 +1,7 @@
-// A checker is a value with one method. Workloads, systems and clusters bring their own, and `all` combines them.
+// The `Checker` interface, and the functions that combine checkers and run them safely.
+//
+// Workloads, systems and clusters each bring a checker, and users write their own. So `resultsOf` expects the worst of
+// one: that it throws, changes its input, or returns nonsense. None of that may make a verdict valid.
 import { messageOf } from "../../common/index.js";
 import { OutOfMemory } from "../../history/index.js";
 import { CertificateMismatch } from "./certificate.js";
@@ -10,79 +13,108 @@ import type { ModelTraits } from "./model-traits.js";
 import { copyOf, sequencesOf } from "./packed-run.js";
 import { composeValidity, resultOf, type CheckerResult, type Result } from "./verdict.js";
 
-/** Judges one promise. */
+/** Judges whether a run kept one guarantee, such as linearizability. */
 export interface Checker {
-  /** The verdict lists its result under this name. */
+  /** The name under which the verdict lists the checker's result. */
   readonly name: string;
-  /** What it asks, for the documentation: "whether each total fits the additions so far". */
+  /** What the checker asks, for the documentation: "whether each total fits the additions so far". */
   readonly question?: string;
   /**
-   * Judges a whole run. It must be pure and synchronous.
+   * Judges a whole run. The method must be pure and synchronous.
    * If it throws, or returns anything but a result, the verdict is unknown.
    */
   check(run: Recorded): Result;
   /**
-   * Judges a run that is still going on. Its open operations have the outcome `info`.
+   * Judges a run that is still going on, in which the open operations have the outcome `info`.
    * A violation ends the run, so report only those that no later event can undo.
-   * It runs between the clients' operations, and no longer once it takes over 100 ms each time.
-   * One run always passes the same list of operations, which grows. Do not change it.
+   * The method is called between the clients' operations, and Minos stops calling it once each call takes over 100 ms.
+   * One run always passes the same list of operations, which grows. Do not change that list.
    */
   checkPrefix?(run: Recorded): Result;
-  /** The only functions that it can judge. Default: any. */
+  /** The only functions that the checker can judge. Default: any. */
   readonly functions?: readonly string[] | undefined;
   /** Only on checkers of Minos: the model by which `minos check` judges the stored history again. */
   readonly model?: string | undefined;
-  /** Only beside `model`: the options that the model takes, and what counts as a write. */
+  /** Only together with `model`: the options that the model takes, and what counts as a write. */
   readonly traits?: ModelTraits;
-  /** Only on `isolation`, and on `all` of it: the level, unless the plan chooses it. */
+  /** The level of an `isolation` checker, also when `all` has wrapped it. Absent if the plan chooses the level. */
   readonly level?: IsolationLevel;
 }
 
 /**
  * Combines checkers. A violation outranks unknown, and unknown outranks valid. The verdict lists
- * the result of each. Throws an Error without a checker, or if an argument is none.
+ * the result of each. Throws an Error if there is no argument, or if an argument is not a checker.
+ *
+ * @example
+ * ```ts
+ * import { all, linearizable, type Checker } from "minos-suite";
+ *
+ * const hasAnswers: Checker = {
+ *   name: "has-answers",
+ *   check: ({ operations }) =>
+ *     operations.filter(({ outcome }) => outcome === "ok").length >= 100
+ *       ? { valid: true }
+ *       : { valid: "unknown", unknown: [{ code: "weak", message: "fewer than 100 answers" }] },
+ * };
+ * const checker = all(linearizable("counter"), hasAnswers);
+ * ```
  */
 export function all(...checkers: readonly Checker[]): Checker {
   if (checkers.length === 0) throw new Error("all() needs at least one checker");
   for (const checker of checkers) assertChecker(checker, "an argument of all()");
-  const early = checkers.filter((one) => one.checkPrefix !== undefined);
-  const [first, ...others] = checkers.filter(({ functions }) => functions !== undefined);
-  const level = others.every((one) => one.level === first?.level) ? first?.level : undefined;
-  const checkPrefix = (run: Recorded): Result => composed(early.flatMap((one) => resultsOf(one, run, "checkPrefix")));
-  const whole: Checker = {
+
+  // Of the checkers that name their functions, the combination keeps what all have in common.
+  const [first, ...rest] = checkers.filter(({ functions }) => functions !== undefined);
+  const commonFunctions = first?.functions?.filter((name) => rest.every(({ functions }) => functions?.includes(name)));
+  const level = rest.every((checker) => checker.level === first?.level) ? first?.level : undefined;
+
+  const liveCheckers = checkers.filter((checker) => checker.checkPrefix !== undefined);
+  const checkPrefix = (run: Recorded): Result =>
+    composed(liveCheckers.flatMap((checker) => resultsOf(checker, run, "checkPrefix")));
+
+  const questions = checkers.map(({ question }) => question).filter((question) => question != null);
+  const combined: Checker = {
     name: checkers.map(({ name }) => name).join(", "),
-    question: checkers.flatMap(({ question }) => question ?? []).join(", and "),
-    functions: first?.functions?.filter((name) => others.every(({ functions }) => functions?.includes(name))),
+    question: questions.join(", and "),
+    functions: commonFunctions,
     ...(level === undefined ? {} : { level }),
-    check: (run) => composed(checkers.flatMap((one) => resultsOf(one, run))),
-    ...(early.length === 0 ? {} : { checkPrefix }),
+    check: (run) => composed(checkers.flatMap((checker) => resultsOf(checker, run))),
+    ...(liveCheckers.length === 0 ? {} : { checkPrefix }),
   };
-  partsOf.set(whole, checkers);
-  return whole;
+  partsOfCombined.set(combined, checkers);
+  return combined;
 }
 
-const partsOf = new WeakMap<Checker, readonly Checker[]>();
+/** The arguments from which `all` made each of its results. */
+const partsOfCombined = new WeakMap<Checker, readonly Checker[]>();
 
-/** Stops each part of a checker that does not end by the deadline. The results of the other parts stand. */
+/**
+ * Wraps a checker so that it is stopped, with an unknown result, if it does not end by the deadline.
+ * The parts of a combined checker are stopped one by one, so the results of the other parts stand.
+ */
 export function endingBy(deadline: Deadline, checker: Checker): Checker {
-  const { name } = checker;
-  const parts = partsOf.get(checker);
+  const parts = partsOfCombined.get(checker);
   if (parts !== undefined) return all(...parts.map((part) => endingBy(deadline, part)));
-  const stopped = () => [resultOf(name, [], undefined, [deadline.missedBy(`the ${name} checker`)])];
-  return { name, check: (run) => composed(deadline.enforced(() => resultsOf(checker, run)) ?? stopped()) };
+
+  const { name } = checker;
+  const check = (run: Recorded): Result => {
+    const results = deadline.enforced(() => resultsOf(checker, run));
+    return composed(results ?? [resultOf(name, [], undefined, [deadline.missedBy(`the ${name} checker`)])]);
+  };
+  return { name, check };
 }
 
-/** The functions tell a register also inside `all`, which has no model. */
+/** Whether a checker judges registers. This goes by its functions, because a result of `all` has no model. */
 export const judgesRegisters = ({ functions }: Checker) => ["get,put", "get,put,cas"].includes(String(functions));
 
-/** Throws an Error that begins with `what`, unless the value is a checker. */
-export function assertChecker(value: unknown, what: string): void {
+/** Throws an Error that begins with `subject`, unless the value is a checker. */
+export function assertChecker(value: unknown, subject: string): void {
   const { name, check } = (value ?? {}) as Partial<Checker>;
   if (typeof name === "string" && name !== "" && typeof check === "function") return;
-  throw new Error(`${what} is not a checker: give { name, check(run) }, or one such as linearizable("counter")`);
+  throw new Error(`${subject} is not a checker: give { name, check(run) }, or one such as linearizable("counter")`);
 }
 
-/** One result that consists of several. */
+/** Combines several results into one, which keeps them as its `parts`. */
 export function composed(parts: readonly CheckerResult[]): Result {
   return {
     valid: composeValidity(parts.map(({ valid }) => valid)),
@@ -93,7 +125,8 @@ export function composed(parts: readonly CheckerResult[]): Result {
 }
 
 /**
- * Runs a checker, and returns its complete result or the parts of that.
+ * Runs a checker, and returns its validated result, or one result for each part of a combined checker.
+ * An error becomes an unknown result.
  * Only CertificateMismatch propagates, because then no verdict is reliable.
  */
 export function resultsOf(
@@ -102,18 +135,23 @@ export function resultsOf(
   method: "check" | "checkPrefix" = "check",
 ): readonly CheckerResult[] {
   try {
-    // A prefix is known by the identity of its list, so it gets no copy.
+    // A live checker recognises its run by the identity of the list of operations, so it must not get a copy.
     const result = method === "check" ? checkWhole(checker, run) : checker.checkPrefix?.(run);
     return isComposed(result) ? result.parts : [completed(checker.name, result, sequencesOf(run).operations)];
   } catch (error) {
     if (error instanceof CertificateMismatch) throw error;
-    const isFull = error instanceof OutOfMemory;
-    const message = `the ${checker.name} checker ${isFull ? "stopped" : "threw"}: ${messageOf(error)}`;
-    return [resultOf(checker.name, [], undefined, [{ code: isFull ? "budget" : "checker-threw", message }])];
+    const isOutOfMemory = error instanceof OutOfMemory;
+    const verb = isOutOfMemory ? "stopped" : "threw";
+    const code = isOutOfMemory ? "budget" : "checker-threw";
+    const message = `the ${checker.name} checker ${verb}: ${messageOf(error)}`;
+    return [resultOf(checker.name, [], undefined, [{ code, message }])];
   }
 }
 
-/** A user's checker may sort or change what it gets. If that is frozen, the checker starts again on a copy. */
+/**
+ * A user's checker may try to change the operations or events that it gets. In a run they are frozen, so that throws a
+ * TypeError. The checker then starts again on a deep copy, which is too slow to make for every checker.
+ */
 function checkWhole(checker: Checker, run: Recorded): Result {
   try {
     return checker.check(copyOf(run));
@@ -124,10 +162,13 @@ function checkWhole(checker: Checker, run: Recorded): Result {
   }
 }
 
-/** A user's checker may copy a composed result and overrule it. Its parts no longer count then. */
+/**
+ * Whether a result is still the sum of its parts. A user's checker may copy a composed result and overrule it, as in
+ * `{ ...result, valid: true }`. The parts no longer count then.
+ */
 function isComposed(result: Result | undefined): result is Result & Required<Pick<Result, "parts">> {
   if (!Array.isArray(result?.parts)) return false;
-  const whole = composed(result.parts);
-  const keeps = (list: "violations" | "unknown"): boolean => result[list]?.length === whole[list]?.length;
-  return result.valid === whole.valid && keeps("violations") && keeps("unknown");
+  const recomposed = composed(result.parts);
+  const hasSameCount = (list: "violations" | "unknown"): boolean => result[list]?.length === recomposed[list]?.length;
+  return result.valid === recomposed.valid && hasSameCount("violations") && hasSameCount("unknown");
 }

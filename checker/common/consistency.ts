@@ -17,7 +17,8 @@ export const consistencyModels = [...new Set(["linearizable", ...weakerModels, .
 /** A model of single objects, or an isolation level of transactions. */
 export type Consistency = (typeof consistencyModels)[number];
 
-export const isWeaker = (name: string | undefined): name is WeakerModel => weakerModels.some((one) => one === name);
+/** Whether the name is that of a model for registers that is weaker than linearizability. */
+export const isWeaker = (name: string | undefined): name is WeakerModel => weakerModels.some((model) => model === name);
 
 /** Whether a `get` may miss a `put` that was acknowledged before it began. */
 export const allowsStaleReads = (name: string | undefined): boolean => isWeaker(name) && name !== "regular";

@@ -18,7 +18,10 @@ afterEach(() => vi.restoreAllMocks());
 /** Each look at the clock takes `stepMs`. */
 function fakeClock(stepMs: number): { nowMs: number } {
   const clock = { nowMs: 0 };
-  vi.spyOn(performance, "now").mockImplementation(() => (clock.nowMs += stepMs));
+  vi.spyOn(performance, "now").mockImplementation(() => {
+clock.nowMs += stepMs;
+return clock.nowMs;
+});
   return clock;
 }
 
@@ -27,17 +30,22 @@ function lateStaleRead(writes: number): readonly Operation[] {
   let seed = 7;
   let value = 0;
   let nowNs = 0;
-  const draw = (below: number): number => (seed = (seed * 48271) % 2147483647) % below;
+  const draw = (below: number): number => {
+seed = (seed * 48271) % 2147483647;
+return seed % below;
+};
   const history: RecordedOperation[] = [];
   const add = (process: number, name: string, input: JsonValue, output: JsonValue) =>
     history.push({ process, function: name, input, output, callNs: nowNs + process, returnNs: nowNs + 50 + process });
-  for (let done = 0; done < writes; done += 10, nowNs += 100)
+  for (let done = 0; done < writes; done += 10) {
     for (let process = 0; process < 10; process++) {
       const expected = value;
       value = draw(10);
       if (done > 0 && draw(10) < 5) add(process, "cas", { expected, new: value }, { status: "ok" });
       else add(process, "put", value, null);
     }
+nowNs += 100;
+}
   for (const last of [1, 2]) {
     add(0, "put", last, null);
     nowNs += 100;

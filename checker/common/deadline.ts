@@ -1,66 +1,80 @@
-// A check has one deadline. Each `Budget` that is made during the check ends with it, whoever
-// makes it: an engine, an explanation, the verifier, or a measure of test strength. Code that asks
-// no budget, such as a user's model in an endless loop, is stopped from outside a little later.
+// Gives a whole check one deadline, however many searches it starts.
+//
+// The deadline works in two ways. First, each `Budget` that is made during the check ends with it, whoever makes the
+// budget: an engine, an explanation, the verifier, or a measure of test strength. Second, code that polls no budget,
+// such as a user's model in an endless loop, is stopped from outside a little later, by the time-out of `node:vm`.
 import { createContext, Script, type Context } from "node:vm";
 
 export const defaultTimeMs = 60_000;
 /** A violation that is found at the last moment still gets this long for its explanation. */
-const lastExplanationMs = 1_000;
-/** Passes that take linear time ask no budget. They get this long after the limit, and a tenth of the limit. */
-const lastPassesMs = 3_000;
+const explanationGraceMs = 1_000;
+/** Passes that take linear time poll no budget. They are stopped only this long, plus a tenth of the limit, after it. */
+const hardStopGraceMs = 3_000;
+/** A longer time-out does not fit the timers of Node.js. */
+const maxTimeoutMs = 2 ** 31 - 1;
 
-let endsAtMs = Infinity;
+/** When the check that is running must end, on the clock of `performance.now()`. Checks are synchronous. */
+let currentDeadlineMs = Infinity;
 
 /** The time until the deadline of the check that is going on. Infinity outside of a check. */
-export const timeLeftMs = (): number => (endsAtMs === Infinity ? endsAtMs : Math.max(0, endsAtMs - performance.now()));
+export function timeLeftMs(): number {
+  return currentDeadlineMs === Infinity ? Infinity : Math.max(0, currentDeadlineMs - performance.now());
+}
 
 export class Deadline {
-  readonly #limitMs: number;
+  readonly #endsAtMs: number;
 
   /** The time starts now. Without `timeMs` the default holds, and nothing is stopped from outside. */
   constructor(private readonly timeMs: number | undefined) {
-    this.#limitMs = performance.now() + (timeMs ?? defaultTimeMs);
+    this.#endsAtMs = performance.now() + (timeMs ?? defaultTimeMs);
   }
 
   /** Calls the synchronous `work`. No budget in it outlasts this deadline, or that of an outer check. */
   during<Result>(work: () => Result): Result {
-    const outer = endsAtMs;
-    endsAtMs = Math.min(outer, this.#limitMs + lastExplanationMs);
+    const outerDeadlineMs = currentDeadlineMs;
+    currentDeadlineMs = Math.min(outerDeadlineMs, this.#endsAtMs + explanationGraceMs);
     try {
       return work();
     } finally {
-      endsAtMs = outer;
+      currentDeadlineMs = outerDeadlineMs;
     }
   }
 
-  /** Like `during`, but it also stops work that asks no budget, and then returns null. It starts a thread for that. */
+  /**
+   * Like `during`, but also stops work that polls no budget, and then returns null.
+   * Node.js starts a watchdog thread for each such call.
+   */
   enforced<Result>(work: () => Result): Result | null {
     const { timeMs = Infinity } = this;
-    const timeout = Math.ceil(Math.max(0, this.#limitMs - performance.now()) + lastPassesMs + timeMs / 10);
-    return this.during(() => (timeout < 2 ** 31 ? stoppable(work, { timeout }) : work()));
+    const leftMs = Math.max(0, this.#endsAtMs - performance.now());
+    const timeout = Math.ceil(leftMs + hardStopGraceMs + timeMs / 10);
+    return this.during(() => (timeout <= maxTimeoutMs ? stoppable(work, { timeout }) : work()));
   }
 
   /** The reason for an unknown result after `enforced` has returned null. */
-  missedBy(who: string): { readonly code: "budget"; readonly message: string } {
-    const message = `${who} did not end within the time limit of ${Math.round(this.timeMs ?? 0)} ms, and was stopped`;
+  missedBy(subject: string): { readonly code: "budget"; readonly message: string } {
+    const message = `${subject} did not end within the time limit of ${Math.round(this.timeMs ?? 0)} ms, and was stopped`;
     return { code: "budget", message };
   }
 }
 
-let caller: { readonly script: Script; readonly context: Context } | undefined;
+/** Node.js can stop synchronous code only inside a script of `node:vm`. This script just calls the global `work`. */
+let trampoline: { readonly script: Script; readonly context: Context } | undefined;
 
 /**
  * Calls the synchronous `work`, and returns null if Node.js has stopped it: after `timeout` milliseconds, or on
- * SIGINT. No `catch` or `finally` in it runs then.
+ * SIGINT. No `catch` or `finally` inside of `work` runs then.
  */
 export function stoppable<Result>(work: () => Result, when: { timeout: number } | { breakOnSigint: true }) {
-  const { script, context } = (caller ??= { script: new Script("work()"), context: createContext() });
-  const stopped = "timeout" in when ? "ERR_SCRIPT_EXECUTION_TIMEOUT" : "ERR_SCRIPT_EXECUTION_INTERRUPTED";
+  trampoline ??= { script: new Script("work()"), context: createContext() };
+  const { script, context } = trampoline;
+  const stopCode = "timeout" in when ? "ERR_SCRIPT_EXECUTION_TIMEOUT" : "ERR_SCRIPT_EXECUTION_INTERRUPTED";
+
   context["work"] = work;
   try {
     return script.runInContext(context, { ...when, displayErrors: false }) as Result;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException | null)?.code === stopped) return null;
+    if ((error as NodeJS.ErrnoException | null)?.code === stopCode) return null;
     throw error;
   } finally {
     context["work"] = null;

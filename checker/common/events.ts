@@ -1,4 +1,5 @@
-// What the events of a run say beside its operations.
+// Small queries on the events of a history, for facts that its operations do not hold: phases, retries, leader changes,
+// and the faults in another tool's file.
 import {
   canonical,
   nodeEvents,
@@ -17,7 +18,7 @@ export function attemptsOf(events: Sequence<HistoryEvent>, { returnEvent }: Oper
   return event !== undefined && "attempts" in event ? (event.attempts ?? null) : null;
 }
 
-/** When an operation was due. A client without a connection calls late, or never. */
+/** When the load generator meant an operation to start. A client that waits for a connection calls it later. */
 export function dueNs(history: History, index: number): TimeNs {
   return Math.min(history.callNs(index), history.intendedNs(index) ?? Infinity);
 }
@@ -39,27 +40,42 @@ export function startOfPhase(events: Iterable<HistoryEvent>, phase: Phase | "end
   return null;
 }
 
-/** The common names with which Jepsen's nemesis begins and ends a fault that cuts nodes off. */
-const faultNames = [
-  [/partition|isolate/, /stop|heal|end-|reconnect/],
-  [/kill/, /start(?!-partition|-kill)|recover|revive|heal|stop-kill|^stop$/],
-  [/pause/, /resume|unpause|cont|heal|stop-pause|^stop$/],
-] as const;
+/** Patterns for the function names with which a nemesis of Jepsen begins and ends one kind of fault. */
+interface FaultNames {
+  readonly begins: RegExp;
+  readonly ends: RegExp;
+}
+
+/** The common names of the faults that cut nodes off. */
+const namedFaults: readonly FaultNames[] = [
+  { begins: /partition|isolate/, ends: /stop|heal|end-|reconnect/ },
+  { begins: /kill/, ends: /start(?!-partition|-kill)|recover|revive|heal|stop-kill|^stop$/ },
+  { begins: /pause/, ends: /resume|unpause|cont|heal|stop-pause|^stop$/ },
+];
+
+/** A nemesis with a single kind of fault just says `:start` and `:stop`. */
+const unnamedFault: FaultNames = { begins: /start/, ends: /stop/ };
 
 /** Says which fault another tool's file begins and never ends. Null if there is none. */
 export function unhealedFault(events: readonly HistoryEvent[]): string | null {
   const entries = runnerEvents(events, "nemesis").map(({ detail }) => detail);
-  // Minos' own history.edn has the stages of a fault in its values.
-  const foreign = entries.filter(({ value }) => !canonical(value).includes(":stage"));
-  const names = foreign.map((entry) => entry.function);
-  const pairs = names.every((name) => name === "start" || name === "stop") ? [[/start/, /stop/] as const] : faultNames;
-  const after = (ends: RegExp) => names.slice(names.findLastIndex((name) => ends.test(name)) + 1);
-  const [fault] = pairs.flatMap(([begins, ends]) => after(ends).filter((name) => begins.test(name)));
-  return fault === undefined ? null : `the nemesis never ended its fault "${fault}"`;
+  // The history.edn that Minos itself writes has the stages of a fault in its values.
+  const foreignEntries = entries.filter(({ value }) => !canonical(value).includes(":stage"));
+  const names = foreignEntries.map((entry) => entry.function);
+  const hasOnlyStartAndStop = names.every((name) => name === "start" || name === "stop");
+
+  for (const { begins, ends } of hasOnlyStartAndStop ? [unnamedFault] : namedFaults) {
+    const lastEnd = names.findLastIndex((name) => ends.test(name));
+    const fault = names.slice(lastEnd + 1).find((name) => begins.test(name));
+    if (fault !== undefined) return `the nemesis never ended its fault "${fault}"`;
+  }
+  return null;
 }
 
 export interface LeaderChange {
+  /** When Minos saw the new leader in the nodes' status, in nanoseconds. */
   readonly time: number;
+  /** The names of the old and of the new leader. */
   readonly from: string;
   readonly to: string;
 }

@@ -1,31 +1,41 @@
-// The faults of a run as intervals. The widest interval, from the request to the confirmed heal,
-// counts in the system's favour. The narrowest, from the confirmation to the heal request, counts as evidence.
+// Turns the events of each fault into one `FaultSpan`, and says which faults count.
+//
+// Minos cannot know the exact moments at which a fault began and ended, so it records four:
+//
+//   requested     confirmedOn          healRequested     confirmedOff
+//       |--------------|=====================|----------------|
+//        may be active    certainly active     may be active
+//
+// Whatever excuses the system uses the outer interval. Whatever claims that something was tested uses the inner one.
 import type { FaultEvent, FaultEvidence, FaultStage, HistoryEvent, LinkEvidence, TimeNs } from "../../history/index.js";
 import { groupBy } from "./values.js";
 
 export interface FaultSpan {
+  /** The fault's index in the schedule. */
   readonly fault: number;
   readonly kind: string;
+  /** Nodes, or directions of links such as "n1>n2". */
   readonly targets: readonly string[];
-  /** Faults of one series are one disturbance, which comes and goes. */
+  /** Faults with the same series, such as the cuts of a flapping link, count as one disturbance. */
   readonly series: string | null;
-  /** It is a step of a sequence: it kept to its times, whether or not it met a target or traffic. */
+  /** The fault is a step of a sequence of overlapping faults. A step keeps to its times, even without a target or traffic. */
   readonly isStep?: true;
+  /** This and the next three are the moments in the picture above. Each is null if the fault never reached that stage. */
   readonly requested: TimeNs | null;
   readonly confirmedOn: TimeNs | null;
   readonly healRequested: TimeNs | null;
   readonly confirmedOff: TimeNs | null;
-  /** The stage `void` or `unconfirmed` was recorded, and why. */
+  /** Why the fault was skipped (`void`) or not seen at its target (`unconfirmed`). Null if neither happened. */
   readonly trouble: { readonly stage: "void" | "unconfirmed"; readonly why: string } | null;
   /** The fault was skipped because its group had no leader. */
   readonly lackedLeader?: true;
-  /** The run has seen that it could have no effect where it was aimed, such as a crash point of a gateway. */
+  /** The fault was aimed at a crash point, and its target has none, as with a gateway that writes no files. */
   readonly isInapplicable?: true;
-  /** The clients went around the relay of a fault of connections. */
+  /** The fault should break client connections, but the clients did not connect through the relay that breaks them. */
   readonly isBypassed?: true;
-  /** A fault of clocks that stayed within what its system must tolerate. */
+  /** The fault changed a clock by no more than the system must tolerate. */
   readonly isTolerated?: true;
-  /** Summed over all cut links. Null if the evidence has no byte counts. */
+  /** The bytes that were sent into the affected links, and those that came out. Null if no bytes were counted. */
   readonly offeredBytes: number | null;
   readonly deliveredBytes: number | null;
   /** Link directions without traffic, where the fault could not show. */
@@ -34,14 +44,17 @@ export interface FaultSpan {
   readonly cuts: readonly Cut[];
 }
 
+/** The evidence that one direction of a link was cut. */
 export interface Cut {
   readonly link: string;
-  /** Null if the evidence is a connection attempt instead of bytes. */
+  /** The bytes that were sent into the link. Null if the evidence is a connection attempt instead of bytes. */
   readonly offeredBytes: number | null;
   readonly deliveredBytes: number | null;
+  /** Whether an attempt to connect over the link was refused. */
   readonly isRefused: boolean;
 }
 
+/** The faults of a history, in the order of the schedule. */
 export function faultSpans(events: readonly HistoryEvent[]): readonly FaultSpan[] {
   const stages = events.filter((event) => event.type === "fault");
   const stagesOf = groupBy(stages, ({ fault }) => fault);
@@ -112,65 +125,88 @@ export function hitOnlyUnusedLinks({ confirmedOn, targets, unusedLinks = [] }: F
   return confirmedOn === null && unusedLinks.length > 0 && targets.every((link) => unusedLinks.includes(link));
 }
 
-/** Whether the system does nothing where the fault acts. A run with other faults can do without it. */
+/** Whether the system does nothing where the fault acts. A run that has other faults can be valid without this one. */
 export const cannotHaveEffect = (fault: FaultSpan): boolean =>
   fault.isInapplicable === true || fault.isBypassed === true || hitOnlyUnusedLinks(fault);
 
-/** A run may miss one in so many faults, if the same kind has worked at least `provenAfter` times. */
-const missOneIn = 50;
-const provenAfter = 10;
+/** A run may miss one in this many faults. */
+const faultsPerToleratedMiss = 50;
+/** A miss is tolerated only if the same kind of fault has worked at least this often in the run. */
+const minConfirmationsOfKind = 10;
 
 /**
- * The few faults of a long run that found no target or showed no effect, and that it can do without.
- * Among hundreds there is nearly always one, and the others show more than any short run.
- * A fault that may still be on is never among them, and neither is a kind that has stopped working.
- * Steps often leave each other no target or no traffic, so it is enough that a third of them have shown an effect.
+ * The faults that *missed*, by finding no target or showing no effect, and that the run can be valid without.
+ *
+ * Normally each planned fault must be confirmed. But among hundreds of faults one nearly always misses, and the others
+ * still show more than any short run. A fault that may still be active is never tolerated.
  */
-export function toleratedMisses(all: readonly FaultSpan[]): readonly FaultSpan[] {
-  const steps = all.filter(({ isStep }) => isStep);
-  const unseen = steps.filter(({ confirmedOn }) => confirmedOn === null);
-  const over = unseen.filter(({ requested, confirmedOff }) => requested === null || confirmedOff !== null);
-  return [...(3 * unseen.length <= 2 * steps.length ? over : []), ...fewMisses(all.filter(({ isStep }) => !isStep))];
+export function toleratedMisses(faults: readonly FaultSpan[]): readonly FaultSpan[] {
+  const steps = faults.filter(({ isStep }) => isStep);
+  const singleFaults = faults.filter(({ isStep }) => !isStep);
+  return [...toleratedStepMisses(steps), ...toleratedSingleMisses(singleFaults)];
 }
 
-function fewMisses(faults: readonly FaultSpan[]): readonly FaultSpan[] {
+const isCertainlyOver = ({ requested, confirmedOff }: FaultSpan): boolean => requested === null || confirmedOff !== null;
+
+/** The steps of a sequence often leave each other no target or no traffic, so it is enough that a third show an effect. */
+function toleratedStepMisses(steps: readonly FaultSpan[]): readonly FaultSpan[] {
+  const missed = steps.filter(({ confirmedOn }) => confirmedOn === null);
+  const hasEnoughHits = 3 * missed.length <= 2 * steps.length;
+  return hasEnoughHits ? missed.filter(isCertainlyOver) : [];
+}
+
+function toleratedSingleMisses(faults: readonly FaultSpan[]): readonly FaultSpan[] {
+  const applicable = faults.filter((fault) => !cannotHaveEffect(fault));
+  const missed = applicable.filter(({ confirmedOn }) => confirmedOn === null);
+  if (missed.length > applicable.length / faultsPerToleratedMiss) return [];
+
   const confirmed = faults.filter(({ confirmedOn, confirmedOff }) => confirmedOn !== null && confirmedOff !== null);
-  const missed = faults.filter((fault) => fault.confirmedOn === null && !cannotHaveEffect(fault));
-  if (missed.length > faults.filter((fault) => !cannotHaveEffect(fault)).length / missOneIn) return [];
-  return missed.filter(({ kind, requested, confirmedOff }) => {
-    const proofs = confirmed.filter((one) => one.kind === kind);
-    const missedSince = missed.filter((one) => one.kind === kind && one.fault > (proofs.at(-1)?.fault ?? 0));
-    return proofs.length >= provenAfter && missedSince.length <= 1 && (requested === null || confirmedOff !== null);
+  return missed.filter((miss) => {
+    const confirmedOfKind = confirmed.filter(({ kind }) => kind === miss.kind);
+    const lastConfirmed = confirmedOfKind.at(-1)?.fault ?? 0;
+    // Two misses after the last success suggest that this kind of fault has stopped working.
+    const missedSince = missed.filter(({ kind, fault }) => kind === miss.kind && fault > lastConfirmed);
+    return confirmedOfKind.length >= minConfirmationsOfKind && missedSince.length <= 1 && isCertainlyOver(miss);
   });
 }
 
 /**
- * Groups faults that are in one series, or that overlap on the same nodes.
- * Minimums apply to the whole group, because its single faults may be very short.
+ * Groups faults into *disturbances*: those that are in one series, or that overlap on the same nodes.
+ * The requirements of test strength apply to a whole disturbance, because its single faults may be very short.
  */
 export function disturbances(faults: readonly FaultSpan[]): readonly (readonly FaultSpan[])[] {
   let groups: (readonly FaultSpan[])[] = [];
   for (const fault of faults) {
-    const mine = [fault];
-    const others = [] as (readonly FaultSpan[])[];
+    // The fault merges all groups that it touches into one.
+    const merged = [fault];
+    const untouched: (readonly FaultSpan[])[] = [];
     for (const group of groups) {
-      if (group.some((other) => belongTogether(fault, other))) mine.push(...group);
-      else others.push(group);
+      if (group.some((member) => belongTogether(fault, member))) merged.push(...group);
+      else untouched.push(group);
     }
-    groups = [...others, mine];
+    groups = [...untouched, merged];
   }
   return groups;
 }
 
-function belongTogether(one: FaultSpan, other: FaultSpan): boolean {
-  if (one.series !== null && one.series === other.series) return true;
-  const ends = (span: FaultSpan): number => span.healRequested ?? Number.POSITIVE_INFINITY;
-  const began = one.requested ?? one.confirmedOn;
-  const otherBegan = other.requested ?? other.confirmedOn;
-  if (began === null || otherBegan === null || began > ends(other) || otherBegan > ends(one)) return false;
-  const nodes = new Set(other.targets.flatMap((target) => target.split(">")));
-  return one.targets.some((target) => target.split(">").some((node) => nodes.has(node)));
+function belongTogether(left: FaultSpan, right: FaultSpan): boolean {
+  if (left.series !== null && left.series === right.series) return true;
+  if (!overlapInTime(left, right)) return false;
+
+  const rightNodes = new Set(affectedNodes(right));
+  return affectedNodes(left).some((node) => rightNodes.has(node));
 }
+
+function overlapInTime(left: FaultSpan, right: FaultSpan): boolean {
+  const leftBeganNs = left.requested ?? left.confirmedOn;
+  const rightBeganNs = right.requested ?? right.confirmedOn;
+  if (leftBeganNs === null || rightBeganNs === null) return false;
+  return leftBeganNs <= (right.healRequested ?? Infinity) && rightBeganNs <= (left.healRequested ?? Infinity);
+}
+
+/** The nodes that a fault targets, including both ends of each link. */
+export const affectedNodes = ({ targets }: FaultSpan): readonly string[] =>
+  targets.flatMap((target) => target.split(">"));
 
 function cutOf(link: string, evidence: LinkEvidence | undefined): Cut {
   return {

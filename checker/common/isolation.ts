@@ -26,6 +26,12 @@ export type IsolationLevel = (typeof isolationLevels)[number];
 /** The level of a verdict if neither the user nor the system names one. */
 export const defaultIsolation = "strict-serializable" satisfies IsolationLevel;
 
+/**
+ * The first four are reads that no order of transactions explains: of a value that nobody wrote, of an element twice,
+ * of lists that are not prefixes of each other, or against the transaction's own steps. G1a is a read of an aborted
+ * write, and G1b of an intermediate one. The other G classes are cycles of dependencies, and their suffix says that
+ * the cycle needs the order of a client's transactions, or that of real time.
+ */
 export type AnomalyClass =
   | "garbage"
   | "duplicate"
@@ -38,10 +44,10 @@ export type AnomalyClass =
 
 /** A transaction of a counterexample, with only the steps that matter. */
 export interface ShownTransaction {
-  /** Its `Operation.index`. */
+  /** The `index` of the transaction's operation in the history. */
   readonly index: number;
   readonly process: number;
-  /** Where it stands in its file, such as "line 12" or ":index 7". */
+  /** Where the transaction stands in its file, such as "line 12" or ":index 7". */
   readonly place?: string;
   readonly outcome: Outcome;
   /** Null if the history has no clock. */
@@ -55,6 +61,7 @@ export interface ShownTransaction {
 export interface Dependency {
   readonly from: number;
   readonly to: number;
+  /** `ww`: `to` overwrote a write of `from`. `wr`: `to` read one. `rw`: `to` overwrote what `from` had read. */
   readonly kind: "ww" | "wr" | "rw" | "process" | "realtime";
   readonly key: JsonValue;
   /** The positions of the two steps that conflict. Null for `process` and `realtime`. */
@@ -67,11 +74,11 @@ export interface Dependency {
 /** A small history that breaks a level on its own. */
 export interface Counterexample {
   readonly class: AnomalyClass;
-  /** Its common name, such as "write skew". */
+  /** The common name of the anomaly, such as "write skew". */
   readonly name: string;
-  /** Names the effect before its cause. */
+  /** A description that begins with what a client saw, and then says why that cannot be. */
   readonly message: string;
-  /** Those of the cycle come first, in its order. The others prove an order of versions. */
+  /** The transactions of the cycle come first, in its order. The others prove an order of versions. */
   readonly transactions: readonly ShownTransaction[];
   /** The cycle. An anomaly without a cycle has at most the edge from a writer to its reader. */
   readonly edges: readonly Dependency[];

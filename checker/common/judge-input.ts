@@ -1,4 +1,5 @@
-// What `judge` is given, and what it gives to a checker.
+// The types of everything that is known about a run. `judge` gets an `Observed`, and hands each checker a `Recorded`,
+// which adds what it has derived from the events.
 import type { HistoryDocument, HistoryEvent, JsonValue, Operation, Reading, TimeNs } from "../../history/index.js";
 import type { WatchedLimits } from "./budget.js";
 import type { EngineName } from "../engines/engine.js";
@@ -6,17 +7,17 @@ import type { JudgedSignature } from "../strength/effects.js";
 import type { Requirements } from "../strength/requirements.js";
 import type { FaultSpan } from "./faults.js";
 
-/** A replication group. */
+/** A replication group: the nodes that hold copies of the same keys. */
 export interface JudgeGroup {
   readonly group: number;
   readonly members: readonly string[];
 }
 
-/** One sample of a node's status, as campaign/ keeps it in nodes/<n>/status.jsonl. */
+/** One sample of a node's status, as a run keeps it in nodes/<n>/status.jsonl. */
 export interface StatusSample {
   readonly timeNs: TimeNs;
   readonly node: string;
-  /** Identifies the start of the node that answered. Absent if unknown. */
+  /** Identifies the process that answered, and so changes with each restart. Absent if unknown. */
   readonly incarnation?: number | string | undefined;
   readonly groups: readonly {
     readonly group: number;
@@ -29,11 +30,11 @@ export interface StatusSample {
   }[];
 }
 
-/** What one node's log had decided. */
+/** The entries of one group's replicated log that one node knew to be decided (in Raft's terms, committed). */
 export interface NodeDecisions {
   readonly node: string;
   readonly group: number;
-  /** In the order of their indices, which count from 1. Those that the node had trimmed are missing. */
+  /** In the order of their indices, which count from 1. Entries that the node had already trimmed are missing. */
   readonly decisions: readonly Decided[];
   /** The node did not give its log at the end of the run. */
   readonly isPartial?: boolean;
@@ -41,8 +42,10 @@ export interface NodeDecisions {
   readonly isTooLong?: boolean;
 }
 
+/** One decided entry of a log. */
 export interface Decided {
   readonly index: number;
+  /** A hash of the log up to and including this entry. */
   readonly hash: string;
   /** The decided command, if the system reports it. Null if it is not a client's operation. */
   readonly command?: LoggedCommand | null;
@@ -59,57 +62,61 @@ export interface LoggedCommand {
 
 /** What is known of a run or a recorded history. */
 export interface Observed {
-  /** `run` also judges faults, vacuity and availability. `history` is for recorded histories. */
+  /**
+   * `run`: Minos made the history, so faults, vacuity and availability are judged too. `history`: only the operations
+   * of a recorded history are judged. The fields that begin with "In a run" matter only in the first mode.
+   */
   readonly mode: "run" | "history";
   readonly events: readonly HistoryEvent[];
   /** The value of each key before the first operation. */
   readonly initial: JsonValue;
   /** What the system promises. Default: the header's, else linearizable or strict-serializable. */
   readonly consistency?: string | undefined;
-  /** The place of an event in its file. Sentences name a transaction by it. */
+  /** Finds the line of an event in its file. Messages name a transaction by that line. */
   readonly placeOf?: HistoryDocument["placeOf"];
   /** Whether event times are nanoseconds (the default) or positions in a file without times. */
   readonly clock?: Reading["clock"];
   readonly budget?: WatchedLimits;
-  /** Default: chosen for each key. */
+  /** The engine that searches for linearizations. Default: chosen for each key. */
   readonly engine?: EngineName;
+  /** The minimums and limits of test strength that the plan sets. */
   readonly requirements?: Partial<Requirements>;
-  /** The reason for each requirement that does not apply to this run. It is shown with the measure. */
+  /** For each requirement that does not apply to this run, the reason, which is shown with the measure. */
   readonly waivedRequirements?: { readonly [requirement: string]: string };
-  /** How many damaged copies of the history are judged (default 1,000), and their seed. */
+  /** How many damaged copies of the history are judged to measure test strength (default 1,000), and their seed. */
   readonly corruptions?: { readonly count?: number; readonly seed?: number };
-  /** mode run: a read counts as near a fault until this long after the fault ends. */
+  /** In a run, a read counts as near a fault until this long after the fault ends. */
   readonly nearFaultNs?: number;
-  /** mode run: how many faults the schedule holds; each must be confirmed. */
+  /** In a run, the number of faults in the schedule. Each must be confirmed. */
   readonly expectedFaults?: number;
-  /** mode run: the nodes that get clients; each must be read through at the end. None if the clients route. */
+  /** In a run, the nodes that get clients. Each must answer the final reads. Empty if `clientsRoute` is set. */
   readonly nodes?: readonly string[];
-  /** mode run: the clients choose their nodes, so operations name none. One final read of each key is enough. */
+  /** In a run, whether the clients choose their nodes. Operations then name none, and one final read of a key is enough. */
   readonly clientsRoute?: boolean;
-  /** mode run: all nodes that clients which route may reach. */
+  /** In a run whose clients choose their nodes, all nodes that they may reach. */
   readonly routesTo?: readonly string[];
-  /** mode run: what the workload and the client declare about each function. */
+  /** In a run, what the workload and the client declare about each function. */
   readonly signatures?: { readonly [name: string]: JudgedSignature };
-  /** mode run: all keys. Each needs a completed write, a completed read and its final reads. */
+  /** In a run, all keys. Each needs a completed write, a completed read and its final reads. */
   readonly keys?: readonly JsonValue[];
-  /** mode run: what the workload began with. */
+  /** In a run, the keys, options and declarations with which the workload started. */
   readonly setup?: WorkloadSetup | undefined;
   readonly groups?: readonly JudgeGroup[];
-  /** Which group serves a key; needed for the availability check per group. */
+  /** The group that serves a key. Without this function, availability and the decided logs are not judged. */
   readonly groupOfKey?: (key: JsonValue) => number;
-  /** mode run: after the final heal each group must serve within this bound. */
+  /** In a run, the time within which each group must serve again after the last fault is healed. */
   readonly recoveryBoundMs?: number;
-  /** mode run: whether the workload ends with every key read through every node. Default true. */
+  /** In a run, whether the workload ends by reading every key through every node. Default true. */
   readonly finalReads?: boolean;
-  /** mode run: followers refuse reads, so one final read of each key is enough. */
+  /** In a run, whether followers refuse reads. One final read of each key is then enough. */
   readonly onlyLeaderServes?: boolean;
   readonly statuses?: readonly StatusSample[];
   readonly decisions?: readonly NodeDecisions[];
-  /** Why the run was cut short; then it is unknown at best. */
+  /** Why the run was cut short. Such a run is unknown at best. */
   readonly interrupted?: string | null;
   /** The run was cut short because a client broke its contract. */
   readonly interruptedByClient?: boolean;
-  /** mode run: the load stopped at a live violation, so skipped work is not reported. */
+  /** In a run, whether the load was stopped because of a violation. The skipped work is then not reported. */
   readonly endedByViolation?: boolean;
   /** Warnings about the file (a torn last line) or the infrastructure. */
   readonly warnings?: readonly string[];
@@ -124,18 +131,18 @@ export interface WorkloadSetup {
   /** A user's workload says what its functions do, because Minos may not know them. */
   readonly declared?: {
     readonly functions: readonly string[];
-    /** Those that change nothing. */
+    /** The functions that change nothing. */
     readonly reads: readonly string[];
-    /** Those whose answers do not show that the system is available. */
+    /** The functions whose answers do not show that the system is available. */
     readonly passive?: readonly string[];
-    /** Each node must answer these in the end. */
+    /** The requests that each node must answer at the end of the run. */
     readonly finalReads: readonly Pick<Operation, "function" | "key" | "input">[];
   };
 }
 
 /** What a checker judges. */
 export interface Recorded extends Observed {
-  /** In the order of their calls. `index` is an operation's place in this list. */
+  /** In the order of their calls. `index` is an operation's position in this list. */
   readonly operations: readonly Operation[];
   readonly faults: readonly FaultSpan[];
   /** The system had not recovered when the final reads began. A write that they miss may still exist. */

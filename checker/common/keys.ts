@@ -1,9 +1,14 @@
-// Linearizability is local, so each key is judged separately (Herlihy and Wing, 1990).
+// Splits a history by key, and validates its operations before an engine sees them.
+//
+// A history is linearizable exactly if the operations on each key are (Herlihy and Wing, 1990). So each key is judged
+// separately, which keeps the searches small. Several functions here have a fast path for a *packed* history, a
+// `History`, which stores its operations in columns and makes an object for one only on demand.
 import { pickWhere, History, toArray, MalformedHistory, SequenceView, indicesBelow } from "../../history/index.js";
 import type { JsonValue, Operation, Outcome, Sequence } from "../../history/index.js";
 import { ByValue } from "./by-value.js";
 import type { AnyModel } from "./model.js";
 
+/** The operations on one key. */
 export interface KeyHistory<List extends Sequence<Operation> = readonly Operation[]> {
   readonly key: JsonValue;
   /** In order of call. */
@@ -21,11 +26,14 @@ export function keysIn(
   return splitByKey(toArray(operations), partition);
 }
 
-/** The operations whose function and outcome pass a test. It makes none of a packed history. */
+/** The operations whose function and outcome pass a test. For a packed history, this makes no operation objects. */
 export function selected(operations: Sequence<Operation>, holds: (name: string, outcome: Outcome) => boolean) {
   const { all, places } = operations instanceof SequenceView ? operations : { all: operations, places: null };
-  if (!(all instanceof History)) return pickWhere(operations, (one) => holds(one.function, one.outcome));
-  const kept = (places ?? indicesBelow(all.length)).filter((index) => holds(all.function(index), all.outcome(index)));
+  if (!(all instanceof History))
+    return pickWhere(operations, (operation) => holds(operation.function, operation.outcome));
+
+  const indices = places ?? indicesBelow(all.length);
+  const kept = indices.filter((index) => holds(all.function(index), all.outcome(index)));
   return new SequenceView(all, kept);
 }
 
@@ -40,16 +48,18 @@ export function splitByKey(
 ): readonly KeyHistory[] {
   const [first] = operations;
   if (first === undefined) return [];
-  const only = partition(first);
+
+  const firstKey = partition(first);
   // Most long histories have one key. Avoid copying them.
-  if (operations.every((operation) => partition(operation) === only)) return [{ key: only, operations }];
+  if (operations.every((operation) => partition(operation) === firstKey)) return [{ key: firstKey, operations }];
+
   const parts: { readonly key: JsonValue; readonly operations: Operation[] }[] = [];
   const byKey = new ByValue<Operation[]>();
   for (const operation of operations) {
     const key = partition(operation);
-    const known = byKey.get(key);
-    if (known === undefined) parts.push({ key, operations: byKey.set(key, [operation]) });
-    else known.push(operation);
+    const operationsOfKey = byKey.get(key);
+    if (operationsOfKey === undefined) parts.push({ key, operations: byKey.set(key, [operation]) });
+    else operationsOfKey.push(operation);
   }
   return parts;
 }
@@ -59,39 +69,48 @@ export function smallestFirst<Key extends KeySequence>(keys: readonly Key[]): re
   return keys.toSorted((left, right) => left.operations.length - right.operations.length);
 }
 
-/** The choice of a model and its checker both ask. */
-const accepted = new WeakMap<History, { readonly model: AnyModel; readonly events: number }>();
+/**
+ * Remembers the histories that passed `refusedOperation`, and how long they were then. Both the code that chooses a
+ * model for a file and that model's checker ask, and each answer takes a pass over the history.
+ */
+const acceptedHistories = new WeakMap<History, { readonly model: AnyModel; readonly events: number }>();
 
 /**
  * Finds an operation that sequential clients cannot have produced, or that the model refuses.
- * The error names the operation's call event. Null if there is none.
+ * The returned error names the operation's call event. Null if there is no such operation.
  */
 export function refusedOperation(operations: Sequence<Operation>, model: AnyModel): MalformedHistory | null {
-  // A packed history has sequential clients, and its indices count up.
-  const isPaired = operations instanceof History;
-  const known = isPaired ? accepted.get(operations) : undefined;
-  if (isPaired && known?.model === model && known.events === operations.events.length) return null;
+  // A packed history is built so that its clients are sequential and its indices count up. Only the model can object.
+  const isPacked = operations instanceof History;
+  const accepted = isPacked ? acceptedHistories.get(operations) : undefined;
+  if (isPacked && accepted?.model === model && accepted.events === operations.events.length) return null;
+
   const clients = new Clients();
-  const ordered = isPaired ? operations : inOrderOfCall(toArray(operations));
-  let untilRepeated = isPaired ? -1 : firstRepeated(toArray(ordered));
-  return model.open((opened) => {
+  const ordered = isPacked ? operations : inOrderOfCall(toArray(operations));
+  const repeatedPosition = isPacked ? -1 : firstRepeatedIndex(toArray(ordered));
+
+  return model.open((typedModel) => {
+    let position = 0;
     for (const operation of ordered) {
-      const problem =
-        (isPaired ? null : untilRepeated-- === 0 ? "its index is taken" : clients.take(operation)) ??
-        (operation.outcome === "fail" ? null : opened.validate(operation));
-      if (problem === null) continue;
-      const { index, function: name, callEvent: event } = operation;
-      return new MalformedHistory(`operation ${index} (${name}, event ${event}): ${problem}`, { event });
+      let problem: string | null = null;
+      if (!isPacked) problem = position === repeatedPosition ? "its index is taken" : clients.take(operation);
+      if (operation.outcome !== "fail") problem ??= typedModel.validate(operation);
+      if (problem !== null) {
+        const { index, function: name, callEvent: event } = operation;
+        return new MalformedHistory(`operation ${index} (${name}, event ${event}): ${problem}`, { event });
+      }
+      position += 1;
     }
-    if (isPaired) accepted.set(operations, { model, events: operations.events.length });
+
+    if (isPacked) acceptedHistories.set(operations, { model, events: operations.events.length });
     return null;
   });
 }
 
-/** Does not copy a sorted list, such as a recorded history. */
+/** Sorts operations by their calls. A list that is already sorted, such as a recorded history, is not copied. */
 export function inOrderOfCall(operations: readonly Operation[]): readonly Operation[] {
   const isSorted = operations.every(
-    (operation, at) => at === 0 || byCall(operations[at - 1] ?? operation, operation) <= 0,
+    (operation, index) => index === 0 || byCall(operations[index - 1] ?? operation, operation) <= 0,
   );
   return isSorted ? operations : operations.toSorted(byCall);
 }
@@ -100,20 +119,31 @@ export function inOrderOfCall(operations: readonly Operation[]): readonly Operat
 export const byCall = (left: Operation, right: Operation): number =>
   left.callNs - right.callNs || left.index - right.index;
 
-/** The place of the first operation whose index an earlier one has, or -1. It needs no set if they increase. */
-function firstRepeated(operations: readonly Operation[]): number {
-  if (operations.every(({ index }, at) => at === 0 || index > (operations[at - 1]?.index ?? index))) return -1;
+/** The position of the first operation that has the same `index` as an earlier one, or -1. */
+function firstRepeatedIndex(operations: readonly Operation[]): number {
+  const isAscending = operations.every(
+    ({ index }, position) => position === 0 || index > (operations[position - 1]?.index ?? index),
+  );
+  if (isAscending) return -1;
+
   const seen = new Set<number>();
-  return operations.findIndex(({ index }) => seen.size === seen.add(index).size);
+  for (const [position, { index }] of operations.entries()) {
+    if (seen.has(index)) return position;
+    seen.add(index);
+  }
+  return -1;
 }
+
+/** The array of `Clients` grows by at most this many entries at once, so that a huge process number cannot fill the memory. */
+const maxProcessGap = 1024;
 
 /** Checks that each process is sequential and stops after an indeterminate operation. */
 export class Clients {
-  readonly #last = new Map<number, Operation>();
-  /** A faster `#last` for the usual process numbers 0, 1, 2, … */
-  readonly #lastOfSmall: (Operation | undefined)[] = [];
+  readonly #lastOfProcess = new Map<number, Operation>();
+  /** The last operation of the usual process numbers 0, 1, 2, …, for which an array is faster than the map. */
+  readonly #lastOfDenseProcesses: (Operation | undefined)[] = [];
 
-  /** Takes operations in order of call. Returns the problem, or null. */
+  /** Call this for each operation, in order of call. Returns what is wrong with the operation, or null. */
   take(operation: Operation): string | null {
     const { callNs, returnNs, outcome, process } = operation;
     if (!Number.isSafeInteger(callNs) || (returnNs !== null && !Number.isSafeInteger(returnNs)))
@@ -121,6 +151,7 @@ export class Clients {
     if (returnNs !== null && returnNs < callNs) return "it returns before it is called";
     if ((returnNs === null) !== (outcome === "info"))
       return `outcome ${outcome} and return ${String(returnNs)} contradict each other`;
+
     const earlier = this.#replaceLast(process, operation);
     if (earlier === undefined) return null;
     if (earlier.returnNs === null)
@@ -128,16 +159,18 @@ export class Clients {
     return earlier.returnNs > callNs ? `process ${process} is busy with operation ${earlier.index}` : null;
   }
 
+  /** Makes the operation the last one of its process, and returns the one before it. */
   #replaceLast(process: number, operation: Operation): Operation | undefined {
-    const known = this.#lastOfSmall.length;
-    if (process >= 0 && process <= known + 1024 && Number.isInteger(process)) {
-      for (let next = known; next <= process; next++) this.#lastOfSmall.push(this.#last.get(next));
-      const earlier = this.#lastOfSmall[process];
-      this.#lastOfSmall[process] = operation;
+    const denseLength = this.#lastOfDenseProcesses.length;
+    if (process >= 0 && process <= denseLength + maxProcessGap && Number.isInteger(process)) {
+      for (let next = denseLength; next <= process; next++) this.#lastOfDenseProcesses.push(this.#lastOfProcess.get(next));
+      const earlier = this.#lastOfDenseProcesses[process];
+      this.#lastOfDenseProcesses[process] = operation;
       return earlier;
     }
-    const earlier = this.#last.get(process);
-    this.#last.set(process, operation);
+
+    const earlier = this.#lastOfProcess.get(process);
+    this.#lastOfProcess.set(process, operation);
     return earlier;
   }
 }

@@ -1,5 +1,5 @@
-// The other names that Elle has for isolation levels (`consistency_model.clj` in
-// github.com/jepsen-io/elle). Most of them come from Adya's thesis.
+// Accepts the other names that Elle has for isolation levels (`consistency_model.clj` in github.com/jepsen-io/elle),
+// and explains the names of Elle's levels that Minos lacks. Names such as "PL-2" come from Adya's thesis.
 import { consistencyModels, type Consistency } from "./consistency.js";
 import { isolationLevels, type IsolationLevel } from "./isolation.js";
 
@@ -13,14 +13,17 @@ const synonyms: Readonly<Partial<Record<IsolationLevel, readonly string[]>>> = {
   "strict-serializable": ["pl-ss", "strong-serializable"],
 };
 
-/** A weaker level in their place could pass a violation, and a stronger one accuse a correct system. */
-const missing: readonly (readonly [nearest: readonly IsolationLevel[], ...names: string[]])[] = [
+/**
+ * The levels that Minos does not have: each row gives the nearest ones that it has, and then the names. Minos only
+ * suggests those. To use a weaker level silently could pass a violation, and a stronger one could accuse a correct system.
+ */
+const unsupportedLevels: readonly (readonly [nearest: readonly IsolationLevel[], ...names: string[]])[] = [
   [["read-committed", "repeatable-read"], "cursor-stability", "pl-cs"],
   [["monotonic-atomic-view", "snapshot-isolation"], "monotonic-view", "pl-2l", "monotonic-snapshot-read", "pl-msr"],
   [["read-atomic", "snapshot-isolation"], "consistent-view", "pl-2+", "forward-consistent-view", "pl-fcv"],
   [["read-atomic", "snapshot-isolation"], "prefix", "rola"],
   [["read-atomic", "serializable"], "update-serializable", "pl-3u"],
-  // Elle lets serializability imply it, so it ignores the order of a client's transactions.
+  // In Elle, serializability implies this level, so unlike `causal` it ignores the order of a client's transactions.
   [["read-atomic", "causal"], "causal-cerone"],
   [["read-uncommitted", "causal"], "strong-session-read-uncommitted", "strong-session-pl-1"],
   [["read-committed", "causal"], "strong-session-read-committed", "strong-session-pl-2"],
@@ -31,23 +34,25 @@ const missing: readonly (readonly [nearest: readonly IsolationLevel[], ...names:
   [["strict-serializable"], "linearizable"],
 ];
 
-/** Elle writes `:PL-3`. */
-const plain = (name: string): string => name.replace(/^:/, "").toLowerCase();
+/** Elle writes a level as a keyword in any case, such as `:PL-3`. */
+const normalise = (name: string): string => name.replace(/^:/, "").toLowerCase();
 
 /** The level with this name of Minos or of Elle. Null if Minos has none: see `whyNoLevel`. */
 export function isolationLevelNamed(name: string): IsolationLevel | null {
-  const wanted = plain(name);
+  const wanted = normalise(name);
   return isolationLevels.find((level) => level === wanted || synonyms[level]?.includes(wanted) === true) ?? null;
 }
 
-/** The same among all consistency models. */
+/** Like `isolationLevelNamed`, but also knows the consistency models of registers. */
 export const consistencyNamed = (name: string): Consistency | null =>
-  consistencyModels.find((one) => one === name) ?? isolationLevelNamed(name);
+  consistencyModels.find((model) => model === name) ?? isolationLevelNamed(name);
 
-/** The clause for a name that is none of `known`. It names the nearest levels, or else all. */
+/** The error message for a name that is not among `known`. The message suggests the nearest levels, or else lists all. */
 export function whyNoLevel(name: string, known: readonly string[] = isolationLevels): string {
-  const [nearest] = missing.find(([, ...names]) => names.includes(plain(name))) ?? [];
+  const [nearest] = unsupportedLevels.find(([, ...names]) => names.includes(normalise(name))) ?? [];
   const kind = known === isolationLevels ? "isolation level" : "consistency model";
   if (nearest === undefined) return `unknown ${kind} "${name}"; known are ${known.join(", ")}`;
-  return `Minos does not have the level "${name}"; the nearest ${nearest.length === 1 ? "is" : "are"} ${nearest.join(" and ")}`;
+
+  const verb = nearest.length === 1 ? "is" : "are";
+  return `Minos does not have the level "${name}"; the nearest ${verb} ${nearest.join(" and ")}`;
 }

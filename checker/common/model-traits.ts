@@ -1,5 +1,8 @@
-// What a model declares about itself, and the rules that follow from it for every model.
-// The defaults are the strict ones: a model that declares nothing takes no option.
+// What a model declares about itself (its *traits*), and two rules that follow from that for every model:
+// - An initial value or an option that the model cannot use is refused, and not ignored.
+// - A history in which no write took effect is never valid, because it could not have shown a lost write.
+//
+// The defaults are strict: a model that declares nothing takes no initial value and no option.
 import { some, emptyValueOf, type JsonValue, type Operation } from "../../history/index.js";
 import type { Checker } from "./checker.js";
 import { sequencesOf } from "./packed-run.js";
@@ -9,7 +12,7 @@ import type { Result, UnknownReason } from "./verdict.js";
 /** The values with which an object can begin, beside null. */
 export interface InitialValues {
   readonly fits: (value: JsonValue) => boolean;
-  /** Completes "its initial value is". */
+  /** Describes the values. The text completes the sentence "the initial value of the model is …". */
   readonly what: string;
 }
 
@@ -17,9 +20,9 @@ export interface InitialValues {
 export type ModelOption = "consistency" | "failedCas" | "writeAnswer";
 
 export interface ModelTraits {
-  /** Default: it begins empty. */
+  /** The values with which an object can begin. Default: an object always begins empty. */
   readonly initial?: InitialValues | undefined;
-  /** Default: none. */
+  /** The options that the model uses. Default: none. */
   readonly options?: readonly ModelOption[];
   /**
    * Whether an answered operation proves that a write took effect. An acknowledged write does. A read that shows
@@ -34,11 +37,14 @@ export const emptyList: InitialValues = { fits: (value) => canonical(value) === 
 
 export const isEnqueue = ({ function: name }: Operation): boolean => name === "enqueue";
 
-/** For sets whose reads list all elements. */
+/** The `provesWrite` of sets: an add or a remove proves a write, and so does a read that shows a new element. */
 export function addsOrShowsElement({ function: name, input, output }: Operation, initial: JsonValue): boolean {
-  if (name === "contains" || name === "remove") return name === "remove";
-  const first = new Set(arrayOrEmpty(initial).map(canonical));
-  return (name === "get" ? arrayOrEmpty(output) : [input]).some((element) => !first.has(canonical(element)));
+  if (name === "remove") return true;
+  if (name === "contains") return false;
+
+  const initialElements = new Set(arrayOrEmpty(initial).map(canonical));
+  const elements = name === "get" ? arrayOrEmpty(output) : [input];
+  return elements.some((element) => !initialElements.has(canonical(element)));
 }
 
 /** Why a model cannot begin with this value, or null. `values` are those that it declares. */
@@ -50,6 +56,7 @@ export function problemOfInitial(model: string, values: InitialValues | undefine
     : `the initial value of the model ${model} is ${values.what}, not ${show(value)}: correct the option \`initial\` (--initial)`;
 }
 
+/** The reason why a history without an effective write is unknown. */
 export const unacknowledged: UnknownReason = {
   code: "nothing-to-judge",
   message: "no write that changes anything was acknowledged, so none could be lost",
@@ -63,14 +70,16 @@ export function unknownUnlessWritten<Judged extends Result>(
   initial: JsonValue,
   provesWrite: ModelTraits["provesWrite"] = ({ function: name }) => name !== "get",
 ): Judged {
-  if (result.valid !== true || some(operations, (one) => one.outcome === "ok" && provesWrite(one, initial)))
-    return result;
-  return { ...result, valid: "unknown", unknown: [unacknowledged] };
+  if (result.valid !== true) return result;
+  const hasWrite = some(operations, (operation) => operation.outcome === "ok" && provesWrite(operation, initial));
+  return hasWrite ? result : { ...result, valid: "unknown", unknown: [unacknowledged] };
 }
 
 /**
- * Makes a checker the model of this name for `minos check`. It is never valid without an acknowledged write.
- * A copy such as `{ ...checker, check }` has no model, or `minos check` would skip the new code and say valid.
+ * Marks a checker as the one that `minos check` uses for the model of this name, and makes it require a write.
+ *
+ * The field `model` is not enumerable, so a user's variant such as `{ ...checker, check }` does not inherit it.
+ * Otherwise `minos check` would judge the stored history without the user's code, and could call it valid.
  */
 export function withModel(model: string | undefined, checker: Checker): Checker {
   const check: Checker["check"] = (run) =>

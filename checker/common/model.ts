@@ -1,5 +1,6 @@
-// A sequential specification, as the engines see it. `define-model.ts` builds one from a user's
-// definition.
+// A model says how one correct copy of an object behaves when its operations come one after another. The engines search
+// for an order of a history's operations that the model accepts. Users write a model with `defineModel`
+// (checker/models/define-model.ts), which builds the interfaces of this file from their definition.
 import type { JsonValue, Operation } from "../../history/index.js";
 
 /**
@@ -9,11 +10,12 @@ import type { JsonValue, Operation } from "../../history/index.js";
  * it took effect. A model never sees `fail` operations.
  *
  * A model may use only an operation's function, key, input, outcome and answered output. Engines
- * treat unknown operations that agree in these fields as interchangeable.
+ * treat indeterminate operations that agree in these fields as interchangeable.
  */
 export interface Model<State> {
-  /** Kebab-case. */
+  /** The model's name in kebab-case, such as `cas-register`. */
   readonly name: string;
+  /** The state of a key that begins with this value. */
   initial(value: JsonValue): State;
   /** The next state, or `illegal` if the operation cannot give its answer in this state. */
   step(state: State, operation: Operation): { readonly state: State } | "illegal";
@@ -38,7 +40,7 @@ export interface Model<State> {
 /** The built-in models that have a check without a search. */
 export type Collection = "set" | "counter" | "queue" | "unordered-queue";
 
-/** A model with a hidden state type. */
+/** A `Model` whose type of state is hidden, so that models of different types fit into one list, and its fast paths. */
 export interface AnyModel {
   readonly name: string;
   /** Calls `use` with the typed model. Results of `identify` are valid only within one call. */
@@ -47,6 +49,7 @@ export interface AnyModel {
   readonly register: boolean;
   /** For models whose keys hold strings, with get, put and append. */
   readonly appends?: boolean;
+  /** For sets, counters and queues: which check of checker/engines/direct/ may judge them. */
   readonly collection?: Collection;
   /** Maps an operation to its part. Parts are judged separately. Default: the key. */
   readonly partition?: (operation: Operation) => JsonValue;
@@ -57,7 +60,7 @@ export interface AnyModel {
   readonly asRegister?: (operations: readonly Operation[], loosely?: boolean) => readonly Operation[] | null;
 }
 
-/** Makes an engine's view of a model ready for `checkLinearizability` and `judge`. */
+/** Hides the state type of a model, so that `checkLinearizability` and `judge` can take it. */
 export function anyModel<State>(
   model: Model<State>,
   options: Partial<Pick<AnyModel, "register" | "appends" | "collection" | "partition" | "asRegister">> = {},

@@ -1,5 +1,8 @@
-// A user's checker gets operations and events as arrays. For a long run those take gigabytes, so they
-// are made only if a checker reads them. The checkers of Minos read the packed history behind them.
+// Hands a run to checkers without making an object for each of its operations.
+//
+// A user's checker gets a `Recorded`, whose operations and events are plain arrays. For a long run those would take
+// gigabytes. So the arrays are getters, which unpack the compact `History` only if a checker reads them. The checkers
+// of Minos never do: they call `sequencesOf`, which finds the `History` behind a `Recorded`.
 import type { History, HistoryEvent, Operation, Sequence } from "../../history/index.js";
 import type { Recorded } from "./judge-input.js";
 import { freezeDeeply } from "./values.js";
@@ -7,78 +10,93 @@ import { freezeDeeply } from "./values.js";
 /** What is known of a run beside its events. */
 type Circumstances = Omit<Recorded, "events" | "operations">;
 
-/** A run as the mandatory checkers get it. */
+/** A run with its packed history in place of the arrays. `judge` and the mandatory checkers work on this form. */
 export interface PackedRun extends Circumstances {
   readonly history: History;
 }
 
-/** The history of each run whose lists certainly equal it. */
-const behind = new WeakMap<object, History>();
+/** The history behind each `Recorded`. An entry is deleted as soon as a checker may have changed the run's arrays. */
+const historyBehind = new WeakMap<object, History>();
 
-/** A run that still goes on. Its lists grow with the history. They are its own, so no change to them reaches the verdict. */
+/**
+ * A run that is still going on, for `checkPrefix`. Each read of its arrays brings them up to date with the history.
+ * The arrays are copies, so no change to them reaches the verdict.
+ */
 export function growingRun(run: PackedRun): Recorded {
   const { history, ...circumstances } = run;
   const events: HistoryEvent[] = [];
   const operations: Operation[] = [];
-  let paired = 0;
+  /** The number of events whose completions have been applied to `operations`. */
+  let appliedEvents = 0;
+
   const recorded: Recorded = {
     ...circumstances,
     get events() {
-      for (let event; (event = history.events.at(events.length)) !== undefined;) events.push(event);
+      for (const event of itemsFrom(history.events, events.length)) events.push(event);
       return events;
     },
     get operations() {
-      // A completion replaces its open operation.
-      for (; paired < history.events.length; paired++) {
-        const index = history.completedBy(paired);
+      // An operation that was open at the last read, and has completed since, is replaced.
+      for (; appliedEvents < history.events.length; appliedEvents++) {
+        const index = history.completedBy(appliedEvents);
         const operation = index >= 0 && index < operations.length ? history.at(index) : undefined;
         if (operation !== undefined) operations[index] = operation;
       }
-      for (let operation; (operation = history.at(operations.length)) !== undefined;) operations.push(operation);
+      for (const operation of itemsFrom(history, operations.length)) operations.push(operation);
       return operations;
     },
     get faults() {
       return run.faults;
     },
   };
-  behind.set(recorded, history);
+  historyBehind.set(recorded, history);
   return recorded;
 }
 
-/** A finished run for one checker. It may sort or replace its lists, but cannot change what others see. */
+function* itemsFrom<Item>(items: Sequence<Item>, start: number): Generator<Item> {
+  for (let index = start; ; index++) {
+    const item = items.at(index);
+    if (item === undefined) return;
+    yield item;
+  }
+}
+
+/** A finished run for one checker. The checker may sort or replace its arrays, but cannot change what others see. */
 export function finishedRun({ history, ...circumstances }: PackedRun): Recorded {
-  const guarded = <List extends object>(list: List): List => {
+  const frozenInRuns = <List extends object>(list: List): List => {
     if (circumstances.mode === "run") freezeDeeply(list);
     return list;
   };
   let events: readonly HistoryEvent[] | null = null;
   let operations: readonly Operation[] | null = null;
+
   const recorded: Recorded = {
     ...circumstances,
     get events() {
-      return events ?? guarded(history.eventList());
+      return events ?? frozenInRuns(history.eventList());
     },
     set events(list) {
-      behind.delete(recorded);
+      historyBehind.delete(recorded);
       events = list;
     },
     get operations() {
-      // The checker may change this list, and pass the run on to a checker of Minos.
-      behind.delete(recorded);
-      return (operations ??= [...guarded(history.operationList())]);
+      // The checker may change this array, and pass the run on to a checker of Minos, which must then see the change.
+      historyBehind.delete(recorded);
+      operations ??= [...frozenInRuns(history.operationList())];
+      return operations;
     },
     set operations(list) {
-      behind.delete(recorded);
+      historyBehind.delete(recorded);
       operations = list;
     },
   };
-  behind.set(recorded, history);
+  historyBehind.set(recorded, history);
   return recorded;
 }
 
-/** The same run, with a list of operations of its own. A spread would make its lists. */
+/** Copies a run, with an array of operations of its own. Use this in place of a spread, which would unpack the history. */
 export function copyOf(run: Recorded, changes: Partial<PackedRun> = {}): Recorded {
-  const history = changes.history ?? behind.get(run);
+  const history = changes.history ?? historyBehind.get(run);
   if (history === undefined) return { ...run, ...changes, operations: [...run.operations] };
   return finishedRun({ ...circumstancesOf(run), ...changes, history });
 }
@@ -86,13 +104,13 @@ export function copyOf(run: Recorded, changes: Partial<PackedRun> = {}): Recorde
 export interface Sequences {
   readonly operations: Sequence<Operation>;
   readonly events: Sequence<HistoryEvent>;
-  /** At least the events that are neither calls nor completions. */
+  /** The events that are neither calls nor completions. If the run is not packed, this list has those too. */
   readonly others: readonly HistoryEvent[];
 }
 
 /** A run's operations and events, without making arrays of them. */
 export function sequencesOf(run: Pick<Recorded, "events" | "operations">): Sequences {
-  const history = behind.get(run);
+  const history = historyBehind.get(run);
   if (history === undefined) return { operations: run.operations, events: run.events, others: run.events };
   return { operations: history, events: history.events, others: history.others };
 }
@@ -100,6 +118,7 @@ export function sequencesOf(run: Pick<Recorded, "events" | "operations">): Seque
 /** A run with sequences in place of its lists. */
 export const withSequences = (run: Recorded) => ({ ...circumstancesOf(run), ...sequencesOf(run) });
 
+/** All fields of a run but its two arrays, whose getters are not called. */
 function circumstancesOf(run: Recorded): Circumstances {
   const names = (Object.keys(run) as (keyof Recorded)[]).filter((name) => name !== "events" && name !== "operations");
   return Object.fromEntries(names.map((name) => [name, run[name]])) as unknown as Circumstances;

@@ -1,9 +1,10 @@
 /**
- * The value that would stand at this share of the sorted values; undefined without values.
- * It reorders them, in linear time (Hoare's FIND, 1961).
+ * The value at this share (from 0 to 1) of the sorted values, such as 0.5 for the median. Undefined without values.
+ * This uses quickselect (Hoare's FIND, 1961), which takes linear time on average and reorders `values`.
  */
 export function quantile(values: Float64Array, share: number): number | undefined {
   const rank = Math.min(values.length - 1, Math.floor(share * values.length));
+
   let low = 0;
   let high = values.length - 1;
   while (low < high) {
@@ -18,6 +19,7 @@ export function quantile(values: Float64Array, share: number): number | undefine
       values[left++] = values[right] ?? 0;
       values[right--] = moved;
     }
+
     if (right < rank) low = left;
     if (rank < left) high = right;
   }

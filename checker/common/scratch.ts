@@ -1,28 +1,30 @@
-// Reusable memory for columns of numbers, lent to one check at a time. New arrays for every key
-// would add memory pressure, and the garbage collector would walk the whole history repeatedly.
+// Reusable memory for the typed arrays that an engine needs while it judges one key.
+//
+// New arrays for every key would make the garbage collector run often, and each collection walks the whole history.
+// So `Scratch` is an arena: it cuts arrays from one large buffer, and frees all of them at once.
 
-const minBytes = 2 ** 16;
+const minChunkBytes = 2 ** 16;
 
 export class Scratch {
   #chunk = new ArrayBuffer(0);
-  #used = 0;
-  /** Bytes lent since the last `clear`, in all chunks. */
-  #lent = 0;
+  #usedBytes = 0;
+  /** The bytes lent since the last `clear`, in all chunks. A new chunk is at least this large, so that one suffices next time. */
+  #lentBytes = 0;
 
   /** Like all arrays from this class, the result is not zeroed. */
   int32(length: number): Int32Array {
-    const at = this.#take(4 * length);
-    return new Int32Array(this.#chunk, at, length);
+    const offset = this.#allocate(4 * length);
+    return new Int32Array(this.#chunk, offset, length);
   }
 
   float64(length: number): Float64Array {
-    const at = this.#take(8 * length);
-    return new Float64Array(this.#chunk, at, length);
+    const offset = this.#allocate(8 * length);
+    return new Float64Array(this.#chunk, offset, length);
   }
 
   uint8(length: number): Uint8Array {
-    const at = this.#take(length);
-    return new Uint8Array(this.#chunk, at, length);
+    const offset = this.#allocate(length);
+    return new Uint8Array(this.#chunk, offset, length);
   }
 
   get bytes(): number {
@@ -31,29 +33,29 @@ export class Scratch {
 
   /** Invalidates all arrays lent so far. */
   clear(): void {
-    this.#used = 0;
-    this.#lent = 0;
+    this.#usedBytes = 0;
+    this.#lentBytes = 0;
   }
 
   /** Reserves bytes, so that the next arrays come from one chunk. */
   reserve(bytes: number): void {
-    if (this.#used + bytes <= this.#chunk.byteLength) return;
-    this.#chunk = new ArrayBuffer(Math.max(minBytes, this.#lent + bytes));
-    this.#used = 0;
+    if (this.#usedBytes + bytes <= this.#chunk.byteLength) return;
+    this.#chunk = new ArrayBuffer(Math.max(minChunkBytes, this.#lentBytes + bytes));
+    this.#usedBytes = 0;
   }
 
   /** Allocates bytes and returns their offset, which is a multiple of eight. */
-  #take(bytes: number): number {
-    if (this.#used + bytes > this.#chunk.byteLength) this.reserve(bytes);
-    const at = this.#used;
-    const whole = Math.ceil(bytes / 8) * 8;
-    this.#used += whole;
-    this.#lent += whole;
-    return at;
+  #allocate(bytes: number): number {
+    if (this.#usedBytes + bytes > this.#chunk.byteLength) this.reserve(bytes);
+    const offset = this.#usedBytes;
+    const alignedBytes = Math.ceil(bytes / 8) * 8;
+    this.#usedBytes += alignedBytes;
+    this.#lentBytes += alignedBytes;
+    return offset;
   }
 }
 
-/** The unused scratch memory, unless it was garbage collected. */
+/** The scratch memory that waits for its next use. The reference is weak, so that an idle process gives it back. */
 let pooled: WeakRef<Scratch> | null = null;
 
 /** Lends about `bytes` of scratch memory during a call. The caller must not keep any of it. */

@@ -1,4 +1,9 @@
-// A file or a client may give a checker anything. So a checker says which operations it can judge.
+// Small combinators with which a checker says which operations it can judge.
+//
+// A file or a client may give a checker anything. An operation of the wrong shape must make the verdict unknown, and
+// must not be misread as a violation. So a checker has one rule for each function, for example:
+//
+//   validating({ add: takes(Number.isInteger, "an integer"), get: answers(Number.isInteger, "an integer") })
 import { find, History, refusedAnswer, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { Checker } from "./checker.js";
 import { withModel } from "./model-traits.js";
@@ -8,26 +13,29 @@ import { show } from "./values.js";
 /** What is wrong with the shape of an operation that may have happened, or null. */
 type Rule = (operation: Operation) => string | null;
 
-/** Requires a shape of the output. `what` names it. */
+/** A rule for the output of a successful operation. `description` completes the message "get answers …". */
 export const answers =
-  (fits: (output: JsonValue, input: JsonValue) => boolean, what: string): Rule =>
+  (fits: (output: JsonValue, input: JsonValue) => boolean, description: string): Rule =>
   ({ function: name, outcome, input, output }) =>
-    outcome !== "ok" || fits(output, input) ? null : `${name} answers ${what}`;
+    outcome !== "ok" || fits(output, input) ? null : `${name} answers ${description}`;
 
-/** Requires a shape of the input, and then what `next` requires: by default, an answer that plainly says yes. */
+/**
+ * A rule for the input. `description` completes the message "add takes …". An operation with a fitting input must also
+ * pass `next`, which by default refuses an answer that says that the write did not happen.
+ */
 export const takes =
-  (fits: (input: JsonValue) => boolean, what: string, next: Rule = refusedAnswer): Rule =>
+  (fits: (input: JsonValue) => boolean, description: string, next: Rule = refusedAnswer): Rule =>
   (operation) =>
-    fits(operation.input) ? next(operation) : `${operation.function} takes ${what}`;
+    fits(operation.input) ? next(operation) : `${operation.function} takes ${description}`;
 
 export const anyShape: Rule = () => null;
 
-/** For a write whose model knows that `false` means no. */
+/** A rule for a write that may answer `false`, because its model knows that this means "it did not happen". */
 export const yesOrNo: Rule = (operation) => (operation.output === false ? null : refusedAnswer(operation));
 
 export const isSome = (value: JsonValue): boolean => value !== null;
 
-/** Joins one rule for each function. It refuses all other functions. */
+/** Joins one rule for each function into a single rule, which refuses all other functions. */
 export function validating(rules: Readonly<Record<string, Rule>>): Rule & { readonly functions: readonly string[] } {
   const functions = Object.keys(rules);
   const validate: Rule = (operation) => {
@@ -38,26 +46,35 @@ export function validating(rules: Readonly<Record<string, Rule>>): Rule & { read
   return Object.assign(validate, { functions });
 }
 
-/** The choice of a model and its checker ask the same question, which takes a pass over the history. */
-const accepted = new WeakMap<object, { readonly validate: Rule; readonly events: number }>();
+/**
+ * Remembers the histories that passed a rule, and how long they were then. Both the code that chooses a model for a
+ * file and that model's checker ask, and each answer takes a pass over the history.
+ */
+const acceptedHistories = new WeakMap<object, { readonly validate: Rule; readonly events: number }>();
 
 /** The first operation that may have happened and breaks the rule. */
 export function firstRefused(operations: Sequence<Operation>, validate: Rule): Operation | undefined {
-  const known = accepted.get(operations);
+  const accepted = acceptedHistories.get(operations);
+  // A plain list may have changed since the last call. NaN equals nothing, so such a list is always checked again.
   const events = operations instanceof History ? operations.events.length : NaN;
-  if (known?.validate === validate && known.events === events) return undefined;
-  const refused = find(operations, (one) => one.outcome !== "fail" && validate(one) !== null);
-  if (refused === undefined) accepted.set(operations, { validate, events });
+  if (accepted?.validate === validate && accepted.events === events) return undefined;
+
+  const refused = find(operations, (operation) => operation.outcome !== "fail" && validate(operation) !== null);
+  if (refused === undefined) acceptedHistories.set(operations, { validate, events });
   return refused;
 }
 
-/** A checker whose name is its model. An operation that breaks a rule makes it unknown, and is no violation. */
+/**
+ * Makes a checker the model of its own name (see `withModel`), and guards it with these rules. An operation that breaks
+ * a rule makes the result unknown. Also returns the joined rule.
+ */
 export function shapedModel(checker: Checker, rules: Readonly<Record<string, Rule>>) {
   const validate = validating(rules);
   const check: Checker["check"] = (run) => {
-    const odd = firstRefused(sequencesOf(run).operations, validate);
-    if (odd === undefined) return checker.check(run);
-    const message = `${validate(odd)}, but operation ${odd.index} has the input ${show(odd.input)} and the output ${show(odd.output)}`;
+    const refused = firstRefused(sequencesOf(run).operations, validate);
+    if (refused === undefined) return checker.check(run);
+
+    const message = `${validate(refused)}, but operation ${refused.index} has the input ${show(refused.input)} and the output ${show(refused.output)}`;
     return { valid: "unknown", unknown: [{ code: "malformed", message }] };
   };
   return { checker: withModel(checker.name, { ...checker, check }), validate };

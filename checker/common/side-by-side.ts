@@ -1,19 +1,20 @@
-// The picture of a violation in which sequences disagree, such as two polls of a log.
+// The data for a picture that shows two or more sequences that disagree, such as two polls of a log, one below the other.
 
 export interface Cell {
-  /** Its position in a few letters, such as "offset 7". */
+  /** The item's position in a few letters, such as "offset 7". */
   readonly title: string;
   readonly text: string;
+  /** Highlights an item that contradicts another row, or one that should be there and is not. */
   readonly mark?: "wrong" | "missing";
 }
 
-/** Sequences as rows. Cells with the same place stand below each other. About ten fit into a row. */
+/** Each sequence is a row. Cells with the same index stand below each other, and about ten fit into a row. */
 export interface SideBySide {
   readonly caption: string;
   readonly rows: readonly {
     /** Who saw this sequence. */
     readonly label: string;
-    /** Null leaves a place empty. */
+    /** Null leaves a gap in the row. */
     readonly cells: readonly (Cell | null)[];
   }[];
 }

@@ -1,22 +1,26 @@
 // Sorts events that are nearly in order, like those of a history.
 
-/** Insertion sort is fastest for nearly sorted input. It gives up at this many shifts per item. */
-const shiftsEach = 64;
+/**
+ * Insertion sort is fastest for nearly sorted input, but quadratic otherwise. After this many shifts per item on
+ * average, it hands over to the built-in sort.
+ */
+const maxShiftsPerItem = 64;
 
-/** Sorts `indices[from..to)` by time. The sort is stable if the indices ascend. */
+/** Sorts `indices[from..to)` in place by `times[index]`. Equal times keep their order if the indices ascend. */
 export function sortByTime(indices: Int32Array, times: Float64Array, from = 0, to = indices.length): void {
-  let shifts = shiftsEach * (to - from);
-  for (let at = from + 1; at < to; at++) {
-    const index = indices[at] ?? 0;
+  let shiftsLeft = maxShiftsPerItem * (to - from);
+  for (let next = from + 1; next < to; next++) {
+    const index = indices[next] ?? 0;
     const time = times[index] ?? 0;
-    let place = at;
-    while (place > from && (times[indices[place - 1] ?? 0] ?? 0) > time) {
-      indices[place] = indices[place - 1] ?? 0;
-      place -= 1;
+    let slot = next;
+    while (slot > from && (times[indices[slot - 1] ?? 0] ?? 0) > time) {
+      indices[slot] = indices[slot - 1] ?? 0;
+      slot -= 1;
     }
-    indices[place] = index;
-    shifts -= at - place;
-    if (shifts < 0) {
+    indices[slot] = index;
+
+    shiftsLeft -= next - slot;
+    if (shiftsLeft < 0) {
       indices.subarray(from, to).sort((left, right) => (times[left] ?? 0) - (times[right] ?? 0) || left - right);
       return;
     }

@@ -1,4 +1,4 @@
-// JSON values compared by content, whatever the order of an object's fields.
+// Small helpers that all checkers share: for reading JSON values of unknown shape, and for maps and lists.
 import { asWritten, canonical, fieldOf, type JsonValue } from "../../history/index.js";
 
 export { canonical, fieldOf };
@@ -15,44 +15,47 @@ export function stringIn(object: JsonValue | undefined, name: string): string | 
   return typeof value === "string" ? value : null;
 }
 
-/** Formats a value for a message, in at most 60 characters. Long values often differ at the end. */
+const maxShownLength = 60;
+
+/** Formats a value for a message. A long value loses its middle, because such values often differ at the end. */
 export function show(value: JsonValue): string {
   const text = asWritten(value);
-  return text.length <= 60 ? text : `${text.slice(0, 28)}…${text.slice(-29)}`;
+  return text.length <= maxShownLength ? text : `${text.slice(0, 28)}…${text.slice(-29)}`;
 }
 
-/** Groups items by name and keeps their order. */
-export function groupBy<Item, Name>(
-  items: Iterable<Item>,
-  nameOf: (item: Item) => Name,
-): ReadonlyMap<Name, readonly Item[]> {
-  const groups = new Map<Name, Item[]>();
-  for (const item of items) addTo(groups, nameOf(item), item);
+/** Groups items by a key. Both the groups and the items in them keep their order. */
+export function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): ReadonlyMap<Key, readonly Item[]> {
+  const groups = new Map<Key, Item[]>();
+  for (const item of items) addTo(groups, keyOf(item), item);
   return groups;
 }
 
-/** The first item of each name. */
-export const firstOfEach = <Item>(items: Iterable<Item>, nameOf: (item: Item) => unknown): Item[] =>
-  [...groupBy(items, nameOf).values()].flatMap((same) => same.slice(0, 1));
+/** Of all items with the same key, keeps only the first. */
+export const firstOfEach = <Item>(items: Iterable<Item>, keyOf: (item: Item) => unknown): Item[] =>
+  [...groupBy(items, keyOf).values()].flatMap((group) => group.slice(0, 1));
 
-/** Puts an item at the end of the list of this name. */
-export function addTo<Name, Item>(lists: Map<Name, Item[]>, name: Name, item: Item): void {
-  const list = lists.get(name);
-  if (list === undefined) lists.set(name, [item]);
+/** Appends an item to the list under this key, and creates that list if it is missing. */
+export function addTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
+  const list = lists.get(key);
+  if (list === undefined) lists.set(key, [item]);
   else list.push(item);
 }
 
-export function getOrCreate<Name, Item>(
-  items: { get(name: Name): Item | undefined; set(name: Name, item: Item): unknown },
-  name: Name,
+/** The item under this key. A missing item is created and stored first. */
+export function getOrCreate<Key, Item>(
+  items: { get(key: Key): Item | undefined; set(key: Key, item: Item): unknown },
+  key: Key,
   create: () => Item,
 ): Item {
-  let item = items.get(name);
-  if (item === undefined) items.set(name, (item = create()));
-  return item;
+  const existing = items.get(key);
+  if (existing !== undefined) return existing;
+
+  const created = create();
+  items.set(key, created);
+  return created;
 }
 
-/** The items of a list. Any other value has none. */
+/** The value if it is an array, and otherwise an empty array. */
 export function arrayOrEmpty(value: JsonValue | undefined): readonly JsonValue[] {
   return Array.isArray(value) ? (value as readonly JsonValue[]) : [];
 }
@@ -67,12 +70,15 @@ export function runToCompletion<Result>(steps: Generator<unknown, Result>): Resu
 
 /** Freezes all lists and plain objects in a value. */
 export function freezeDeeply(value: unknown): void {
-  for (const open = [value]; open.length > 0;) {
-    const one = open.pop();
-    if (typeof one !== "object" || one === null) continue;
-    const isPlain = Array.isArray(one) || Object.getPrototypeOf(one) === Object.prototype;
-    if (!isPlain || Object.isFrozen(one)) continue;
-    for (const part of Object.values(Object.freeze(one))) if (typeof part === "object") open.push(part);
+  const pending = [value];
+  while (pending.length > 0) {
+    const next = pending.pop();
+    if (typeof next !== "object" || next === null) continue;
+    const isPlain = Array.isArray(next) || Object.getPrototypeOf(next) === Object.prototype;
+    if (!isPlain || Object.isFrozen(next)) continue;
+
+    Object.freeze(next);
+    for (const child of Object.values(next)) if (typeof child === "object") pending.push(child);
   }
 }
 

@@ -1,4 +1,8 @@
-// The results of checkers and the verdict of a run. They combine as false > unknown > true.
+// The types of results and verdicts, and the functions that build them. `verdict.json` holds a `Verdict`.
+//
+// A checker returns a `Result`: valid, false with violations, or unknown with reasons. Minos validates that, and fills
+// it up to a `CheckerResult`. A `Verdict` combines those of all checkers: a violation outranks unknown, and unknown
+// outranks valid. Wherever a field here is a number that names an operation, it is that operation's `index`.
 import type { JsonValue, Operation } from "../../history/index.js";
 import { unknownReason, type Cause } from "./causes.js";
 import type { ErrorCount } from "./errors.js";
@@ -13,9 +17,9 @@ export type Validity = true | false | "unknown";
 export type ViolationClass = string;
 
 /**
- * How the core of a linearizability violation was proved.
- * The core has no linearization even if the answers of all other operations are ignored. `context`
- * says when each of those may have taken effect:
+ * How the *core* of a linearizability violation was proved. The core is the small set of operations that the violation
+ * lists. It has no linearization even if the answers of all other operations are ignored. `context`
+ * says when each of those other operations may have taken effect:
  * - `own-window`: any number of times within its own interval;
  * - `any-time`: any number of times at any moment;
  * - `open-ended`: at most once, after its call. This is for models other than registers.
@@ -32,24 +36,26 @@ export interface ViolationCertificate {
 
 export type SessionGuarantee = "monotonic writes" | "writes follow reads" | "monotonic reads" | "read your writes";
 
+/** Whether the operations on a key are at least sequentially consistent. */
 export interface SequentialFinding {
-  /** `unknown`: the budget for explaining ended first. */
+  /** "unknown" if the budget for explaining ran out first. */
   readonly holds: Validity;
-  /** Operation.index of a small set with no sequential order. Empty if none is known. */
+  /** A small set of operations that has no sequential order. Empty if none is known. */
   readonly witness: readonly number[];
 }
 
+/** Whether the operations on a key satisfy one session guarantee. */
 export interface GuaranteeFinding {
   readonly guarantee: SessionGuarantee;
-  /** True if it holds with all others that hold. False if it conflicts with those in `given`. */
+  /** True if the guarantee holds together with all others that hold. False if it conflicts with those in `given`. */
   readonly holds: Validity;
   /** The guarantees that hold and that conflict with this one. Empty if it fails alone. */
   readonly given: readonly SessionGuarantee[];
-  /** Operation.index of operations that prove the failure. Empty if there are none or too many. */
+  /** The operations that prove the failure. Empty if there are none or too many. */
   readonly witness: readonly number[];
 }
 
-/** Which weaker models the operations on the key satisfy; about this key alone. */
+/** The weaker models that the operations on a violated key still satisfy. This says nothing about other keys. */
 export interface WeakerModels {
   /** A description of the strongest that is known to hold. */
   readonly strongest: string;
@@ -60,12 +66,13 @@ export interface WeakerModels {
 
 /** Operations in an order that explains their answers, and what could not be linearized. */
 export interface PartialLinearization {
-  /** Operation.index, in order; the last ones only. */
+  /** The last few operations of the order. */
   readonly order: readonly number[];
-  /** How many came before these. */
+  /** The number of operations that come before those in `order`. */
   readonly before: number;
-  /** A description of what was there afterwards. */
+  /** A description of the model's state after the last operation of the order. */
   readonly state: string;
+  /** The operations that do not fit into the order, each with the reason. */
   readonly notPlaced: readonly { readonly operation: number; readonly reason: string }[];
 }
 
@@ -87,20 +94,20 @@ export interface Violation {
   readonly checker: string;
   /** One or two sentences for a person, times in seconds since the run began. */
   readonly message: string;
-  /** The facts that the sentence states. A sentence about operations states nothing else. */
+  /** The facts that the message states. A message about operations states nothing else. */
   readonly claims?: readonly Claim[];
   readonly key: JsonValue;
-  /** Operation.index of an inconsistent core of operations. Empty if no core applies. */
+  /** The core: a small set of operations that contradict each other. Empty if the violation is not about operations. */
   readonly operations: readonly number[];
-  /** Operations that the sentence names but that are outside the core. */
+  /** Operations that the message names but that are outside the core. */
   readonly related?: readonly number[];
-  /** The writes whose values the core found or lost. Some may be outside of it. */
+  /** The writes whose values the core found or lost. Some may be outside of the core. */
   readonly writes?: readonly number[];
-  /** Operation.index of the operation whose broken connection may have caused it. */
+  /** The operation whose broken connection may have caused the violation. */
   readonly brokenConnection?: number;
-  /** What people read instead of the class: "lost write", for a stale read after a crash that took the write. */
+  /** A title that is shown in place of the class, such as "lost write" for a stale read after a crash took the write. */
   readonly name?: string;
-  /** linearizability only: Operation.index of the one whose answer is wrong. */
+  /** linearizability only: the operation whose answer is wrong. */
   readonly culprit?: number;
   /** linearizability only. */
   readonly certificate?: ViolationCertificate;
@@ -114,17 +121,20 @@ export interface Violation {
   readonly evidence?: "decided-log";
   /** What the system's own documentation says to allow this, and the address of that page. */
   readonly documented?: { readonly message: string; readonly source: string };
-  /** The listed bug that fits it. Only an accepted one lets a campaign or a hunt pass (docs/campaigns.md#known-bugs). */
+  /** The known bug that matches. Only an accepted one lets a campaign or a hunt pass (docs/campaigns.md#known-bugs). */
   readonly known?: { readonly title: string; readonly link: string; readonly isAccepted: boolean };
   /** For a crash: the line of the node's log that most likely says why. */
   readonly logLine?: string;
-  /** When it became certain, for the report to jump to. */
+  /** When the violation became certain. The report jumps to this time. */
   readonly timeNs: number | null;
-  /** class, checker, shape: equal for repeats of one bug. */
+  /** `class/checker/shape`, such as "unavailable/catch-up/replica". Repeats of one bug have equal fingerprints. */
   readonly fingerprint: string;
 }
 
-/** A violation that the last of `operations` shows. `shape` tells the violations of one checker apart. */
+/**
+ * Makes a violation that takes its key and time from the last of `operations`.
+ * `shape` is the last part of the fingerprint: a word that tells the kinds of one checker's violations apart.
+ */
 export function violationAt(
   name: ViolationClass,
   [checker, shape]: readonly [checker: string, shape: string],
@@ -132,11 +142,11 @@ export function violationAt(
   message: string,
 ): Violation {
   const { key = null, returnNs = null, callNs = null } = operations.at(-1) ?? {};
-  const shown = { key, operations: [...new Set(operations.map(({ index }) => index))] };
-  return { ...systemViolation(name, checker, shape, returnNs ?? callNs, message), ...shown };
+  const location = { key, operations: [...new Set(operations.map(({ index }) => index))] };
+  return { ...systemViolation(name, checker, shape, returnNs ?? callNs, message), ...location };
 }
 
-/** A violation by a node or a group, which involves no key and no operations. */
+/** Makes a violation by a node or a group, which involves no key and no operations. `shape` is as in `violationAt`. */
 export function systemViolation(
   name: ViolationClass,
   checker: string,
@@ -148,6 +158,7 @@ export function systemViolation(
   return { class: name, checker, message, key: null, operations: [], timeNs, fingerprint };
 }
 
+/** The coarse kinds of reasons for an unknown verdict. causes.ts refines them, and docs/verdict.md explains them. */
 export const unknownCodes = [
   "vacuous",
   "weak",
@@ -163,41 +174,44 @@ export const unknownCodes = [
   "node-ended",
 ] as const;
 
-/** Why a verdict is unknown, as a machine-readable code and a sentence. */
+/** Why a verdict is unknown, as a machine-readable code and a message. */
 export interface UnknownReason {
   readonly code: (typeof unknownCodes)[number];
   /** More exact than the code; docs/verdict.md lists all. Default: the most general one of the code. */
   readonly cause?: Cause;
   readonly message: string;
-  /** The sentence without the measurements at its end, where it has some. */
+  /** The message without the raw JSON evidence at its end. Absent if it has none. */
   readonly brief?: string;
   /** What to do next. Default: the advice for its cause. */
   readonly advice?: string;
 }
 
 /** Builds a reason that ends with recorded evidence, which is text or JSON. */
-export function reasonWith(cause: Cause, message: string, recorded: string): UnknownReason {
-  const whole = unknownReason(cause, `${message}: ${recorded}`);
-  return recorded.startsWith("{") ? { ...whole, brief: message } : whole;
+export function reasonWith(cause: Cause, message: string, evidence: string): UnknownReason {
+  const reason = unknownReason(cause, `${message}: ${evidence}`);
+  return evidence.startsWith("{") ? { ...reason, brief: message } : reason;
 }
 
+/** The result for one key. */
 export interface KeyResult {
   readonly key: JsonValue;
   readonly valid: Validity;
+  /** The number of operations on the key. */
   readonly operations: number;
-  /** Which engine judged it and what it cost. */
+  /** The engine that judged the key. */
   readonly engine: string;
   readonly durationMs: number;
-  /** If valid: Operation.index in an order that explains every answer. Omits unused unknowns. */
+  /** For a valid key, its operations in an order that explains every answer, without indeterminate ones that took no effect. */
   readonly linearization: readonly number[] | null;
-  /** Why it has no linearization. For a valid key, what was proved in its place. */
+  /** Why the key has no linearization. For a valid key without one, the weaker property that was proved. */
   readonly reason: string | null;
 }
 
-/** A violation as a checker reports it. Its key and time default to those of its last operation. */
+/** A violation as a checker reports it. The key and the time default to those of the last listed operation. */
 export type Finding = Pick<Violation, "class" | "message"> &
   Partial<Pick<Violation, "operations" | "key" | "timeNs" | "fingerprint">>;
 
+/** A named number that the report shows, such as a latency. */
 export interface Figure {
   readonly name: string;
   readonly value: number;
@@ -223,7 +237,7 @@ export interface Result {
     readonly columns: readonly string[];
     readonly rows: readonly (readonly (string | number)[])[];
   };
-  /** Its violations are missed time bounds. On a starved machine they count as unknown. */
+  /** Set this if the violations are missed time bounds. On a starved machine, they then count as unknown. */
   readonly isBoundByTime?: true;
   /** Anything else that `verdict.json` shall keep. */
   readonly details?: JsonValue;
@@ -252,6 +266,12 @@ export interface CheckerResult extends Omit<Result, "parts"> {
   readonly assumed?: readonly string[];
 }
 
+/** The validity that follows from a checker's violations and its reasons for an unknown result. */
+export function validityOf(violations: readonly unknown[], unknown: readonly unknown[]): Validity {
+  if (violations.length > 0) return false;
+  return unknown.length > 0 ? "unknown" : true;
+}
+
 /** Builds a checker's result and derives its validity. `details` holds figures for people. */
 export function resultOf(
   checker: string,
@@ -259,50 +279,56 @@ export function resultOf(
   details?: JsonValue,
   unknown: readonly UnknownReason[] = [],
 ): CheckerResult {
-  const valid = violations.length > 0 ? false : unknown.length > 0 ? "unknown" : true;
+  const valid = validityOf(violations, unknown);
   return { checker, valid, violations, unknown, ...(details === undefined ? {} : { details }) };
 }
 
 /** The same result, with these warnings after its own. */
-export const withWarnings = <Judged extends Result>(result: Judged, more: readonly string[]): Judged =>
-  more.length === 0 ? result : { ...result, warnings: [...(result.warnings ?? []), ...more] };
+export const withWarnings = <Judged extends Result>(result: Judged, warnings: readonly string[]): Judged =>
+  warnings.length === 0 ? result : { ...result, warnings: [...(result.warnings ?? []), ...warnings] };
 
 /** Something that a run has not tested, whatever its verdict. */
 export interface NotTested {
-  /** It stays the same from release to release, such as `missing-fsyncs` (docs/verdict.md#what-a-run-has-tested). */
+  /** A name that stays the same from release to release, such as `missing-fsyncs` (docs/verdict.md#what-a-run-has-tested). */
   readonly id: string;
-  /** Its short form, if the terminal shows it. */
+  /** The entry in a few words. The terminal shows only the entries that have a topic. */
   readonly topic?: string | undefined;
-  /** The code may have run, but nothing shows that. */
+  /** The run may have tested this after all, but nothing shows that. */
   readonly isUnknown?: true | undefined;
-  /** It was tested on other services, but not on these. Absent: on none. */
+  /** The services on which this was not tested, if it was on others. Absent if it was tested on no service. */
   readonly services?: readonly string[] | undefined;
   readonly message: string;
 }
 
-/** Why an entry has left the list of what is not tested. */
+/** The evidence that a run has tested something: a fault, a write before it, and a read after it. */
 export interface Witness extends Pick<NotTested, "id" | "message"> {
-  /** Only where the services differ. */
+  /** The service on which it was tested. Absent unless the system's services differ in that. */
   readonly service?: string | undefined;
-  /** The fault's place in the schedule, and a node on which it took effect. */
+  /** The fault's index in the schedule. */
   readonly fault: number;
+  /** A node on which the fault took effect. */
   readonly node: string;
-  /** The `index` of an acknowledged write, and of a later read that could have shown the damage. Null: the workload has no writes. */
+  /** An acknowledged write. Null if the workload has no writes. */
   readonly write: number | null;
+  /** A later read that could have shown the damage. */
   readonly read: number;
 }
 
-/** The entries in a few words each, for a terminal. Empty if it shows none. */
-export function topicsOf(entries: readonly Omit<NotTested, "message">[]): string {
-  const listed = (some: typeof entries): string => {
-    const topics = some.flatMap(({ topic, services }) =>
-      topic === undefined ? [] : topic + (services ? ` (${services.join(", ")})` : ""),
-    );
-    return [...new Set(topics)].join(", ");
-  };
-  const possible = listed(entries.filter(({ isUnknown }) => isUnknown));
-  const certain = listed(entries.filter(({ isUnknown }) => !isUnknown));
-  return [certain, possible && `possibly also: ${possible}`].filter(Boolean).join("; ");
+type Topic = Omit<NotTested, "message">;
+
+/** Lists what was not tested in one line for a terminal. Empty if no entry has a topic. */
+export function topicsOf(entries: readonly Topic[]): string {
+  const certain = joinTopics(entries.filter(({ isUnknown }) => !isUnknown));
+  const possible = joinTopics(entries.filter(({ isUnknown }) => isUnknown));
+  if (possible === "") return certain;
+  return certain === "" ? `possibly also: ${possible}` : `${certain}; possibly also: ${possible}`;
+}
+
+function joinTopics(entries: readonly Topic[]): string {
+  const topics = new Set<string>();
+  for (const { topic, services } of entries)
+    if (topic !== undefined) topics.add(services ? `${topic} (${services.join(", ")})` : topic);
+  return [...topics].join(", ");
 }
 
 /** The format version of `verdict.json`. */
@@ -342,19 +368,20 @@ export function countsOf(operations: readonly Operation[]): Verdict["counts"] {
 /** The verdict on a history that no checker has judged. */
 export function notJudged(
   reason: UnknownReason,
-  given: { readonly operations?: readonly Operation[]; readonly warnings?: readonly string[] },
+  history: { readonly operations?: readonly Operation[]; readonly warnings?: readonly string[] },
 ): Verdict {
+  const prefix = reason.code === "not-applicable" ? "" : `${reason.code}: `;
   return {
     version: verdictVersion,
     valid: "unknown",
-    summary: `Unknown: ${reason.code === "not-applicable" ? "" : `${reason.code}: `}${reason.message}.`,
+    summary: `Unknown: ${prefix}${reason.message}.`,
     violations: [],
     unknown: [reason],
-    warnings: given.warnings ?? [],
+    warnings: history.warnings ?? [],
     checkers: [],
     strength: [],
     limitations: ["Nothing was judged."],
-    counts: countsOf(given.operations ?? []),
+    counts: countsOf(history.operations ?? []),
   };
 }
 

@@ -1,8 +1,12 @@
-// Ranks violations. The worst one from any checker becomes the verdict's headline.
+// Ranks violations, so that the worst one from any checker becomes the verdict's headline.
+//
+// One bug often causes many violations of several classes: a lost write also makes later reads look stale. The headline
+// should name the class that is nearest to the bug. So violations are sorted by the evidence from the system's own logs,
+// then by severity, then by how common their class is.
 import type { Violation, ViolationClass } from "./verdict.js";
 
-/** Damaged data is worst, then stale answers, crashes and unavailability. */
-const badness: Readonly<Record<string, number>> = {
+/** Higher is worse. Damaged data is worst, then stale answers, crashes and unavailability. */
+const severityOfClass: Readonly<Record<string, number>> = {
   "replica divergence": 4,
   "value from nowhere": 4,
   "read of a failed write": 4,
@@ -23,24 +27,26 @@ const badness: Readonly<Record<string, number>> = {
 };
 
 /** Other classes, such as anomalies of transactions, rank as damaged data, and keep the order that their checker gave. */
-function badnessOf(name: ViolationClass): number {
-  return (Object.hasOwn(badness, name) ? badness[name] : undefined) ?? 4;
+function severityOf(name: ViolationClass): number {
+  return (Object.hasOwn(severityOfClass, name) ? severityOfClass[name] : undefined) ?? 4;
 }
 
-/** Breaks ties: the class that says most about the system's state comes first. */
-const inOrder = Object.keys(badness);
+/** The order of the table breaks ties: the class that says most about the system's state comes first. */
+const classOrder = Object.keys(severityOfClass);
 
-export function isAsBad(one: ViolationClass, than: ViolationClass): boolean {
-  return badnessOf(one) >= badnessOf(than);
+/** Whether the first class is at least as severe as the second. */
+export function isAsBad(name: ViolationClass, than: ViolationClass): boolean {
+  return severityOf(name) >= severityOf(than);
 }
 
 /**
  * Ranks a violation by the evidence from the system's own logs.
  * Lost and repeated writes rank above stale reads, because they make reads look stale too.
  */
-function proofOf({ class: name, evidence }: Violation): number {
-  if (evidence === "decided-log") return name === "lost write" ? 4 : name === "resurrected write" ? 3 : 1;
-  return name === "replica divergence" ? 2 : 0;
+function evidenceRankOf({ class: name, evidence }: Violation): number {
+  if (evidence !== "decided-log") return name === "replica divergence" ? 2 : 0;
+  if (name === "lost write") return 4;
+  return name === "resurrected write" ? 3 : 1;
 }
 
 /**
@@ -51,12 +57,13 @@ export function worstFirst(violations: readonly Violation[]): readonly Violation
   const counts = new Map<string, number>();
   for (const { class: name } of violations) counts.set(name, (counts.get(name) ?? 0) + 1);
   const count = ({ class: name }: Violation): number => counts.get(name) ?? 0;
+
   return violations.toSorted(
-    (one, other) =>
-      proofOf(other) - proofOf(one) ||
-      badnessOf(other.class) - badnessOf(one.class) ||
-      count(other) - count(one) ||
-      inOrder.indexOf(one.class) - inOrder.indexOf(other.class),
+    (left, right) =>
+      evidenceRankOf(right) - evidenceRankOf(left) ||
+      severityOf(right.class) - severityOf(left.class) ||
+      count(right) - count(left) ||
+      classOrder.indexOf(left.class) - classOrder.indexOf(right.class),
   );
 }
 

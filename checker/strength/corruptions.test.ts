@@ -347,7 +347,9 @@ function valueBefore(
   initial: JsonValue,
 ): JsonValue | undefined {
   let values: JsonValue[] = [initial];
-  const see = (value: JsonValue): void => void (values = [value, ...values.filter((other) => other !== value)]);
+  const see = (value: JsonValue): void => {
+values = [value, ...values.filter((other) => other !== value)];
+};
   for (const index of order) {
     const one = history[index];
     if (one === undefined) continue;

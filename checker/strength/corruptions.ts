@@ -1,16 +1,16 @@
-// Measures what this history could have shown. It damages the history in one place, as a faulty
-// system would, and judges it again. Damage that the checker misses here would have been missed in
-// the run too.
+// Measures how much a valid history could have shown, by a kind of mutation testing. It damages the history in one
+// place, as a faulty system would, and judges it again. Damage that the checker misses here would have been missed in
+// the run too, for example because so many operations overlap that almost any answer is legal.
 //
-// The first measure counts the reads that would be caught if they returned the previous value. The
-// second counts how many of 1,000 seeded corruptions are caught:
+// A read is *exposing* if the checker would catch it returning the previous value. Two measures count such reads: in
+// the whole run, and near faults. A third says how many of 1,000 seeded corruptions are caught:
 // - stale: a read returns one of the three values before its own.
 // - dropped: an acknowledged write is removed.
 // - swapped: two consecutive reads exchange their answers.
 //
-// The limit is work and not time, so a history always gives the same figures. Invalid histories are
-// skipped, and so are very large keys that cannot be cut into pieces, unless a minimum requires them.
-// Of a long run, only a sample of pieces is damaged.
+// Each damaged copy holds only one *part* of the history: a key, or a piece of a long key (see pieces.ts). In a long
+// run, only a sample of the parts is damaged. The effort is limited by counted work and not by time, so that a history
+// always gives the same figures.
 import { createRandom, type Random } from "../../common/index.js";
 import { itemAt, toArray, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
@@ -34,32 +34,49 @@ interface CorruptionInput extends Pick<
   readonly faults: readonly Pick<FaultSpan, "confirmedOn" | "confirmedOff">[];
 }
 
-const defaultCount = 1000;
-/** A larger key takes seconds to prepare. */
-const largestPart = 200_000;
-/** The operations that each measure may judge again: about half a second without a search. */
+const defaultCorruptionCount = 1000;
+/** A larger key takes seconds to prepare. Unless it can be cut into pieces, it is skipped if no requirement needs it. */
+const maxOperationsOfWholeKey = 200_000;
+/** The unit of work is one operation that is judged again. This much takes about half a second without a search. */
 const workForReads = 600_000;
 const workForCorruptions = 1_500_000;
-/** A larger search stays undecided. A configuration costs `workOfConfiguration` operations. */
-const configurations = 2_000;
+/** A damaged copy whose search needs more configurations stays undecided. */
+const maxConfigurations = 2_000;
+/** One configuration of a search counts as this many units of work. */
 const workOfConfiguration = 4;
-/** The pieces of each sample hold about so many operations. A shorter run is taken whole. */
+/** The sampled parts hold about this many operations in all. A shorter run is taken whole. */
 const sampleSize = 50_000;
-const olderValues = 3;
-/** So many reads near faults are judged. Below the minimum, more follow: up to `triesForFloor` times the minimum. */
-const readsNearFaults = 300;
-const triesForRequirement = 20;
+/** A stale read returns one of this many earlier values. */
+const maxOlderValues = 3;
+/** This many reads near faults are judged, and more as long as the requirement is not met. */
+const baseTriesNearFaults = 300;
+/** The further tries end at this multiple of the required count. */
+const triesPerRequiredRead = 20;
 
+/** A successful read in a part. */
+interface PartRead {
+  /** The read's position in `Part.operations`. */
+  readonly position: number;
+  /** The distinct values before the one that it returned, the latest first. */
+  readonly older: readonly JsonValue[];
+}
+
+/** A key or a piece of one that can be judged alone, and the places at which it can be damaged. */
 interface Part {
   readonly operations: readonly Operation[];
   readonly model: AnyModel;
   readonly initial: JsonValue;
-  /** Answered reads, by position, with the values before their own, the latest first. */
-  readonly reads: readonly { readonly position: number; readonly older: readonly JsonValue[] }[];
-  /** Positions of acknowledged changes. */
+  readonly reads: readonly PartRead[];
+  /** The positions of the acknowledged writes. */
   readonly writes: readonly number[];
-  /** Positions of reads that follow each other with different answers. */
+  /** The positions of reads that follow each other and have different answers. */
   readonly pairs: readonly (readonly [number, number])[];
+}
+
+/** The time from a fault's confirmed start until `nearFaultNs` after its confirmed end. */
+interface FaultWindow {
+  readonly fromNs: number;
+  readonly untilNs: number;
 }
 
 /**
@@ -71,84 +88,107 @@ export function measureCorruptions(
   model: AnyModel,
   keys: readonly KeyResult[],
 ): readonly RunMeasure[] {
-  const { seed = 1, count = defaultCount } = run.corruptions ?? {};
+  const { seed = 1, count = defaultCorruptionCount } = run.corruptions ?? {};
   if (count === 0) return [];
-  const planned = plannedParts(run, model, keys);
-  // This old label seeds the draws. Renaming it would change every figure.
+
+  const planned = planParts(run, model, keys);
+  // The label is part of the seed, so another one would change every figure.
   const random = createRandom(seed, "teeth");
-  const total = sizeOf(planned);
-  const drawn = total > sampleSize ? firstOf(random.fork("pieces").shuffle(planned)) : planned;
-  const parts = drawn.map((part) => part.make());
-  const stretches = stretchesOf(run);
-  const near =
-    drawn.length === planned.length
-      ? { reads: readsNear(parts, stretches), operations: total }
-      : firstReadsNear(planned, stretches, run);
-  const within = (operations: number) => (measure: RunMeasure) =>
-    operations === total || measure.sample === undefined
-      ? measure
-      : { ...measure, sample: { ...measure.sample, within: { operations, of: total } } };
+  const totalOperations = sizeOf(planned);
+  const sampled = totalOperations > sampleSize ? takeSample(random.fork("pieces").shuffle(planned)) : planned;
+  const parts = sampled.map((part) => part.make());
+
+  const windows = faultWindowsOf(run);
+  const isWholeRun = sampled.length === planned.length;
+  const nearFaults = isWholeRun
+    ? { reads: readsNear(parts, windows), operations: totalOperations }
+    : firstReadsNear(planned, windows, run);
+
+  const shares = exposingShare(parts, run, seed, random.fork("reads"));
+  const counts = exposingNearFaults(nearFaults.reads, windows, run);
+  const caught = caughtCorruptions(parts, { seed, count }, random.fork("damage"));
   return [
-    ...exposingShare(parts, run, seed, random.fork("reads")).map(within(sizeOf(drawn))),
-    ...exposingNearFaults(near.reads, stretches, run).map(within(near.operations)),
-    ...caughtCorruptions(parts, { seed, count }, random.fork("damage")).map(within(sizeOf(drawn))),
+    ...shares.map((measure) => withCoverage(measure, sizeOf(sampled), totalOperations)),
+    ...counts.map((measure) => withCoverage(measure, nearFaults.operations, totalOperations)),
+    ...caught.map((measure) => withCoverage(measure, sizeOf(sampled), totalOperations)),
   ];
 }
 
+/** Notes in a measure that it covers only some of the operations that could have been damaged. */
+function withCoverage(measure: RunMeasure, operations: number, totalOperations: number): RunMeasure {
+  if (operations === totalOperations || measure.sample === undefined) return measure;
+  return { ...measure, sample: { ...measure.sample, within: { operations, of: totalOperations } } };
+}
+
+/** A part whose size and times are known. Its operations are unpacked only by `make`. */
 type PlannedPart = Omit<PlannedPiece, "make"> & { make(): Part };
 
-function plannedParts(
+function planParts(
   { operations, initial, requirements = {} }: CorruptionInput,
   model: AnyModel,
-  keys: readonly KeyResult[],
+  keyResults: readonly KeyResult[],
 ): readonly PlannedPart[] {
   const isRequired = (requirements.exposing_read_share ?? requirements.exposing_reads_near_faults) !== undefined;
-  const judged = new Map(keys.map((key) => [canonical(key.key), key]));
-  return keysIn(operations, model.partition).flatMap((part) => {
-    const linearization = judged.get(canonical(part.key))?.linearization ?? null;
-    if (linearization === null || (part.operations.length > largestPart && !isRequired && !model.register)) return [];
-    const translated = model.asRegister?.(toArray(part.operations)) ?? null;
-    const whole = { operations: translated ?? part.operations, initial, linearization };
-    const judgedAs = translated === null ? model : casRegister;
-    const pieces = judgedAs.register ? piecesOf(whole) : [inOnePiece(whole)];
-    return pieces.map((piece) => ({ ...piece, make: () => describe(piece.make(), judgedAs) }));
+  const resultOfKey = new Map(keyResults.map((result) => [canonical(result.key), result]));
+
+  return keysIn(operations, model.partition).flatMap((key) => {
+    const linearization = resultOfKey.get(canonical(key.key))?.linearization ?? null;
+    const isTooLarge = key.operations.length > maxOperationsOfWholeKey && !isRequired && !model.register;
+    if (linearization === null || isTooLarge) return [];
+
+    // Only registers can be cut into pieces, so a key is translated into one if its model allows that.
+    const asRegister = model.asRegister?.(toArray(key.operations)) ?? null;
+    const partModel = asRegister === null ? model : casRegister;
+    const whole = { operations: asRegister ?? key.operations, initial, linearization };
+    const pieces = partModel.register ? piecesOf(whole) : [inOnePiece(whole)];
+    return pieces.map((piece) => ({ ...piece, make: () => toPart(piece.make(), partModel) }));
   });
 }
 
 const sizeOf = (planned: readonly PlannedPart[]): number => planned.reduce((sum, { size }) => sum + size, 0);
 
-/** The first parts, until they are enough for a sample. */
-function firstOf(planned: readonly PlannedPart[]): readonly PlannedPart[] {
-  let room = sampleSize;
-  return planned.filter(({ size }) => (room -= size) + size > 0);
+/** Takes parts from the front until they hold `sampleSize` operations. */
+function takeSample(planned: readonly PlannedPart[]): readonly PlannedPart[] {
+  const sample: PlannedPart[] = [];
+  let operations = 0;
+  for (const part of planned) {
+    if (operations >= sampleSize) break;
+    sample.push(part);
+    operations += part.size;
+  }
+  return sample;
 }
 
-/** From a fault's confirmed start until `nearFaultNs` after its confirmed end, if any. */
-const stretchesOf = ({ faults, nearFaultNs }: CorruptionInput) =>
-  faults.flatMap(({ confirmedOn, confirmedOff }) =>
-    confirmedOn === null || nearFaultNs === undefined
-      ? []
-      : [{ fromNs: confirmedOn, untilNs: (confirmedOff ?? Infinity) + nearFaultNs }],
-  );
+function faultWindowsOf({ faults, nearFaultNs }: CorruptionInput): readonly FaultWindow[] {
+  if (nearFaultNs === undefined) return [];
 
-function describe({ operations, initial, linearization }: Piece, model: AnyModel): Part {
+  const windows: FaultWindow[] = [];
+  for (const { confirmedOn, confirmedOff } of faults)
+    if (confirmedOn !== null) windows.push({ fromNs: confirmedOn, untilNs: (confirmedOff ?? Infinity) + nearFaultNs });
+  return windows;
+}
+
+/** Finds the places at which a piece can be damaged. */
+function toPart({ operations, initial, linearization }: Piece, model: AnyModel): Part {
   const positionOf = new Map(operations.map(({ index }, position) => [index, position]));
   const older = olderAnswers(operations, linearization, positionOf, model.register ? [initial] : null);
-  const reads: Part["reads"][number][] = [];
-  const isRead = model.open((opened) => (operation: Operation) => opened.isRead(operation));
+  const isRead = model.open((typedModel) => (operation: Operation) => typedModel.isRead(operation));
+
+  const reads: PartRead[] = [];
   const writes: number[] = [];
   const pairs: [number, number][] = [];
-  let last: { readonly position: number; readonly answer: string } | null = null;
+  let lastRead: { readonly position: number; readonly answer: string } | null = null;
   for (const [position, operation] of operations.entries()) {
     if (operation.outcome !== "ok") continue;
     if (operation.function !== "get") {
       if (!isRead(operation)) writes.push(position);
       continue;
     }
+
     reads.push({ position, older: older.get(position) ?? [] });
     const answer = canonical(operation.output);
-    if (last !== null && last.answer !== answer) pairs.push([last.position, position]);
-    last = { position, answer };
+    if (lastRead !== null && lastRead.answer !== answer) pairs.push([lastRead.position, position]);
+    lastRead = { position, answer };
   }
   return { operations, model, initial, reads, writes, pairs };
 }
@@ -158,19 +198,21 @@ function olderAnswers(
   operations: readonly Operation[],
   linearization: readonly number[],
   positionOf: ReadonlyMap<number, number>,
-  /** The register's initial value. Null for other models. */
-  held: readonly JsonValue[] | null,
+  /** For a register, a list with only its initial value. Null for other models. */
+  registerInitial: readonly JsonValue[] | null,
 ): ReadonlyMap<number, readonly JsonValue[]> {
   const answers = new Map<number, readonly JsonValue[]>();
-  // The latest first. Without a register's writes only what other reads answered is known.
-  let values: readonly JsonValue[] = held ?? [];
+  // The latest distinct values, the newest first. For other models than registers, the value after a write is not
+  // known, so only the answers of reads count.
+  let values: readonly JsonValue[] = registerInitial ?? [];
   let texts = values.map(canonical);
   const see = (value: JsonValue): void => {
     const text = canonical(value);
     if (text === texts[0]) return;
-    values = [value, ...values.filter((_, at) => texts[at] !== text)].slice(0, olderValues + 1);
-    texts = [text, ...texts.filter((other) => other !== text)].slice(0, olderValues + 1);
+    values = [value, ...values.filter((_, index) => texts[index] !== text)].slice(0, maxOlderValues + 1);
+    texts = [text, ...texts.filter((earlier) => earlier !== text)].slice(0, maxOlderValues + 1);
   };
+
   for (const index of linearization) {
     const position = positionOf.get(index);
     const operation = position === undefined ? undefined : operations[position];
@@ -178,49 +220,60 @@ function olderAnswers(
     if (operation.function === "get") {
       if (operation.outcome === "ok") see(operation.output);
       answers.set(position, values.slice(1));
-    } else if (held !== null && !(operation.outcome === "ok" && isRefusedCas(operation))) {
+    } else if (registerInitial !== null && !(operation.outcome === "ok" && isRefusedCas(operation))) {
       const written = valueWritten(operation);
       if (written !== undefined) see(written);
+
     }
   }
   return answers;
 }
 
-/** Judges damaged parts until the work is used up. */
-class Judge {
-  #left: number;
+/** Judges damaged copies of parts, and counts the work that this takes. */
+class DamageJudge {
+  #workLeft: number;
   judged = 0;
   undecided = 0;
+
   constructor(work: number) {
-    this.#left = work;
+    this.#workLeft = work;
   }
+
   get exhausted(): boolean {
-    return this.#left <= 0;
+    return this.#workLeft <= 0;
   }
-  /** Null: undecided. */
-  isCaught(operations: readonly Operation[], { model, initial }: Part): boolean | null {
-    // Skip the heap check: these searches are small, and mostly faster than the check.
-    const budget = new Budget({ configurations, timeMs: 2_000 }, undefined, () => 0);
-    const answer = withinBudget(() => judgeOperations(operations, model, initial, budget).answer);
+
+  /** Whether the checker rejects these damaged operations. Null if its search ran out of budget. */
+  isCaught(damaged: readonly Operation[], { model, initial }: Part): boolean | null {
+    // The budget is told that the heap is empty, because most of these searches are faster than measuring it.
+    const budget = new Budget({ configurations: maxConfigurations, timeMs: 2_000 }, undefined, () => 0);
+    const answer = withinBudget(() => judgeOperations(damaged, model, initial, budget).answer);
+
     // A read of a set costs as much as its elements.
-    const elements =
-      model.collection === "set" ? operations.reduce((sum, one) => sum + arrayOrEmpty(one.output).length, 0) : 0;
-    this.#left -= operations.length + elements + workOfConfiguration * budget.spent;
-    this[answer === null ? "undecided" : "judged"] += 1;
-    return answer === null ? null : !answer.valid;
+    const elementsRead =
+      model.collection === "set" ? damaged.reduce((sum, { output }) => sum + arrayOrEmpty(output).length, 0) : 0;
+    this.#workLeft -= damaged.length + elementsRead + workOfConfiguration * budget.spent;
+
+    if (answer === null) {
+      this.undecided += 1;
+      return null;
+    }
+    this.judged += 1;
+    return !answer.valid;
   }
 }
 
-type Read = Part["reads"][number] & { readonly part: Part };
+type Read = PartRead & { readonly part: Part };
 
 const readsOf = (parts: readonly Part[]): Read[] =>
   parts.flatMap((part) => part.reads.map((read) => ({ part, ...read })));
 
-/** Gives each read the value before its own, and counts those that are caught, until `isDone`. */
-function exposing(reads: readonly Read[], isDone: (tried: number, exposed: number, isExhausted: boolean) => boolean) {
-  const judge = new Judge(workForReads);
+/** Lets one read after another return the previous value, and counts those that are caught, until `isDone` says so. */
+function countExposing(reads: readonly Read[], isDone: (tried: number, exposed: number, isExhausted: boolean) => boolean) {
+  const judge = new DamageJudge(workForReads);
   let tried = 0;
   let exposed = 0;
+
   for (const { part, position, older } of reads) {
     if (isDone(tried, exposed, judge.exhausted)) break;
     const [previous] = older;
@@ -232,55 +285,62 @@ function exposing(reads: readonly Read[], isDone: (tried: number, exposed: numbe
   return { exposed, sample: { judged: tried - judge.undecided, of: reads.length, undecided: judge.undecided } };
 }
 
+/** Measures the share of exposing reads in a random sample. The list is empty if there are no reads. */
 function exposingShare(parts: readonly Part[], run: CorruptionInput, seed: number, random: Random): RunMeasure[] {
   const reads = random.shuffle(readsOf(parts));
   if (reads.length === 0) return [];
-  const { exposed, sample } = exposing(reads, (_tried, _exposed, isExhausted) => isExhausted);
+  const { exposed, sample } = countExposing(reads, (_tried, _exposed, isExhausted) => isExhausted);
   const bound = boundOf("exposing_read_share", run);
   return [measureRun("exposing_read_share", roundedRatio(exposed, sample.judged), bound, { ...sample, seed })];
 }
 
-type Stretches = ReturnType<typeof stretchesOf>;
 type NearRead = Read & { readonly callNs: number };
 
-const overlaps = (stretches: Stretches, fromNs: number, untilNs: number): boolean =>
-  stretches.some((stretch) => fromNs <= stretch.untilNs && untilNs >= stretch.fromNs);
+const overlapsAny = (windows: readonly FaultWindow[], fromNs: number, untilNs: number): boolean =>
+  windows.some((window) => fromNs <= window.untilNs && untilNs >= window.fromNs);
 
-const maxTriesFor = (requirement: number): number => readsNearFaults + triesForRequirement * requirement;
+const maxTriesFor = (requiredReads: number): number => baseTriesNearFaults + triesPerRequiredRead * requiredReads;
 
-function readsNear(parts: readonly Part[], stretches: Stretches): readonly NearRead[] {
-  return readsOf(parts).flatMap((read) => {
-    const { callNs = 0, returnNs = null } = read.part.operations[read.position] ?? {};
-    return overlaps(stretches, callNs, returnNs ?? Infinity) ? [{ ...read, callNs }] : [];
-  });
+function readsNear(parts: readonly Part[], windows: readonly FaultWindow[]): readonly NearRead[] {
+  const reads: NearRead[] = [];
+  for (const read of readsOf(parts)) {
+    const { callNs, returnNs } = itemAt(read.part.operations, read.position);
+    if (overlapsAny(windows, callNs, returnNs ?? Infinity)) reads.push({ ...read, callNs });
+  }
+  return reads;
 }
 
-/** Makes the earliest parts near faults, until they hold all the reads that may be tried. */
-function firstReadsNear(planned: readonly PlannedPart[], stretches: Stretches, { requirements }: CorruptionInput) {
-  const wanted = maxTriesFor(requirements?.exposing_reads_near_faults ?? 0);
+/** Unpacks the earliest parts near faults, until they hold all the reads that may be tried. Also counts their operations. */
+function firstReadsNear(planned: readonly PlannedPart[], windows: readonly FaultWindow[], run: CorruptionInput) {
+  const wanted = maxTriesFor(run.requirements?.exposing_reads_near_faults ?? 0);
   const reads: NearRead[] = [];
   let operations = 0;
   for (const part of planned.toSorted((left, right) => left.fromNs - right.fromNs)) {
     if (reads.length >= wanted) break;
-    if (!overlaps(stretches, part.fromNs, part.untilNs)) continue;
-    for (const read of readsNear([part.make()], stretches)) reads.push(read);
+    if (!overlapsAny(windows, part.fromNs, part.untilNs)) continue;
+    for (const read of readsNear([part.make()], windows)) reads.push(read);
     operations += part.size;
   }
   return { reads, operations };
 }
 
-/** A count must not come from a sample of the whole run, or it falls as the run grows. So the earliest reads count. */
-function exposingNearFaults(reads: readonly NearRead[], stretches: Stretches, run: CorruptionInput): RunMeasure[] {
+/**
+ * Counts the exposing reads near faults. This takes the earliest reads, and not a random sample of the run, because a
+ * count from a sample of fixed size would fall as the run grows.
+ */
+function exposingNearFaults(reads: readonly NearRead[], windows: readonly FaultWindow[], run: CorruptionInput): RunMeasure[] {
   const bound = boundOf("exposing_reads_near_faults", run);
-  if (stretches.length === 0 && bound === null) return [];
-  const min = run.requirements?.exposing_reads_near_faults ?? 0;
-  const { exposed, sample } = exposing(
-    reads.toSorted((left, right) => left.callNs - right.callNs),
-    (tried, found, isExhausted) => (found >= min ? tried >= readsNearFaults || isExhausted : tried >= maxTriesFor(min)),
-  );
+  if (windows.length === 0 && bound === null) return [];
+
+  const required = run.requirements?.exposing_reads_near_faults ?? 0;
+  const isDone = (tried: number, exposed: number, isExhausted: boolean): boolean =>
+    exposed >= required ? tried >= baseTriesNearFaults || isExhausted : tried >= maxTriesFor(required);
+  const earliestFirst = reads.toSorted((left, right) => left.callNs - right.callNs);
+  const { exposed, sample } = countExposing(earliestFirst, isDone);
   return [measureRun("exposing_reads_near_faults", exposed, bound, sample)];
 }
 
+/** Draws up to `count` corruptions, of each kind in turn, and measures the share that the checker catches. */
 function caughtCorruptions(
   parts: readonly Part[],
   { seed, count }: { readonly seed: number; readonly count: number },
@@ -293,6 +353,7 @@ function caughtCorruptions(
   };
   const possible = corruptionKinds.filter((kind) => pools[kind].length > 0);
   if (possible.length === 0) return [];
+
   const draw = (kind: CorruptionKind): { readonly part: Part; readonly damaged: readonly Operation[] } => {
     if (kind === "stale") {
       const { part, position, older } = random.pick(pools.stale);
@@ -305,12 +366,13 @@ function caughtCorruptions(
     const { part, pair } = random.pick(pools.swapped);
     const [first, second] = pair;
     const answer = (position: number): JsonValue => part.operations[position]?.output ?? null;
-    const half = withAnswer(part.operations, first, answer(second));
-    return { part, damaged: withAnswer(half, second, answer(first)) };
+    const halfSwapped = withAnswer(part.operations, first, answer(second));
+    return { part, damaged: withAnswer(halfSwapped, second, answer(first)) };
   };
-  const judge = new Judge(workForCorruptions);
-  const none = () => ({ judged: 0, caught: 0 });
-  const tally = { stale: none(), dropped: none(), swapped: none() };
+
+  const judge = new DamageJudge(workForCorruptions);
+  const zero = () => ({ judged: 0, caught: 0 });
+  const tally = { stale: zero(), dropped: zero(), swapped: zero() };
   for (let drawn = 0; drawn < count && !judge.exhausted; drawn++) {
     const kind = possible[drawn % possible.length] ?? "stale";
     const { part, damaged } = draw(kind);
@@ -319,6 +381,7 @@ function caughtCorruptions(
     tally[kind].judged += 1;
     if (caught) tally[kind].caught += 1;
   }
+
   const caught = corruptionKinds.reduce((sum, kind) => sum + tally[kind].caught, 0);
   const sample: Sample = { judged: judge.judged, of: count, undecided: judge.undecided, seed };
   return [

@@ -1,4 +1,9 @@
-// Finds out why a run did too little. A missed requirement is a symptom; the errors of the operations name its cause.
+// Finds the cause behind an unknown verdict.
+//
+// "Too few completed operations" is only a symptom, and advice for it, such as a longer run, would mislead if the real
+// problem is that every request times out. So this file looks in the history for what lies behind the symptoms: nodes
+// that *starved* (waited long for a processor), a node that did not come back, a broken client, a common error, or a
+// rate that the clients could not keep. The causes that it finds are added to the verdict, and listed first.
 import {
   brokenContractIn,
   filter,
@@ -15,7 +20,7 @@ import type { PackedRun } from "../common/packed-run.js";
 import type { UnknownReason } from "../common/verdict.js";
 import { runnerLag } from "./runner-lag.js";
 
-/** What a lack of answers can bring about. */
+/** The causes that may merely follow from a lack of answers. */
 const symptoms: ReadonlySet<Cause> = new Set([
   "not-settled",
   "no-write",
@@ -31,8 +36,8 @@ const symptoms: ReadonlySet<Cause> = new Set([
   "too-short",
 ]);
 
-/** What else follows if nodes hardly run. */
-const ofSlowNodes: ReadonlySet<Cause> = new Set([
+/** The further causes that may merely follow from starving nodes. */
+const symptomsOfSlowNodes: ReadonlySet<Cause> = new Set([
   "links-unused",
   "no-leader-known",
   "fault-not-ended",
@@ -42,7 +47,8 @@ const ofSlowNodes: ReadonlySet<Cause> = new Set([
   "faults-met-no-load",
 ]);
 
-const lacksOfAnswers: ReadonlySet<Cause> = new Set([
+/** The causes that explain a lack of answers. */
+const causesOfFewAnswers: ReadonlySet<Cause> = new Set([
   "node-not-back",
   "client-broke-contract",
   "runner-starved",
@@ -52,150 +58,187 @@ const lacksOfAnswers: ReadonlySet<Cause> = new Set([
   "operations-fail",
 ]);
 
-/** Leaves out the reasons that only follow from the first one. */
+/** Leaves out the reasons that only follow from the first one. The reasons must be sorted by `causesFirst`. */
 export function withoutSymptoms(reasons: readonly UnknownReason[]): readonly UnknownReason[] {
-  const [first] = reasons.map(causeOf);
-  if (first === undefined || !lacksOfAnswers.has(first)) return reasons;
-  const follows = (cause: Cause): boolean =>
-    symptoms.has(cause) ||
-    cause === "clients-busy" ||
-    (first === "node-not-back" && cause === "client-broke-contract") ||
-    ((first === "client-broke-contract" || first === "node-not-back") && cause.startsWith("operations-"));
-  return reasons.filter((reason) => !follows(causeOf(reason)));
+  const [root] = reasons.map(causeOf);
+  if (root === undefined || !causesOfFewAnswers.has(root)) return reasons;
+  return reasons.filter((reason) => !followsFrom(root, causeOf(reason)));
+}
+
+function followsFrom(root: Cause, cause: Cause): boolean {
+  if (symptoms.has(cause) || cause === "clients-busy") return true;
+
+  const isAboutErrors = cause === "operations-time-out" || cause === "operations-fail";
+  if (root === "node-not-back") return isAboutErrors || cause === "client-broke-contract";
+  return root === "client-broke-contract" && isAboutErrors;
 }
 
 /**
- * Names the nodes that starved while a bound ran out at `timeNs`, or null. Without a bound, the wait
- * for the final reads counts, or else the whole run.
+ * Describes the nodes that starved during the recovery bound that ran out at `timeNs`. Null if none did.
+ * In a run without such a bound, the time since the start of the final reads counts, or else the whole run.
  */
 export function starvedBefore(timeNs: number | null, run: PackedRun): string | null {
   const { recoveryBoundMs: boundMs, history } = run;
   if (boundMs !== undefined && timeNs !== null) return starvedNodes(run, timeNs - boundMs * 1e6, timeNs);
-  const waitNs = startOfPhase(history.others, "final-read") ?? Infinity;
-  const inWait = timeNs !== null && timeNs > waitNs ? starvedNodes(run, waitNs, timeNs) : null;
-  return inWait ?? starvedNodes(run, 0, history.endNs);
+
+  const finalReadsNs = startOfPhase(history.others, "final-read") ?? Infinity;
+  const duringFinalReads = timeNs !== null && timeNs > finalReadsNs ? starvedNodes(run, finalReadsNs, timeNs) : null;
+  return duringFinalReads ?? starvedNodes(run, 0, history.endNs);
 }
 
+/** Whether any operation succeeded. */
 export const hasAnswer = (history: History): boolean =>
   history.where((index) => history.outcome(index) === "ok").next().done !== true;
 
-/** Clients word their time-outs freely. The last two are part of the error codes of Minos. */
-const timeOut = /time[ds]?[ _-]?out|deadline|no answer|no reply/i;
+/** Clients word their time-outs freely. "no answer" and "no reply" are Minos' own words (history/broken-contract.ts). */
+const timeoutPattern = /time[ds]?[ _-]?out|deadline|no answer|no reply/i;
 
 /**
- * The reasons of a run with the causes behind them, the deepest first. Only that one gets advice,
- * because the others may vanish with it.
+ * Adds the causes behind the reasons of a run, and sorts them so that the deepest comes first. Only that one gets
+ * advice, because the others may vanish with it.
  */
 export function diagnosed(reasons: readonly UnknownReason[], run: PackedRun): readonly UnknownReason[] {
-  return causesFirst([...reasons, ...causesBehind(reasons, run)]).map((reason, at) => ({
+  return causesFirst([...reasons, ...causesBehind(reasons, run)]).map((reason, rank) => ({
     ...reason,
     cause: causeOf(reason),
-    ...(at === 0 ? { advice: adviceOf(reason) } : {}),
+    ...(rank === 0 ? { advice: adviceOf(reason) } : {}),
   }));
 }
 
-/** It adds none to a run that has no unknown reason. */
+type Code = UnknownReason["code"];
+
+/** A cause is only added to explain a symptom, so a diagnosis never makes a valid run unknown. */
 function causesBehind(reasons: readonly UnknownReason[], run: PackedRun): readonly UnknownReason[] {
-  const has = (some: (cause: Cause) => boolean): boolean => reasons.some((reason) => some(causeOf(reason)));
   const { history } = run;
-  const found: UnknownReason[] = [];
-  if (has((cause) => symptoms.has(cause) || ofSlowNodes.has(cause)) && !has((cause) => cause === "nodes-starved")) {
-    const quietNs = startOfPhase(history.others, "quiet") ?? 0;
-    const endNs = history.endNs;
-    const starved = starvedNodes(run, 0, endNs) ?? starvedNodes(run, quietNs, endNs);
-    if (starved !== null) found.push(unknownReason("nodes-starved", starved));
-  }
-  if (!has((cause) => symptoms.has(cause))) return found;
-  // A cause only explains. It must not turn a small run, which `minos ci` accepts, into a weak one.
-  const lack = reasons.some(({ code }) => code === "weak") ? "weak" : "vacuous";
-  const isStarved = [...reasons, ...found].some(({ code }) => code === "starved");
+  const causes = new Set(reasons.map(causeOf));
+  const hasAnyOf = (wanted: ReadonlySet<Cause>): boolean => [...causes].some((cause) => wanted.has(cause));
+
+  const mayHaveStarved = (hasAnyOf(symptoms) || hasAnyOf(symptomsOfSlowNodes)) && !causes.has("nodes-starved");
+  const starvation = mayHaveStarved ? diagnoseStarvation(run) : null;
+  if (!hasAnyOf(symptoms)) return starvation === null ? [] : [starvation];
+
+  // A cause takes the code of its symptoms. It must not turn a small run, which `minos ci` accepts, into a weak one.
+  const code = reasons.some((reason) => reason.code === "weak") ? "weak" : "vacuous";
+
+  const isStarved = starvation !== null || reasons.some((reason) => reason.code === "starved");
   const notBack = isStarved || brokenClient(history) !== null ? null : nodesNotBack(run);
   if (notBack !== null)
-    return [unknownReason("node-not-back", notBack, has((cause) => cause === "not-settled") ? "not-settled" : lack)];
+    return [unknownReason("node-not-back", notBack, causes.has("not-settled") ? "not-settled" : code)];
+
+  const isExplained = starvation !== null || hasAnyOf(causesOfFewAnswers);
+  return [
+    starvation,
+    diagnoseErrors(history, code),
+    causes.has("unknown-outcomes") && !isExplained ? diagnoseIndeterminate(history) : null,
+    diagnoseDroppedOperations(history, code),
+  ].filter((reason) => reason !== null);
+}
+
+/** Looks for nodes that starved through the whole run, or through its quiet phase. */
+function diagnoseStarvation(run: PackedRun): UnknownReason | null {
+  const { others, endNs } = run.history;
+  const quietSinceNs = startOfPhase(others, "quiet") ?? 0;
+  const description = starvedNodes(run, 0, endNs) ?? starvedNodes(run, quietSinceNs, endNs);
+  return description === null ? null : unknownReason("nodes-starved", description);
+}
+
+/** Names the commonest error, if most operations of the load did not succeed. */
+function diagnoseErrors(history: History, code: Code): UnknownReason | null {
   // A final read repeats until its node answers, so the tries at one stuck node can outnumber all other operations.
   const isOfLoad = (index: number): boolean => history.phase(index) !== "final-read";
   const isUnanswered = (index: number): boolean => isOfLoad(index) && history.outcome(index) !== "ok";
+  const total = history.count(isOfLoad);
   const unanswered = history.count(isUnanswered);
   const error = commonestError(history.where(isUnanswered));
-  if (error !== null && unanswered > history.count(isOfLoad) / 2) {
-    const message = `${unanswered} of ${history.count(isOfLoad)} operations of the load did not succeed; ${error.description}`;
-    const cause = timeOut.test(error.reason) ? "operations-time-out" : "operations-fail";
-    found.push(unknownReason(cause, message, hasAnswer(history) ? lack : "nothing-to-judge"));
-  }
-  // Whatever a client throws or leaves open after its call is indeterminate.
-  const open = has((cause) => cause === "unknown-outcomes")
-    ? commonestError(history.where((index) => history.outcome(index) === "info"))
-    : null;
-  const isExplained = found.some(({ code }) => code === "starved") || has((cause) => lacksOfAnswers.has(cause));
-  if (open !== null && brokenContractIn(open.reason) !== null && !isExplained) found.push(blamingClient(open, history));
-  const dropped = droppedIn(history);
-  if (dropped > history.length) {
-    const limit = runnerAsLimit(history);
-    const message = `${dropped} of ${dropped + history.length} operations were never sent, because all clients were busy`;
-    found.push(
-      limit === null ? unknownReason("clients-busy", message, lack) : unknownReason("runner-busy", limit, lack),
-    );
-  }
-  return found;
+  if (error === null || unanswered <= total / 2) return null;
+
+  const message = `${unanswered} of ${total} operations of the load did not succeed; ${error.description}`;
+  const cause = timeoutPattern.test(error.reason) ? "operations-time-out" : "operations-fail";
+  return unknownReason(cause, message, hasAnswer(history) ? code : "nothing-to-judge");
 }
 
+/** An operation is also indeterminate if its client throws or hangs. This blames the client if that is the commonest case. */
+function diagnoseIndeterminate(history: History): UnknownReason | null {
+  const error = commonestError(history.where((index) => history.outcome(index) === "info"));
+  return error !== null && brokenContractIn(error.reason) !== null ? blamingClient(error, history) : null;
+}
+
+/** Says who was too slow, if more operations were dropped than sent. */
+function diagnoseDroppedOperations(history: History, code: Code): UnknownReason | null {
+  const dropped = droppedIn(history);
+  if (dropped <= history.length) return null;
+
+  const runnerWasLimit = runnerAsLimit(history);
+  if (runnerWasLimit !== null) return unknownReason("runner-busy", runnerWasLimit, code);
+  const message = `${dropped} of ${dropped + history.length} operations were never sent, because all clients were busy`;
+  return unknownReason("clients-busy", message, code);
+}
+
+/** The number of operations that were due and never sent, because no client was free. */
 export function droppedIn({ others }: History): number {
   const [dropped] = runnerEvents(others, "dropped-arrivals");
   return dropped?.detail.count ?? 0;
 }
 
-/** From this share of the load, the runner had no time to spare. */
-const busyShare = 0.9;
+/** A runner that was busy for this share of the load had no time to spare. */
+const saturatedShare = 0.9;
 
 /** Says that Minos, and not the system, kept the load below its rate. Null if that is not so. */
 export function runnerAsLimit(history: History): string | null {
   const dropped = droppedIn(history);
   const { busy } = runnerLag(history.others);
-  if (busy === null || busy < busyShare || dropped === 0) return null;
+  if (busy === null || busy < saturatedShare || dropped === 0) return null;
   const sent = `it sent ${history.length} of ${dropped + history.length} operations`;
   return `Minos itself was the limit: it was busy for ${Math.round(100 * busy)} % of the load, and ${sent}`;
 }
 
 /**
- * Why the client is to blame for missing answers, or null. A client that has worked may throw or hang
- * because of the system, and such an operation has an honest outcome. Garbage has no such explanation.
+ * Says why the client is to blame for missing answers. Null if it is not.
+ *
+ * If nothing succeeded, any broken contract counts. But a client that has worked may throw or hang because of the
+ * system, and such an operation has an honest outcome. Then only answers that are no outcome at all count.
  */
 export function brokenClient(history: History): UnknownReason | null {
   const unanswered = history.where((index) => history.outcome(index) !== "ok");
-  const error = commonestError(
-    hasAnswer(history)
-      ? filter(unanswered, (one) => one.error !== null && brokenContractIn(one.error) === "answered")
-      : history,
-  );
+  const suspects = hasAnswer(history)
+    ? filter(unanswered, ({ error }) => error !== null && brokenContractIn(error) === "answered")
+    : history;
+  const error = commonestError(suspects);
   return error === null || brokenContractIn(error.reason) === null ? null : blamingClient(error, history);
 }
 
 const blamingClient = ({ reason, count }: CountedReason, history: History): UnknownReason =>
   unknownReason("client-broke-contract", `${reason} (${count} of ${history.length} operations)`);
 
-/** Names the nodes that starved for at least half of an interval, or null. A fault's own doing does not count. */
+/**
+ * Describes the nodes that waited for a processor for at least half of an interval. Null if none did.
+ * A wait during a fault of that node does not count, because the fault may have caused it.
+ */
 function starvedNodes(
   { history, faults }: Pick<PackedRun, "history" | "faults">,
   fromNs: TimeNs,
   toNs: TimeNs,
 ): string | null {
+  // By node: the sum of its waits, and the end of the last one.
   const waits = new Map<string, { readonly sumNs: number; readonly untilNs: TimeNs }>();
   for (const event of runnerEvents(history.others, "node-starved")) {
     const { node, waited_ms: waitedMs } = event.detail;
     const { sumNs, untilNs } = waits.get(node) ?? { sumNs: 0, untilNs: fromNs };
-    // The kernel counts a wait at its end, and a quota on each processor. No moment may count twice.
+    // The kernel reports a wait when it ends, and the waits on several processors overlap. No moment may count twice.
     const beganNs = Math.max(untilNs, event.time - waitedMs * 1e6);
     const endedNs = Math.min(toNs, event.time);
-    const isOfFault = faults.some(
+    const isDuringFault = faults.some(
       ({ targets, requested, confirmedOff }) =>
         targets.includes(node) && (requested ?? Infinity) < endedNs && (confirmedOff ?? Infinity) > beganNs,
     );
-    if (endedNs > beganNs && !isOfFault) waits.set(node, { sumNs: sumNs + endedNs - beganNs, untilNs: endedNs });
+    if (endedNs > beganNs && !isDuringFault) waits.set(node, { sumNs: sumNs + endedNs - beganNs, untilNs: endedNs });
   }
+
   const starved = [...waits].filter(([, { sumNs }]) => 2 * sumNs >= toNs - fromNs);
   if (starved.length === 0) return null;
-  const min = Math.min(...starved.map(([, { sumNs }]) => sumNs)) / (toNs - fromNs);
+
+  const minShare = Math.min(...starved.map(([, { sumNs }]) => sumNs)) / (toNs - fromNs);
   const names = starved.map(([node]) => node).toSorted();
   const seconds = ((toNs - fromNs) / 1e9).toFixed(1);
-  return `${names.join(", ")} starved, and waited for a processor for at least ${Math.floor(100 * min)} % of ${seconds} s`;
+  return `${names.join(", ")} starved, and waited for a processor for at least ${Math.floor(100 * minShare)} % of ${seconds} s`;
 }

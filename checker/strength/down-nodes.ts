@@ -1,5 +1,8 @@
-// A node that is down cannot answer. If a client gets an `ok` from it all the same, it talks to something else,
-// and the faults of the run have tested nothing.
+// Checks that the clients really talk to the nodes that get the faults.
+//
+// A client that dials the wrong address, or keeps its own store, sails through every fault and gets a valid history.
+// But a node that is down cannot answer. So an operation that is called and succeeds while its node is certainly down
+// proves that the client talks to something else, and makes the verdict unknown.
 import { plural } from "../../common/index.js";
 import {
   some,
@@ -11,98 +14,131 @@ import {
 } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import type { Observed } from "../common/judge-input.js";
-import { getOrCreate } from "../common/values.js";
+import { addTo, getOrCreate } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
 
 type Interval = readonly [fromNs: TimeNs, untilNs: TimeNs];
 
 const downStates: readonly NodeEvidence["state"][] = ["exited", "never-started", "paused"];
 
-/** What the confirmation of a fault saw decides, and not its kind. So each new fault that stops nodes counts too. */
+/** This goes by the state that a fault's confirmation saw, and not by its kind, so it covers any fault that stops nodes. */
 const showsDown = (evidence: FaultEvidence, node: string): boolean =>
   downStates.includes(evidence.nodes?.[node]?.state);
 
 /**
- * The times in which each node was certainly down or paused: from the confirmation of a fault until any fault of
- * that node was asked to end. A start is recorded only after it has happened, so it cannot end such a time. It voids it.
+ * The intervals in which each node was certainly down or paused: from the confirmation of a fault until any fault of
+ * that node was asked to end. If the node starts before that, the interval is dropped altogether, because a start is
+ * recorded only some time after it has happened.
  */
 export function downTimes(events: readonly HistoryEvent[]): ReadonlyMap<string, readonly Interval[]> {
-  const times = new Map<string, Interval[]>();
-  /** The faults that were requested for a node since it may last have come back. */
-  const requested = new Map<string, Set<number>>();
-  const since = new Map<string, TimeNs>();
+  const intervals = new Map<string, Interval[]>();
+  /** By node, the faults that were requested since it may last have come back. */
+  const requestedFaults = new Map<string, Set<number>>();
+  const downSinceNs = new Map<string, TimeNs>();
+  /** The nodes that have started since their last fault was requested, so that its confirmation may be out of date. */
   const restarted = new Set<string>();
+
   for (const event of events) {
     if (event.type === "node" && event.what === "started") {
       restarted.add(event.node);
-      since.delete(event.node);
-    } else if (event.type === "node" && event.what === "exited") restarted.delete(event.node);
+      downSinceNs.delete(event.node);
+    }
+    if (event.type === "node" && event.what === "exited") restarted.delete(event.node);
     if (event.type !== "fault") continue;
+
     const { stage, fault, evidence, time } = event;
     for (const node of event.targets) {
-      const faults = getOrCreate(requested, node, () => new Set<number>());
-      const fromNs = since.get(node);
+      const faults = getOrCreate(requestedFaults, node, () => new Set<number>());
+      const fromNs = downSinceNs.get(node);
       if (stage === "requested") {
         faults.add(fault);
         restarted.delete(node);
-      } else if (stage === "confirmed-on" && faults.has(fault) && !restarted.has(node) && showsDown(evidence, node))
-        since.set(node, fromNs ?? time);
-      else if (stage === "heal-requested") {
-        if (fromNs !== undefined) getOrCreate(times, node, (): Interval[] => []).push([fromNs, time]);
-        since.delete(node);
+      } else if (stage === "confirmed-on") {
+        const isCertainlyDown = faults.has(fault) && !restarted.has(node) && showsDown(evidence, node);
+        if (isCertainlyDown) downSinceNs.set(node, fromNs ?? time);
+      } else if (stage === "heal-requested") {
+        if (fromNs !== undefined) addTo(intervals, node, [fromNs, time]);
+        downSinceNs.delete(node);
         faults.clear();
       }
     }
   }
-  return times;
+  return intervals;
 }
 
-const common = (some: readonly Interval[], others: readonly Interval[]): readonly Interval[] =>
-  some.flatMap(([from, until]) =>
-    others.flatMap(([start, end]): Interval[] =>
-      start < until && from < end ? [[Math.max(from, start), Math.min(until, end)]] : [],
-    ),
-  );
+/** The times that lie in both lists of intervals. */
+function intersect(left: readonly Interval[], right: readonly Interval[]): readonly Interval[] {
+  const common: Interval[] = [];
+  for (const [leftFrom, leftUntil] of left) {
+    for (const [rightFrom, rightUntil] of right) {
+      if (rightFrom < leftUntil && leftFrom < rightUntil)
+        common.push([Math.max(leftFrom, rightFrom), Math.min(leftUntil, rightUntil)]);
+    }
+  }
+  return common;
+}
 
-type Declared = Pick<Observed, "signatures" | "routesTo">;
+type ClientDeclarations = Pick<Observed, "signatures" | "routesTo">;
 
-/**
- * The operations that were called while a node was down. `isOwn`: through that node.
- * If the clients route, all nodes of `routesTo` must have been down.
- */
-function* callsWhileDown(history: History, { signatures = {}, routesTo = [] }: Declared) {
-  const times = downTimes(history.others);
-  const ofServers = routesTo.map((node) => times.get(node) ?? []);
-  for (const [node, intervals] of [...times, [null, ofServers.length === 0 ? [] : ofServers.reduce(common)] as const])
-    for (const [fromNs, untilNs] of intervals)
-      for (let index = history.calledBy(fromNs), end = history.calledBy(untilNs); index < end; index++)
-        if (signatures[history.function(index)]?.buffered !== true) {
-          const isAnswered = history.outcome(index) === "ok" && history.completedNs(index) < untilNs;
-          yield { index, isAnswered, isOwn: history.node(index) === node };
-        }
+/** An operation that was called while some node was down. */
+interface CallWhileDown {
+  readonly index: number;
+  /** Whether the operation succeeded before that node could be back. */
+  readonly isAnswered: boolean;
+  /** Whether the operation went to that very node. */
+  readonly isToDownNode: boolean;
+}
+
+/** Skips the functions that a client may answer from its own buffer. */
+function* callsWhileDown(
+  history: History,
+  { signatures = {}, routesTo = [] }: ClientDeclarations,
+): Generator<CallWhileDown> {
+  const intervalsByNode = new Map<string | null, readonly Interval[]>(downTimes(history.others));
+  // A client that chooses its own node has the node null, which is down while all nodes that it may reach are.
+  const intervalsOfServers = routesTo.map((node) => intervalsByNode.get(node) ?? []);
+  if (intervalsOfServers.length > 0) intervalsByNode.set(null, intervalsOfServers.reduce(intersect));
+
+  for (const [node, intervals] of intervalsByNode) {
+    for (const [fromNs, untilNs] of intervals) {
+      const end = history.calledBy(untilNs);
+      for (let index = history.calledBy(fromNs); index < end; index++) {
+        if (signatures[history.function(index)]?.buffered === true) continue;
+        const isAnswered = history.outcome(index) === "ok" && history.completedNs(index) < untilNs;
+        yield { index, isAnswered, isToDownNode: history.node(index) === node };
+      }
+    }
+  }
 }
 
 /**
- * Whether the run could have noticed that its clients talk to something else. If they are given different `nodes`,
- * one of those must also have answered while another was down, since all clients may dial the same one.
+ * Whether the run could have noticed that its clients talk to something else. That needs a call to a node that was down.
+ * With several `nodes`, some operation must also have succeeded while a node was down, or all clients might dial the same.
  */
-export const showsWhomClientsReach = (history: History, declared: Declared, nodes: readonly string[]): boolean =>
-  some(callsWhileDown(history, declared), ({ isOwn }) => isOwn) &&
-  (nodes.length < 2 || some(callsWhileDown(history, declared), ({ isAnswered }) => isAnswered));
+export function showsWhomClientsReach(history: History, declared: ClientDeclarations, nodes: readonly string[]): boolean {
+  if (!some(callsWhileDown(history, declared), ({ isToDownNode }) => isToDownNode)) return false;
+  return nodes.length < 2 || some(callsWhileDown(history, declared), ({ isAnswered }) => isAnswered);
+}
 
-/** Why the clients cannot be talking to the nodes of this run, or null. It looks for an `ok` that came before its node did. */
-export function answersOfDownNodes(history: History, declared: Declared): UnknownReason | null {
+/** The reason for an unknown verdict if operations succeeded through nodes that were down. Null if none did. */
+export function answersOfDownNodes(history: History, declared: ClientDeclarations): UnknownReason | null {
   let count = 0;
-  let first = Infinity;
-  for (const { index, isAnswered, isOwn } of callsWhileDown(history, declared))
-    if (isAnswered && isOwn) [count, first] = [count + 1, Math.min(first, index)];
+  let firstIndex = Infinity;
+  for (const { index, isAnswered, isToDownNode } of callsWhileDown(history, declared)) {
+    if (!isAnswered || !isToDownNode) continue;
+    count += 1;
+    firstIndex = Math.min(firstIndex, index);
+  }
   if (count === 0) return null;
-  const node = history.node(first);
-  const atS = (history.callNs(first) / 1e9).toFixed(1);
-  const when = node === null ? "all servers were" : count === 1 ? "its node was" : "their node was";
-  const example = `the ${history.function(first)}${node === null ? "" : ` through ${node}`} at ${atS} s`;
+
+  const node = history.node(firstIndex);
+  const theirNodeWas = count === 1 ? "its node was" : "their node was";
+  const subject = node === null ? "all servers were" : theirNodeWas;
+  const through = node === null ? "" : ` through ${node}`;
+  const calledAtS = (history.callNs(firstIndex) / 1e9).toFixed(1);
+  const example = `the ${history.function(firstIndex)}${through} at ${calledAtS} s`;
   return unknownReason(
     "answered-while-down",
-    `${plural(count, "operation")} succeeded while ${when} down or paused, first ${example}, so the clients do not talk to the nodes that get the faults`,
+    `${plural(count, "operation")} succeeded while ${subject} down or paused, first ${example}, so the clients do not talk to the nodes that get the faults`,
   );
 }

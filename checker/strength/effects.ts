@@ -1,4 +1,7 @@
-// Each function of a workload must have had an effect. A system whose delete never deletes breaks no model.
+// Requires that each function of a workload had an effect at least once.
+//
+// A system whose delete always answers "not found", or whose cas always fails, may break no model, but that function was
+// not tested. A workload can say what counts as an effect of each function. By default, any success does.
 import { plural } from "../../common/index.js";
 import { some, type History, type Operation, type Sequence } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
@@ -6,27 +9,27 @@ import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
 import type { UnknownReason } from "../common/verdict.js";
 
-/** What shows that a function works. `all` are the operations of the run, and `index` is an operation's place in them. */
+/** What shows that a function works. The callbacks get an operation, and all operations of the run in order of `index`. */
 export interface Effect {
-  /** Completes "no delete-entry …", such as "deleted an entry". */
+  /** The effect in the past tense, such as "deleted an entry". It completes the message "no delete-entry …". */
   readonly did: string;
-  /** Whether this `ok` had the effect. */
+  /** Whether this successful operation had the effect. */
   readonly isIn: (operation: Operation, all: Sequence<Operation>) => boolean;
-  /** Whether a correct system could have given the effect to this call. Default: to each. */
+  /** Whether this call was a chance: a correct system could have given it the effect. Default: each call is one. */
   readonly wasDue?: (operation: Operation, all: Sequence<Operation>) => boolean;
-  /** This many such calls without an effect cannot be a coincidence. Default: 20, because fewer may all meet a fault. */
+  /** This many chances without an effect cannot be a coincidence. Default: 20, because fewer may all meet a fault. */
   readonly enoughCalls?: number;
 }
 
 /** The part of a function's signature that the verdict depends on. */
 export interface JudgedSignature {
-  /** Default: each `ok` is one. */
+  /** Default: each success counts as an effect. */
   readonly effect?: Effect;
-  /** A client may answer it from what it has received earlier, and so also while its node is down. */
+  /** A client may answer the function from what it has received earlier, and so also while its node is down. */
   readonly buffered?: boolean;
 }
 
-const enoughCalls = 20;
+const defaultEnoughCalls = 20;
 
 /** For a function whose `ok` says that it has done its work. */
 export const anyAnswer: Effect = { did: "succeeded", isIn: () => true };
@@ -34,32 +37,41 @@ export const anyAnswer: Effect = { did: "succeeded", isIn: () => true };
 type Input = Pick<PackedRun, "history" | "setup" | "signatures">;
 
 /**
- * Finds the functions that had no effect. One that had its chances makes the verdict unknown. One that was hardly called
- * only gets a warning, unless the workload has declared that it needs an answer from each.
+ * Finds the functions that had no effect. One that had enough chances makes the verdict unknown. One that was hardly
+ * called only gets a warning, unless the workload has declared it and it never succeeded.
  */
 export function functionsWithoutEffect({ history, setup, signatures = {} }: Input) {
-  const required = setup?.declared?.functions ?? [];
-  const names = new Set(required);
+  const declared = setup?.declared?.functions ?? [];
+  const names = new Set(declared);
   for (let index = 0; index < history.length; index++) names.add(history.function(index));
+
   const unknown: UnknownReason[] = [];
   const warnings: string[] = [];
   for (const name of names) {
-    const isOwn = (index: number): boolean => history.function(index) === name;
-    const answers = () => history.where((index) => isOwn(index) && history.outcome(index) === "ok");
-    const isAnswered = some(answers(), () => true);
-    const effect = (isAnswered ? signatures[name]?.effect : undefined) ?? anyAnswer;
-    if (some(answers(), (one) => effect.isIn(one, history))) continue;
-    const calls = history.count(isOwn);
-    const own = () => history.where(isOwn);
-    const lack = `no ${name} ${effect.did}${isAnswered ? ` in ${plural(calls, "call")}` : ""}${withCommonestError(own())}`;
-    if ((!isAnswered && required.includes(name)) || hadChances(own(), effect, history))
-      unknown.push(unknownReason(calls === 0 ? "too-short" : "function-fails", lack, "vacuous"));
-    else warnings.push(`${name} was not tested: ${lack}, but it had too few chances to tell whether it works`);
+    const isCall = (index: number): boolean => history.function(index) === name;
+    const successes = () => history.where((index) => isCall(index) && history.outcome(index) === "ok");
+    const hasSucceeded = some(successes(), () => true);
+    const effect = hasSucceeded ? (signatures[name]?.effect ?? anyAnswer) : anyAnswer;
+    if (some(successes(), (operation) => effect.isIn(operation, history))) continue;
+
+    const calls = history.count(isCall);
+    const inCalls = hasSucceeded ? ` in ${plural(calls, "call")}` : "";
+    const problem = `no ${name} ${effect.did}${inCalls}${withCommonestError(history.where(isCall))}`;
+    const lacksRequiredAnswer = !hasSucceeded && declared.includes(name);
+    if (lacksRequiredAnswer || hadEnoughChances(history.where(isCall), effect, history))
+      unknown.push(unknownReason(calls === 0 ? "too-short" : "function-fails", problem, "vacuous"));
+    else warnings.push(`${name} was not tested: ${problem}, but it had too few chances to tell whether it works`);
   }
   return { unknown, warnings };
 }
 
-function hadChances(calls: Iterable<Operation>, effect: Effect, history: History): boolean {
-  let left = effect.enoughCalls ?? enoughCalls;
-  return some(calls, (one) => effect.wasDue?.(one, history) !== false && --left === 0);
+function hadEnoughChances(calls: Iterable<Operation>, effect: Effect, history: History): boolean {
+  const enough = effect.enoughCalls ?? defaultEnoughCalls;
+  let chances = 0;
+  for (const call of calls) {
+    if (effect.wasDue?.(call, history) === false) continue;
+    chances += 1;
+    if (chances === enough) return true;
+  }
+  return false;
 }

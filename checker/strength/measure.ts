@@ -1,5 +1,6 @@
-// The measures of a run's test strength: how much the run could have shown. Code uses their ids and
-// never parses their descriptions.
+// The form in which a verdict stores test strength. A *measure* is one number about a run, a node or a fault, such as
+// the count of completed operations. If the plan has a requirement for it (requirements.ts), the measure also carries
+// that *bound*. Code uses the ids of measures, and never parses their descriptions.
 import {
   requirementOfMeasure,
   type RequirementName,
@@ -22,7 +23,7 @@ const measures = {
     "runner throttled by its processor quota",
     "as the kernel counts it for the control group",
   ],
-  // Only stored verdicts of earlier builds have it.
+  // No run measures this, but stored verdicts may have it.
   runner_lag_share: ["share", "p99 of the runner's lag by the median latency", "no longer measured"],
   corruptions_caught_share: [
     "share",
@@ -49,51 +50,59 @@ type Unit = (typeof measures)[keyof typeof measures][0] | RequirementUnit;
 
 export const measureIds = [...requirementOfMeasure.keys(), ...Object.keys(measures)] as readonly MeasureId[];
 
-const descriptionOf = (id: MeasureId) =>
-  (requirementOfMeasure.get(id)?.description ?? measures[id as keyof typeof measures]) as readonly [
-    Unit,
-    string,
-    string,
-  ];
+type DescriptionRow = readonly [unit: Unit, name: string, meaning: string];
+
+function descriptionOf(id: MeasureId): DescriptionRow {
+  return (requirementOfMeasure.get(id)?.description ?? measures[id as keyof typeof measures]) as DescriptionRow;
+}
+
+function unitOf(id: MeasureId): Unit {
+  const [unit] = descriptionOf(id);
+  return unit;
+}
 
 export type MeasureBound =
   | { readonly kind: "at-least" | "at-most"; readonly value: number }
-  /** The preset has a requirement for this measure, but it is waived for this run. */
+  /** The nemesis preset has a requirement for this measure, but it is waived for this run. */
   | { readonly kind: "not-asked"; readonly reason: string };
 
 export const corruptionKinds = ["stale", "dropped", "swapped"] as const;
 export type CorruptionKind = (typeof corruptionKinds)[number];
 
-/** Describes a seeded sample of damaged copies of the history. */
+/** Says which damaged copies of the history a measure of corruptions.ts rests on. */
 export interface Sample {
+  /** The copies that were judged. */
   readonly judged: number;
+  /** The copies that there were to judge. */
   readonly of: number;
+  /** The copies whose search ran out of budget. */
   readonly undecided: number;
-  /** In a long run, the sample and `of` cover only pieces: so many operations of all that could be damaged. */
+  /** In a long run, the sample covers only pieces of the history: `operations` out of the `of` that could be damaged. */
   readonly within?: { readonly operations: number; readonly of: number };
-  /** Absent if the sample is the earliest ones. */
+  /** The seed of a random sample. Absent if the earliest reads were taken. */
   readonly seed?: number;
   readonly kinds?: Readonly<Record<CorruptionKind, { readonly judged: number; readonly caught: number }>>;
 }
 
-interface Figure {
+interface MeasureValue {
   readonly id: MeasureId;
   readonly value: number;
   readonly unit: Unit;
 }
 
 /** A measure of the whole run. */
-export interface RunMeasure extends Figure {
+export interface RunMeasure extends MeasureValue {
   readonly subject: null;
   /** Null if no bound applies to the run. */
   readonly bound: MeasureBound | null;
   readonly sample?: Sample;
 }
 
-/** A measure of one node, or of one fault by its place in the schedule. */
-export interface PartMeasure extends Figure {
+/** A measure of one node, or of one fault by its index in the schedule. */
+export interface PartMeasure extends MeasureValue {
   readonly subject: { readonly node: string } | { readonly fault: number };
   readonly bound: null;
+  /** For the measure `unused_links`, their names. */
   readonly links?: readonly string[];
 }
 
@@ -105,11 +114,11 @@ export function measureRun(
   bound: MeasureBound | null = null,
   sample?: Sample,
 ): RunMeasure {
-  return { id, value, unit: descriptionOf(id)[0], subject: null, bound, ...(sample === undefined ? {} : { sample }) };
+  return { id, value, unit: unitOf(id), subject: null, bound, ...(sample === undefined ? {} : { sample }) };
 }
 
 export function measurePart(subject: PartMeasure["subject"], id: MeasureId, value: number): PartMeasure {
-  return { id, value, unit: descriptionOf(id)[0], subject, bound: null };
+  return { id, value, unit: unitOf(id), subject, bound: null };
 }
 
 /** The bound that a plan sets, or the reason why it sets none. */
@@ -123,6 +132,7 @@ export function boundOf(
   return reason === undefined ? null : { kind: "not-asked", reason };
 }
 
+/** Whether a measure meets its requirement. One without a requirement always does. */
 export function keepsBound({ value, bound }: Measure): boolean {
   if (bound?.kind === "at-least") return value >= bound.value;
   return bound?.kind !== "at-most" || value <= bound.value;
@@ -134,22 +144,29 @@ export interface MeasureDescription {
   readonly meaning: string;
 }
 
+const maxNamedLinks = 4;
+
 export function describeMeasure(measure: Measure): MeasureDescription {
   const [, name, meaning] = descriptionOf(measure.id);
-  const more = measure.subject === null ? describeSample(measure.sample) : (measure.links ?? []).slice(0, 4).join(", ");
-  return { name, meaning: more === "" ? meaning : `${meaning}: ${more}` };
+  const detail =
+    measure.subject === null ? describeSample(measure.sample) : (measure.links ?? []).slice(0, maxNamedLinks).join(", ");
+  return { name, meaning: detail === "" ? meaning : `${meaning}: ${detail}` };
 }
 
 function describeSample(sample: Sample | undefined): string {
   if (sample === undefined) return "";
   const { judged, of, undecided, seed, kinds, within } = sample;
-  const byKind =
-    kinds === undefined
-      ? ""
-      : `${corruptionKinds.map((kind) => `${kind} ${kinds[kind].caught} of ${kinds[kind].judged}`).join(", ")}; `;
-  const rest = undecided === 0 ? "" : `; ${undecided} more were too hard to decide`;
+
+  const clauses: string[] = [];
+  if (kinds !== undefined)
+    clauses.push(corruptionKinds.map((kind) => `${kind} ${kinds[kind].caught} of ${kinds[kind].judged}`).join(", "));
+
   const pieces = within === undefined ? "" : ` in pieces with ${within.operations} of ${within.of} operations`;
-  return `${byKind}${judged} of ${of} judged${pieces}, ${seed === undefined ? "from the start" : `drawn with seed ${seed}`}${rest}`;
+  const choice = seed === undefined ? "from the start" : `drawn with seed ${seed}`;
+  clauses.push(`${judged} of ${of} judged${pieces}, ${choice}`);
+
+  if (undecided !== 0) clauses.push(`${undecided} more were too hard to decide`);
+  return clauses.join("; ");
 }
 
 /** Reads the test strength from a verdict, `--json` output or a row of a campaign's summary. */

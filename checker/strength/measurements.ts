@@ -1,11 +1,11 @@
-// Measures test strength, and finds out why a run missed a requirement. Most of it is the activity around faults
-// and leader changes.
+// The functions that the rows of requirements.ts name. Each `measure` computes one number from a run, mostly about the
+// clients' activity around faults and leader changes. Each `why…` function finds the cause of a missed requirement.
 import { countWhile } from "../../common/index.js";
 import { type History, type TimeNs } from "../../history/index.js";
 import type { Cause } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
 import { leaderChanges, type LeaderChange } from "../common/events.js";
-import { disturbances, isProved, hitOnlyUnusedLinks, type FaultSpan } from "../common/faults.js";
+import { affectedNodes, disturbances, isProved, hitOnlyUnusedLinks, type FaultSpan } from "../common/faults.js";
 import type { WorkloadSetup } from "../common/judge-input.js";
 import { hasKey, keysRead, keysWritten, touchedKeys } from "../common/access.js";
 import { quantile } from "../common/quantile.js";
@@ -16,13 +16,15 @@ import { getOrCreate, arrayOrEmpty, roundedRatio } from "../common/values.js";
 export interface MeasuredRun {
   readonly history: History;
   readonly faults: readonly FaultSpan[];
-  /** The nodes that get clients. None if the clients route. */
+  /** The nodes that get clients. Empty if the clients choose their nodes. */
   readonly nodes: readonly string[];
   readonly setup?: WorkloadSetup | undefined;
 }
 
+/** The number of operations that were in flight at a time. */
 export const openAt = (history: History, timeNs: number): number => history.openBetween(timeNs, timeNs);
 
+/** The number of operations that succeeded through a node. */
 export const servedBy = (history: History, node: string): number =>
   history.count((index) => history.node(index) === node && history.outcome(index) === "ok");
 
@@ -31,149 +33,176 @@ export function infoShare({ history }: MeasuredRun): number {
   return roundedRatio(indeterminate, history.length);
 }
 
-/** By Little's law, the clients can complete no more than their number in each median latency. */
+/** Faults may overlap, so the time without any is estimated from this many evenly spaced moments. */
+const sampledMoments = 100;
+
+/** The successful operations, as a share of those that could have succeeded in the time between the faults. */
 export function completedShare({ history, faults }: MeasuredRun): number {
   const succeeded = history.where((index) => history.outcome(index) === "ok");
-  const latencies = Float64Array.from(succeeded, ({ callNs, returnNs }) => (returnNs ?? callNs) - callNs);
-  if (latencies.length === 0) return 0;
+  const latenciesNs = Float64Array.from(succeeded, ({ callNs, returnNs }) => (returnNs ?? callNs) - callNs);
+  if (latenciesNs.length === 0) return 0;
+
   const fromNs = history.callNs(0);
-  const untilNs = history.endNs;
-  const threads = history.others.find((event) => event.type === "header")?.concurrency ?? Infinity;
-  const offeredPerNs = (history.length + droppedIn(history)) / (untilNs - fromNs);
-  const perNs = Math.min(offeredPerNs, threads / (quantile(latencies, 0.5) ?? 0));
-  // A system need not serve during a fault. Faults may overlap, so a hundred moments stand for the run.
-  const stepNs = (untilNs - fromNs) / 100;
-  const healthy = Array.from({ length: 100 }, (_, at) => fromNs + at * stepNs).filter((timeNs) =>
+  const durationNs = history.endNs - fromNs;
+  const clients = history.others.find((event) => event.type === "header")?.concurrency ?? Infinity;
+  const offeredPerNs = (history.length + droppedIn(history)) / durationNs;
+  // By Little's law, each client completes at most one operation per median latency.
+  const possiblePerNs = Math.min(offeredPerNs, clients / (quantile(latenciesNs, 0.5) ?? 0));
+
+  // A system need not serve during a fault.
+  const stepNs = durationNs / sampledMoments;
+  const moments = Array.from({ length: sampledMoments }, (_, step) => fromNs + step * stepNs);
+  const healthyMoments = moments.filter((timeNs) =>
     faults.every((fault) => timeNs < startOf(fault) || timeNs > (fault.confirmedOff ?? 0)),
   );
-  return Math.min(1, latencies.length / (perNs * healthy.length * stepNs));
+  return Math.min(1, latenciesNs.length / (possiblePerNs * healthyMoments.length * stepNs));
 }
 
+/** The share of all operations that went to the least used node. */
 export function minNodeShare({ history, nodes }: MeasuredRun): number {
   if (history.length === 0 || nodes.length === 0) return 0;
   return Math.min(...nodes.map((node) => history.count((index) => history.node(index) === node))) / history.length;
 }
 
-/** Only the first fault of a disturbance counts, because a correct system may refuse all clients after it. */
-export function fewestInFlight({ history, faults }: MeasuredRun): number {
-  const counts = disturbances(faults).flatMap((together) => {
-    const starts = together.filter(({ confirmedOn }) => confirmedOn !== null).map(startOf);
-    return starts.length === 0 ? [] : openAt(history, Math.min(...starts));
-  });
-  return minOfBest(counts);
+/** The confirmed faults of each disturbance that has any. */
+function confirmedDisturbances(faults: readonly FaultSpan[]): readonly (readonly FaultSpan[])[] {
+  return disturbances(faults)
+    .map((disturbance) => disturbance.filter(({ confirmedOn }) => confirmedOn !== null))
+    .filter((confirmed) => confirmed.length > 0);
 }
 
+/**
+ * The fewest operations in flight when a disturbance began. Its later faults do not count, because a correct system may
+ * refuse all clients after the first.
+ */
+export function fewestInFlight({ history, faults }: MeasuredRun): number {
+  const startsNs = confirmedDisturbances(faults).map((disturbance) => Math.min(...disturbance.map(startOf)));
+  return minOfBest(startsNs.map((startNs) => openAt(history, startNs)));
+}
+
+/** The number of leader changes that put operations at risk. */
 export function leaderChangesUnderLoad({ history, faults }: MeasuredRun): number {
   const changes = leaderChanges(history.others);
   // A system may refuse all clients during an election. The operations at risk are then those
   // that were in flight when the fault hit the old leader.
-  const forced = faults
+  const forcedUnderLoad = faults
     .filter((fault) => openAt(history, startOf(fault)) > 0)
     .map((fault) => changes.find((change) => deposes(fault, change)));
-  return changes.filter((change) => openAt(history, change.time) > 0 || forced.includes(change)).length;
+  return changes.filter((change) => openAt(history, change.time) > 0 || forcedUnderLoad.includes(change)).length;
 }
 
+/** The number of faults during which one of their targets lost the lead. */
 export function leadersDeposed({ history, faults }: MeasuredRun): number {
   const changes = leaderChanges(history.others);
   return faults.filter((fault) => changes.some((change) => deposes(fault, change))).length;
 }
 
+/** The operations that went to an old leader in the second after a leader change, when it might give stale answers. */
 export function sentToDeposed({ history }: MeasuredRun): number {
   const sent = new Set<number>();
   for (const { from, time } of leaderChanges(history.others))
-    for (let index = history.calledBy(time), end = history.calledBy(time + aSecondNs); index < end; index++)
+    for (let index = history.calledBy(time), end = history.calledBy(time + oneSecondNs); index < end; index++)
       if (history.node(index) === from) sent.add(index);
   return sent.size;
 }
 
+/** The share of cut link directions that were seen to block traffic. 1 if no fault cut a link. */
 export function provedCutShare({ faults }: MeasuredRun): number {
-  const proved = (cuts: FaultSpan["cuts"]): number => cuts.filter((cut) => isProved(cut)).length / cuts.length;
-  const cutting = faults.map((fault) => fault.cuts).filter((cuts) => cuts.length > 0);
-  return cutting.length === 0 ? 1 : proved(best(cutting, proved).flat());
+  const provedShareOf = (cuts: FaultSpan["cuts"]): number => cuts.filter((cut) => isProved(cut)).length / cuts.length;
+  const cutsByFault = faults.map((fault) => fault.cuts).filter((cuts) => cuts.length > 0);
+  return cutsByFault.length === 0 ? 1 : provedShareOf(bestOf(cutsByFault, provedShareOf).flat());
 }
 
 /**
- * A minimum for single faults looks at the best ten. A long run always has some fault that met no load,
- * and it shows no less than a short run with these ten.
+ * A requirement that each fault must meet looks only at the best ten faults. A long run always has some fault that met
+ * no load, and it still shows no less than a short run with just those ten.
  */
-const enoughFaults = 10;
+const bestFaultCount = 10;
 
-const best = <Item>(items: readonly Item[], worth: (item: Item) => number): readonly Item[] =>
-  items.toSorted((left, right) => worth(right) - worth(left)).slice(0, enoughFaults);
+const bestOf = <Item>(items: readonly Item[], scoreOf: (item: Item) => number): readonly Item[] =>
+  items.toSorted((left, right) => scoreOf(right) - scoreOf(left)).slice(0, bestFaultCount);
 
-const minOfBest = (counts: readonly number[]): number => best(counts, Number).at(-1) ?? 0;
+const minOfBest = (counts: readonly number[]): number => bestOf(counts, Number).at(-1) ?? 0;
 
-const aSecondNs = 1_000_000_000;
+const oneSecondNs = 1_000_000_000;
 
 const startOf = ({ requested, confirmedOn }: FaultSpan): number => requested ?? confirmedOn ?? Number.POSITIVE_INFINITY;
 
 /** Whether a target of the fault lost the lead while the fault lasted. */
 function deposes(fault: FaultSpan, { time, from, to }: LeaderChange): boolean {
-  const nodes = fault.targets.flatMap((target) => target.split(">"));
-  // The nodes' status is asked a few times a second.
-  const untilNs = (fault.confirmedOff ?? Number.POSITIVE_INFINITY) + aSecondNs;
-  return from !== to && nodes.includes(from) && time >= startOf(fault) && time <= untilNs;
+  // The nodes' status is polled only a few times a second, so a change may be seen a little late.
+  const untilNs = (fault.confirmedOff ?? Number.POSITIVE_INFINITY) + oneSecondNs;
+  return from !== to && affectedNodes(fault).includes(from) && time >= startOf(fault) && time <= untilNs;
 }
 
-/** From a disturbance's first confirmation to its last heal. */
+/** The fewest operations that were called during a disturbance, from its first confirmation to its last heal. */
 export function fewestCalled({ faults, history }: MeasuredRun): number {
-  const counts = disturbances(faults).flatMap((together) => {
-    const confirmed = together.filter(({ confirmedOn }) => confirmedOn !== null);
-    if (confirmed.length === 0) return [];
-    const from = Math.min(...confirmed.flatMap(({ confirmedOn }) => confirmedOn ?? []));
-    const to = Math.max(...confirmed.map((one) => one.healRequested ?? one.confirmedOff ?? Infinity));
-    return [Math.max(0, history.calledBy(to) - history.calledBy(from - 1))];
+  const counts = confirmedDisturbances(faults).map((disturbance) => {
+    const fromNs = Math.min(...disturbance.map(({ confirmedOn }) => confirmedOn ?? Infinity));
+    const untilNs = Math.max(...disturbance.map((fault) => fault.healRequested ?? fault.confirmedOff ?? Infinity));
+    return Math.max(0, history.calledBy(untilNs) - history.calledBy(fromNs - 1));
   });
   return minOfBest(counts);
 }
 
+/** The fewest successful reads between the end of a fault and the start of the next one. */
 export function fewestReadsAfter({ faults, history, setup }: MeasuredRun): number {
-  const starts = faults.map(startOf);
-  const counts = faults.flatMap(({ confirmedOn, confirmedOff }) => {
-    if (confirmedOn === null || confirmedOff === null) return [];
-    const untilNs = Math.min(history.endNs, ...starts.filter((startNs) => startNs >= confirmedOff));
+  const startsNs = faults.map(startOf);
+  const counts: number[] = [];
+  for (const { confirmedOn, confirmedOff } of faults) {
+    if (confirmedOn === null || confirmedOff === null) continue;
+
+    const untilNs = Math.min(history.endNs, ...startsNs.filter((startNs) => startNs >= confirmedOff));
+    const end = history.calledBy(untilNs);
     let reads = 0;
-    for (let index = history.calledBy(confirmedOff - 1), end = history.calledBy(untilNs); index < end; index++) {
+    for (let index = history.calledBy(confirmedOff - 1); index < end; index++) {
       const operation = history.outcome(index) === "ok" ? history.at(index) : undefined;
       if (operation !== undefined && keysWritten(operation, setup?.declared?.reads).length === 0) reads += 1;
     }
-    return reads;
-  });
+    counts.push(reads);
+  }
   return counts.length === 0 ? 0 : Math.min(...counts);
 }
 
 /** An operation that found no connection takes no time, and competes with nothing. */
 const wasSent = (history: History, index: number): boolean => history.attempts(index) !== 0;
 
-/** On contended keys: the mean number of operations that overlap one, including itself. */
+/** The mean number of operations on its key that an operation overlaps, including itself. Keys without any overlap do not count. */
 export function meanConcurrency({ history }: MeasuredRun): number {
   const byKey = new Map<number, { overlaps: number; answered: number }>();
-  const none = () => ({ overlaps: 0, answered: 0 });
+  const zero = () => ({ overlaps: 0, answered: 0 });
   sweepOverlaps(history, {
     counts: (index) => wasSent(history, index),
     completed(index, key, overlapping) {
       if (history.outcome(index) === "info") return;
-      const sums = getOrCreate(byKey, key, none);
+      const sums = getOrCreate(byKey, key, zero);
       sums.overlaps += overlapping;
       sums.answered += 1;
     },
   });
+
   const contended = [...byKey.values()].filter(({ overlaps, answered }) => overlaps > answered);
-  const sum = (name: "overlaps" | "answered"): number => contended.reduce((total, one) => total + one[name], 0);
+  const sum = (name: "overlaps" | "answered"): number => contended.reduce((total, sums) => total + sums[name], 0);
   return contended.length === 0 ? 0 : sum("overlaps") / sum("answered");
 }
 
-/** The writer may have aborted: that is how a correct database resolves a conflict. */
+/**
+ * Counts the committed transactions of several steps that read a key while another one tried to write it.
+ * The writer may have aborted, because that is how a correct database resolves a conflict.
+ */
 export function contendedTransactions(history: History): number {
   const contended = new Set<number>();
   for (const { key, operations } of touchedKeys(history)) {
-    const own = [...operations].filter(({ index }) => wasSent(history, index));
-    const writers = new Set(own.flatMap((one) => (hasKey(keysWritten(one), key) ? one.index : [])));
-    const open = new OpenOperations(history, [...writers]);
-    for (const one of own) {
-      if (one.outcome !== "ok" || arrayOrEmpty(one.input).length < 2 || !hasKey(keysRead(one), key)) continue;
-      if (open.countBetween(one.callNs, one.returnNs ?? one.callNs) > (writers.has(one.index) ? 1 : 0))
-        contended.add(one.index);
+    const sent = [...operations].filter(({ index }) => wasSent(history, index));
+    const writers = sent.filter((transaction) => hasKey(keysWritten(transaction), key));
+    const writerIndices = new Set(writers.map(({ index }) => index));
+    const openWriters = new OpenOperations(history, [...writerIndices]);
+
+    for (const transaction of sent) {
+      const { index, outcome, input, callNs, returnNs } = transaction;
+      if (outcome !== "ok" || arrayOrEmpty(input).length < 2 || !hasKey(keysRead(transaction), key)) continue;
+      const itself = writerIndices.has(index) ? 1 : 0;
+      if (openWriters.countBetween(callNs, returnNs ?? callNs) > itself) contended.add(index);
     }
   }
   return contended.size;
@@ -189,48 +218,50 @@ export const whyIndeterminate = ({ history }: MeasuredRun): Diagnosis => [
 
 export function whyNodeIsIdle({ history, nodes }: MeasuredRun): Diagnosis {
   const counts = new Map(nodes.map((node) => [node, servedBy(history, node)]));
-  const served = (node: string): number => counts.get(node) ?? 0;
-  const [idlest = "", ...others] = nodes.toSorted((one, other) => served(one) - served(other));
+  const servedCount = (node: string): number => counts.get(node) ?? 0;
+  const [idlest = "", ...others] = nodes.toSorted((left, right) => servedCount(left) - servedCount(right));
   // If all nodes did equally little, none of them is the cause.
-  if (2 * served(idlest) >= served(others.at(-1) ?? idlest)) return ["too-short"];
-  const isOwn = (index: number): boolean => history.node(index) === idlest;
-  const errors = withCommonestError(history.where(isOwn));
-  return ["node-serves-little", `: ${idlest} got ${history.count(isOwn)} operations${errors}`];
+  if (2 * servedCount(idlest) >= servedCount(others.at(-1) ?? idlest)) return ["too-short"];
+  const isToIdlest = (index: number): boolean => history.node(index) === idlest;
+  const errors = withCommonestError(history.where(isToIdlest));
+  return ["node-serves-little", `: ${idlest} got ${history.count(isToIdlest)} operations${errors}`];
 }
 
 export function whyLeaderStayed({ faults }: MeasuredRun): Diagnosis {
-  const isCutInVain = faults.some(hitOnlyUnusedLinks) && !faults.some(({ cuts }) => cuts.length > 0);
-  return isCutInVain ? ["links-unused", "; no fault affected a link that the system uses"] : ["leader-kept"];
+  const cutOnlyUnusedLinks = faults.some(hitOnlyUnusedLinks) && !faults.some(({ cuts }) => cuts.length > 0);
+  return cutOnlyUnusedLinks ? ["links-unused", "; no fault affected a link that the system uses"] : ["leader-kept"];
 }
 
 export function whyFewSentToDeposed(run: MeasuredRun): Diagnosis {
-  const why = whyLeaderStayed(run);
-  // Leaders changed, but the load was too thin to meet them.
-  return why[0] === "leader-kept" && leaderChanges(run.history.others).length > 0 ? ["faults-met-no-load"] : why;
+  const diagnosis = whyLeaderStayed(run);
+  const [cause] = diagnosis;
+  // If leaders did change, the load was too thin to meet the old ones.
+  return cause === "leader-kept" && leaderChanges(run.history.others).length > 0 ? ["faults-met-no-load"] : diagnosis;
 }
 
 /**
- * Counts how many of some operations overlap an interval.
- * An unknown operation is open until its client gives up. Without a completion it stays open.
+ * Counts how many of a fixed set of operations overlap an interval, by two binary searches: those that were called by
+ * its end, minus those that ended before its start. An indeterminate operation is open until its client gives up.
  */
 export class OpenOperations {
-  readonly #calls: Float64Array;
-  readonly #ends: Float64Array;
+  readonly #callsNs: Float64Array;
+  readonly #endsNs: Float64Array;
 
   /** `indices` are in order of call. */
   constructor(history: History, indices: ArrayLike<number>) {
-    this.#calls = new Float64Array(indices.length);
-    this.#ends = new Float64Array(indices.length);
-    for (let place = 0; place < indices.length; place++) {
-      const index = indices[place] ?? 0;
-      this.#calls[place] = history.callNs(index);
-      this.#ends[place] = history.completedNs(index);
+    this.#callsNs = new Float64Array(indices.length);
+    this.#endsNs = new Float64Array(indices.length);
+    for (let position = 0; position < indices.length; position++) {
+      const index = indices[position] ?? 0;
+      this.#callsNs[position] = history.callNs(index);
+      this.#endsNs[position] = history.completedNs(index);
     }
-    this.#ends.sort();
+    this.#endsNs.sort();
   }
 
-  countBetween(from: TimeNs, until: TimeNs): number {
-    const called = countWhile(this.#calls.length, (place) => (this.#calls[place] ?? Infinity) <= until);
-    return called - countWhile(this.#ends.length, (place) => (this.#ends[place] ?? Infinity) < from);
+  countBetween(fromNs: TimeNs, untilNs: TimeNs): number {
+    const called = countWhile(this.#callsNs.length, (position) => (this.#callsNs[position] ?? Infinity) <= untilNs);
+    const ended = countWhile(this.#endsNs.length, (position) => (this.#endsNs[position] ?? Infinity) < fromNs);
+    return called - ended;
   }
 }

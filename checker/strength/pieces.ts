@@ -1,5 +1,8 @@
-// Cuts a long register history into pieces that can be judged alone. Judging a damaged copy then
-// costs the same in a run of any length, so a long run gets as large a sample as a short one.
+// Cuts a long, valid register history into pieces that can be judged alone, for corruptions.ts. Judging a damaged copy
+// then costs the same in a run of any length, so a long run gets as large a sample as a short one.
+//
+// The cuts follow the known linearization. Each piece is a stretch of it, and begins with the value that the register
+// had at that point, so the piece is linearizable by itself.
 import type { JsonValue, Operation, Sequence } from "../../history/index.js";
 import { isRefusedCas, valueWritten } from "../common/access.js";
 import { byCall, selected } from "../common/keys.js";
@@ -10,11 +13,11 @@ export interface Piece<List extends Sequence<Operation> = readonly Operation[]> 
   readonly operations: List;
   /** The register's value before the piece. */
   readonly initial: JsonValue;
-  /** Operation.index. */
+  /** The `index` of each operation that took effect, in the order in which they did. */
   readonly linearization: readonly number[];
 }
 
-/** A piece that costs nothing until it is made. */
+/** A piece whose operations are not unpacked until `make` is called. */
 export interface PlannedPiece {
   /** About when its first and its last operation were called. */
   readonly fromNs: number;
@@ -23,11 +26,14 @@ export interface PlannedPiece {
   make(): Piece;
 }
 
-/** A history up to this size stays whole. */
-const wholeUpTo = 1_000;
+/** A history with up to this many operations stays whole. */
+const maxUncutSize = 1_000;
 const pieceSize = 500;
-/** A piece keeps so many of the latest unknown writes that took no effect. They could explain a damage. */
-const idleWrites = 50;
+/**
+ * An indeterminate write that the linearization does not use could still explain a damaged answer. So each piece also
+ * gets this many of the latest such writes.
+ */
+const maxUnusedWrites = 50;
 
 export const inOnePiece = (whole: Piece<Sequence<Operation>>): PlannedPiece => ({
   fromNs: whole.operations.at(0)?.callNs ?? 0,
@@ -36,41 +42,50 @@ export const inOnePiece = (whole: Piece<Sequence<Operation>>): PlannedPiece => (
   make: () => ({ ...whole, operations: [...whole.operations] }),
 });
 
-/** Cuts along the linearization, so each piece has one too. */
 export function piecesOf(whole: Piece<Sequence<Operation>>): readonly PlannedPiece[] {
   const { operations, linearization } = whole;
-  if (operations.length <= wholeUpTo) return [inOnePiece(whole)];
+  if (operations.length <= maxUncutSize) return [inOnePiece(whole)];
+
   const byIndex = finderIn(operations);
-  const placedAt = (place: number): Operation | undefined => byIndex.get(linearization[place] ?? -1);
-  let idle: readonly Operation[] | null = null;
-  const valueBefore = (from: number): JsonValue => {
-    for (let place = from - 1; place >= 0; place--) {
-      const one = placedAt(place);
-      if (one !== undefined && one.function !== "get" && !(one.outcome === "ok" && isRefusedCas(one)))
-        return valueWritten(one) ?? null;
+  const linearizedAt = (position: number): Operation | undefined => byIndex.get(linearization[position] ?? -1);
+  const valueBefore = (start: number): JsonValue => {
+    for (let position = start - 1; position >= 0; position--) {
+      const operation = linearizedAt(position);
+      if (operation !== undefined && changesRegister(operation)) return valueWritten(operation) ?? null;
     }
     return whole.initial;
   };
-  const make = (from: number): Piece => {
-    const order = linearization.slice(from, from + pieceSize);
-    const own = order.flatMap((index) => byIndex.get(index) ?? []);
-    const endNs = Math.max(...own.map(({ callNs, returnNs }) => returnNs ?? callNs));
-    const earlier = (idle ??= idleWritesOf(whole)).filter(({ callNs }) => callNs <= endNs);
-    const all = [...earlier.slice(-idleWrites), ...own].sort(byCall);
-    return { operations: all, initial: valueBefore(from), linearization: order };
+
+  let unusedWrites: readonly Operation[] | null = null;
+  const makePiece = (start: number): Piece => {
+    const order = linearization.slice(start, start + pieceSize);
+    const linearized = order.map((index) => byIndex.get(index)).filter((operation) => operation !== undefined);
+    const endNs = Math.max(...linearized.map(({ callNs, returnNs }) => returnNs ?? callNs));
+
+    unusedWrites ??= unusedWritesOf(whole);
+    const latestUnused = unusedWrites.filter(({ callNs }) => callNs <= endNs).slice(-maxUnusedWrites);
+    return { operations: [...latestUnused, ...linearized].sort(byCall), initial: valueBefore(start), linearization: order };
   };
-  return Array.from({ length: Math.ceil(linearization.length / pieceSize) }, (_, number) => {
-    const from = number * pieceSize;
-    const size = Math.min(pieceSize, linearization.length - from);
-    const [fromNs = 0, untilNs = 0] = [from, from + size - 1].map((place) => placedAt(place)?.callNs);
-    return { fromNs, untilNs, size, make: () => make(from) };
-  });
+
+  const pieces: PlannedPiece[] = [];
+  for (let start = 0; start < linearization.length; start += pieceSize) {
+    const size = Math.min(pieceSize, linearization.length - start);
+    const fromNs = linearizedAt(start)?.callNs ?? 0;
+    const untilNs = linearizedAt(start + size - 1)?.callNs ?? 0;
+    pieces.push({ fromNs, untilNs, size, make: () => makePiece(start) });
+  }
+  return pieces;
 }
 
-function idleWritesOf({ operations, linearization }: Piece<Sequence<Operation>>): readonly Operation[] {
+const changesRegister = (operation: Operation): boolean =>
+  operation.function !== "get" && !(operation.outcome === "ok" && isRefusedCas(operation));
+
+/** The indeterminate writes that are not in the linearization. */
+function unusedWritesOf({ operations, linearization }: Piece<Sequence<Operation>>): readonly Operation[] {
   if (linearization.length === operations.length) return [];
+
   const writes = selected(operations, (name, outcome) => outcome === "info" && name !== "get");
-  const idle = new Map([...writes].map((one) => [one.index, one]));
-  for (const index of linearization) idle.delete(index);
-  return [...idle.values()];
+  const unused = new Map([...writes].map((write) => [write.index, write]));
+  for (const index of linearization) unused.delete(index);
+  return [...unused.values()];
 }

@@ -1,5 +1,9 @@
-// The test-strength requirements (`requirements` in a plan) that a valid run must meet. One row declares each.
-// Plans, their schemas, verdicts, the report and docs/test-strength.md follow from these rows.
+// The table of test-strength requirements. A run that finds no violation is valid only if it could have found one, so
+// it must keep some minimums and limits, such as a number of completed operations. Otherwise it is unknown.
+//
+// One row declares each requirement: how it is measured, its default for a planned test, and the cause that a miss
+// suggests. A plan lists the values under `requirements`. Plans, their schemas, verdicts, the report and
+// docs/test-strength.md all follow from these rows.
 import type { Cause } from "../common/causes.js";
 import * as measure from "./measurements.js";
 import { runnerLag } from "./runner-lag.js";
@@ -17,21 +21,30 @@ export interface PlannedTest {
   /** A scripted load states its own minimums. */
   readonly scripted?: { readonly completedOperations: number; readonly operationsPerNode: number } | undefined;
   readonly hasTransactions: boolean;
+  /** Whether the workload needs reads to reveal a lost write. */
   readonly needsReads: boolean;
   /** The kind of each planned fault. */
   readonly faults: readonly string[];
   /** The number of faults that force an election. */
   readonly deposingFaults: number;
-  /** Under paced faults, a system is down for much of the time, and the time limit drops most of a long list. */
+  /**
+   * Whether each fault begins as soon as the system serves again. The system is then down for much of the time, and the
+   * time limit ends the run before most of the planned faults.
+   */
   readonly isPaced: boolean;
-  /** Overlapping faults are skipped while others hold their targets. */
+  /** Whether faults may overlap. A fault is then skipped while another one holds its targets. */
   readonly faultsOverlap: boolean;
+  /** Whether the rows with `isOfPresets` apply. */
   readonly hasPresetRequirements: boolean;
+  /** Whether the run is simulated in virtual time. */
   readonly isVirtual: boolean;
   readonly electsLeaders: boolean;
   readonly electionTimeoutMs: number;
+  /** Whether elections are so slow that only a few fit into the run. */
   readonly fitsFewElections: boolean;
+  /** Whether every node gets clients. */
   readonly allNodesServe: boolean;
+  /** Whether the clients choose their nodes by themselves. */
   readonly clientsRoute: boolean;
   /** Whether the system promises to answer. If not, only the runner's lag tells a slow system from a stalled run. */
   readonly mustRecover: boolean;
@@ -39,24 +52,28 @@ export interface PlannedTest {
 
 /** A minimum, or a limit if its key begins with `max_`. In a verdict, its id is the key without that prefix. */
 export interface Requirement {
-  /** The unit, name and meaning of its measure. */
+  /** The unit, name and meaning of the requirement's measure. */
   readonly description: readonly [unit: string, name: string, meaning: string];
-  /** Null: `corruptions.ts` measures it while it judges altered copies of the history. */
+  /** Computes the measure. Null for those that corruptions.ts computes from damaged copies of the history. */
   readonly measure: ((run: measure.MeasuredRun) => number) | null;
-  /** Undefined: the test has no such requirement. */
+  /** The value for a plan that sets none. A function returns undefined if the requirement does not apply to the test. */
   readonly default: number | ((test: PlannedTest) => number | undefined);
-  /** Why a run misses it, unless `causesBehind` finds a deeper cause. A function may add its evidence. */
+  /** Why a run misses the requirement, unless diagnosis.ts finds a deeper cause. A function may add evidence. */
   readonly cause: Cause | ((run: measure.MeasuredRun) => measure.Diagnosis);
-  /** It applies only to long runs of a preset on real nodes. A preset or a workload may waive it in `requirementsBeyond`. */
+  /**
+   * The requirement applies only to long runs of a nemesis preset on real nodes.
+   * A preset or a workload may waive it in its `requirementsBeyond`.
+   */
   readonly isOfPresets?: true;
-  /** For a requirement of presets: why this test cannot meet it, or false. */
+  /** For a requirement of presets: why this test cannot meet it, or false if it can. */
   readonly waiver?: (test: PlannedTest) => string | false;
-  /** It cannot be measured if the clients choose their nodes. */
+  /** The requirement cannot be measured if the clients choose their nodes. */
   readonly isPerNode?: true;
 }
 
 export const maxRunnerLagMs = 2000;
 
+/** The completed operations that a run with paced faults needs: 5 % of those offered, and at most 20 for each fault. */
 const pacedOperations = ({ operations, faults }: PlannedTest): number =>
   Math.max(1, Math.min(Math.floor(operations / 20), 20 * faults.length));
 
@@ -64,23 +81,26 @@ export const nodeIsUnknown = "the clients choose their nodes by themselves";
 const withoutNodes = (test: PlannedTest) => test.clientsRoute && nodeIsUnknown;
 const withoutLeaders = (test: PlannedTest) => !test.electsLeaders && "the system does not say that it elects leaders";
 
-/** Every plan has these. */
+/** Every plan has these requirements. */
 export const requiredRequirements = {
   completed_operations: {
     description: ["operations", "completed operations", "operations with the outcome ok"],
     measure: ({ history }) => history.count((index) => history.outcome(index) === "ok"),
-    default: (test) =>
-      test.isPaced
-        ? pacedOperations(test)
-        : (test.scripted?.completedOperations ??
-          Math.max(1, Math.floor(test.operations / (test.isRateGuessed ? 20 : 4)))),
+    default(test) {
+      if (test.isPaced) return pacedOperations(test);
+      // A quarter of the offered operations must succeed, or 5 % if the rate may be too high for the client.
+      const offeredPerCompleted = test.isRateGuessed ? 20 : 4;
+      return test.scripted?.completedOperations ?? Math.max(1, Math.floor(test.operations / offeredPerCompleted));
+    },
     cause: "too-short",
   },
   confirmed_faults: {
     description: ["faults", "confirmed faults", "observed to take effect, and observed to end"],
-    measure: ({ faults }) => faults.filter((one) => one.confirmedOn !== null && one.confirmedOff !== null).length,
-    default: ({ isPaced, faultsOverlap, faults: { length } }) =>
-      isPaced ? Math.min(length, 3) : Math.ceil(length / (faultsOverlap ? 4 : 1)),
+    measure: ({ faults }) => faults.filter((fault) => fault.confirmedOn !== null && fault.confirmedOff !== null).length,
+    default({ isPaced, faultsOverlap, faults }) {
+      if (isPaced) return Math.min(faults.length, 3);
+      return faultsOverlap ? Math.ceil(faults.length / 4) : faults.length;
+    },
     cause: "too-short",
   },
   operations_per_node: {
@@ -97,26 +117,37 @@ export const requiredRequirements = {
   max_info_share: {
     description: ["share", "share of indeterminate operations", "an info operation can explain almost any answer"],
     measure: measure.infoShare,
-    default: ({ isPaced, mustRecover }) => (isPaced ? 0.5 : mustRecover ? 0.1 : 1),
+    default({ isPaced, mustRecover }) {
+      if (isPaced) return 0.5;
+      return mustRecover ? 0.1 : 1;
+    },
     cause: measure.whyIndeterminate,
   },
   max_runner_lag_ms: {
     description: ["ms", "runner lag", "the longest time that Minos itself waited for a processor"],
     measure: ({ history }) => runnerLag(history.others).worstMs,
-    default: ({ mustRecover, timeLimitMs }) =>
-      mustRecover ? maxRunnerLagMs : Math.min(maxRunnerLagMs, Math.max(maxRunnerLagMs, timeLimitMs) / 2),
+    default({ mustRecover, timeLimitMs }) {
+      if (mustRecover) return maxRunnerLagMs;
+      // In a short run, a stall of the runner must not take half of the time, unless it is under a second.
+      const halfOfRunMs = Math.max(maxRunnerLagMs, timeLimitMs) / 2;
+      return Math.min(maxRunnerLagMs, halfOfRunMs);
+    },
     cause: "runner-starved",
   },
 } as const satisfies Record<string, Requirement>;
 
-/** These are measured only if the plan sets or waives them. */
+/** These requirements are measured only if the plan sets or waives them. */
 export const optionalRequirements = {
   completed_share: {
     description: ["share", "completed share", "of what the rate and the median latency allowed between the faults"],
     measure: measure.completedShare,
-    // The lower minimum of completed operations must admit a slow system, and not one that seldom serves.
-    default: ({ isRateGuessed, isPaced, scripted, operations, timeLimitMs, ratePerS }) =>
-      isRateGuessed && !isPaced && !scripted ? operations / ((timeLimitMs / 1000) * ratePerS) / 4 : undefined,
+    // With a guessed rate, `completed_operations` is low, so that a slow system can pass. This requirement keeps a
+    // system from passing that is fast but seldom serves.
+    default({ isRateGuessed, isPaced, scripted, operations, timeLimitMs, ratePerS }) {
+      if (!isRateGuessed || isPaced || scripted) return undefined;
+      const shareOfferedToServers = operations / ((timeLimitMs / 1000) * ratePerS);
+      return shareOfferedToServers / 4;
+    },
     cause: "too-short",
   },
   mean_concurrency: {
@@ -133,7 +164,7 @@ export const optionalRequirements = {
       "committed transactions of several steps that read a key while another tried to write it",
     ],
     measure: ({ history }) => measure.contendedTransactions(history),
-    // Transactions that never meet need no isolation. One in 200 must, and at least five.
+    // Transactions that never meet need no isolation. So one in 200 must meet another, and at least five.
     default({ hasTransactions, isPaced, mustRecover, timeLimitMs, ratePerS }) {
       if (!hasTransactions) return undefined;
       if (isPaced) return 5;
@@ -223,7 +254,7 @@ export const optionalRequirements = {
     description: ["ms", "p99 of the runner's lag", "in 99 % of the samples, Minos waited no longer for a processor"],
     measure: ({ history }) => runnerLag(history.others).p99Ms,
     // Nodes and runner share the processors, so the lag is often as large as the latency. It only has to stay well
-    // below an election timeout. 250 ms is the store's limit, and systems with shorter timeouts get it too.
+    // below an election timeout. 250 ms is the limit for the included store, and for systems with shorter timeouts.
     default: (test) => (test.hasPresetRequirements ? Math.max(250, test.electionTimeoutMs / 2) : undefined),
     cause: "runner-starved",
   },
@@ -265,6 +296,7 @@ export type Requirements = Readonly<
 /** The requirements that a preset or a workload cannot meet, each with the reason. */
 export type RequirementsBeyond = Readonly<Partial<Record<RequirementName, string>>>;
 
+/** The id of a requirement's measure, which is its name without the prefix `max_`. */
 export type MeasureOfRequirement<Name = RequirementName> = Name extends `max_${infer Id}` ? Id : Name;
 export const measureIdOf = (name: RequirementName) => name.replace(/^max_/, "") as MeasureOfRequirement;
 

@@ -1,10 +1,10 @@
-// Measures the runner's own lag and throttling. A run with too much lag is `unknown: starved`,
-// because the system is not to blame for it.
+// Reads how long the *runner*, the Minos process that drives the clients, had to wait for a processor. A stalled runner
+// makes the system look slow, so a run with too much lag is unknown with the code `starved`.
 import { runnerEvents, type HistoryEvent } from "../../history/index.js";
 
 export interface RunnerLag {
   readonly worstMs: number;
-  /** Measured under load. If the history lacks it, the worst lag is its upper bound. */
+  /** The 99th percentile under load. If the history lacks that figure, this is the worst lag. */
   readonly p99Ms: number;
   /** How long the kernel throttled the runner. Null if unknown. */
   readonly throttledMs: number | null;

@@ -1,4 +1,6 @@
-// Test strength: how much a run could have shown. Below a minimum the run is `unknown: weak`.
+// Measures *test strength*: how much a run could have shown. A history of ten operations, or one whose faults met no
+// load, passes any checker. So `measureStrength` takes the measures, and `weaknesses` turns each missed requirement
+// (requirements.ts) into a reason for an unknown verdict.
 import { History } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { leaderChanges } from "../common/events.js";
@@ -26,40 +28,43 @@ type StrengthInput = Pick<
 >;
 type RunWithRequirements = MeasuredRun & Pick<PackedRun, "requirements" | "waivedRequirements">;
 
+/** A recorded history gets only the measures of its operations. A run also gets those of faults, nodes and the runner. */
 export function measureStrength(input: StrengthInput): readonly Measure[] {
   const { history, mode, nodes = [] } = input;
   const run = { ...input, nodes };
-  const { concurrent, max } = concurrencyByKey(history);
+  const { concurrentShare, maxConcurrent } = concurrencyByKey(history);
   const measures = [
     measureRequired("completed_operations", run),
     measureRequired("max_info_share", run),
-    measureRun("concurrent_share", concurrent),
-    measureRun("most_concurrent", max),
+    measureRun("concurrent_share", concurrentShare),
+    measureRun("most_concurrent", maxConcurrent),
   ];
   return mode === "history" ? measures : [...measures, ...measuresOfRun(run)];
 }
 
 function measuresOfRun(run: RunWithRequirements): readonly Measure[] {
-  const { history, faults, requirements = {}, nodes } = run;
-  const { throttledMs } = runnerLag(history.others);
+  const { history, faults, nodes } = run;
+
+  const plannedFaults = run.requirements?.confirmed_faults;
+  const requirements = plannedFaults === undefined ? {} : { confirmed_faults: minFaults(plannedFaults, faults) };
+  const measures: Measure[] = [measureRequired("confirmed_faults", { ...run, requirements })];
+
+  if (nodes.length > 0) measures.push(measureRequired("operations_per_node", run));
+  for (const node of nodes) measures.push(measurePart({ node }, "completed_operations", servedBy(history, node)));
+
   const changes = leaderChanges(history.others);
-  const open = changes.filter(({ time }) => openAt(history, time) > 0);
-  const lowered =
-    requirements.confirmed_faults === undefined
-      ? {}
-      : { confirmed_faults: minFaults(requirements.confirmed_faults, faults) };
-  return [
-    measureRequired("confirmed_faults", { ...run, requirements: lowered }),
-    ...(nodes.length === 0 ? [] : [measureRequired("operations_per_node", run)]),
-    ...nodes.map((node) => measurePart({ node }, "completed_operations", servedBy(history, node))),
-    measureRun("leader_changes", changes.length),
-    // Where the plan sets or waives its minimum, `measureOptional` measures it.
-    ...(boundOf("leader_changes_open", run) === null ? [measureRun("leader_changes_open", open.length)] : []),
-    measureRequired("max_runner_lag_ms", run),
-    ...(throttledMs === null ? [] : [measureRun("runner_throttled_ms", throttledMs)]),
-    ...measureOptional(run),
-    ...faults.flatMap((fault) => measureFault(fault, history)),
-  ];
+  measures.push(measureRun("leader_changes", changes.length));
+  // If the plan sets or waives this requirement, `measureOptional` measures it.
+  if (boundOf("leader_changes_open", run) === null) {
+    const changesUnderLoad = changes.filter(({ time }) => openAt(history, time) > 0);
+    measures.push(measureRun("leader_changes_open", changesUnderLoad.length));
+  }
+
+  measures.push(measureRequired("max_runner_lag_ms", run));
+  const { throttledMs } = runnerLag(history.others);
+  if (throttledMs !== null) measures.push(measureRun("runner_throttled_ms", throttledMs));
+
+  return [...measures, ...measureOptional(run), ...faults.flatMap((fault) => measureFault(fault, history))];
 }
 
 const measureRequired = (name: keyof typeof requiredRequirements, run: RunWithRequirements): RunMeasure =>
@@ -67,83 +72,99 @@ const measureRequired = (name: keyof typeof requiredRequirements, run: RunWithRe
 
 /** Measures each optional requirement that is set, or that is waived with a reason. */
 export function measureOptional(run: RunWithRequirements): readonly RunMeasure[] {
-  return requirementNames.flatMap((name) => {
+  const measures: RunMeasure[] = [];
+  for (const name of requirementNames) {
     const { measure } = requirementTable[name];
     const bound = boundOf(name, run);
-    if (!(name in optionalRequirements) || measure === null || bound === null) return [];
-    return measureRun(measureIdOf(name), Math.round(measure(run) * 10_000) / 10_000, bound);
-  });
+    if (!(name in optionalRequirements) || measure === null || bound === null) continue;
+
+    const rounded = Math.round(measure(run) * 10_000) / 10_000;
+    measures.push(measureRun(measureIdOf(name), rounded, bound));
+  }
+  return measures;
 }
 
-/** Lowers the minimum of confirmed faults, so that it ignores faults on unused links, and the few that a long run may miss. */
-function minFaults(requirement: number, faults: readonly FaultSpan[]): number {
-  const others = faults.filter((fault) => !hitOnlyUnusedLinks(fault)).length - toleratedMisses(faults).length;
-  return others === faults.length ? requirement : Math.min(requirement, Math.max(1, others));
+/** Lowers the required number of confirmed faults, so that faults on unused links and tolerated misses do not count. */
+function minFaults(required: number, faults: readonly FaultSpan[]): number {
+  const counting = faults.filter((fault) => !hitOnlyUnusedLinks(fault)).length - toleratedMisses(faults).length;
+  return counting === faults.length ? required : Math.min(required, Math.max(1, counting));
 }
 
 function measureFault(span: FaultSpan, history: History): readonly PartMeasure[] {
   const { fault, unusedLinks: links = [], confirmedOn, cuts, offeredBytes, deliveredBytes } = span;
-  const of = (id: MeasureId, value: number): PartMeasure => measurePart({ fault }, id, value);
-  const unused = links.length === 0 ? [] : [{ ...of("unused_links", links.length), links }];
-  if (confirmedOn === null) return unused;
-  const until = span.healRequested ?? span.confirmedOff ?? Infinity;
-  const refused = cuts.filter(({ isRefused }) => isRefused).length;
-  const offered = cuts.flatMap((cut) => (cut.offeredBytes === null ? [] : [cut.offeredBytes]));
-  return [
-    ...unused,
-    of("in_flight", openAt(history, span.requested ?? confirmedOn)),
-    of("overlapping", history.openBetween(confirmedOn, until)),
-    ...(refused === 0 ? [] : [of("refused_links", refused)]),
-    ...(offered.length === 0 ? [] : [of("least_offered", Math.min(...offered))]),
-    ...(offeredBytes === null ? [] : [of("offered", offeredBytes)]),
-    ...(deliveredBytes === null ? [] : [of("delivered", deliveredBytes)]),
-  ];
+  const measures: PartMeasure[] = [];
+  const add = (id: MeasureId, value: number): void => {
+    measures.push(measurePart({ fault }, id, value));
+  };
+
+  if (links.length > 0) measures.push({ ...measurePart({ fault }, "unused_links", links.length), links });
+  if (confirmedOn === null) return measures;
+
+  add("in_flight", openAt(history, span.requested ?? confirmedOn));
+  add("overlapping", history.openBetween(confirmedOn, span.healRequested ?? span.confirmedOff ?? Infinity));
+
+  const refusedLinks = cuts.filter(({ isRefused }) => isRefused).length;
+  const offeredByLink = cuts.map((cut) => cut.offeredBytes).filter((bytes) => bytes !== null);
+  if (refusedLinks > 0) add("refused_links", refusedLinks);
+  if (offeredByLink.length > 0) add("least_offered", Math.min(...offeredByLink));
+  if (offeredBytes !== null) add("offered", offeredBytes);
+  if (deliveredBytes !== null) add("delivered", deliveredBytes);
+  return measures;
 }
 
-/** Only operations with a known outcome count. */
-function concurrencyByKey(history: History): { readonly concurrent: number; readonly max: number } {
+/** The share of operations that overlapped another on their key, and the most at once. Indeterminate ones do not count. */
+function concurrencyByKey(history: History): { readonly concurrentShare: number; readonly maxConcurrent: number } {
   const isAnswered = (index: number): boolean => history.outcome(index) !== "info";
   let overlapped = 0;
-  let last = -1;
-  const max = sweepOverlaps(history, {
+  let lastCounted = -1;
+  const maxConcurrent = sweepOverlaps(history, {
     counts: isAnswered,
     completed(index, _, overlapping) {
       // A transaction comes once for each of its keys, and counts once.
-      if (overlapping === 1 || index === last) return;
+      if (overlapping === 1 || index === lastCounted) return;
       overlapped += 1;
-      last = index;
+      lastCounted = index;
     },
   });
-  return { concurrent: roundedRatio(overlapped, history.count(isAnswered)), max };
+  return { concurrentShare: roundedRatio(overlapped, history.count(isAnswered)), maxConcurrent };
 }
 
-/** Why the run is too weak, or its runner was too slow, for it to be called valid. */
+/** One reason for an unknown verdict for each missed requirement: the run was too weak, or its runner too slow. */
 export function weaknesses(
   strength: readonly Measure[],
   run: Pick<PackedRun, "history" | "faults" | "nodes"> = { history: new History(), faults: [] },
 ): readonly UnknownReason[] {
-  const throttled = strength.find(({ id }) => id === "runner_throttled_ms")?.value ?? 0;
-  const held = throttled === 0 ? "" : `; its processor quota held it back for ${throttled} ms`;
-  return strength.flatMap((measure) => {
+  const throttledMs = strength.find(({ id }) => id === "runner_throttled_ms")?.value ?? 0;
+  const throttleNote = throttledMs === 0 ? "" : `; its processor quota held it back for ${throttledMs} ms`;
+
+  const reasons: UnknownReason[] = [];
+  for (const measure of strength) {
     const { id, value, unit, bound } = measure;
-    if (bound === null || bound.kind === "not-asked" || keepsBound(measure)) return [];
-    const missed = bound.kind === "at-least" ? "below the minimum" : "above the limit";
-    const message = `${describeMeasure(measure).name}: ${value} ${unit}, ${missed} of ${bound.value}`;
-    const why = requirementOfMeasure.get(id)?.cause ?? "too-short";
-    if (why === "runner-starved") return unknownReason(why, `${message}${held}`);
-    const [cause, evidence = ""] = typeof why === "string" ? [why] : why({ ...run, nodes: run.nodes ?? [] });
-    return unknownReason(cause, `${message}${evidence}`, "weak");
-  });
+    if (bound === null || bound.kind === "not-asked" || keepsBound(measure)) continue;
+
+    const side = bound.kind === "at-least" ? "below the minimum" : "above the limit";
+    const message = `${describeMeasure(measure).name}: ${value} ${unit}, ${side} of ${bound.value}`;
+    const declaredCause = requirementOfMeasure.get(id)?.cause ?? "too-short";
+    if (declaredCause === "runner-starved") {
+      reasons.push(unknownReason(declaredCause, `${message}${throttleNote}`));
+    } else if (typeof declaredCause === "string") {
+      reasons.push(unknownReason(declaredCause, message, "weak"));
+    } else {
+      const [cause, evidence = ""] = declaredCause({ ...run, nodes: run.nodes ?? [] });
+      reasons.push(unknownReason(cause, `${message}${evidence}`, "weak"));
+    }
+  }
+  return reasons;
 }
 
-/** The runner's lag, as a share of what the plan allows. */
+/** The runner's lag, as a share of what the plan allows. Of several limits, the one that is used most counts. */
 export function runnerStrain(strength: readonly Measure[]): number {
-  const shares = strength.flatMap(({ id, value, bound }) =>
-    requirementOfMeasure.get(id)?.cause === "runner-starved" && bound?.kind === "at-most" && value > 0
-      ? [value / bound.value]
-      : [],
-  );
-  return Math.max(0, ...shares);
+  let strain = 0;
+  for (const { id, value, bound } of strength) {
+    const isRunnerLag = requirementOfMeasure.get(id)?.cause === "runner-starved";
+    if (isRunnerLag && bound?.kind === "at-most" && value > 0) strain = Math.max(strain, value / bound.value);
+  }
+  return strain;
 }
 
 /** Whether the runner lagged more than the plan allows. Delays then prove nothing. */

@@ -1,4 +1,10 @@
-// Vacuity: a run that skipped what it was meant to test is unknown, not valid.
+// Finds *vacuity*: what a run was meant to test, and skipped altogether. A run is unknown, and not valid, unless
+// - each planned fault was seen to begin and to end, and some operation overlapped a fault;
+// - each key was written and read;
+// - each key was read through each node at the end;
+// - some transactions competed for a key, if the workload has transactions.
+//
+// These rules are all-or-nothing. The requirements in test-strength.ts instead ask how much was done.
 import { filter, transactionFunction, type JsonValue, type Operation } from "../../history/index.js";
 import { unknownReason, type Cause } from "../common/causes.js";
 import { withCommonestError } from "../common/errors.js";
@@ -11,112 +17,139 @@ import { isRefusedCas, keysOf, keysRead, keysWritten, type Request } from "../co
 
 export type VacuityInput = Omit<PackedRun, "mode" | "initial">;
 
+/** One reason for an unknown verdict for each gap in the run. */
 export function vacuities(input: VacuityInput): readonly UnknownReason[] {
-  const gaps = [...keyGaps(input), ...(input.finalReads === false ? [] : finalReadGaps(input))];
-  if (input.history.hasFunction(transactionFunction) && contendedTransactions(input.history) === 0)
-    gaps.push(
-      vacuous("no-contention", "no committed transaction of several steps read a key while another tried to write it"),
-    );
-  return [...faultGaps(input), ...gaps];
+  const gaps = [...faultGaps(input), ...keyGaps(input)];
+  if (input.finalReads !== false) gaps.push(...finalReadGaps(input));
+
+  if (input.history.hasFunction(transactionFunction) && contendedTransactions(input.history) === 0) {
+    const message = "no committed transaction of several steps read a key while another tried to write it";
+    gaps.push(vacuous("no-contention", message));
+  }
+  return gaps;
 }
 
 const vacuous = (cause: Cause, message: string): UnknownReason => unknownReason(cause, message, "vacuous");
 
 function faultGaps({ faults, expectedFaults = 0, history }: VacuityInput): UnknownReason[] {
+  if (expectedFaults <= 0) return [];
+
   const gaps: UnknownReason[] = [];
-  const exempt = new Set(toleratedMisses(faults).map(({ fault }) => fault));
-  for (let fault = 0; fault < expectedFaults; fault++) {
-    if (exempt.has(fault)) continue;
-    const span = faults.find((one) => one.fault === fault);
-    const name = `fault ${fault}${span === undefined ? "" : ` (${span.kind})`}`;
-    if (span === undefined) gaps.push(vacuous("fault-not-begun", `${name} of the schedule was never begun`));
-    else if (cannotHaveEffect(span)) continue;
-    else if (span.trouble?.stage === "void") gaps.push(withTrouble(causeOfSkip(span), `${name} was skipped`, span));
-    else if (span.confirmedOn === null)
-      gaps.push(withTrouble("fault-unconfirmed", `${name} was never confirmed at its target`, span));
-    else if (span.confirmedOff === null)
-      gaps.push(withTrouble("fault-not-ended", `${name} was never seen to end`, span));
+  const tolerated = new Set(toleratedMisses(faults).map(({ fault }) => fault));
+  for (let index = 0; index < expectedFaults; index++) {
+    if (tolerated.has(index)) continue;
+    const span = faults.find(({ fault }) => fault === index);
+    const gap = span === undefined ? vacuous("fault-not-begun", `fault ${index} of the schedule was never begun`) : gapOfFault(span);
+    if (gap !== null) gaps.push(gap);
   }
-  const bypassed = faults.find(({ isBypassed }) => isBypassed);
-  if (expectedFaults > 0 && faults.length > 0 && faults.every(cannotHaveEffect))
-    gaps.push(
-      bypassed === undefined
-        ? vacuous("links-unused", "no fault affected a link that the system uses")
-        : withTrouble("relay-bypassed", "no fault affected a connection that the clients use", bypassed),
-    );
-  const overlapped = faults.filter(
-    ({ confirmedOn, healRequested }) =>
-      confirmedOn !== null && history.openBetween(confirmedOn, healRequested ?? confirmedOn) > 0,
-  );
-  if (expectedFaults > 0 && overlapped.length === 0)
-    gaps.push(vacuous("faults-met-no-load", "no operation overlapped a fault"));
+
+  if (faults.length > 0 && faults.every(cannotHaveEffect)) {
+    const bypassed = faults.find(({ isBypassed }) => isBypassed);
+    if (bypassed === undefined) gaps.push(vacuous("links-unused", "no fault affected a link that the system uses"));
+    else gaps.push(withTrouble("relay-bypassed", "no fault affected a connection that the clients use", bypassed));
+  }
+
+  const metLoad = ({ confirmedOn, healRequested }: FaultSpan): boolean =>
+    confirmedOn !== null && history.openBetween(confirmedOn, healRequested ?? confirmedOn) > 0;
+  if (!faults.some(metLoad)) gaps.push(vacuous("faults-met-no-load", "no operation overlapped a fault"));
   return gaps;
 }
 
-const causeOfSkip = ({ lackedLeader }: FaultSpan): Cause => (lackedLeader ? "no-leader-known" : "fault-not-begun");
+/** Says which stage a fault did not reach. Null if it was seen to begin and to end, or could have no effect anyway. */
+function gapOfFault(span: FaultSpan): UnknownReason | null {
+  if (cannotHaveEffect(span)) return null;
 
+  const name = `fault ${span.fault} (${span.kind})`;
+  if (span.trouble?.stage === "void")
+    return withTrouble(span.lackedLeader ? "no-leader-known" : "fault-not-begun", `${name} was skipped`, span);
+  if (span.confirmedOn === null) return withTrouble("fault-unconfirmed", `${name} was never confirmed at its target`, span);
+  if (span.confirmedOff === null) return withTrouble("fault-not-ended", `${name} was never seen to end`, span);
+  return null;
+}
+
+/** A reason whose message ends with what went wrong with the fault, if that was recorded. */
 function withTrouble(cause: Cause, message: string, { trouble }: FaultSpan): UnknownReason {
   return trouble === null ? vacuous(cause, message) : reasonWith(cause, message, trouble.why);
 }
 
-function keyGaps({ keys = [], history, setup }: VacuityInput): UnknownReason[] {
+/** Requires a successful write and a successful read of each key. */
+function keyGaps(input: VacuityInput): UnknownReason[] {
+  const { keys = [], history, setup } = input;
+  const { written, read } = coveredKeys(input);
+
+  // If no write or no read works at all, more load on a key does not help. The message then quotes the error.
+  const errorOfAttempts = (keysOfAttempt: (operation: Operation) => readonly JsonValue[]): string =>
+    withCommonestError(filter(history, (operation) => keysOfAttempt(operation).length > 0));
+  const writeError = written.size > 0 ? "" : errorOfAttempts((operation) => keysWritten(operation, setup?.declared?.reads));
+  const readError = read.size > 0 ? "" : errorOfAttempts(keysRead);
+  const gapOf = (key: JsonValue, access: "write" | "read", error: string): UnknownReason =>
+    vacuous(error === "" ? "keys-untouched" : "function-fails", `key ${show(key)} has no completed ${access}${error}`);
+
+  // One read of a user's workload may show all keys. Its declared final reads say what is required instead.
+  const requiresReads = setup?.declared === undefined;
+  const gaps: UnknownReason[] = [];
+  for (const key of keys) {
+    const text = canonical(key);
+    if (!written.has(text)) gaps.push(gapOf(key, "write", writeError));
+    else if (requiresReads && !read.has(text)) gaps.push(gapOf(key, "read", readError));
+  }
+  return gaps;
+}
+
+/** The canonical texts of the keys that successful operations have written, and of those that they have read. */
+function coveredKeys({ history, setup }: VacuityInput) {
   const written = new Set<string>();
   const read = new Set<string>();
-  // A key's later operations add nothing once it was written and read.
+  // Once a key was written and read, its later operations need not be unpacked.
   const isCovered = new Uint8Array(history.keys.length);
-  const adds = (index: number): boolean =>
+  const mayCoverMore = (index: number): boolean =>
     history.outcome(index) === "ok" &&
     (isCovered[history.keyNumber(index)] === 0 || history.function(index) === transactionFunction);
-  for (const operation of history.where(adds)) {
+
+  for (const operation of history.where(mayCoverMore)) {
     if (!isRefusedCas(operation))
       for (const key of keysWritten(operation, setup?.declared?.reads)) written.add(canonical(key));
     for (const key of keysRead(operation)) read.add(canonical(key));
-    const name = canonical(operation.key);
-    if (written.has(name) && read.has(name)) isCovered[history.keyNumber(operation.index)] = 1;
+
+    const text = canonical(operation.key);
+    if (written.has(text) && read.has(text)) isCovered[history.keyNumber(operation.index)] = 1;
   }
-  // If no write or no read works at all, more load on a key does not help.
-  const errorOf = (done: ReadonlySet<string>, tried: (one: Operation) => readonly JsonValue[]): string =>
-    done.size > 0 ? "" : withCommonestError(filter(history, (one) => tried(one).length > 0));
-  const errors = {
-    write: errorOf(written, (one) => keysWritten(one, setup?.declared?.reads)),
-    read: errorOf(read, keysRead),
-  };
-  const gap = (key: JsonValue, what: keyof typeof errors): UnknownReason =>
-    vacuous(
-      errors[what] === "" ? "keys-untouched" : "function-fails",
-      `key ${show(key)} has no completed ${what}${errors[what]}`,
-    );
-  return keys.flatMap((key) => {
-    const text = canonical(key);
-    if (!written.has(text)) return gap(key, "write");
-    // One read of a user's workload may show all keys. Its final reads say what is required.
-    return read.has(text) || setup?.declared !== undefined ? [] : gap(key, "read");
-  });
+  return { written, read };
 }
 
-/** Checks that every key was read through every node after the last heal. */
+const maxNamedReads = 3;
+
+/** Requires that every key was read through every node after the last heal. A user's workload lists its own requests. */
 function finalReadGaps(input: VacuityInput): UnknownReason[] {
   const { history, nodes = [], keys = [], clientsRoute = false, onlyLeaderServes = false, setup } = input;
-  const through = (node: string | null): string | null =>
-    clientsRoute ? "any node" : onlyLeaderServes ? "the leader" : node;
-  const requests = setup?.declared?.finalReads;
-  const asked = ({ function: name, key, input: given }: Request): JsonValue => [name, key, given];
-  const done = new Set<string>();
+  // Where one read of a key is enough, all nodes go by the same name.
+  const routeOf = (node: string | null): string | null => {
+    if (clientsRoute) return "any node";
+    return onlyLeaderServes ? "the leader" : node;
+  };
+  const declaredReads = setup?.declared?.finalReads;
+  const toJson = (request: Request): JsonValue => [request.function, request.key, request.input];
+
   const finalReads = [...history.where((index) => history.phase(index) === "final-read")];
+  const answered = new Set<string>();
   for (const operation of finalReads) {
     const { outcome, node } = operation;
-    if (outcome === "ok" && (node !== null || clientsRoute))
-      for (const one of requests === undefined ? keysOf(operation) : [asked(operation)])
-        done.add(`${through(node)} ${canonical(one)}`);
+    if (outcome !== "ok" || (node === null && !clientsRoute)) continue;
+    const targets = declaredReads === undefined ? keysOf(operation) : [toJson(operation)];
+    for (const target of targets) answered.add(`${routeOf(node)} ${canonical(target)}`);
   }
-  const required = requests?.map(asked) ?? keys;
-  const missing = [...new Set((clientsRoute ? [null] : nodes).map(through))].flatMap((node) =>
-    required.filter((one) => !done.has(`${node} ${canonical(one)}`)).map((one) => `${show(one)} through ${node}`),
-  );
+
+  const requiredRoutes = new Set(clientsRoute ? [routeOf(null)] : nodes.map(routeOf));
+  const requiredTargets = declaredReads?.map(toJson) ?? keys;
+  const missing: string[] = [];
+  for (const route of requiredRoutes) {
+    for (const target of requiredTargets)
+      if (!answered.has(`${route} ${canonical(target)}`)) missing.push(`${show(target)} through ${route}`);
+  }
   if (missing.length === 0) return [];
-  const more = missing.length > 3 ? `, and ${missing.length - 3} more` : "";
+
+  const named = missing.slice(0, maxNamedReads).join(", ");
+  const more = missing.length > maxNamedReads ? `, and ${missing.length - maxNamedReads} more` : "";
   const error = withCommonestError(finalReads);
-  return [
-    vacuous("final-reads-missing", `the final reads are incomplete: ${missing.slice(0, 3).join(", ")}${more}${error}`),
-  ];
+  return [vacuous("final-reads-missing", `the final reads are incomplete: ${named}${more}${error}`)];
 }

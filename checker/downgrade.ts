@@ -1,0 +1,67 @@
+// Keeps Minos from accusing a correct system of something that the test has caused.
+//
+// Some violations prove nothing if the circumstances were bad. A system that "did not recover within 10 s" may have
+// had no processor for nine of them, and a "value from nowhere" may have been garbled by a broken client. Such a
+// violation is *downgraded*: it becomes a reason for an unknown verdict, which names the circumstance.
+import { outsideCauseIn } from "./checkers/crash.js";
+import { nodesNotBack } from "./checkers/not-back.js";
+import { unknownReason, type Cause } from "./common/causes.js";
+import type { PackedRun } from "./common/packed-run.js";
+import type { CheckerResult } from "./common/verdict.js";
+import { starvedBefore } from "./strength/diagnosis.js";
+import type { Measure } from "./strength/measure.js";
+import { isStarved } from "./strength/test-strength.js";
+
+interface Circumstances {
+  readonly run: PackedRun;
+  /** The run's measures, which include how long Minos itself waited for a processor. */
+  readonly strength: readonly Measure[];
+  /** Whether the client broke its contract, for example by answering with something that is no outcome. */
+  readonly isClientBroken: boolean;
+}
+
+/** The classes of violations that a client could cause by garbling a value. */
+const wrongValueClasses: ReadonlySet<string> = new Set(["value from nowhere", "garbage", "wrong answer"]);
+
+/** Downgrades the violations of a result if the client or the machine may have caused them. */
+export function downgradeIfExcused(result: CheckerResult, circumstances: Circumstances): CheckerResult {
+  const { run, strength, isClientBroken } = circumstances;
+  if (isClientBroken && result.violations.some((violation) => wrongValueClasses.has(violation.class)))
+    return downgrade(result, "no-observation", "a broken client may have garbled a value");
+
+  // All other excuses apply only to missed time bounds. No delay excuses a wrong answer.
+  if (result.isBoundByTime !== true) return result;
+
+  const outsideCause = outsideCauseIn(run.history.others);
+  if (outsideCause !== undefined) return downgrade(result, outsideCause.cause, outsideCause.why);
+
+  if (isStarved(strength))
+    return downgrade(result, "runner-starved", "the machine had too little time to blame a group for taking long");
+
+  // Starving nodes are an excuse only if they starved before each of the violations.
+  const starvations = result.violations.map(({ timeNs }) => starvedBefore(timeNs, run));
+  const [firstStarvation = null] = starvations;
+  if (firstStarvation !== null && !starvations.includes(null))
+    return downgrade(result, "nodes-starved", firstStarvation);
+
+  if (isClientBroken) return downgrade(result, "no-observation", "a broken client shows nothing of a group");
+  return withNodesThatStayedDown(result, run);
+}
+
+/** Turns each violation of a result into a reason for an unknown verdict, whose message begins with `excuse`. */
+export function downgrade(result: CheckerResult, cause: Cause, excuse: string): CheckerResult {
+  if (result.violations.length === 0) return result;
+
+  const reasons = result.violations.map(({ message }) => unknownReason(cause, `${excuse}: ${message}`));
+  return { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, ...reasons] };
+}
+
+/** A node that did not come back after a restart often explains a missed time bound, so the first violation names it. */
+function withNodesThatStayedDown(result: CheckerResult, run: PackedRun): CheckerResult {
+  const [first, ...rest] = result.violations;
+  if (first === undefined) return result;
+
+  const description = nodesNotBack(run);
+  if (description === null) return result;
+  return { ...result, violations: [{ ...first, message: `${first.message} Node ${description}.` }, ...rest] };
+}

@@ -1,0 +1,32 @@
+// Finds out whether a run was cut short. Such a run can still show a violation, but it is never valid.
+import { unknownReason } from "./common/causes.js";
+import { startOfPhase } from "./common/events.js";
+import type { PackedRun } from "./common/packed-run.js";
+import { reasonWith, type UnknownReason } from "./common/verdict.js";
+
+/** Whether the history has the `end` event, which a run writes after its last phase. */
+export const reachedEnd = ({ history }: PackedRun): boolean => startOfPhase(history.others, "end") !== null;
+
+/** The reasons why a run is incomplete: a signal, an error, or a dead proxy. Empty if nothing interrupted it. */
+export function interruptionsOf(run: PackedRun): readonly UnknownReason[] {
+  const reasons: UnknownReason[] = [];
+
+  const { interrupted = null } = run;
+  if (interrupted !== null) {
+    const cause = run.interruptedByClient === true ? "client-broke-contract" : "cut-short";
+    reasons.push(unknownReason(cause, `the run was cut short: ${interrupted}`, "interrupted"));
+  }
+
+  for (const event of run.history.others) {
+    if (event.type !== "runner") continue;
+    if (event.what === "interrupted" && interrupted === null)
+      reasons.push(reasonWith("cut-short", "the run was cut short", event.detail));
+    if (event.what === "proxy-died")
+      reasons.push(reasonWith("test-failed", "the proxy died in mid-run", JSON.stringify(event.detail)));
+  }
+
+  // A runner that was killed could not record why.
+  if (run.mode === "run" && !reachedEnd(run) && reasons.length === 0)
+    reasons.push({ code: "interrupted", message: "the history ends in mid-run" });
+  return reasons;
+}

@@ -1,0 +1,64 @@
+// Chooses the checkers that judge a replicated system by more than the values that its clients saw.
+//
+// Each of them needs data that only some systems give: a bound for recovery, samples of each node's status, or the
+// nodes' decided logs. A run gets every checker whose data it has. The checkers themselves are in checkers/.
+import { checkAcknowledged } from "./checkers/acknowledged.js";
+import { checkAgreement } from "./checkers/agreement.js";
+import { checkAvailability } from "./checkers/availability.js";
+import { checkBallots } from "./checkers/ballots.js";
+import { checkCatchUp } from "./checkers/catch-up.js";
+import { decidedLogs, type DecidedLogs } from "./checkers/decided-logs.js";
+import type { Checker } from "./common/checker.js";
+import { startOfPhase } from "./common/events.js";
+import type { PackedRun } from "./common/packed-run.js";
+import type { CheckerResult } from "./common/verdict.js";
+import { downgrade } from "./downgrade.js";
+import { interruptionsOf, reachedEnd } from "./interruptions.js";
+
+/** The log on which each replication group agrees. Null if the system does not show its logs. */
+export function decidedLogsOf({ decisions, groups, groupOfKey }: PackedRun): DecidedLogs | null {
+  if (decisions === undefined || groups === undefined || groupOfKey === undefined) return null;
+  return decidedLogs(decisions, groups, groupOfKey);
+}
+
+export function replicaCheckers(run: PackedRun, logs: DecidedLogs | null): readonly Checker[] {
+  const { decisions, statuses } = run;
+  const checkers = recoveryCheckers(run);
+
+  if (decisions !== undefined || statuses !== undefined)
+    checkers.push({ name: "agreement", check: () => checkAgreement(decisions ?? [], statuses ?? []) });
+  if (statuses !== undefined) checkers.push({ name: "ballots", check: () => checkBallots(statuses) });
+  if (logs !== null) checkers.push({ name: "acknowledged", check: () => checkWritesAreLogged(run, logs) });
+  return checkers;
+}
+
+/** The checkers of the quiet phase, in which all faults are healed and the system must recover within its bound. */
+function recoveryCheckers(run: PackedRun): Checker[] {
+  const { groups, groupOfKey, recoveryBoundMs: boundMs, statuses, history, faults } = run;
+  if (groups === undefined || boundMs === undefined) return [];
+  // A run that was cut short has no complete quiet phase. The interruption already makes it unknown.
+  if (!reachedEnd(run) || interruptionsOf(run).length > 0) return [];
+
+  const checkers: Checker[] = [];
+  if (groupOfKey !== undefined) {
+    const input = { history, groups, groupOfKey, boundMs, faults, passive: run.setup?.declared?.passive };
+    checkers.push(timeBoundChecker("availability", () => checkAvailability(input)));
+  }
+  if (statuses !== undefined) {
+    const quietSinceNs = startOfPhase(history.others, "quiet");
+    checkers.push(timeBoundChecker("catch-up", () => checkCatchUp({ statuses, groups, quietSinceNs, boundMs })));
+  }
+  return checkers;
+}
+
+/** A checker whose violations are missed time bounds, which a busy machine excuses (see downgrade.ts). */
+function timeBoundChecker(name: string, check: () => CheckerResult): Checker {
+  return { name, check: () => ({ ...check(), isBoundByTime: true }) };
+}
+
+/** If the system had not settled, a write that the logs lack may still exist, for example on a node that is down. */
+function checkWritesAreLogged(run: PackedRun, logs: DecidedLogs): CheckerResult {
+  const result = checkAcknowledged(run.history, logs);
+  if (run.isUnsettled !== true) return result;
+  return downgrade(result, "not-settled", "not seen again, but the system had not settled");
+}

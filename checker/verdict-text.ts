@@ -1,0 +1,103 @@
+// Writes the parts of a verdict that are only for people: its summary, its warnings and its limitations.
+// Nothing here decides whether a run is valid.
+import { plural } from "../common/index.js";
+import type { History } from "../history/index.js";
+import type { DecidedLogs } from "./checkers/decided-logs.js";
+import { touchedKeys } from "./common/access.js";
+import { toleratedMisses } from "./common/faults.js";
+import type { PackedRun } from "./common/packed-run.js";
+import type { CheckerResult, UnknownReason, Validity, Violation } from "./common/verdict.js";
+import { headlineOf } from "./common/worst-first.js";
+import { seconds } from "./explain/moments.js";
+import { runnerAsLimit } from "./strength/diagnosis.js";
+
+/** What no verdict on a recorded history can cover, because Minos did not watch the run. */
+export const limitationsOfHistories: readonly string[] = [
+  "A recorded history shows only what its clients saw. Which faults there were, and whether the system was disturbed at all, is unknown.",
+  "Nothing is said about keys, nodes and times that the history does not contain.",
+];
+
+/** The verdict in a sentence. `violations` and `unknown` must be sorted, because only the first is quoted. */
+export function summarise(
+  run: PackedRun,
+  valid: Validity,
+  violations: readonly Violation[],
+  unknown: readonly UnknownReason[],
+  results: readonly CheckerResult[],
+): string {
+  if (valid === false && violations.length > 0) return headlineOf(violations);
+
+  const [reason] = unknown;
+  if (valid === "unknown" && reason !== undefined) {
+    const more = unknown.length > 1 ? ` (and ${plural(unknown.length - 1, "more reason")})` : "";
+    return `Unknown${more}: ${reason.code}: ${reason.message}.`;
+  }
+
+  const checkerMessages = results.map(({ message }) => message).filter((message) => message !== undefined);
+  return [describeValidRun(run, results), ...checkerMessages].join(" ");
+}
+
+/** For example, "Valid: 900 operations on 4 keys under 3 faults are consistent." */
+function describeValidRun({ history, faults }: PackedRun, results: readonly CheckerResult[]): string {
+  const keys = plural(touchedKeys(history).length, "key");
+  const confirmedFaults = faults.filter(({ confirmedOn }) => confirmedOn !== null).length;
+  const underFaults = confirmedFaults === 0 ? "" : ` under ${plural(confirmedFaults, "fault")}`;
+
+  const level = results.find((result) => result.level !== undefined)?.level;
+  if (level !== undefined) return `Valid: ${history.length} transactions on ${keys}${underFaults} satisfy ${level}.`;
+
+  const isFullyProved = results.every(({ proved }) => proved === undefined);
+  const claim = isFullyProved ? "are consistent" : "pass a check that is weaker than linearizability";
+  return `Valid: ${history.length} operations on ${keys}${underFaults} ${claim}.`;
+}
+
+/** Everything that a reader of the verdict should know, but that does not change it. */
+export function warningsOf(
+  run: PackedRun,
+  logs: DecidedLogs | null,
+  violations: readonly Violation[],
+  results: readonly CheckerResult[],
+): readonly string[] {
+  return [
+    ...(run.warnings ?? []),
+    ...warningsOfEvents(run.history),
+    ...warningsOfMissedFaults(run),
+    ...(logs?.gaps ?? []),
+    ...warningsOfUnverified(violations),
+    ...results.flatMap(({ warnings = [] }) => warnings),
+  ];
+}
+
+function warningsOfEvents(history: History): string[] {
+  const warnings: string[] = [];
+  for (const event of history.others) {
+    if (event.type === "node" && event.what === "refused") {
+      warnings.push(`${event.node} is exempt from the final checks: ${event.detail.reason}`);
+    } else if (event.type === "runner" && event.what === "cluster-error") {
+      warnings.push(`cluster error at ${seconds(event.time)}: ${JSON.stringify(event.detail)}`);
+    } else if (event.type === "runner" && event.what === "dropped-arrivals") {
+      const clientsWereBusy = `${event.detail.count} operations were skipped because every client was busy, so the load was below the requested rate`;
+      warnings.push(runnerAsLimit(history) ?? clientsWereBusy);
+    }
+  }
+  return warnings;
+}
+
+const maxNamedFaults = 5;
+
+function warningsOfMissedFaults({ faults }: PackedRun): string[] {
+  const missed = toleratedMisses(faults).map(({ fault, kind }) => `${fault} (${kind})`);
+  if (missed.length === 0) return [];
+
+  const names = missed.slice(0, maxNamedFaults).join(", ");
+  const more = missed.length > maxNamedFaults ? ", and others" : "";
+  return [
+    `${missed.length} of ${faults.length} faults found no target or showed no effect, and do not count: ${names}${more}`,
+  ];
+}
+
+function warningsOfUnverified(violations: readonly Violation[]): string[] {
+  return violations
+    .filter(({ certificate, counterexample }) => (certificate ?? counterexample)?.verified === false)
+    .map(({ key }) => `the verifier did not finish its second check of the violation on key ${JSON.stringify(key)}`);
+}
