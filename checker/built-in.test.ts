@@ -28,10 +28,10 @@ function runOf(rounds: readonly (readonly string[])[], level = "strict-serializa
     concurrency: 99,
     startedAt: "",
   };
-const clock = (): number => {
-nowNs += 1e6;
-return nowNs;
-};
+  const clock = (): number => {
+    nowNs += 1e6;
+    return nowNs;
+  };
   const recorder = new Recorder({ clock, sink: null, header });
   recorder.record({ type: "phase", phase: "quiet" });
   for (const round of rounds) {

@@ -66,7 +66,10 @@ export function linearizable(model: string | AnyModel): Checker {
       const { consistency = "linearizable" } = run;
       if (consistency !== "linearizable") return checkWeaker(withSequences(run), resolvedModel, consistency);
 
-      const searchChecker: Checker = { name: "linearizability", check: (copy) => searchAndMeasure(copy, resolvedModel) };
+      const searchChecker: Checker = {
+        name: "linearizability",
+        check: (copy) => searchAndMeasure(copy, resolvedModel),
+      };
       const searchResults = resultsOf(searchChecker, run);
       return composed([...searchResults, ...findFailedButSeen(run, resolvedModel, searchResults)]);
     },
@@ -121,7 +124,9 @@ function failedButSeenChecker(keyResults: readonly KeyResult[]): Checker {
     check(run) {
       const linearized = keyResults.filter(({ linearization }) => linearization !== null);
       const linearizedKeys = new Set(linearized.map(({ key }) => canonical(key)));
-      const remainingKeys = keysIn(sequencesOf(run).operations).filter(({ key }) => !linearizedKeys.has(canonical(key)));
+      const remainingKeys = keysIn(sequencesOf(run).operations).filter(
+        ({ key }) => !linearizedKeys.has(canonical(key)),
+      );
       return checkFailedButSeen(remainingKeys, run.initial);
     },
   };

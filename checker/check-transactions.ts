@@ -171,7 +171,9 @@ function toColumns(transactions: GivenTransactions, options: CheckTransactionsOp
   }
 
   const time = clockOf(transactions);
-  const history = (isRecorded(transactions) ? toOperations(transactions, time !== "none") : transactions) as GivenHistory;
+  const history = (
+    isRecorded(transactions) ? toOperations(transactions, time !== "none") : transactions
+  ) as GivenHistory;
   const operations = operationsIn(history);
   const initial = options.initial ?? initialOf(history);
   requireJson(initial, "the initial value");

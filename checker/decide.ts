@@ -40,7 +40,15 @@ export function decide(operations: readonly Operation[], model: string | AnyMode
   let verify: ReturnType<typeof linearizationCheck> | null = null;
   const decideKey = (key: KeySequence, prepared: OneKey | null): Decision => {
     try {
-      const { engine, answer } = judgeOperations(key.operations, resolvedModel, initial, budget, requestedEngine, undefined, prepared);
+      const { engine, answer } = judgeOperations(
+        key.operations,
+        resolvedModel,
+        initial,
+        budget,
+        requestedEngine,
+        undefined,
+        prepared,
+      );
       if (answer.valid) {
         const order = prepared?.indices === null ? answer.order : indicesOf(answer.order, key.operations, prepared);
         verify ??= linearizationCheck(resolvedModel, initial);

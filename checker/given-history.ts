@@ -268,7 +268,9 @@ class RecordValidator {
     if (this.#hasKeys && this.#firstWithoutKey !== null)
       throw this.#malformed(this.#firstWithoutKey, "`key` is missing, while others have one; null is a key of its own");
     if (!this.#hasKeys && this.#suspectedKeyField !== null)
-      throw new MalformedHistory(`the field \`${this.#suspectedKeyField}\` may be the key: call it \`key\`, or remove it`);
+      throw new MalformedHistory(
+        `the field \`${this.#suspectedKeyField}\` may be the key: call it \`key\`, or remove it`,
+      );
   }
 
   #lookForKeyField(extras: readonly ExtraField[], process: unknown): void {
@@ -291,7 +293,8 @@ class RecordValidator {
         throw this.#malformed(index, `\`output\` of a ${String(name)} is missing; write null if there was no value`);
     }
 
-    const notJson = notJsonIn(key ?? null) ?? notJsonIn(input ?? null) ?? (hasOutput ? notJsonIn(output ?? null) : null);
+    const notJson =
+      notJsonIn(key ?? null) ?? notJsonIn(input ?? null) ?? (hasOutput ? notJsonIn(output ?? null) : null);
     if (notJson !== null) throw new MalformedHistory(notJsonMessage(`${this.#recordNoun} ${index}`, notJson));
   }
 

@@ -42,7 +42,8 @@ export function transactionVerdict(
   };
 }
 
-function summarise({ valid, violations, unknown, level = "" }: CheckerResult, transactions: number): string {
+function summarise(result: CheckerResult, transactions: number): string {
+  const { valid, violations, unknown, level = "" } = result;
   if (valid === false) return headlineOf(violations);
   if (valid === "unknown") return `Unknown: ${unknown[0]?.message ?? ""}.`;
 

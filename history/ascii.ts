@@ -1,4 +1,5 @@
-// The ASCII codes that the readers of text look for.
+// The ASCII codes that the readers of text look for. Brackets have their names from EDN, which writes a (list),
+// a [vector] and a {map}.
 export const tab = 0x09;
 export const newline = 0x0a;
 export const carriageReturn = 0x0d;

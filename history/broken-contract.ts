@@ -1,16 +1,20 @@
-// The errors that Minos itself gives to operations. An operation has only one field for its error, so these texts
-// are codes of the history format. To reword one would change the verdicts of stored runs.
+// The errors that Minos itself gives to operations, as opposed to those that a system or its client reports.
+//
+// A client's *contract* is to answer each operation with an outcome, within its time-out. The verdict must tell a
+// client that broke it from a system that failed. An operation has only one field for its error, so these texts serve
+// as codes of the history format. To reword one would change the verdicts of stored runs.
 
 /** Prefixes of the errors for clients that broke their contract. */
 export const brokenContract = {
   late: "the client gave no answer",
   threw: "the client threw",
   exited: "the client exited",
+  /** The answer was not an outcome. */
   answered: "the client answered",
 } as const;
 type BrokenContract = keyof typeof brokenContract;
 
-/** Returns how a client broke its contract, or null if the error is the client's own. */
+/** How a client broke its contract. Null if the error is not one of these, but one that the client itself reported. */
 export function brokenContractIn(error: string): BrokenContract | null {
   const kinds = Object.keys(brokenContract) as BrokenContract[];
   return kinds.find((kind) => error.startsWith(brokenContract[kind])) ?? null;

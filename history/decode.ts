@@ -1,26 +1,32 @@
-// Invalid UTF-8 is an error with a position, because replacement characters could
-// make two different values equal.
+// Requires that a history is valid UTF-8. A decoder would silently turn each invalid byte into U+FFFD, which could make
+// two different values equal and so hide a violation.
 import { isUtf8 } from "node:buffer";
 import { countWhile } from "../common/index.js";
+import * as ascii from "./ascii.js";
 import { MalformedHistory } from "./malformed.js";
 import { bytesOf, partsOf, placeIn, type Source } from "./source.js";
 
-/** Throws MalformedHistory. A crash may cut the last character. It becomes U+FFFD, as part of a torn last line. */
+/**
+ * Throws MalformedHistory with the line and column of the first invalid byte. A file may end in the middle of a
+ * character, because a crash can cut it there. That character is then part of a torn last line.
+ */
 export function assertUtf8(source: Source): void {
   for (const { bytes, offset } of partsOf(source)) {
     if (isUtf8(bytes)) continue;
-    const valid = countWhile(bytes.length, (place) => isBeginOfUtf8(bytes.subarray(0, place + 1)));
-    if (offset + valid === source.size) return;
-    // The end of a line is not to blame for the character that it cuts.
-    const bad = offset + valid - (bytes[valid] === 0x0a ? 1 : 0);
-    const problem = `expected UTF-8, found byte 0x${bytesOf(source, bad, 1).toString("hex")}`;
-    const { line, column } = placeIn(source, bad);
-    const isInCharacter = !isUtf8(bytes.subarray(0, bad - offset));
-    throw new MalformedHistory(problem, { line, column: column + (isInCharacter ? 1 : 0) });
+    const validLength = countWhile(bytes.length, (index) => isPrefixOfUtf8(bytes.subarray(0, index + 1)));
+    if (offset + validLength === source.size) return;
+
+    // If a newline cuts a character short, the message names the byte before it.
+    const badOffset = offset + validLength - (bytes[validLength] === ascii.newline ? 1 : 0);
+    const problem = `expected UTF-8, found byte 0x${bytesOf(source, badOffset, 1).toString("hex")}`;
+    const { line, column } = placeIn(source, badOffset);
+    const isInsideCharacter = !isUtf8(bytes.subarray(0, badOffset - offset));
+    throw new MalformedHistory(problem, { line, column: column + (isInsideCharacter ? 1 : 0) });
   }
 }
 
-function isBeginOfUtf8(bytes: Uint8Array): boolean {
+/** Whether the bytes are valid UTF-8, except that their last character may be incomplete. */
+function isPrefixOfUtf8(bytes: Uint8Array): boolean {
   try {
     new TextDecoder("utf-8", { fatal: true }).decode(bytes, { stream: true });
     return true;

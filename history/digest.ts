@@ -1,5 +1,5 @@
-// A hash of what operations mean. It is the same for a run and for its stored history, however the
-// file is spaced and whatever the order of its fields.
+// Hashes the content of a history's operations. The hash is the same for a run and for its stored history, however the
+// file is spaced and whatever the order of its fields. checker/findings.ts uses it to notice an edited history.
 import { createHash } from "node:crypto";
 import type { JsonValue, Operation } from "./operation.js";
 
@@ -7,45 +7,52 @@ import type { JsonValue, Operation } from "./operation.js";
 export function digestOf(operations: Iterable<Operation>): string {
   const digest = new Digest();
   for (const { process, function: name, key, input, output, outcome, callNs, returnNs } of operations) {
-    digest.number(process);
-    digest.number(callNs);
-    digest.value(returnNs);
-    digest.value(outcome);
-    digest.value(name);
-    digest.value(key);
-    digest.value(input);
-    digest.value(output);
+    digest.addNumber(process);
+    digest.addNumber(callNs);
+    digest.addValue(returnNs);
+    digest.addValue(outcome);
+    digest.addValue(name);
+    digest.addValue(key);
+    digest.addValue(input);
+    digest.addValue(output);
   }
   return digest.end();
 }
 
-/** A byte before each value says what follows. */
+/** Each value begins with a header of four bytes: one of these tags in the low three bits, and its length above them. */
 const tag = { null: 0, false: 1, true: 2, number: 3, text: 4, list: 5, object: 6 } as const;
+const bufferBytes = 2 ** 16;
 
-/** It hashes bytes, because JSON text takes five times as long to make. */
+/** Feeds JSON values to the hash in a binary encoding, because JSON text takes five times as long to make. */
 class Digest {
   readonly #hash = createHash("sha256");
-  readonly #view = new DataView(new ArrayBuffer(2 ** 16));
-  #used = 0;
+  readonly #buffer = new DataView(new ArrayBuffer(bufferBytes));
+  #usedBytes = 0;
 
-  value(value: JsonValue): void {
+  addValue(value: JsonValue): void {
     if (typeof value === "number") {
-      this.#head(tag.number, 0);
-      this.number(value);
+      this.#addHeader(tag.number, 0);
+      this.addNumber(value);
     } else if (typeof value === "string") {
-      this.#head(tag.text, value.length);
-      for (let at = 0; at < value.length; at++) this.#view.setUint16(this.#take(2), value.charCodeAt(at), true);
-    } else if (value === null || typeof value === "boolean")
-      this.#head(value === null ? tag.null : value ? tag.true : tag.false, 0);
-    else if (Array.isArray(value)) {
-      this.#head(tag.list, value.length);
-      for (const item of value as readonly JsonValue[]) this.value(item);
-    } else this.#object(value as { readonly [name: string]: JsonValue });
+      this.#addHeader(tag.text, value.length);
+      for (let index = 0; index < value.length; index++)
+        this.#buffer.setUint16(this.#reserve(2), value.charCodeAt(index), true);
+    } else if (value === null) {
+      this.#addHeader(tag.null, 0);
+    } else if (typeof value === "boolean") {
+      this.#addHeader(value ? tag.true : tag.false, 0);
+    } else if (Array.isArray(value)) {
+      this.#addHeader(tag.list, value.length);
+      for (const item of value as readonly JsonValue[]) this.addValue(item);
+    } else {
+      this.#addObject(value as { readonly [name: string]: JsonValue });
+    }
   }
 
-  /** Adding 0 turns -0 into 0, as JSON does. */
-  number(value: number): void {
-    this.#view.setFloat64(this.#take(8), value + 0, true);
+  /** Adds a number without a header. */
+  addNumber(value: number): void {
+    // Adding 0 turns -0 into 0, as JSON does.
+    this.#buffer.setFloat64(this.#reserve(8), value + 0, true);
   }
 
   end(): string {
@@ -53,30 +60,32 @@ class Digest {
     return this.#hash.digest("hex");
   }
 
-  #object(fields: { readonly [name: string]: JsonValue }): void {
+  #addObject(fields: { readonly [name: string]: JsonValue }): void {
     const names = Object.keys(fields);
-    // `sort` costs more than all else, and most objects have one or two fields.
+    // Most objects have one or two fields, and a call of `sort` would cost more than all the rest.
     if (names.length > 2) names.sort();
     else if ((names[0] ?? "") > (names[1] ?? "")) names.reverse();
-    this.#head(tag.object, names.length);
+
+    this.#addHeader(tag.object, names.length);
     for (const name of names) {
-      this.value(name);
-      this.value(fields[name] ?? null);
+      this.addValue(name);
+      this.addValue(fields[name] ?? null);
     }
   }
 
-  #head(kind: number, length: number): void {
-    this.#view.setUint32(this.#take(4), length * 8 + kind, true);
+  #addHeader(valueTag: number, length: number): void {
+    this.#buffer.setUint32(this.#reserve(4), length * 8 + valueTag, true);
   }
 
-  #take(bytes: number): number {
-    if (this.#used + bytes > 2 ** 16) this.#flush();
-    this.#used += bytes;
-    return this.#used - bytes;
+  /** Makes room in the buffer, and returns the offset at which to write. */
+  #reserve(bytes: number): number {
+    if (this.#usedBytes + bytes > bufferBytes) this.#flush();
+    this.#usedBytes += bytes;
+    return this.#usedBytes - bytes;
   }
 
   #flush(): void {
-    this.#hash.update(new Uint8Array(this.#view.buffer, 0, this.#used));
-    this.#used = 0;
+    this.#hash.update(new Uint8Array(this.#buffer.buffer, 0, this.#usedBytes));
+    this.#usedBytes = 0;
   }
 }

@@ -1,4 +1,5 @@
-// The result of reading a recorded history in any format.
+// The options for reading a history file, and the *document* that reading gives: the operations, together with what the
+// reader assumed, guessed or left out, so that a verdict can say so.
 import type { HeaderEvent, HistoryEvent } from "./event.js";
 import type { FieldMeaning } from "./meaning/fields.js";
 import type { MalformedHistory } from "./malformed.js";
@@ -28,7 +29,7 @@ export type HistoryFormat = (typeof historyFormats)[number];
 export const sessionFormats = ["plume", "awdit", "dbcop", "cobra"] as const;
 export type SessionFormat = (typeof sessionFormats)[number];
 
-/** The choices of a user for a file that can mean several things. `ReadOptions` explains them. */
+/** The values of the options `writeAnswer`, `order` and `emptyRead`, which `ReadOptions` explains. */
 export const writeAnswers = ["written", "result", "token", "ignored"] as const;
 export const eventOrders = ["lines", "times"] as const;
 export const emptyReads = ["absent", "failed"] as const;
@@ -55,9 +56,9 @@ export interface ReadOptions {
    * - `ignored`: nothing that is judged, such as a revision.
    */
   readonly writeAnswer?: (typeof writeAnswers)[number];
-  /** What gives the order of Jepsen's events, if their lines and their times disagree. */
+  /** Whether the lines or the times give the order of Jepsen's events, if the two disagree. */
   readonly order?: (typeof eventOrders)[number];
-  /** The meaning of a read of Porcupine that has no value, or `Ok: false`. */
+  /** The meaning of a read of Porcupine that has no value, or `Ok: false`: the key was absent, or the read failed. */
   readonly emptyRead?: (typeof emptyReads)[number];
   /** The meanings of fields that Minos does not know, by name: `{Data: "value"}`. */
   readonly fields?: Readonly<Record<string, FieldMeaning>>;
@@ -65,6 +66,7 @@ export interface ReadOptions {
   readonly functions?: Readonly<Record<string, string>>;
   /** Overrides the model from the header or the format's default. */
   readonly model?: string;
+  /** The value of every key before the first operation. Overrides the header's. */
   readonly initial?: JsonValue;
   /**
    * For `readTransactions` on Jepsen's registers: a file with Elle's `:transaction-order`, a map
@@ -73,7 +75,7 @@ export interface ReadOptions {
   readonly transactionOrder?: string;
 }
 
-/** A last line that a crash cut short. It is reported, but is not part of the history. */
+/** A last line that a crash cut short. Such a line is reported, but is not part of the history. */
 export interface TornLine {
   readonly line: number;
   readonly text: string;
@@ -87,9 +89,9 @@ export interface TextPlace {
 
 /** Content of a file that is not part of its history. */
 export interface LeftOut {
-  /** Lines, or operations: `why` says which. */
+  /** The number of lines or operations. */
   readonly count: number;
-  /** The text after the count, such as `lines of other loggers`. */
+  /** What was left out, as it follows the count in a message, such as `lines of other loggers`. */
   readonly why: string;
   /** The line of the first one, from 1, if it has a line. */
   readonly line: number | null;
@@ -109,6 +111,7 @@ export interface Reading {
   readonly leftOut: readonly LeftOut[];
 }
 
+/** The result of a reader of transactions. */
 export interface TransactionsRead extends Pick<HistoryDocument, "ambiguity" | "isRunNotValid"> {
   readonly history: TransactionHistory;
   readonly leftOut: readonly LeftOut[];
@@ -120,34 +123,36 @@ export interface TransactionDocument extends TransactionsRead {
   readonly format: HistoryFormat | SessionFormat;
 }
 
-/** A second meaning of a file. A verdict holds only if both meanings give it. */
+/** Says that a file can be read in two ways. A verdict on it holds only if both readings give that verdict. */
 export interface Ambiguity {
   /** What is unclear, and the options that settle it. A sentence without a full stop. */
   readonly problem: string;
-  /** Each `when` is a condition that follows the word "if". */
+  /** The options that settle it. A user should give `options` if `when` is true, and `when` follows the word "if". */
   readonly choices: readonly { readonly when: string; readonly options: ReadOptions }[];
-  /** Reads the file in its other meaning. Absent if no model has that meaning: then only a violation is ambiguous. */
+  /** Reads the file in the second way. Absent if no model can judge that meaning. Only a violation is then in doubt. */
   readonly other?: () => HistoryDocument | MalformedHistory;
 }
 
+/** A history that was read from a file. */
 export interface HistoryDocument {
   readonly kind: "history";
   readonly format: HistoryFormat;
-  /** jsonl only. */
+  /** The first line of a file in Minos' own format. Null for other formats. */
   readonly header: HeaderEvent | null;
+  /** The name of the model by which to judge the history. */
   readonly model: string;
   readonly initial: JsonValue;
   readonly reading: Reading;
   /** The events and operations, without an object for each. */
   readonly packed: History;
-  /** This list and the next are made at their first use, and take much memory. A spread of the document uses both. */
+  /** `events` and `operations` are unpacked at their first use, and take much memory. Spreading a document unpacks both. */
   readonly events: readonly HistoryEvent[];
   readonly operations: readonly Operation[];
   readonly torn: TornLine | null;
   /** Locates an event of `events` in the text. */
   readonly placeOf: (event: number) => TextPlace;
   readonly ambiguity?: Ambiguity;
-  /** It is the history.edn of a run whose verdict was unknown or a violation. */
+  /** Whether the file is the history.edn of a run of Minos whose verdict was unknown or a violation. */
   readonly isRunNotValid?: boolean;
   /** What a reader guessed or left out, for people. */
   readonly warnings: readonly string[];
@@ -155,9 +160,12 @@ export interface HistoryDocument {
 
 export type DocumentFields = Omit<HistoryDocument, "events" | "operations">;
 
-/** The document with these fields. `changes` replace some of them, and no list of objects is made. */
+/**
+ * Makes a document from its fields, or a copy of a document in which `changes` replace some of them.
+ * Properties are copied with their getters, so that `events` and `operations` are not unpacked.
+ */
 export function historyDocument(fields: DocumentFields, changes: Partial<DocumentFields> = {}): HistoryDocument {
-  const { packed } = { packed: fields.packed, ...changes };
+  const packed = changes.packed ?? fields.packed;
   const lists = {
     get events() {
       return packed.eventList();
@@ -166,6 +174,7 @@ export function historyDocument(fields: DocumentFields, changes: Partial<Documen
       return packed.operationList();
     },
   };
-  const all = [fields, changes, lists].map((part) => Object.getOwnPropertyDescriptors(part));
-  return Object.defineProperties({}, Object.assign({}, ...all)) as HistoryDocument;
+
+  const descriptors = [fields, changes, lists].map((part) => Object.getOwnPropertyDescriptors(part));
+  return Object.defineProperties({}, Object.assign({}, ...descriptors)) as HistoryDocument;
 }

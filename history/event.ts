@@ -28,12 +28,15 @@ export interface HeaderEvent {
   readonly keyed: boolean;
   /** With `line` or `event`, the source file had no times, and events use positions instead. */
   readonly clock: { readonly unit: "ns" | "line" | "event"; readonly origin: "run-start" };
+  /** Identifies the run's plan. */
   readonly plan: string;
+  /** Identifies the run. */
   readonly run: string;
   /** Content hash of the system build under test. */
   readonly build: string | null;
-  /** Number of threads: after an `info` a thread goes on as process + concurrency. */
+  /** The number of client threads. As in Jepsen, a thread whose process ends with `info` goes on as process + concurrency. */
   readonly concurrency: number;
+  /** When the run began, by the wall clock. */
   readonly startedAt: string;
 }
 
@@ -64,11 +67,14 @@ export interface CompleteEvent {
   readonly error?: string;
   /** Attempts made, at least 1 unless nothing was sent. */
   readonly attempts?: number;
-  /** The system's own log index. It is only for people, and never affects a verdict. */
+  /** The system's own log index. The index is only for people, and never affects a verdict. */
   readonly systemIndex?: number;
 }
 
-/** Phases of a run. */
+/**
+ * The phases of a run, in their order: the `load` under faults, the `heal` that ends all faults, the `quiet` time in
+ * which the system recovers, and the `final-read` of every key.
+ */
 export type Phase = "load" | "heal" | "quiet" | "final-read";
 
 export interface PhaseEvent {
@@ -110,7 +116,7 @@ export interface FaultEvent {
   readonly kind: string;
   /** The fault as planned. */
   readonly spec: FaultSpec;
-  /** Nodes, or links written "n1>n2", that it targeted, once resolved. */
+  /** The nodes that the fault hit, or the directions of links, written "n1>n2". A role such as "leader" is resolved here. */
   readonly targets: readonly string[];
   /** What was observed at the target. */
   readonly evidence: FaultEvidence;

@@ -1,30 +1,52 @@
-// One text for each number, so that equal numbers are equal however a file writes them.
+// Gives each number one text, so that equal numbers are equal however a file writes them, and different numbers stay
+// different even if a double cannot tell them apart.
 
 /** A number with more zeros than this keeps its exponent, and a longer one is not converted. */
 const maxDigits = 400;
 
 /**
  * The plain decimal text of an EDN number: `5N`, `0x5`, `5.0`, `50e-1M` and `10/2` are all "5".
- * Another ratio is in its lowest terms. Any other text stays as it is.
+ * Any other ratio is reduced to its lowest terms. A text that is no number stays as it is.
  */
 export function exactNumber(text: string): string {
-  const [, sign = "", body = ""] = /^(-?)(.*)$/s.exec(text) ?? [];
-  const size = body.length > maxDigits ? body.replace(/[NM]$/, "") : sizeOf(body);
-  return size === "0" ? size : sign + size;
+  const sign = text.startsWith("-") ? "-" : "";
+  const unsigned = text.slice(sign.length);
+  const magnitude = unsigned.length > maxDigits ? unsigned.replace(precisionSuffix, "") : normaliseUnsigned(unsigned);
+  return magnitude === "0" ? magnitude : sign + magnitude;
 }
 
-function sizeOf(text: string): string {
-  if (/^0[xX][\da-fA-F]+$/.test(text)) return String(BigInt(text));
-  const [, over, under] = /^(\d+)\/(\d+)$/.exec(text) ?? [];
-  if (over !== undefined && under !== undefined) {
-    const divisor = greatestDivisor(BigInt(over), BigInt(under));
-    return `${BigInt(over) / divisor}/${BigInt(under) / divisor}`.replace(/\/1$/, "");
-  }
-  const [, whole, fraction = "", power = "0"] = /^(\d+)(?:\.(\d*))?(?:[eE]([+-]?\d{1,9}))?[NM]?$/.exec(text) ?? [];
-  if (whole === undefined) return text;
-  const all = (whole + fraction).replace(/^0+/, "");
-  const digits = all.replace(/0+$/, "");
-  const exponent = Number(power) - fraction.length + all.length - digits.length;
+/** Clojure marks a big integer with N, and a big decimal with M. */
+const precisionSuffix = /[NM]$/;
+const hexadecimal = /^0[xX][\da-fA-F]+$/;
+const ratio = /^(\d+)\/(\d+)$/;
+/** Captures the whole part, the fraction and the exponent. */
+const decimal = /^(\d+)(?:\.(\d*))?(?:[eE]([+-]?\d{1,9}))?[NM]?$/;
+
+function normaliseUnsigned(text: string): string {
+  if (hexadecimal.test(text)) return String(BigInt(text));
+
+  const [, numerator, denominator] = ratio.exec(text) ?? [];
+  if (numerator !== undefined && denominator !== undefined) return reduceRatio(BigInt(numerator), BigInt(denominator));
+
+  const [, whole, fraction = "", power = "0"] = decimal.exec(text) ?? [];
+  return whole === undefined ? text : normaliseDecimal(whole, fraction, Number(power));
+}
+
+function reduceRatio(numerator: bigint, denominator: bigint): string {
+  const divisor = greatestCommonDivisor(numerator, denominator);
+  return `${numerator / divisor}/${denominator / divisor}`.replace(/\/1$/, "");
+}
+
+function greatestCommonDivisor(left: bigint, right: bigint): bigint {
+  return right === 0n ? left : greatestCommonDivisor(right, left % right);
+}
+
+function normaliseDecimal(whole: string, fraction: string, power: number): string {
+  // The number is `digits` × 10^`exponent`, where `digits` has no zeros at either end.
+  const withTrailingZeros = (whole + fraction).replace(/^0+/, "");
+  const digits = withTrailingZeros.replace(/0+$/, "");
+  const exponent = power - fraction.length + withTrailingZeros.length - digits.length;
+
   if (digits === "") return "0";
   if (Math.abs(exponent) > maxDigits) return `${digits}e${exponent}`;
   if (exponent >= 0) return digits + "0".repeat(exponent);
@@ -32,11 +54,10 @@ function sizeOf(text: string): string {
   return `${padded.slice(0, exponent)}.${padded.slice(exponent)}`;
 }
 
-function greatestDivisor(one: bigint, other: bigint): bigint {
-  return other === 0n ? one : greatestDivisor(other, one % other);
-}
-
-/** The double that prints as this number, or null. So no two numbers get the same double. */
+/**
+ * Converts a result of `exactNumber` to a double. Returns null if that double would print as another number, so no two
+ * different numbers get the same double.
+ */
 export function doubleOf(exact: string): number | null {
   const value = Number(exact);
   const printed = String(value);

@@ -1,4 +1,4 @@
-// Rejects input that JSON.parse accepts silently:
+// Finds what JSON.parse accepts silently, although it could falsify a verdict or crash the checker:
 // - a duplicate field, where the last one would win;
 // - a number that a double cannot hold, so that two numbers could become equal;
 // - nesting that would overflow the stack later.
@@ -7,66 +7,78 @@ import { doubleOf, exactNumber } from "./exact-number.js";
 /** Deeper values than this are refused. */
 const maxJsonDepth = 200;
 
+/** A place at which the parsed value does not represent its text. */
 export interface Inexact {
   /** Offset in the text. */
   readonly offset: number;
   readonly problem: string;
 }
 
-const token = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*|[[\]{}:,]|true|false|null/g;
+/** One token of valid JSON: a string, a number, a punctuation mark or a literal. */
+const jsonToken = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*|[[\]{}:,]|true|false|null/g;
 
-/** Whether a decimal number maps to a double of its own. */
+/** Whether a decimal number maps to a double that no other number maps to. */
 export function isExactNumber(text: string): boolean {
   return String(Number(text)) === text || doubleOf(exactNumber(text)) !== null;
 }
 
-const isWithin = (value: unknown, depth: number): boolean =>
-  typeof value !== "object" ||
-  value === null ||
-  (depth > 0 && (Array.isArray(value) ? value : Object.values(value)).every((item) => isWithin(item, depth - 1)));
+function isWithinDepth(value: unknown, maxDepth: number): boolean {
+  if (typeof value !== "object" || value === null) return true;
+  if (maxDepth <= 0) return false;
+  const children: readonly unknown[] = Array.isArray(value) ? value : Object.values(value);
+  return children.every((child) => isWithinDepth(child, maxDepth - 1));
+}
 
-/** Checks that `value`, the result of JSON.parse, represents the text exactly. Null if it does. It lies at `depth`. */
+/**
+ * Checks that `value`, the result of JSON.parse, represents the text exactly, and returns null if it does.
+ * `depth` is the number of lists and objects that enclose the text.
+ */
 export function inexactJson(text: string, value: unknown, depth = 0): Inexact | null {
-  // A value that prints the same was read exactly. Spaces change no number and no count of fields.
-  const isFlat = text.length < maxJsonDepth || isWithin(value, maxJsonDepth - depth);
-  const printed = isFlat ? JSON.stringify(value) : "";
+  // The fast path: a value that prints as its text, apart from spaces, was read exactly. Printing a deep value could
+  // overflow the stack.
+  const isShallow = text.length < maxJsonDepth || isWithinDepth(value, maxJsonDepth - depth);
+  const printed = isShallow ? JSON.stringify(value) : "";
   if (printed === text || printed === text.replaceAll(" ", "")) return null;
-  const open: (Set<string> | null)[] = [];
-  let last = "";
-  let lastAt = 0;
-  for (const match of text.matchAll(token)) {
-    const [word] = match;
-    const at = match.index;
-    if (word === "{" || word === "[") {
-      if (depth + open.length >= maxJsonDepth)
-        return { offset: at, problem: `nested deeper than ${maxJsonDepth} values` };
-      open.push(word === "{" ? new Set() : null);
-    } else if (word === "}" || word === "]") open.pop();
-    else if (word === ":") {
-      const names = open.at(-1);
-      const name = JSON.parse(last) as string;
-      if (names?.has(name) === true) return { offset: lastAt, problem: `field ${last} is given twice` };
+
+  // For each open object, the names of its fields so far. An open list has null.
+  const openContainers: (Set<string> | null)[] = [];
+  let previous = "";
+  let previousOffset = 0;
+  for (const match of text.matchAll(jsonToken)) {
+    const [token] = match;
+    const offset = match.index;
+    if (token === "{" || token === "[") {
+      if (depth + openContainers.length >= maxJsonDepth)
+        return { offset, problem: `nested deeper than ${maxJsonDepth} values` };
+      openContainers.push(token === "{" ? new Set() : null);
+    } else if (token === "}" || token === "]") {
+      openContainers.pop();
+    } else if (token === ":") {
+      const names = openContainers.at(-1);
+      const name = JSON.parse(previous) as string;
+      if (names?.has(name) === true) return { offset: previousOffset, problem: `field ${previous} is given twice` };
       names?.add(name);
-    } else if (/^[-\d]/.test(word) && !isExactNumber(word))
-      return { offset: at, problem: `number ${word.slice(0, 40)} cannot be held exactly; write it as a text` };
-    last = word;
-    lastAt = at;
+    } else if (/^[-\d]/.test(token) && !isExactNumber(token)) {
+      return { offset, problem: `number ${token.slice(0, 40)} cannot be held exactly; write it as a text` };
+    }
+    previous = token;
+    previousOffset = offset;
   }
   return null;
 }
 
-/** The offset of a field's value, or of the object if it lacks the field. */
+/** The offset of a field's value in the text of an object, or the offset of the object if it lacks the field. */
 export function offsetOfField(text: string, name: string): number {
   let depth = 0;
-  let last = "";
-  let isNext = false;
-  for (const match of text.matchAll(token)) {
-    const [word] = match;
-    if (isNext) return match.index;
-    if (word === "{" || word === "[") depth += 1;
-    else if (word === "}" || word === "]") depth -= 1;
-    else if (word === ":" && depth === 1) isNext = JSON.parse(last) === name;
-    last = word;
+  let previous = "";
+  let isValueNext = false;
+  for (const match of text.matchAll(jsonToken)) {
+    const [currentToken] = match;
+    if (isValueNext) return match.index;
+    if (currentToken === "{" || currentToken === "[") depth += 1;
+    else if (currentToken === "}" || currentToken === "]") depth -= 1;
+    else if (currentToken === ":" && depth === 1) isValueNext = JSON.parse(previous) === name;
+    previous = currentToken;
   }
   return Math.max(0, text.search(/\S/));
 }

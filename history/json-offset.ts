@@ -1,49 +1,58 @@
-// Finds the column of a JSON syntax error. The messages of JSON.parse differ between versions.
+// Finds the position of a JSON syntax error, for a message. JSON.parse reports it in words that differ between versions
+// of Node.js, so this file scans the text again, with a small state machine that builds no values.
 
 /* oxlint-disable no-control-regex -- JSON strings hold no control characters */
-const blank = /[ \t\r\n]*/y;
+const whitespace = /[ \t\r\n]*/y;
+/** A string, a number, `true`, `false` or `null`. */
 const scalar =
   /"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null/y;
-const name = /"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y;
+const fieldName = /"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y;
 
 /** The offset of the first unexpected token, or the text's length if it ends too early. */
 export function jsonErrorOffset(text: string): number {
   /** The open arrays and objects, innermost last. */
   const stack: ("[" | "{")[] = [];
+  /** What may come next. "comma" follows a complete value, where the end of its container may come too. */
   let expected: "value" | "value or ]" | "name" | "name or }" | "colon" | "comma" = "value";
-  let at = 0;
-  const take = (pattern: RegExp): boolean => {
-    pattern.lastIndex = at;
+  let offset = 0;
+  const consume = (pattern: RegExp): boolean => {
+    pattern.lastIndex = offset;
     if (!pattern.test(text)) return false;
-    at = pattern.lastIndex;
+    offset = pattern.lastIndex;
     return true;
   };
+
   for (;;) {
-    take(blank);
-    const unit = text.charAt(at);
-    const inside = stack.at(-1);
-    if (expected === "comma" && inside === undefined) return at;
-    const closes =
-      (unit === "]" && inside === "[" && (expected === "comma" || expected === "value or ]")) ||
-      (unit === "}" && inside === "{" && (expected === "comma" || expected === "name or }"));
-    if (closes) {
+    consume(whitespace);
+    const character = text.charAt(offset);
+    const container = stack.at(-1);
+    if (expected === "comma" && container === undefined) return offset;
+
+    const closesContainer =
+      (character === "]" && container === "[" && (expected === "comma" || expected === "value or ]")) ||
+      (character === "}" && container === "{" && (expected === "comma" || expected === "name or }"));
+    if (closesContainer) {
       stack.pop();
-      at += 1;
+      offset += 1;
       expected = "comma";
-    } else if (expected === "comma" && unit === ",") {
-      at += 1;
-      expected = inside === "[" ? "value" : "name";
-    } else if (expected === "colon" && unit === ":") {
-      at += 1;
+    } else if (expected === "comma" && character === ",") {
+      offset += 1;
+      expected = container === "[" ? "value" : "name";
+    } else if (expected === "colon" && character === ":") {
+      offset += 1;
       expected = "value";
-    } else if ((expected === "name" || expected === "name or }") && take(name)) expected = "colon";
-    else if (expected === "value" || expected === "value or ]") {
-      if (unit === "[" || unit === "{") {
-        stack.push(unit);
-        at += 1;
-        expected = unit === "[" ? "value or ]" : "name or }";
-      } else if (take(scalar)) expected = "comma";
-      else return at;
-    } else return at;
+    } else if ((expected === "name" || expected === "name or }") && consume(fieldName)) {
+      expected = "colon";
+    } else if (expected !== "value" && expected !== "value or ]") {
+      return offset;
+    } else if (character === "[" || character === "{") {
+      stack.push(character);
+      offset += 1;
+      expected = character === "[" ? "value or ]" : "name or }";
+    } else if (consume(scalar)) {
+      expected = "comma";
+    } else {
+      return offset;
+    }
   }
 }

@@ -1,5 +1,10 @@
-// Our own format: one JSON object per line, starting with a header. Unknown fields are kept,
-// unless they contradict the event. A torn last line is reported and dropped. Any other problem is an error with line and column.
+// Reads and writes Minos' own format, `history.jsonl`: one JSON object per line, starting with a header (see event.ts).
+//
+// Unknown fields are kept, unless they contradict their event. A *torn* last line, which a crash has cut short, is
+// reported and dropped. Any other problem is an error with a line and a column.
+//
+// A line is read in one of two ways. The slow way parses and validates it, and makes a `LinePattern` of its shape. The
+// fast way only matches a later line against these patterns.
 import { historyDocument, type HistoryDocument, type Reading, type ReadOptions, type TornLine } from "./document.js";
 import type { HeaderEvent, HistoryEvent } from "./event.js";
 import { checkEvent, checkHeader, type Timed } from "./event-shape.js";
@@ -20,7 +25,7 @@ export function formatEvent(event: HistoryEvent): string {
   return `${JSON.stringify(event)}\n`;
 }
 
-/** The event that a line means to this model. */
+/** To a queue's model, a dequeue that "failed" because the queue was empty has succeeded. Other events stay as they are. */
 export function asMeant<Event extends HistoryEvent>(event: Event, model: string): Event {
   const isEmpty = event.type === "fail" && foundQueueEmpty(model, event.type, event);
   return isEmpty ? { ...event, type: "ok", output: null } : event;
@@ -28,20 +33,23 @@ export function asMeant<Event extends HistoryEvent>(event: Event, model: string)
 
 const placeOf = (event: number) => ({ line: event + 1, column: 1 });
 
-/** Each line that fits no pattern has to be tried against all. */
+/** The number of patterns is limited, because each line that fits none has to be tried against all. */
 const maxPatterns = 24;
 
 /** Parses and validates the events of a `history.jsonl`, which must be UTF-8. Throws MalformedHistory. */
 export function readJsonLines(source: Source, options: ReadOptions = {}): HistoryDocument {
   const reader = new Reader(options);
   for (const { bytes } of partsOf(source, () => reader.line + 1)) reader.read(bytes);
-  const { header, torn, packed, unpaired, line } = reader;
+  const { header, torn, packed, pairingError, line } = reader;
   if (header === null) {
-    const cut = "the header on the first line is torn: nothing was recorded";
-    throw new MalformedHistory(torn === null ? "empty; expected a header on the first line" : cut, placeOf(0));
+    const tornHeader = "the header on the first line is torn: nothing was recorded";
+    throw new MalformedHistory(torn === null ? "empty; expected a header on the first line" : tornHeader, placeOf(0));
   }
-  if (unpaired !== null) throw unpaired;
+  if (pairingError !== null) throw pairingError;
+
   const unjudged = reader.unjudged?.result() ?? { warnings: [] };
+  const tornWarnings =
+    torn === null ? [] : [`line ${line} was cut short (${torn.text.length} characters) and is left out`];
   const model = options.model ?? header.model;
   const document = historyDocument({
     kind: "history",
@@ -51,37 +59,49 @@ export function readJsonLines(source: Source, options: ReadOptions = {}): Histor
     initial: options.initial === undefined ? header.initial : options.initial,
     reading: {
       keyed: header.keyed ? "yes" : "no",
-      clock: { ns: "times", line: "lines", event: "events" }[header.clock.unit] as Reading["clock"],
+      clock: clockOfUnit[header.clock.unit],
       leftOut: torn === null ? [] : [{ count: 1, why: "line that was cut short", line }],
     },
     packed,
     torn,
     placeOf,
     ...unjudged,
-    warnings: [
-      ...(torn === null ? [] : [`line ${line} was cut short (${torn.text.length} characters) and is left out`]),
-      ...unjudged.warnings,
-    ],
+    warnings: [...tornWarnings, ...unjudged.warnings],
   });
-  // The packed history lacks unknown fields.
-  const events: HistoryEvent[] = [];
+
+  // The packed history lacks unknown fields. So a caller that asks for the events gets them from the file again.
+  let events: readonly HistoryEvent[] | null = null;
   const get = (): readonly HistoryEvent[] => {
-    for (const { bytes } of events.length === 0 ? partsOf(source) : [])
-      for (const text of bytes.toString().split("\n"))
-        if (text !== "" && events.length < packed.events.length) events.push(asMeant(JSON.parse(text), model));
+    events ??= parseEvents(source, packed.events.length, model);
     return events;
   };
   return Object.defineProperty(document, "events", { get });
+}
+
+const clockOfUnit: Readonly<Record<HeaderEvent["clock"]["unit"], Reading["clock"]>> = {
+  ns: "times",
+  line: "lines",
+  event: "events",
+};
+
+/** Parses the first `count` lines of a file that has already been validated. */
+function parseEvents(source: Source, count: number, model: string): readonly HistoryEvent[] {
+  const events: HistoryEvent[] = [];
+  for (const { bytes } of partsOf(source)) {
+    for (const text of bytes.toString().split("\n"))
+      if (text !== "" && events.length < count) events.push(asMeant(JSON.parse(text), model));
+  }
+  return events;
 }
 
 class Reader {
   readonly packed = new History();
   header: HeaderEvent | null = null;
   torn: TornLine | null = null;
-  /** Null for the events of a run, which come from Minos itself. */
+  /** Collects the fields that no checker judges. Null once a phase event shows that Minos itself wrote the file. */
   unjudged: Unjudged | null;
-  /** The first event that does not fit the earlier ones. A malformed line is named before it. */
-  unpaired: MalformedHistory | null = null;
+  /** The error for the first call or completion without a partner. Reading goes on, because a malformed line outranks it. */
+  pairingError: MalformedHistory | null = null;
   /** The number of the last line that was read. */
   line = 0;
   #lastNs = Number.MIN_SAFE_INTEGER;
@@ -93,61 +113,79 @@ class Reader {
     this.unjudged = new Unjudged(options.fields);
   }
 
+  /** Reads a part of the file that consists of whole lines. */
   read(bytes: Buffer): void {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     for (let start = 0; start < bytes.length;) {
       this.line += 1;
       guardLimits();
-      start = this.#byPattern(bytes, start) ?? this.#parsed(bytes, start);
+      start = this.#readByPattern(bytes, start) ?? this.#readByParsing(bytes, start);
     }
   }
 
-  /** Returns where the next line begins. Null if the line is unlike the earlier ones, or needs a message. */
-  #byPattern(bytes: Buffer, start: number): number | null {
+  /** Returns where the next line begins. Null if the line fits no pattern, or has a problem that the slow way must report. */
+  #readByPattern(bytes: Buffer, start: number): number | null {
     for (const pattern of this.#patterns) {
       const fields = pattern.read(bytes, this.#view, start);
       if (fields === null) continue;
+
       const event = fields as unknown as Timed;
       const hasExtras = pattern.extras.length > 0;
       if (event.time < this.#lastNs) return null;
       if ((hasExtras || fields["error"] !== undefined) && contradictionIn(fields) !== null) return null;
-      this.#take(event, hasExtras);
+
+      this.#append(event, hasExtras);
       return pattern.end;
     }
     return null;
   }
 
-  #parsed(bytes: Buffer, start: number): number {
+  /** Returns where the next line begins. */
+  #readByParsing(bytes: Buffer, start: number): number {
     const newline = bytes.indexOf("\n", start);
     const place = { line: this.line, text: bytes.toString("utf8", start, newline === -1 ? undefined : newline) };
     const { line, text } = place;
-    // No beginning of an object is JSON, so a line that parses lacks only its newline.
-    if (newline === -1 && !isJsonText(text)) this.torn = place;
-    else if (text.trim() === "")
+
+    // No proper prefix of an object is valid JSON, so a last line that parses lacks only its newline.
+    if (newline === -1 && !isJsonText(text)) {
+      this.torn = place;
+    } else if (text.trim() === "") {
       throw new MalformedHistory("an empty line; expected one JSON object a line", { line, column: 1 });
-    else if (this.header === null) this.packed.append((this.header = checkHeader(parseLine(text, line), place)));
-    else {
+    } else if (this.header === null) {
+      this.header = checkHeader(parseLine(text, line), place);
+      this.packed.append(this.header);
+    } else {
       const event = checkEvent(parseLine(text, line), place, this.header);
       if (event.time < this.#lastNs) {
-        const at = { line, column: offsetOfField(text, "time") + 1, event: line - 1 };
-        throw new MalformedHistory(`time runs backwards, from ${this.#lastNs} to ${event.time}`, at);
+        const position = { line, column: offsetOfField(text, "time") + 1, event: line - 1 };
+        throw new MalformedHistory(`time runs backwards, from ${this.#lastNs} to ${event.time}`, position);
       }
-      const pattern = this.#patterns.length < maxPatterns ? LinePattern.of({ ...event }) : null;
-      if (pattern !== null && pattern.read(bytes, this.#view, start) !== null) this.#patterns.push(pattern);
-      this.#take(event, true);
+      this.#learnPattern(event, bytes, start);
+      this.#append(event, true);
     }
     return newline === -1 ? bytes.length : newline + 1;
   }
 
-  #take(given: Timed, mayHaveExtras: boolean): void {
-    const event = asMeant(given, this.options.model ?? this.header?.model ?? "");
+  /** Keeps the pattern of a valid event, unless that does not even match its own line, for example because of spacing. */
+  #learnPattern(event: Timed, bytes: Buffer, start: number): void {
+    if (this.#patterns.length >= maxPatterns) return;
+    const pattern = LinePattern.of({ ...event });
+    if (pattern !== null && pattern.read(bytes, this.#view, start) !== null) this.#patterns.push(pattern);
+  }
+
+  /** `mayHaveExtras` is false if the event is known to have no fields that Minos does not know. */
+  #append(recorded: Timed, mayHaveExtras: boolean): void {
+    const event = asMeant(recorded, this.options.model ?? this.header?.model ?? "");
     const fields = event as unknown as Fields;
     this.#lastNs = event.time;
+
     if (event.type === "phase") this.unjudged = null;
     if (this.unjudged !== null && (mayHaveExtras || isComposite(fields["input"]) || isComposite(fields["output"])))
       takeRecord(this.unjudged, fields, `line ${this.line}`, mayHaveExtras ? undefined : []);
-    const call = this.unpaired ?? orMalformed(() => this.#pairing.take(event, this.line - 1));
-    if (call instanceof MalformedHistory) this.unpaired = call;
+
+    if (this.pairingError !== null) return;
+    const call = orMalformed(() => this.#pairing.take(event, this.line - 1));
+    if (call instanceof MalformedHistory) this.pairingError = call;
     else this.packed.append(event);
   }
 }
@@ -170,6 +208,7 @@ function parseLine(line: string, lineNumber: number): unknown {
     const place = { line: lineNumber, column: jsonErrorOffset(line) + 1 };
     throw new MalformedHistory(`expected one JSON object, found ${JSON.stringify(line.slice(0, 60))}`, place);
   }
+
   const inexact = inexactJson(line, value);
   if (inexact !== null) throw new MalformedHistory(inexact.problem, { line: lineNumber, column: inexact.offset + 1 });
   return value;

@@ -1,72 +1,119 @@
-// Most lines of a history have the same fields as an earlier one. Comparing their bytes with that line
-// is several times as fast as JSON.parse and the checks that must follow it.
+// The fast path of the reader of `history.jsonl`.
+//
+// Most lines have the same fields, in the same order and with the same types, as an earlier line that was validated.
+// A `LinePattern` holds the shape of such a line. It matches the names of the fields byte by byte, and parses only their
+// values. That is several times as fast as JSON.parse and the checks that must follow it. A line that differs in any way
+// just does not match, and takes the slow path, so this file never reports an error.
 import { inexactJson } from "./json-exact.js";
 import { knownEventFields, type Fields } from "./meaning/records.js";
 import { outcomes } from "./operation.js";
 import { asIndex } from "./table/packed-values.js";
 import * as ascii from "./ascii.js";
 
-const names = [...knownEventFields];
-/** Strings that were read lately, by a hash of their bytes. */
-const recent: string[] = Array.from({ length: 4096 }, () => "");
+/** The fields that Minos knows in a call or a completion. */
+const knownNames = [...knownEventFields];
 
-/** Four bytes are compared as fast as one. The last word may overlap the others. */
-function wordsOf(text: string) {
-  const bytes = Buffer.from(text);
+/** A cache of strings by a hash of their bytes, so that a repeated name or key is not decoded and allocated again. */
+const stringCacheSize = 4096;
+const stringCache: string[] = Array.from({ length: stringCacheSize }, () => "");
+
+/** A value that is nested deeper is left to JSON.parse. */
+const maxFastDepth = 8;
+/** The bytes of `null`, read as one little-endian word. */
+const nullWord = Buffer.from("null").readInt32LE(0);
+
+/** The text before a field's value, such as `"time":`, cut into words, because four bytes compare as fast as one. */
+interface Label {
+  readonly length: number;
+  readonly words: readonly number[];
+  /** The last four bytes, which may overlap the words before them. */
+  readonly lastWord: number;
+}
+
+function labelOf(name: string): Label {
+  const bytes = Buffer.from(`${JSON.stringify(name)}:`);
   const words = Array.from({ length: (bytes.length - 1) >> 2 }, (_, word) => bytes.readInt32LE(4 * word));
-  return { length: bytes.length, words, last: bytes.readInt32LE(bytes.length - 4) };
+  return { length: bytes.length, words, lastWord: bytes.readInt32LE(bytes.length - 4) };
+}
+
+/** One field of a pattern, and the values that are as valid in it as the one of the original line. */
+interface PatternField {
+  readonly label: Label;
+  /** The index at which `read` stores the field's value. */
+  readonly slot: number;
+  /** The value in the original line, which is always accepted. */
+  readonly originalValue: unknown;
+  readonly acceptsAnyValue: boolean;
+  readonly acceptsAnyString: boolean;
+  readonly acceptsAnyInteger: boolean;
 }
 
 export class LinePattern {
-  /** Where the line after the last match begins. */
+  /** After a successful `read`, the offset of the next line. During one, the offset behind the last parsed value. */
   end = 0;
   /** The names of the fields that Minos does not know. */
   readonly extras: readonly string[];
-  readonly #fields;
-  /** In the order of `knownEventFields`, and then of `extras`. */
-  readonly #values: unknown[] = names.map(() => undefined);
+  readonly #fields: readonly PatternField[];
+  /** The values of the line that is being read, in the order of `knownEventFields` and then of `extras`. */
+  readonly #values: unknown[] = knownNames.map(() => undefined);
 
-  /** The lines that match the pattern of a valid event have fields of the right types too. Null if it has none. */
+  /** The pattern of a valid call or completion. Null for other events, and for odd names of fields. */
   static of(event: Fields): LinePattern | null {
     const isOfClient = ["invoke", ...outcomes].includes(String(event["type"]));
-    return isOfClient && !Object.hasOwn(event, "__proto__") && !("" in event) ? new LinePattern(event) : null;
+    const hasOddName = Object.hasOwn(event, "__proto__") || "" in event;
+    return isOfClient && !hasOddName ? new LinePattern(event) : null;
   }
 
   private constructor(event: Fields) {
     this.extras = Object.keys(event).filter((name) => !knownEventFields.has(name));
     this.#fields = Object.entries(event).map(([name, value]) => ({
-      label: wordsOf(`${JSON.stringify(name)}:`),
-      place: [...names, ...this.extras].indexOf(name),
-      value,
-      isFree: !knownEventFields.has(name) || ["key", "input", "output"].includes(name),
-      isOfAnyString: name !== "type" && name !== "phase" && typeof value === "string",
-      isOfAnyInteger: name !== "phase" && Number.isSafeInteger(value),
+      label: labelOf(name),
+      slot: [...knownNames, ...this.extras].indexOf(name),
+      originalValue: value,
+      acceptsAnyValue: !knownEventFields.has(name) || ["key", "input", "output"].includes(name),
+      acceptsAnyString: name !== "type" && name !== "phase" && typeof value === "string",
+      acceptsAnyInteger: name !== "phase" && Number.isSafeInteger(value),
     }));
   }
 
-  /** The event on the line that begins at `start`, with undefined for absent fields. Null if the line differs. */
+  /**
+   * The event on the line that begins at `start`, with undefined for absent fields. Null if the line does not match.
+   * `view` covers the same memory as `bytes`.
+   */
   read(bytes: Buffer, view: DataView, start: number): Fields | null {
-    const values = this.#values;
-    let at = start;
+    let offset = start;
     for (const field of this.#fields) {
-      if (bytes[at] !== (at === start ? ascii.openMap : ascii.comma)) return null;
-      if (bytes[++at] === ascii.space) at++;
-      const { length, words, last } = field.label;
-      if (at + length > bytes.length || view.getInt32(at + length - 4, true) !== last) return null;
+      if (bytes[offset] !== (offset === start ? ascii.openMap : ascii.comma)) return null;
+      offset++;
+      if (bytes[offset] === ascii.space) offset++;
+
+      const { length, words, lastWord } = field.label;
+      if (offset + length > bytes.length || view.getInt32(offset + length - 4, true) !== lastWord) return null;
       for (let word = 0; word < words.length; word++)
-        if (view.getInt32(at + 4 * word, true) !== words[word]) return null;
-      at += length;
-      if (bytes[at] === ascii.space) at++;
-      const value = this.#plain(bytes, at) ?? this.#nested(bytes, at, 0) ?? this.#other(bytes, at);
-      const isAlike =
-        typeof value === "string" ? field.isOfAnyString : field.isOfAnyInteger && Number.isSafeInteger(value);
-      if (value === undefined || !(field.isFree || isAlike || value === field.value)) return null;
-      values[field.place] = value;
-      at = this.end;
+        if (view.getInt32(offset + 4 * word, true) !== words[word]) return null;
+      offset += length;
+      if (bytes[offset] === ascii.space) offset++;
+
+      const value =
+        this.#parseScalar(bytes, offset) ?? this.#parseNested(bytes, offset, 0) ?? this.#parseAny(bytes, view, offset);
+      const hasSameType =
+        typeof value === "string" ? field.acceptsAnyString : field.acceptsAnyInteger && Number.isSafeInteger(value);
+      if (value === undefined || !(field.acceptsAnyValue || hasSameType || value === field.originalValue)) return null;
+      this.#values[field.slot] = value;
+      offset = this.end;
     }
-    if (bytes[at++] !== ascii.closeMap || bytes[bytes[at] === ascii.carriageReturn ? ++at : at] !== ascii.newline)
-      return null;
-    this.end = at + 1;
+
+    if (bytes[offset] !== ascii.closeMap) return null;
+    offset++;
+    if (bytes[offset] === ascii.carriageReturn) offset++;
+    if (bytes[offset] !== ascii.newline) return null;
+    this.end = offset + 1;
+    return this.#toEvent();
+  }
+
+  /** The object literal gives all events one hidden class in V8. Its order must be that of `knownEventFields`. */
+  #toEvent(): Fields {
+    const values = this.#values;
     const event: Record<string, unknown> = {
       type: values[0],
       time: values[1],
@@ -83,68 +130,107 @@ export class LinePattern {
       attempts: values[12],
       systemIndex: values[13],
     };
-    for (let place = 0; place < this.extras.length; place++)
-      event[this.extras[place] ?? ""] = values[names.length + place];
+    for (let index = 0; index < this.extras.length; index++)
+      event[this.extras[index] ?? ""] = values[knownNames.length + index];
     return event;
   }
 
-  /** A natural number or a string without escapes. Else undefined. */
-  #plain(bytes: Buffer, from: number): number | string | undefined {
-    let at = from;
-    let sum = 0;
-    for (let byte; (byte = bytes[at] ?? 0) >= ascii.zero && byte <= ascii.nine; at++)
-      sum = 10 * sum + (byte - ascii.zero);
-    this.end = at;
-    if (at > from) {
-      const isWhole = bytes[at] === ascii.comma || bytes[at] === ascii.closeMap || bytes[at] === ascii.closeVector;
-      return isWhole && sum < 2 ** 53 && (at === from + 1 || bytes[from] !== ascii.zero) ? sum : undefined;
+  // Each of the following methods parses one value, and sets `end` to the offset behind it. Each returns undefined for
+  // a value that it cannot parse.
+
+  /** Parses a natural number, or an ASCII string without escapes. */
+  #parseScalar(bytes: Buffer, start: number): number | string | undefined {
+    if (bytes[start] === ascii.quote) return this.#parseString(bytes, start);
+
+    let offset = start;
+    let number = 0;
+    for (; ; offset++) {
+      const byte = bytes[offset] ?? 0;
+      if (byte < ascii.zero || byte > ascii.nine) break;
+      number = 10 * number + (byte - ascii.zero);
     }
-    if (bytes[at] !== ascii.quote) return undefined;
+    this.end = offset;
+    if (offset === start) return undefined;
+
+    // A fraction or an exponent may follow the digits.
+    const next = bytes[offset];
+    const isComplete = next === ascii.comma || next === ascii.closeMap || next === ascii.closeVector;
+    const hasLeadingZero = offset > start + 1 && bytes[start] === ascii.zero;
+    return isComplete && number <= Number.MAX_SAFE_INTEGER && !hasLeadingZero ? number : undefined;
+  }
+
+  #parseString(bytes: Buffer, quoteOffset: number): string | undefined {
+    const start = quoteOffset + 1;
+    let offset = start;
     let hash = 0;
-    for (let byte; (byte = bytes[++at] ?? 0) !== ascii.quote; hash = (31 * hash + byte) & 4095)
+    for (; ; offset++) {
+      const byte = bytes[offset] ?? 0;
+      if (byte === ascii.quote) break;
       if (byte < ascii.space || byte === ascii.backslash || byte > 0x7f) return undefined;
-    this.end = at + 1;
-    const known = recent[hash] ?? "";
-    let same = 0;
-    while (same < known.length && known.charCodeAt(same) === bytes[from + 1 + same]) same++;
-    if (same === known.length && same === at - from - 1) return known;
-    return (recent[hash] = bytes.toString("latin1", from + 1, at));
-  }
-
-  /** A plain value, or lists and objects of such, without blanks or a repeated name. Else undefined. */
-  #nested(bytes: Buffer, from: number, depth: number): unknown {
-    const isList = bytes[from] === ascii.openVector;
-    if (depth > 8 || (!isList && bytes[from] !== ascii.openMap)) return this.#plain(bytes, from);
-    const whole = (isList ? [] : {}) as Record<string | number, unknown>;
-    const closer = isList ? ascii.closeVector : ascii.closeMap;
-    let at = bytes[from + 1] === closer ? from + 1 : from;
-    for (let count = 0; at === from || bytes[at] === ascii.comma; at = this.end) {
-      const text = isList ? undefined : this.#plain(bytes, at + 1);
-      const name = typeof text === "string" ? asIndex(text) : count++;
-      if (!isList && (typeof text !== "string" || name in whole || bytes[(at = this.end)] !== ascii.colon)) return;
-      if ((whole[name] = this.#nested(bytes, at + 1, depth + 1)) === undefined) return undefined;
+      hash = (31 * hash + byte) & (stringCacheSize - 1);
     }
-    this.end = at + 1;
-    return bytes[at] === closer ? whole : undefined;
+    this.end = offset + 1;
+
+    const cached = stringCache[hash] ?? "";
+    let matched = 0;
+    while (matched < cached.length && cached.charCodeAt(matched) === bytes[start + matched]) matched++;
+    if (matched === cached.length && matched === offset - start) return cached;
+
+    const text = bytes.toString("latin1", start, offset);
+    stringCache[hash] = text;
+    return text;
   }
 
-  /** Any value. Undefined if it is not exact JSON. */
-  #other(bytes: Buffer, from: number): unknown {
-    this.end = from + 4;
-    if (bytes[from] === 0x6e && bytes[from + 1] === 0x75 && bytes[from + 2] === 0x6c && bytes[from + 3] === 0x6c)
-      return null;
-    let at = from;
-    for (let depth = 0, isInString = false; ; at++) {
-      const byte = bytes[at] ?? ascii.newline;
+  /** Parses a scalar, or lists and objects of scalars that have no spaces and no repeated name. */
+  #parseNested(bytes: Buffer, start: number, depth: number): unknown {
+    const isList = bytes[start] === ascii.openVector;
+    if (depth > maxFastDepth || (!isList && bytes[start] !== ascii.openMap)) return this.#parseScalar(bytes, start);
+
+    const container = (isList ? [] : {}) as Record<string | number, unknown>;
+    const closer = isList ? ascii.closeVector : ascii.closeMap;
+    const isEmpty = bytes[start + 1] === closer;
+    // Before each item, `offset` is at the opening bracket or at a comma.
+    let offset = isEmpty ? start + 1 : start;
+    for (let count = 0; offset === start || bytes[offset] === ascii.comma; count++) {
+      let name: string | number = count;
+      if (!isList) {
+        const text = this.#parseScalar(bytes, offset + 1);
+        if (typeof text !== "string") return undefined;
+        name = asIndex(text);
+        offset = this.end;
+        if (name in container || bytes[offset] !== ascii.colon) return undefined;
+      }
+
+      const item = this.#parseNested(bytes, offset + 1, depth + 1);
+      if (item === undefined) return undefined;
+      container[name] = item;
+      offset = this.end;
+    }
+
+    this.end = offset + 1;
+    return bytes[offset] === closer ? container : undefined;
+  }
+
+  /** Parses any value that is exact JSON (see json-exact.ts), by finding its end and calling JSON.parse. */
+  #parseAny(bytes: Buffer, view: DataView, start: number): unknown {
+    this.end = start + 4;
+    if (this.end <= bytes.length && view.getInt32(start, true) === nullWord) return null;
+
+    let offset = start;
+    let depth = 0;
+    let isInString = false;
+    for (; ; offset++) {
+      const byte = bytes[offset] ?? ascii.newline;
       if (byte === ascii.newline) return undefined;
       if (byte === ascii.quote) isInString = !isInString;
-      else if (isInString) at += byte === ascii.backslash ? 1 : 0;
+      else if (isInString) offset += byte === ascii.backslash ? 1 : 0;
       else if (depth === 0 && (byte === ascii.comma || byte === ascii.closeMap)) break;
       else if (byte === ascii.openMap || byte === ascii.openVector) depth++;
       else if (byte === ascii.closeMap || byte === ascii.closeVector) depth--;
     }
-    this.end = at;
-    const text = bytes.toString("utf8", from, at);
+    this.end = offset;
+
+    const text = bytes.toString("utf8", start, offset);
     try {
       const value: unknown = JSON.parse(text);
       return inexactJson(text, value, 1) === null ? value : undefined;

@@ -11,12 +11,21 @@ export interface HistoryPlace {
 /**
  * The error for a history that cannot be judged, such as one with a return without a call.
  * Readers return it, and `operationsOf` throws it. The message says what was expected and found.
+ *
+ * @example
+ * ```ts
+ * import { MalformedHistory, readHistory } from "minos-suite/checker";
+ *
+ * const history = readHistory("{:type :ok, :f :read, :value 1, :process 0}");
+ * if (history instanceof MalformedHistory) console.error(history.line, history.problem);
+ * ```
  */
 export class MalformedHistory extends Error implements HistoryPlace {
   readonly kind = "malformed";
   readonly line: number | null;
   readonly column: number | null;
   readonly event: number | null;
+
   constructor(
     readonly problem: string,
     place: Partial<HistoryPlace> = {},
@@ -40,8 +49,10 @@ export function orMalformed<Result>(read: () => Result): Result | MalformedHisto
 }
 
 /**
- * The result of `read`, which takes several steps for each item. If it throws MalformedHistory,
- * `check` first takes one step after another for all items. So the most basic mistake is reported.
+ * Makes a fast reader report the most basic mistake of a file, and not just the first that it meets.
+ *
+ * `read` takes each item through all steps of validation at once. Only if it throws MalformedHistory does `check` run,
+ * which takes all items through one step after another, and throws for the earliest step that fails.
  */
 export function withEarlierMistakes<Result>(read: () => Result, check: () => void): Result {
   const result = orMalformed(read);
@@ -56,9 +67,11 @@ function shortened(problem: string): string {
 }
 
 function describePlace({ line = null, column = null }: Partial<HistoryPlace>): string {
-  const parts = [...(line === null ? [] : [`line ${line}`]), ...(column === null ? [] : [`column ${column}`])];
+  const parts: string[] = [];
+  if (line !== null) parts.push(`line ${line}`);
+  if (column !== null) parts.push(`column ${column}`);
   return parts.length === 0 ? "" : `${parts.join(", ")}: `;
 }
 
-/** Ends the error for a file that may be a user's first attempt at a format. */
+/** Is appended to the error for a file that may be a user's first attempt at writing a history. */
 export const ownHistoryHint = "; for a file of your own test, see docs/checker.md#write-a-history";

@@ -1,4 +1,5 @@
-// The operation model: what one client asked of the system and what came of it.
+// An operation is what one client asked of the system, and what came of it. Where Jepsen's histories have two entries,
+// an invocation and a completion, an `Operation` joins both.
 
 /** Anything that JSON can carry. Keys, inputs and outputs of operations are such values. */
 export type JsonValue =
@@ -11,7 +12,7 @@ export type JsonValue =
 
 /**
  * What is known about an operation's effect, over all its attempts.
- * `ok`: it happened. `fail`: it certainly did not. `info`: unknown.
+ * `ok`: it happened. `fail`: it certainly did not. `info`: it is indeterminate, and may even take effect later.
  */
 export type Outcome = (typeof outcomes)[number];
 
@@ -25,17 +26,17 @@ export type TimeNs = number;
 export interface Operation {
   /** Position in the history, in order of call. */
   readonly index: number;
-  /** The sequential client. It never calls again after an `info`, unless that is a transaction. */
+  /** The sequential client. A process never calls again after an `info`, unless that was a transaction. */
   readonly process: number;
   /** `get`, `put`, `cas`, …: what the model understands. */
   readonly function: string;
-  /** The key it touches; `null` where a history has one object only. */
+  /** The key that the operation touches. Null in a history that has only one object. */
   readonly key: JsonValue;
-  /** get: null; put: the value; cas: {expected, new}. */
+  /** The argument. For a get it is null, for a put the value, and for a cas `{expected, new}`. */
   readonly input: JsonValue;
   /**
-   * get: the value, or null if absent. put: null or {previous}.
-   * cas: {status: "ok" | "mismatch" | "not-found", observed?}.
+   * The answer. For a get it is the value, or null if the key is absent. For a put it is null or `{previous}`.
+   * For a cas it is `{status: "ok" | "mismatch" | "not-found", observed?}`.
    */
   readonly output: JsonValue;
   readonly outcome: Outcome;
@@ -45,7 +46,8 @@ export interface Operation {
   readonly returnNs: TimeNs | null;
   /** The node that the process is pinned to, where that is known. */
   readonly node: string | null;
-  /** Indices in the file's event list of the call and of the completion (null: none). */
+  /** The index of the call in the history's list of events. */
   readonly callEvent: number;
+  /** The index of the completion in that list. Null if the history ends first. */
   readonly returnEvent: number | null;
 }

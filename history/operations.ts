@@ -8,7 +8,9 @@ import { transactionFunction } from "./transactions/micro-operation.js";
 
 interface OpenCall {
   readonly event: InvokeEvent;
+  /** The index of the call among the events. */
   readonly position: number;
+  /** The index of the operation among the operations. */
   readonly index: number;
 }
 
@@ -17,7 +19,7 @@ interface OpenCall {
  * `returnNs` is null for an `info` and for a call without a completion. Throws MalformedHistory
  * for:
  * - a completion without a call, or with another function or key;
- * - a call by a busy process, or after its `info` that is no transaction;
+ * - a call by a process that is busy, or whose last operation was indeterminate and not a transaction;
  * - times that run backwards or are not safe integers.
  */
 export function operationsOf(
@@ -26,10 +28,12 @@ export function operationsOf(
 ): readonly Operation[] {
   const pairing = new Pairing(placeOf);
   const operations: Operation[] = [];
+
   for (const [position, event] of events.entries()) {
     guardLimits();
     const call = event.type === "header" ? null : pairing.take(event, position);
     if (call === null) continue;
+
     // A completion replaces its open operation.
     operations[call.index] =
       event.type === "invoke" ? operationOf(call, null, null) : operationOf(call, event as CompleteEvent, position);
@@ -37,9 +41,11 @@ export function operationsOf(
   return operations;
 }
 
+/** Follows the events of a history one by one, and matches each completion with the open call of its process. */
 export class Pairing {
-  /** Deleting an entry for each operation would be slow. */
+  /** The open call of each process. An entry is set to undefined, because deleting one for each operation is slow. */
   readonly #open = new Map<number, OpenCall | undefined>();
+  /** For each process that must not call again, the position of its `info`. */
   readonly #ended = new Map<number, number>();
   #lastNs: TimeNs = Number.MIN_SAFE_INTEGER;
   #calls = 0;
@@ -47,40 +53,44 @@ export class Pairing {
   /** With `placeOf`, errors also name the line and the column. */
   constructor(private readonly placeOf?: (event: number) => TextPlace) {}
 
-  /** Returns the call that the event is or completes, or null. Throws as `operationsOf` does. */
+  /** Returns the call that the event is or completes, or null for any other event. Throws as `operationsOf` does. */
   take(event: Exclude<HistoryEvent, { readonly type: "header" }>, position: number): OpenCall | null {
     if (!Number.isSafeInteger(event.time))
-      throw this.#at(position, `time ${String(event.time)} is not a safe integer of nanoseconds`);
+      throw this.#malformedAt(position, `time ${String(event.time)} is not a safe integer of nanoseconds`);
     if (event.time < this.#lastNs)
-      throw this.#at(position, `time runs backwards, from ${this.#lastNs} to ${event.time}`);
+      throw this.#malformedAt(position, `time runs backwards, from ${this.#lastNs} to ${event.time}`);
     this.#lastNs = event.time;
+
     if (event.type === "invoke") {
       const problem = this.#problemOfCall(event);
-      if (problem !== null) throw this.#at(position, `process ${String(event.process)} ${problem}`);
+      if (problem !== null) throw this.#malformedAt(position, `process ${String(event.process)} ${problem}`);
       const call: OpenCall = { event, position, index: this.#calls++ };
       this.#open.set(event.process, call);
       return call;
-    } else if (event.type === "ok" || event.type === "fail" || event.type === "info") {
+    }
+
+    if (event.type === "ok" || event.type === "fail" || event.type === "info") {
       const call = this.#open.get(event.process);
       const problem = call === undefined ? neverCalled : problemOfCompletion(call, event);
-      if (call === undefined || problem !== null) throw this.#at(position, `process ${event.process} ${problem}`);
+      if (call === undefined || problem !== null)
+        throw this.#malformedAt(position, `process ${event.process} ${problem}`);
       this.#open.set(event.process, undefined);
-      // A session of transactions outlives an indeterminate outcome.
+      // As in Elle's histories, a process may go on after an indeterminate transaction.
       if (event.type === "info" && event.function !== transactionFunction) this.#ended.set(event.process, position);
       return call;
     }
     return null;
   }
 
-  #at(event: number, problem: string): MalformedHistory {
+  #malformedAt(event: number, problem: string): MalformedHistory {
     return new MalformedHistory(`event ${event}: ${problem}`, { ...this.placeOf?.(event), event });
   }
 
   #problemOfCall({ process }: InvokeEvent): string | null {
     if (!Number.isSafeInteger(process)) return "is not an integer";
-    const busy = this.#open.get(process);
-    if (busy !== undefined)
-      return `calls while its call of event ${busy.position} is still open; give each concurrent client its own process`;
+    const openCall = this.#open.get(process);
+    if (openCall !== undefined)
+      return `calls while its call of event ${openCall.position} is still open; give each concurrent client its own process`;
     if (!this.#ended.has(process)) return null;
     return `calls after its indeterminate operation (event ${this.#ended.get(process)}); it must never call again, so give the client a new process`;
   }
@@ -92,6 +102,7 @@ function problemOfCompletion({ event: call, position }: OpenCall, event: Complet
   if (event.function !== call.function)
     return `called ${call.function} (event ${position}) and returns from ${event.function}; give both events one function`;
   if (call.key === event.key) return null;
+
   const called = JSON.stringify(call.key);
   const returned = JSON.stringify(event.key);
   if (called === returned) return null;

@@ -1,4 +1,8 @@
-// Limits for reading, so that a huge or endless input cannot fill the memory or hold Minos.
+// Limits for reading, so that a huge or endless input cannot fill the memory or hang Minos.
+//
+// Readers are synchronous, so no timer could stop them. Instead, `readWithin` sets the limits for everything that it
+// calls, and the readers call `guardLimits` in their loops, which throws once a limit is passed. Pipes are read without
+// blocking for the same reason.
 import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from "node:fs";
 import { totalmem } from "node:os";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
@@ -20,9 +24,9 @@ export const maxBytesOf = {
 
 /** An input exceeds its limit. The message does not name the file. */
 export class InputTooLarge extends Error {
-  constructor(maxBytes: number, what = "it", advice = "check that this is the right input") {
+  constructor(maxBytes: number, subject = "it", advice = "check that this is the right input") {
     const size = maxBytes < mebibyte ? `${maxBytes} bytes` : `${Math.floor(maxBytes / mebibyte)} MiB`;
-    super(`${what} is larger than the limit of ${size}; ${advice}`);
+    super(`${subject} is larger than the limit of ${size}; ${advice}`);
     this.name = "InputTooLarge";
   }
 }
@@ -38,11 +42,19 @@ export class InputTooSlow extends Error {
   }
 }
 
-const deadlineIn = (timeMs: number) => ({ timeMs, atMs: performance.now() + timeMs });
-let deadline: ReturnType<typeof deadlineIn> | null = null;
-/** The time for a pipe or device outside of `readWithin`. */
+interface ReadDeadline {
+  /** The time that was allowed. */
+  readonly timeMs: number;
+  /** When that time ends, on the clock of `performance.now()`. */
+  readonly atMs: number;
+}
+
+const deadlineIn = (timeMs: number): ReadDeadline => ({ timeMs, atMs: performance.now() + timeMs });
+/** The deadline of the `readWithin` that is running. */
+let deadline: ReadDeadline | null = null;
+/** The time that a pipe or a device gets outside of `readWithin`. */
 const streamTimeMs = 60_000;
-/** How much the memory in use may grow, and from where. */
+/** The memory in use may grow by `maxBytes` above `fromBytes`. */
 let memory = { maxBytes: Infinity, fromBytes: 0 };
 
 /**
@@ -52,8 +64,9 @@ let memory = { maxBytes: Infinity, fromBytes: 0 };
 export function readWithin<Result>(timeMs: number, read: () => Result, memoryMb?: number): Result {
   const machineBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
   deadline = deadlineIn(timeMs);
-  steps = 0;
+  stepsSincePoll = 0;
   memory = { maxBytes: memoryMb === undefined ? machineBytes / 2 : memoryMb * mebibyte, fromBytes: heapInUse() };
+
   try {
     return read();
   } finally {
@@ -70,35 +83,46 @@ export function guardTime(until = deadline): void {
 /** Fills `target` with the next bytes. Returns their count: fewer only at the end. */
 export type Fill = (target: Buffer) => number;
 
+/** Paths that name a descriptor which the process has inherited. */
+const inheritedPath = /^\/(?:dev\/(?:stdin$|fd\/)|proc\/)/;
+/** While a pipe has no data, the pause between two tries doubles from the first value up to the second. */
+const firstPauseMs = 0.05;
+const maxPauseMs = 20;
+
 /** Lets `use` read a file, pipe or device. Throws InputTooSlow, and the errors of the file system. */
 export function withStream<Result>(path: string, use: (fill: Fill, status: Stats) => Result): Result {
-  // A socket cannot be opened again.
-  const isInherited = path === "/dev/stdin" && fstatSync(0).isSocket();
-  // Nothing could interrupt a call that blocks.
-  const descriptor = isInherited ? 0 : openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
+  // If the standard input is a socket, it cannot be opened again by its path.
+  const isStdinSocket = path === "/dev/stdin" && fstatSync(0).isSocket();
+  // The reads must not block, because nothing could interrupt them at the deadline.
+  const descriptor = isStdinSocket ? 0 : openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     const status = fstatSync(descriptor);
-    const until = deadline ?? (status.isFile() ? null : deadlineIn(streamTimeMs));
-    // A named pipe seems to be at its end until its writer comes. An inherited one has its writer.
-    let awaitsWriter = status.isFIFO() && !/^\/(?:dev\/(?:stdin$|fd\/)|proc\/)/.test(path);
+    const readDeadline = deadline ?? (status.isFile() ? null : deadlineIn(streamTimeMs));
+    // A named pipe seems to be at its end until its writer comes. An inherited pipe already has its writer.
+    let awaitsWriter = status.isFIFO() && !inheritedPath.test(path);
+
     const fill: Fill = (target) => {
       let filled = 0;
-      for (let pauses = 0; filled < target.length;) {
-        guardTime(until);
+      let pauseMs = firstPauseMs;
+      while (filled < target.length) {
+        guardTime(readDeadline);
         const count = readAvailable(descriptor, target.subarray(filled));
-        if (count === null || (awaitsWriter && count === 0)) sleepMs(Math.min(20, 0.05 * 2 ** pauses++));
-        else if (count === 0) break;
-        else {
-          filled = filled + count;
-          pauses = 0;
-          awaitsWriter = false;
+        if (count === null || (awaitsWriter && count === 0)) {
+          sleepMs(pauseMs);
+          pauseMs = Math.min(maxPauseMs, 2 * pauseMs);
+          continue;
         }
+        if (count === 0) break;
+
+        filled += count;
+        pauseMs = firstPauseMs;
+        awaitsWriter = false;
       }
       return filled;
     };
     return use(fill, status);
   } finally {
-    if (!isInherited) closeSync(descriptor);
+    if (!isStdinSocket) closeSync(descriptor);
   }
 }
 
@@ -106,20 +130,23 @@ export function withStream<Result>(path: string, use: (fill: Fill, status: Stats
 export function readBounded(path: string, maxBytes: number): Buffer {
   return withStream(path, (fill, { size }) => {
     const parts: Buffer[] = [];
-    // The extra byte lets a regular file end within the first part, which then needs no copy.
-    for (let total = 0, length = size + 1; Math.max(size, total) <= maxBytes; length = mebibyte) {
-      const part = Buffer.allocUnsafe(length);
+    let total = 0;
+    while (Math.max(size, total) <= maxBytes) {
+      // The extra byte lets a regular file end within the first part, which then needs no copy.
+      const part = Buffer.allocUnsafe(parts.length === 0 ? size + 1 : mebibyte);
       const count = fill(part);
       parts.push(part);
       total += count;
-      if (count < length && total <= maxBytes)
+
+      const isAtEnd = count < part.length;
+      if (isAtEnd && total <= maxBytes)
         return parts.length === 1 ? part.subarray(0, total) : Buffer.concat(parts, total);
     }
     throw new InputTooLarge(maxBytes);
   });
 }
 
-/** The number of bytes that were read. Null: none have arrived yet. */
+/** Reads without blocking, and returns the number of bytes. Returns null if none have arrived yet, and 0 at the end. */
 function readAvailable(descriptor: number, target: Buffer): number | null {
   try {
     return readSync(descriptor, target);
@@ -131,12 +158,13 @@ function readAvailable(descriptor: number, target: Buffer): number | null {
 
 const sleepMs = (ms: number): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
+/** `guardLimits` looks at the clock and the heap only once in this many steps. */
 const stepsBetweenPolls = 4096;
-let steps = 0;
+let stepsSincePoll = 0;
 
 /**
  * The bytes that this thread uses, including garbage and external memory such as typed arrays.
- * It is cheap enough for occasional calls inside a loop.
+ * The call is cheap enough to be made now and then inside a loop.
  */
 export function heapInUse(): number {
   const { used_heap_size, external_memory } = getHeapStatistics();
@@ -144,35 +172,50 @@ export function heapInUse(): number {
 }
 
 /**
- * Throws OutOfMemory beyond the limit of `readWithin`, or if the heap is nearly full; V8 would soon end the process
- * without a verdict. It also guards the time. Call it for each item that is kept, or for `count` of them.
+ * Throws OutOfMemory beyond the limit of `readWithin`, or if the heap is nearly full, because V8 would soon end the
+ * process without a verdict. Throws InputTooSlow after the deadline. Call this for each item that a reader keeps, or
+ * once for `count` of them.
  */
 export function guardLimits(count = 1): void {
-  if ((steps += count) < stepsBetweenPolls) return;
-  steps = 0;
+  stepsSincePoll += count;
+  if (stepsSincePoll < stepsBetweenPolls) return;
+  stepsSincePoll = 0;
   guardTime();
+
   // What was in use at the start may have been the garbage of an earlier history.
   memory.fromBytes = Math.min(memory.fromBytes, heapInUse());
-  if (lackOfMemory(1) === null) return;
-  // Garbage must not count. The margin keeps these collections rare.
+  if (exceededLimit(1) === null) return;
+
+  // Garbage must not count, so it is collected first. The rest must then fit into 80 % of the limit, or the next
+  // collection would follow at once.
   setFlagsFromString("--expose-gc");
   runInNewContext("gc()");
-  const lack = lackOfMemory(0.8);
-  if (lack !== null) throw new OutOfMemory(lack.maxBytes, "in memory, the history", `allow more with ${lack.option}`);
+  const exceeded = exceededLimit(0.8);
+  if (exceeded !== null)
+    throw new OutOfMemory(exceeded.maxBytes, "in memory, the history", `allow more with ${exceeded.option}`);
 }
 
-/** The limit of which more than this share is used, or null. */
-function lackOfMemory(share: number) {
+/** V8's heap limit includes the young generation, which keeps nothing for long. This is allowed for it. */
+const youngGenerationBytes = 192 * mebibyte;
+/** The heap counts as nearly full from this share of the old generation. */
+const nearlyFullShare = 0.8;
+
+/** The memory limit of which more than this share is used, with the option that raises it. Null if there is none. */
+function exceededLimit(share: number): { readonly maxBytes: number; readonly option: string } | null {
   const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();
-  if (heapInUse() - memory.fromBytes > share * memory.maxBytes) return { ...memory, option: "--checker-memory" };
-  // The limit includes the young generation, which keeps nothing for long.
-  const maxBytes = share * 0.8 * Math.min(Math.max(limitBytes / 2, limitBytes - 192 * mebibyte), maxOldBytes());
+  if (heapInUse() - memory.fromBytes > share * memory.maxBytes)
+    return { maxBytes: memory.maxBytes, option: "--checker-memory" };
+
+  const estimatedOldBytes = Math.max(limitBytes / 2, limitBytes - youngGenerationBytes);
+  const maxBytes = share * nearlyFullShare * Math.min(estimatedOldBytes, maxOldBytes());
   if (usedBytes <= maxBytes) return null;
   return { maxBytes, option: `NODE_OPTIONS=--max-old-space-size=${2 * Math.ceil(limitBytes / mebibyte)}` };
 }
 
-/** The limit that the user has given to the old generation. V8 tells only the sum of both generations. */
+/** The limit that the user has set with `--max-old-space-size`, or Infinity. V8 tells only the sum of both generations. */
 export function maxOldBytes(): number {
   const flags = `${process.env["NODE_OPTIONS"]} ${process.execArgv.join(" ")}`;
-  return Number(/^.*--max.old.space.size=(\d+)/.exec(flags)?.[1]) * mebibyte || Infinity;
+  // The last flag wins, and its words may be joined by hyphens or by underscores.
+  const [, mebibytes] = /^.*--max.old.space.size=(\d+)/.exec(flags) ?? [];
+  return Number(mebibytes) * mebibyte || Infinity;
 }

@@ -1,5 +1,6 @@
-// The entry for other tools' histories of transactions. It reads them into columns, without an
-// object for each operation.
+// The entry for other tools' histories of transactions. Such files can hold millions of transactions, so they are read
+// into typed columns, without an object for each. Jepsen's files have events. The *session formats* of Plume, AWDIT,
+// dbcop and Cobra only list the transactions of each client, without times.
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { ReadOptions, TransactionDocument, TransactionsRead } from "./document.js";
@@ -18,9 +19,16 @@ import { readAwdit, readPlume } from "./transaction-files/text.js";
 import { isVersion, transactionModels, type Version } from "./transactions/micro-operation.js";
 import { assertOptionsUsed } from "./unused-options.js";
 
+/** The format is detected from this many bytes at the start of a file. */
 const headBytes = 1 << 16;
+/** Captures the name of a field whose value begins like a list of steps, as in `:value [[:r` or `"txn": [["append",`. */
 const fieldWithSteps = /[":/]([\w-]{1,40})"?[\s:,]*[[(]\s*[[(]\s*[":]+(?:r|w|append)[\s",]/g;
+const ednCommentLine = /^;.*/gm;
+/** A file of Plume begins like `r(1,`, and one of AWDIT like `r 1 2`. */
+const plumeStart = /^\s*[rw]\(\s*-?\d/;
+const awditStart = /^[\s=-]*[rw][ \t]+\d+[ \t]+\d/;
 
+/** The reader of each session format with a single file, and the value with which its registers begin. */
 const sessionReaders = {
   plume: { read: readPlume, initial: 0 },
   awdit: { read: readAwdit, initial: null },
@@ -32,6 +40,16 @@ const sessionReaders = {
  * Returns null for any other history, including Minos' own: `readHistory` reads those.
  * Returns MalformedHistory for bad content, and throws InputTooLarge and the file system's errors.
  * `onRead` receives the share of a large file that was read, from 0 to 1.
+ *
+ * @example
+ * ```ts
+ * import { checkTransactions, MalformedHistory, readTransactions } from "minos-suite/checker";
+ *
+ * const history = readTransactions("history.edn");
+ * if (history === null) throw new Error("the file holds no transactions");
+ * if (history instanceof MalformedHistory) throw history;
+ * const result = await checkTransactions(history, { level: "snapshot-isolation" });
+ * ```
  */
 export function readTransactions(
   from: string | Uint8Array | Source,
@@ -40,8 +58,10 @@ export function readTransactions(
 ): TransactionDocument | MalformedHistory | null {
   return orMalformed(() => {
     if (typeof from !== "string") return readSource("read" in from ? from : unpacked(memorySource(from)), options);
+
     const onBytes = (bytes: number, size: number | null): void => onRead?.(bytes / (size ?? Infinity));
     if (!statSync(from).isDirectory()) return readSource(openSource(from, onBytes), options);
+
     if (!holdsCobraLogs(from)) return null;
     const logs = logsIn(from).map((name) => [name, openSource(join(from, name))] as const);
     return { format: "cobra", ...readSessions(options, null, (sessions) => readCobra(logs, sessions)) };
@@ -61,6 +81,7 @@ export function holdsCobraLogs(folder: string): boolean {
   });
 }
 
+/** The names of a folder's logs. Shorter names come first, so that T2.log precedes T10.log. */
 function logsIn(folder: string): readonly string[] {
   const names = readdirSync(folder).filter((name) => /\.log(?:\.gz)?$/.test(name));
   return names.sort().sort((left, right) => left.length - right.length);
@@ -70,21 +91,25 @@ function readSource(source: Source, options: ReadOptions): TransactionDocument |
   const head = bytesOf(source, 0, headBytes);
   const text = new TextDecoder().decode(head);
   const format = options.format === undefined || options.format === "auto" ? formatOf(head, text) : options.format;
+
   if (format === "cobra")
     throw new MalformedHistory("a log of Cobra holds only one session: give the folder of all logs");
   if (format === "plume" || format === "awdit" || format === "dbcop") {
     const { read, initial } = sessionReaders[format];
     return { format, ...readSessions(options, initial, (sessions) => read(source, sessions)) };
   }
+
   if (format !== "edn" && format !== "json") return null;
-  // Only the general reader sorts events, and looks at the names of functions.
+  // Only `readHistory` can sort events by time, and rename functions.
   if (options.order === "times" || Object.keys(options.functions ?? {}).length > 0) return null;
   const meanings = meaningsByName(options.fields);
   const model = transactionModels.find((name) => name === options.model);
-  const hasSteps = [...text.replaceAll(/^;.*/gm, "").matchAll(fieldWithSteps)].some(
-    ([, name = ""]) => name.endsWith("value") || meanings.get(plainName(name)) === "value",
-  );
-  if (model === undefined && (options.model !== undefined || !hasSteps)) return null;
+  const fieldNames = [...text.replaceAll(ednCommentLine, "").matchAll(fieldWithSteps)].map(([, name = ""]) => name);
+  const hasSteps = fieldNames.some((name) => name.endsWith("value") || meanings.get(plainName(name)) === "value");
+  // The user's choice of a model decides whether the file holds transactions. Without one, its content does.
+  const holdsTransactions = options.model === undefined ? hasSteps : model !== undefined;
+  if (!holdsTransactions) return null;
+
   assertOptionsUsed("transactions", options);
   const ranks = options.transactionOrder === undefined ? null : ranksIn(options.transactionOrder);
   const reader = new JepsenReader(source, format, { model, initial: options.initial }, ranks, options.order, meanings);
@@ -94,8 +119,8 @@ function readSource(source: Source, options: ReadOptions): TransactionDocument |
 function formatOf(head: Buffer, text: string): ReadOptions["format"] | null {
   if (isCobraLog(head)) return "cobra";
   if (isDbcop(head)) return "dbcop";
-  if (/^\s*[rw]\(\s*-?\d/.test(text)) return "plume";
-  if (/^[\s=-]*[rw][ \t]+\d+[ \t]+\d/.test(text)) return "awdit";
+  if (plumeStart.test(text)) return "plume";
+  if (awditStart.test(text)) return "awdit";
   const format = orMalformed(() => detectFormat(text));
   return format instanceof MalformedHistory ? null : format;
 }
@@ -108,26 +133,29 @@ function readSessions(
   const { model = "rw-register", initial = defaultInitial } = options;
   if (model !== "rw-register")
     throw new MalformedHistory(`this format holds transactions of rw-register, not ${model}: leave out --model`);
+
   assertOptionsUsed("sessions", options);
   const sessions = new Sessions(initial);
   read(sessions);
   return sessions.finish();
 }
 
-/** Reads a map like `{3 100, 5 101}` or `{"3": 100, "5": 101}`. */
+/** Reads the file of the option `transactionOrder`, which holds a map like `{3 100, 5 101}` or `{"3": 100, "5": 101}`. */
 function ranksIn(path: string): ReadonlyMap<number, Version> {
   try {
     const source = openSource(path);
     if (source.size > maxBytesOf.document) throw new InputTooLarge(maxBytesOf.document);
+
     const { forms, torn } = parseEdn(bytesOf(source).toString(), "json");
     const [map] = forms;
-    const bad = new MalformedHistory("expected one map from the :index of a completion to a number");
-    if (map?.kind !== "map" || forms.length > 1 || torn !== null) throw bad;
+    const malformed = new MalformedHistory("expected one map from the :index of a completion to a number");
+    if (map?.kind !== "map" || forms.length > 1 || torn !== null) throw malformed;
+
     return new Map(
       map.entries.map(([index, rank]) => {
         const digits = index.kind === "number" || index.kind === "string" ? String(index.value) : "";
         const version = ednToJson(rank);
-        if (!/^\d+$/.test(digits) || !isVersion(version)) throw bad;
+        if (!/^\d+$/.test(digits) || !isVersion(version)) throw malformed;
         return [Number(digits), version];
       }),
     );

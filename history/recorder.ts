@@ -1,10 +1,12 @@
-// The only writer of a run's history. It stamps events from one monotonic clock and appends them
-// synchronously. Only a completion waits for the next event, which halves the writes. If the runner is
-// killed then, that operation is indeterminate. With `isBatched`, calls wait too.
+// The only writer of a run's history. The recorder stamps each event from one monotonic clock, and appends it to the file.
 //
-// Times strictly increase, and recorded intervals are never too narrow. A call is stamped before
-// its request is sent, and a return after its reply arrives. So a stalled runner or a coarse or
-// frozen clock can only make operations look longer and more concurrent.
+// A verdict is only sound if each recorded interval contains the real one. So a call is stamped before its request is
+// sent, and a completion after its reply has arrived. A stalled runner or a coarse or frozen clock can then only make
+// operations look longer and more concurrent. Times strictly increase, so that the order of events is never in doubt.
+//
+// Writes are synchronous, so the file of a killed runner is still a true beginning of the history. A completion is
+// written together with the next event, which halves the system calls. If the runner is killed in between, that
+// operation is merely indeterminate.
 import { historyVersion } from "./event.js";
 import { brokenContractIn } from "./broken-contract.js";
 import { masked, maskedValue } from "./secrets.js";
@@ -25,13 +27,15 @@ export type ReceiveTime = { readonly timeNs: TimeNs; readonly [receiveTimeBrand]
 
 type Unstamped<T> = T extends { readonly time: TimeNs } ? Omit<T, "time"> : never;
 
+/** The *records* are what callers hand to the recorder: events without the fields that it adds, such as the time. */
 export type CallRecord = Omit<InvokeEvent, "type" | "time">;
+/** Unlike in the event, the optional fields may be given as undefined. */
 export type CompletionRecord = {
-  readonly [Name in Exclude<keyof CompleteEvent, "time" | Optional>]: CompleteEvent[Name];
+  readonly [Name in Exclude<keyof CompleteEvent, "time" | OptionalField>]: CompleteEvent[Name];
 } & {
-  readonly [Name in Optional]?: CompleteEvent[Name] | undefined;
+  readonly [Name in OptionalField]?: CompleteEvent[Name] | undefined;
 };
-type Optional = "attempts" | "error" | "systemIndex";
+type OptionalField = "attempts" | "error" | "systemIndex";
 /** Everything that is neither a call nor a completion. */
 export type OtherRecord = Unstamped<Exclude<HistoryEvent, InvokeEvent | CompleteEvent>>;
 export type HeaderRecord = Omit<HeaderEvent, "type" | "format" | "version" | "clock">;
@@ -44,7 +48,8 @@ export interface RecorderOptions {
   /** No more than this many events are taken; the next throws. Default `maxEvents`. */
   readonly maxEvents?: number;
   /**
-   * Calls also wait, for 10 ms at most while events come. That saves a system call for each operation.
+   * Lets calls wait for a later write too, for at most 10 ms while events keep coming. That saves a system call for each
+   * operation.
    * The file of a killed runner then lacks its last calls, but is still a true beginning of the history.
    */
   readonly isBatched?: boolean;
@@ -62,6 +67,7 @@ export function systemClock(): MonotonicClock {
   };
 }
 
+/** With `isBatched`, a call is written at once if the last write is this long ago. */
 const batchNs = 10e6;
 
 /** Thrown when a caller breaks the recorder's rules. This is not a bug in the system under test. */
@@ -69,13 +75,13 @@ export class RecorderMisuse extends Error {
   override readonly name = "RecorderMisuse";
 }
 
-/** A line would hold `{}` for every Map and null for NaN, and different values would look equal. */
+/** JSON.stringify would write `{}` for every Map and null for NaN, and different values would look equal. */
 function requireJson(name: string, key: unknown, value: unknown): void {
   const found = notJsonIn(key) ?? notJsonIn(value);
   if (found !== null) throw new RecorderMisuse(notJsonMessage(`the operation ${name}`, found));
 }
 
-/** A verdict depends on the errors that Minos words itself, so a mask must leave their meaning. */
+/** Masks the secrets in an error, unless that would destroy one of the prefixes of broken-contract.ts, on which verdicts depend. */
 function maskedError(error: string): string {
   const text = masked(error);
   return text === error || brokenContractIn(text) === brokenContractIn(error) ? text : error;
@@ -93,9 +99,16 @@ export class Recorder {
   readonly #isBatched: boolean;
   #writtenAtNs: TimeNs = 0;
   readonly #listeners = new Set<(event: HistoryEvent) => void>();
-  readonly #open = new Map<number, { readonly function: string; readonly key: JsonValue; readonly clockNs: TimeNs }>();
-  readonly #silenced = new Set<number>();
+  /** By process. `clockNs` is the clock's own reading at the call, which may be earlier than the event's time. */
+  readonly #openCalls = new Map<
+    number,
+    { readonly function: string; readonly key: JsonValue; readonly clockNs: TimeNs }
+  >();
+  /** The processes that have had an `info`, and must not call again. */
+  readonly #endedProcesses = new Set<number>();
+  /** The time of the last event. */
   #lastNs: TimeNs = -1;
+  /** The last reading of the clock. */
   #lastClockNs: TimeNs = -1;
 
   constructor(options: RecorderOptions) {
@@ -114,20 +127,22 @@ export class Recorder {
    * fails.
    */
   call(record: CallRecord): InvokeEvent {
-    if (this.#open.has(record.process)) throw new RecorderMisuse(`process ${record.process} is busy`);
-    if (this.#silenced.has(record.process))
+    if (this.#openCalls.has(record.process)) throw new RecorderMisuse(`process ${record.process} is busy`);
+    if (this.#endedProcesses.has(record.process))
       throw new RecorderMisuse(
         `process ${record.process} ended with an indeterminate operation and must not call again`,
       );
     requireJson(record.function, record.key, record.input);
+
     const clockNs = this.#now();
     const event: InvokeEvent = { type: "invoke", time: this.#stamp(clockNs), ...record };
-    this.#append(event, this.#isBatched && clockNs - this.#writtenAtNs < batchNs);
-    this.#open.set(record.process, { function: record.function, key: record.key, clockNs });
+    const mayWait = this.#isBatched && clockNs - this.#writtenAtNs < batchNs;
+    this.#append(event, mayWait);
+    this.#openCalls.set(record.process, { function: record.function, key: record.key, clockNs });
     return event;
   }
 
-  /** The moment of a reply; call it first thing in the data handler. */
+  /** Takes the time of a reply. Call this first thing in the data handler, and pass the result to `complete`. */
   receiveTime(): ReceiveTime {
     return { timeNs: this.#now() } as ReceiveTime;
   }
@@ -137,7 +152,7 @@ export class Recorder {
    * Without a receive time (time-outs, refusals before sending) it uses the current time.
    */
   complete(record: CompletionRecord, receiveTime: ReceiveTime | null = null): CompleteEvent {
-    const open = this.#open.get(record.process);
+    const open = this.#openCalls.get(record.process);
     if (open === undefined)
       throw new RecorderMisuse(`process ${record.process} completes an operation that it never called`);
     if (open.function !== record.function)
@@ -145,19 +160,22 @@ export class Recorder {
     requireJson(record.function, record.key, record.output);
     if (open.key !== record.key && canonical(open.key) !== canonical(record.key))
       throw new RecorderMisuse(`process ${record.process} completes an operation on another key than it called`);
-    const now = this.#now();
-    const returned = receiveTime === null ? now : receiveTime.timeNs;
-    if (returned > now) throw new RecorderMisuse("a receive time from the future");
-    if (returned < open.clockNs) throw new RecorderMisuse(`process ${record.process} was answered before it called`);
+
+    const nowNs = this.#now();
+    const receivedNs = receiveTime === null ? nowNs : receiveTime.timeNs;
+    if (receivedNs > nowNs) throw new RecorderMisuse("a receive time from the future");
+    if (receivedNs < open.clockNs) throw new RecorderMisuse(`process ${record.process} was answered before it called`);
+
     const { type, process, function: name, key, output, attempts, error, systemIndex } = record;
-    const time = this.#stamp(returned);
+    const time = this.#stamp(receivedNs);
     const event: Mutable<CompleteEvent> = { type, time, process, function: name, key, output };
     if (attempts !== undefined) event.attempts = attempts;
     if (error !== undefined) event.error = maskedError(error);
     if (systemIndex !== undefined) event.systemIndex = systemIndex;
+
     this.#append(event, true);
-    this.#open.delete(record.process);
-    if (record.type === "info") this.#silenced.add(record.process);
+    this.#openCalls.delete(record.process);
+    if (record.type === "info") this.#endedProcesses.add(record.process);
     return event;
   }
 
@@ -206,11 +224,14 @@ export class Recorder {
     this.#sink?.append(text);
   }
 
+  /** With `mayWait`, the line is not written until the next event that cannot wait. */
   #append(event: HistoryEvent, mayWait = false): void {
     if (this.history.events.length >= this.#maxEvents)
       throw new RecorderMisuse(`more than ${this.#maxEvents} events in one run`);
+
     if (this.#sink !== null && mayWait) this.#unwritten += formatEvent(event);
     else if (this.#sink !== null) this.#write(formatEvent(event));
+
     if (event.type !== "header") this.#lastNs = event.time;
     this.history.append(asMeant(event, this.#model));
     for (const listener of this.#listeners) listener(event);

@@ -1,70 +1,111 @@
-// Finds the secrets in configuration files and in source code. Such a file must still work without them, so each gets
-// a stand-in of the same form, which is the same in every file.
-import { commonWord, hidden, hide, isPlainValue, readable, secretWord } from "./secrets.js";
+// Finds the secrets in configuration files and in source code, so that a user can share the files of a failed run.
+//
+// The shared files must still work. So a secret is not replaced by stars, but by a *stand-in* of the same form, which is
+// the same in every file. `hideInFile` registers the secrets of a file with secrets.ts, and `withStandIns` replaces them.
+// The patterns are heuristics, built from the named pieces below.
+import { commonWord, hidden, hiddenLongestFirst, hide, isPlainValue, readable, secretWord } from "./secrets.js";
 
-const name = String.raw`(?<![\w.-])[\w.-]{0,48}?(?:${secretWord}|[_-]pw|cookie|encrypt)(?:ord|d|s)?(?:key|[_-]?\d+|[_-](?:sha|hash|base)\w*)?`;
-const bare = String.raw`(?!-)([^\s"'<&](?:[^\s"'<&]|&(?!&|[\w;-]+=))*?)(?=[,;}\]]*(?:[\s"'<]|$)|&&|&[\w;-]+=)`;
-/** Where more words follow a value, it is prose. */
-const lastOfLine = String.raw`${bare}(?=[,;}\]"'<]|[ \t]*(?:[#\\\r-]|$))`;
-const literal = String.raw`(?![\s+,)])([^"'\n]+)`;
-/** A type, or an anchor of YAML, may stand between a name and its value. */
-const assigned = String.raw`["'\]]{0,2}(?::? \w+(?= =))?\s*(?::=|=>|[:=]|\?\?|\|\||value=)\s*(?:&\w+ )?b?["']`;
+/** A name that announces a secret, such as `db.password`, `ERLANG_COOKIE` or `token_2`. */
+const secretName = String.raw`(?<![\w.-])[\w.-]{0,48}?(?:${secretWord}|[_-]pw|cookie|encrypt)(?:ord|d|s)?(?:key|[_-]?\d+|[_-](?:sha|hash|base)\w*)?`;
+/** Captures a value without quotes. It ends at a space, a quote, a tag, `&&` or the next parameter of a URL. */
+const bareValue = String.raw`(?!-)([^\s"'<&](?:[^\s"'<&]|&(?!&|[\w;-]+=))*?)(?=[,;}\]]*(?:[\s"'<]|$)|&&|&[\w;-]+=)`;
+/** Like `bareValue`, but no further word may follow on the line. Otherwise "password: see the manual" would be a secret. */
+const bareValueAtLineEnd = String.raw`${bareValue}(?=[,;}\]"'<]|[ \t]*(?:[#\\\r-]|$))`;
+/** Captures the content of a string literal, after its opening quote. */
+const stringContent = String.raw`(?![\s+,)])([^"'\n]+)`;
+/** What stands between a name and a literal: an operator such as `=`, perhaps a type or a YAML anchor, and a quote. */
+const assignment = String.raw`["'\]]{0,2}(?::? \w+(?= =))?\s*(?::=|=>|[:=]|\?\?|\|\||value=)\s*(?:&\w+ )?b?["']`;
 
-/** Each has two groups: what announces a secret, and the secret. In code, only a literal can be one. */
-const inCode = [
-  String.raw`(${name}${assigned}|identified by ')${literal}`,
-  String.raw`(\(["']${name}["'], ?["']|auth=\(["']\w+["'], ?["']|(?:set|with|\.)password\(["'])${literal}(?=["']\))`,
+/** Each form has two groups: what announces a secret, and the secret. In code, only a literal can be one. */
+const formsInCode = [
+  // password = "…", and SQL's IDENTIFIED BY '…'
+  String.raw`(${secretName}${assignment}|identified by ')${stringContent}`,
+  // put("password", "…"), auth=("user", "…") and setPassword("…")
+  String.raw`(\(["']${secretName}["'], ?["']|auth=\(["']\w+["'], ?["']|(?:set|with|\.)password\(["'])${stringContent}(?=["']\))`,
+  // Tokens of GitHub, Slack and Stripe, and JSON Web Tokens, by their prefixes
   String.raw`\b(gh[opsu]_|github_pat_|xox[bp]-|sk_live_|eyJhbGci)([\w.-]{16,})`,
+  // scheme://user:…@host
   String.raw`(://[^\s/:@]{0,256}:)([^\s/'"]{1,256})(?=@)`,
+  // The value of an Authorization header
   String.raw`(\bbearer |authorization\W{1,4}basic )([\w+/=.-]{8,})`,
 ];
-const inConfiguration = [
-  ...inCode,
-  String.raw`(${name}(?:=|:-|>|[ \t]+["']))${bare}`,
-  String.raw`(${name}[ \t]*[:=][ \t]*(?:&\w+ )?|^[ \t]*${name}[ \t]+|^user .* >)${lastOfLine}`,
-  String.raw`((?=--)${name}["']?,?\s+(?:- )?["']?)${bare}`,
+const formsInConfiguration = [
+  ...formsInCode,
+  // PASSWORD=…, ${PASSWORD:-…} and <password>…
+  String.raw`(${secretName}(?:=|:-|>|[ \t]+["']))${bareValue}`,
+  // "password: …" or "password …" at the end of a line, and a user of a Redis ACL
+  String.raw`(${secretName}[ \t]*[:=][ \t]*(?:&\w+ )?|^[ \t]*${secretName}[ \t]+|^user .* >)${bareValueAtLineEnd}`,
+  // --password …, also as two items of a list
+  String.raw`((?=--)${secretName}["']?,?\s+(?:- )?["']?)${bareValue}`,
 ];
-const inConnectionString = new RegExp(`(${name}=)${bare}`, "gi");
+const inConnectionString = new RegExp(`(${secretName}=)${bareValue}`, "gi");
 /** A variable, a template, an alias or a list of YAML, a version, or a path. */
-const reference = /^(?:[$<{[%*&|>=?]|[~^]?\d+\.\d+\.|\.{0,2}\/[a-z][\w.-]*\/|\.\/)/;
+const notASecret = /^(?:[$<{[%*&|>=?]|[~^]?\d+\.\d+\.|\.{0,2}\/[a-z][\w.-]*\/|\.\/)/;
 export const privateKey = "a private key";
 
-/** Hides the secrets that have a name or a known form. */
+/** A quoted string on one line. */
+const quotedString = /(["'`]).*?\1/g;
+/** A file that is just one word, or just Base64, is a password or a key. */
+const wholeFileSecret = /^(?:[^\s={<]{6,}|[\w+/\r\n]{64,})=*\s*$/;
+/** Captures the body of a private key in PEM format, whose line breaks may be written as `\n`. */
+const pemBody = /BEGIN [\w ]*PRIVATE KEY[\w ]*-----((?:(?:\\n|\s)+[\w+/][\w+/=:,-]*)+)/g;
+const base64Line = /(?<!\\)[\w+/]{16,}=*/g;
+
+/** Registers the secrets of a file that have a telling name or a known form, so that they are masked from now on. */
 export function hideInFile(text: string, isCode: boolean): void {
-  const matches = (isCode ? inCode : inConfiguration).flatMap((form) => [...text.matchAll(new RegExp(form, "gim"))]);
-  const inLiterals = text.match(/(["'`]).*?\1/g)?.flatMap((one) => [...one.matchAll(inConnectionString)]) ?? [];
-  for (const [, before = "", value = ""] of [...matches, ...inLiterals]) {
-    // A short key is that of some data, and a short `encrypt` is a choice.
-    const isData = /(?:[_-]key|encrypt)\W*$/i.test(before) && value.length < 12;
-    if (!isData && !isPlainValue(value) && !reference.test(value)) hide(value, before);
+  const forms = isCode ? formsInCode : formsInConfiguration;
+  const matches = forms.flatMap((form) => [...text.matchAll(new RegExp(form, "gim"))]);
+  const strings = text.match(quotedString) ?? [];
+  const matchesInStrings = strings.flatMap((string) => [...string.matchAll(inConnectionString)]);
+  for (const [, before = "", value = ""] of [...matches, ...matchesInStrings]) {
+    // A short value of `sort_key` names some data, and a short value of `encrypt` is a setting.
+    const isShortSetting = /(?:[_-]key|encrypt)\W*$/i.test(before) && value.length < 12;
+    if (!isShortSetting && !isPlainValue(value) && !notASecret.test(value)) hide(value, before);
   }
-  // A file of one word, or of Base64, is a password or a key.
-  if (!isCode && /^(?:[^\s={<]{6,}|[\w+/\r\n]{64,})=*\s*$/.test(text))
-    for (const line of text.trim().split(/\s+/)) hide(line, "its content");
-  for (const [, body = ""] of text.matchAll(/BEGIN [\w ]*PRIVATE KEY[\w ]*-----((?:(?:\\n|\s)+[\w+/][\w+/=:,-]*)+)/g))
-    for (const part of [body, ...(body.match(/(?<!\\)[\w+/]{16,}=*/g) ?? [])]) hide(part, privateKey);
+
+  if (!isCode && wholeFileSecret.test(text)) for (const line of text.trim().split(/\s+/)) hide(line, "its content");
+
+  // A log may quote a single line of a key, so each line is hidden by itself too.
+  for (const [, body = ""] of text.matchAll(pemBody)) {
+    hide(body, privateKey);
+    for (const line of body.match(base64Line) ?? []) hide(line, privateKey);
+  }
 }
 
-/** A list of addresses is no secret. Of a URL or a template, only the parts that are hidden themselves are. */
-const structured = /^secret$|:\/\/\S*@|\$\{|^(?:[\w.=@/:-]+:\d{2,5}(?:,|$)){2,}$/;
+/**
+ * Values that a stand-in would break: the word "secret", a URL with a user, a template, or a list of addresses.
+ * A password inside such a value is hidden, and replaced, by itself.
+ */
+const structuredValue = /^secret$|:\/\/\S*@|\$\{|^(?:[\w.=@/:-]+:\d{2,5}(?:,|$)){2,}$/;
 
-/** What replaces a hidden value. A key in hexadecimal or Base64 keeps its length, and a prefix such as `GK`. */
+/** Captures a prefix of up to two letters, such as `GK`, and a key in hexadecimal. */
+const hexKey = /^([a-z]{0,2}?)([\da-f-]{16,})$/i;
+/** Captures an empty prefix, and a key in Base64. */
+const base64Key = /^()([\da-z+/]{20,}=*)$/i;
+
+/** What replaces a hidden value. A key in hexadecimal or Base64 keeps its length and its prefix, so that it still parses. */
 export function standInOf(value: string): string {
-  if (commonWord.test(value) || readable.has(value) || structured.test(value)) return value;
+  if (commonWord.test(value) || readable.has(value) || structuredValue.test(value)) return value;
+
+  // The number keeps different secrets different.
   const number = String([...hidden.keys()].indexOf(value) + 1);
-  const [, prefix, key] = /^([a-z]{0,2}?)([\da-f-]{16,})$/i.exec(value) ?? /^()([\da-z+/]{20,}=*)$/i.exec(value) ?? [];
-  return key ? prefix + number + key.slice(number.length).replaceAll(/[^=-]/g, "A") : `Masked_${number}`;
+  const [, prefix = "", key] = hexKey.exec(value) ?? base64Key.exec(value) ?? [];
+  if (key === undefined) return `Masked_${number}`;
+
+  const filler = key.slice(number.length).replaceAll(/[^=-]/g, "A");
+  return prefix + number + filler;
 }
 
-/** The text with a stand-in for each hidden value, and the names of these values. */
+/** The text with a stand-in for each hidden value, and the names of the values that were replaced. */
 export function withStandIns(original: string): { readonly text: string; readonly names: readonly string[] } {
   let text = original;
   const names = new Set<string>();
-  for (const [value, { patterns, name }] of [...hidden].sort(([one], [other]) => other.length - one.length)) {
+  for (const [value, { patterns, name }] of hiddenLongestFirst()) {
     if (patterns.size === 0 || standInOf(value) === value) continue;
-    const before = text;
-    text = text.replaceAll(new RegExp([...patterns].join("|"), "g"), standInOf(value));
-    if (text !== before) names.add(name);
+
+    const replaced = text.replaceAll(new RegExp([...patterns].join("|"), "g"), standInOf(value));
+    if (replaced !== text) names.add(name);
+    text = replaced;
   }
   return { text, names: [...names] };
 }

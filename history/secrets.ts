@@ -1,45 +1,84 @@
 // Masks secrets in what people share. Whatever writes a report, a result or a line on the terminal passes it through
-// `masked` or `maskedValue`. They know the values that `hide` was given, and the common forms of credentials.
+// `masked` or `maskedValue`.
+//
+// A secret is recognised in two ways. Code that knows one, for example from an environment variable, registers it with
+// `hide`, and it is then masked wherever it appears. Besides, the common forms of credentials, such as `password=…`,
+// are masked by their form. The registry is global to the process.
 
 /** A name such as `TOKEN_FILE` or `--auth-mode` only says something about a secret. */
 const aboutSecret = String.raw`[\w-]{0,32}(?:file|path|dir|mode|method|type|ttl|timeout|[_-]ms)(?![\w-])`;
+/** A part of a name that announces a secret, such as "pass", "token" or "api_key", but not "bypass" or "author". */
 export const secretWord = String.raw`(?:(?<!by)pass(?:w|phrase|code|(?![a-z]))|pwd|secret|token|credential|auth(?!or(?!iz))|(?:api|access|private|[_-])key(?![a-z]))(?!${aboutSecret})`;
 const secretName = new RegExp(secretWord, "i");
 
 /** Whether a name such as `DB_PASS` announces a secret. Other names may hold one too. */
 export const isSecretName = (name: string): boolean => secretName.test(name);
 
-/** A switch, or a number that is too short for a PIN. It is no secret, whatever its name. */
+/** Whether a value is a switch, a short duration, or a number that is too short for a PIN. No such value is a secret. */
 export const isPlainValue = (value: string): boolean =>
   /^(?:true|false|yes|no|on|off|enabled|disabled|none|null|auto|\d{1,3}(?:m?s|m|h)?)$/i.test(value);
 
-/** What stands for a secret that a rerun needs. Any other becomes `***`. */
+/** Matches the placeholder of a secret that a rerun needs, such as `masked-1a2b3c4d`. Any other secret becomes `***`. */
 export const placeholder = /masked-[\da-f]{8}/g;
 
-const word = String.raw`((?<=')[^'\\\n][^'\n]*|(?<=")[^"\\\n][^"\n]*|[^\s'"&,;\\\x1b]+)`;
+/** Captures a credential: the rest of a quoted string, or else one word. */
+const credential = String.raw`((?<=')[^'\\\n][^'\n]*|(?<=")[^"\\\n][^"\n]*|[^\s'"&,;\\\x1b]+)`;
 
-/** Each has two groups: what announces a credential, and the credential. */
+/** Each form has two groups: what announces a credential, and the credential. */
 export const credentialForms: readonly RegExp[] = [
+  // scheme://user:…@host
   String.raw`(://[^\s/:@]{0,256}:)([^\s/'"]{1,256})(?=@)`,
-  String.raw`(${secretWord}[\w-]{0,32}(?:=['"]?|": ?"))${word}`,
-  String.raw`(--[\w-]{0,32}${secretWord}[\w-]{0,32} +['"]?)(?!-)${word}`,
-  String.raw`((?:authorization|password|cookie|api-key|\bx-[\w-]{0,32}${secretWord}): ?(?:(?:bearer|basic|token) )?|\bbearer )(?!(?:bearer|basic|token) )${word}`,
+  // password=… and "password": "…"
+  String.raw`(${secretWord}[\w-]{0,32}(?:=['"]?|": ?"))${credential}`,
+  // --password …
+  String.raw`(--[\w-]{0,32}${secretWord}[\w-]{0,32} +['"]?)(?!-)${credential}`,
+  // HTTP headers, such as Authorization: Bearer …
+  String.raw`((?:authorization|password|cookie|api-key|\bx-[\w-]{0,32}${secretWord}): ?(?:(?:bearer|basic|token) )?|\bbearer )(?!(?:bearer|basic|token) )${credential}`,
 ].map((source) => new RegExp(source, "gi"));
 
-export const hidden = new Map<string, { readonly patterns: Set<string>; readonly name: string; shown: string }>();
-export const readable = new Set<string>();
-let known: RegExp | null = null;
+interface HiddenValue {
+  /** The sources of the regular expressions that find the value in a text. */
+  readonly patterns: Set<string>;
+  /** The name under which the value was found, such as `DB_PASS`. */
+  readonly name: string;
+  /** The text that replaces the value. */
+  shown: string;
+}
 
-const escaped = (text: string): string => text.replaceAll(/[^\w\s]/g, (one) => (one > "~" ? one : `\\${one}`));
+/** The values that `hide` has registered. */
+export const hidden = new Map<string, HiddenValue>();
+/** The values that `keepReadable` has registered. */
+export const readable = new Set<string>();
+/** Matches every hidden value. Null if it must be built again, because a value was added. */
+let anyHiddenValue: RegExp | null = null;
+
+/** One secret may contain another, so the longer one must be replaced first. */
+export const hiddenLongestFirst = (): readonly (readonly [value: string, entry: HiddenValue])[] =>
+  [...hidden].sort(([left], [right]) => right.length - left.length);
+
+/** Escapes the ASCII punctuation of a text for a regular expression. */
+const escapeRegExp = (text: string): string =>
+  text.replaceAll(/[^\w\s]/g, (character) => (character > "~" ? character : `\\${character}`));
 
 /** The passwords of examples, and the words of verdicts. A mask for them would garble commands and messages. */
 export const commonWord =
   /^(?:minos|test|admin|root|guest|user|password|example|postgres|mysql|redis|client|read|write|stale|lost|valid|unknown)$/i;
 
-/** Matches a value that appears without its name. A word must stand alone, and not in a path, an option or a name. */
+/** The pattern for a value that appears without its name. The shorter the value is, the more it must stand alone. */
 function patternOf(value: string): string {
-  if (/^[a-z]{1,11}$/i.test(value)) return String.raw`(?<![\w/.-])${value}(?![\w/-]|\.\w)`;
-  return value.length >= 12 ? escaped(value) : `(?<![A-Za-z0-9])${escaped(value)}(?![A-Za-z0-9])`;
+  const isShortWord = /^[a-z]{1,11}$/i.test(value);
+  // A short word is not masked inside a path, an option or a longer name.
+  if (isShortWord) return String.raw`(?<![\w/.-])${value}(?![\w/-]|\.\w)`;
+  return value.length >= 12 ? escapeRegExp(value) : `(?<![A-Za-z0-9])${escapeRegExp(value)}(?![A-Za-z0-9])`;
+}
+
+/** A value as it is, and as JSON, a shell and a URL quote it. */
+function spellingsOf(value: string): readonly string[] {
+  const inJson = JSON.stringify(value).slice(1, -1);
+  const inShell = value.replaceAll("'", "'\\''");
+  // The detour through bytes replaces a lone surrogate, at which encodeURIComponent would throw.
+  const inUrl = encodeURIComponent(Buffer.from(value).toString());
+  return [value, inJson, inShell, inUrl];
 }
 
 /**
@@ -47,63 +86,94 @@ function patternOf(value: string): string {
  * `PIN=`, because elsewhere it is more likely something else.
  */
 export function hide(value: string, before: string, shown = "***"): void {
-  const lead = escaped(before.replace(/['"\s]+$/, ""));
-  const isRare = value.length >= (isSecretName(before) && /\D/.test(value) ? 4 : 6) && !commonWord.test(value);
-  const entry = hidden.get(value) ?? { patterns: new Set(), name: before.replaceAll(/^\W+|\W+$/g, ""), shown };
-  if (lead !== "") entry.patterns.add(String.raw`(?<=${lead}['"\\\s]{0,8})${escaped(value)}(?![A-Za-z0-9])`);
-  // JSON, a shell and a URL each quote the value in their own way, and a log is masked as bytes.
-  const inUrl = encodeURIComponent(Buffer.from(value).toString());
-  for (const text of isRare ? [value, JSON.stringify(value).slice(1, -1), value.replaceAll("'", "'\\''"), inUrl] : [])
-    entry.patterns.add(patternOf(text)).add(patternOf(Buffer.from(text).toString("latin1")));
+  const name = before.replaceAll(/^\W+|\W+$/g, "");
+  const entry = hidden.get(value) ?? { patterns: new Set(), name, shown };
+
+  const prefix = escapeRegExp(before.replace(/['"\s]+$/, ""));
+  if (prefix !== "") entry.patterns.add(String.raw`(?<=${prefix}['"\\\s]{0,8})${escapeRegExp(value)}(?![A-Za-z0-9])`);
+
+  const minLength = isSecretName(before) && /\D/.test(value) ? 4 : 6;
+  const isDistinctive = value.length >= minLength && !commonWord.test(value);
+  if (isDistinctive) {
+    for (const spelling of spellingsOf(value)) {
+      entry.patterns.add(patternOf(spelling));
+      // A log is masked as bytes, with one character for each byte.
+      entry.patterns.add(patternOf(Buffer.from(spelling).toString("latin1")));
+    }
+  }
+
   if (entry.shown === "***") entry.shown = shown;
   hidden.set(value, entry);
-  known = null;
+  anyHiddenValue = null;
 }
 
-/** A value that a system lists among its choices is no secret, whatever its name. */
+/** Registers a value that is no secret, whatever its name, such as one that a system lists among its choices. */
 export const keepReadable = (value: string): void => void readable.add(value);
 
-/** A client inherits the environment, and may quote it in an error. */
+/** At least eight characters, and neither a path, a number nor "disabled". */
+const plausibleSecret = /^(?!\/|\d+$|disabled$).{8}/s;
+
+/** Hides the secrets among environment variables. A client inherits them, and may quote them in an error. */
 export function hideEnvironment(environment: Readonly<Record<string, string | undefined>>): void {
   for (const [name, value = ""] of Object.entries(environment))
-    if (isSecretName(name) && /^(?!\/|\d+$|disabled$).{8}/s.test(value)) hide(value, `${name}=`);
+    if (isSecretName(name) && plausibleSecret.test(value)) hide(value, `${name}=`);
 }
 
 export const hiddenValues = (): readonly string[] => [...hidden.keys()];
 
-/** Unless `hide` knows better, a number or a short token is that of a lock, and a short key is that of some data. */
-const staysReadable = (before: string, value: string): boolean =>
-  /^(?:masked-|[$*<]|[\d.]+\W*$)/.test(value) || (/^(?:token|[_-]key)/.test(before) && value.length < 12);
+/** A value that is already masked, a variable such as `$PASS`, a `<placeholder>`, or a number. */
+const harmlessValue = /^(?:masked-|[$*<]|[\d.]+\W*$)/;
+
+/** Whether a value that has the form of a credential is most likely none. A value that `hide` knows is masked anyway. */
+function staysReadable(before: string, value: string): boolean {
+  // A short token is the fencing token of a lock, and a short key is the key of some data.
+  const isShortTokenOrKey = /^(?:token|[_-]key)/.test(before) && value.length < 12;
+  return isShortTokenOrKey || harmlessValue.test(value) || isPlainValue(value) || readable.has(value);
+}
+
+/** Placeholders are matched too, and first, so that no secret is found inside of one. */
+function buildPatternOfHidden(): RegExp {
+  const patterns = hiddenLongestFirst().flatMap(([, entry]) => [...entry.patterns]);
+  return new RegExp([placeholder.source, ...patterns].join("|"), "g");
+}
 
 /** The text without its secrets. With `keepsLength`, each becomes as many stars, so that offsets stay right. */
 export function masked(text: string, keepsLength = false): string {
-  const instead = (value: string, shown = "***"): string => (keepsLength ? "*".repeat(value.length) : shown);
-  const longestFirst = () => [...hidden].sort(([one], [other]) => other.length - one.length);
-  known ??= new RegExp([placeholder.source, ...longestFirst().flatMap(([, one]) => [...one.patterns])].join("|"), "g");
-  let result = text.replaceAll(known, (value) =>
-    value.startsWith("masked-") ? value : instead(value, hidden.get(value)?.shown),
+  const maskOf = (value: string, shown = "***"): string => (keepsLength ? "*".repeat(value.length) : shown);
+
+  anyHiddenValue ??= buildPatternOfHidden();
+  let result = text.replaceAll(anyHiddenValue, (value) =>
+    value.startsWith("masked-") ? value : maskOf(value, hidden.get(value)?.shown),
   );
-  for (const form of credentialForms)
-    result = result.replaceAll(form, (all, before: string, value: string) =>
-      staysReadable(before, value) || isPlainValue(value) || readable.has(value) ? all : before + instead(value),
+
+  for (const form of credentialForms) {
+    result = result.replaceAll(form, (match, before: string, value: string) =>
+      staysReadable(before, value) ? match : before + maskOf(value),
     );
+  }
   return result;
 }
 
-/** A run is repeated and judged by these fields, so they must stay as they are. */
+/** A run is repeated and judged by these fields, so they are never masked. */
 const dataFields = ["input", "output", "key", "initial", "options", "spec", "point", "patch", "class", "fingerprint"];
-/** These quote a system or a client. Elsewhere, a single word is a name or a path that a reader may depend on. */
+/** The fields that quote a system or a client, and so are always masked. */
 const quotingFields = ["error", "errors", "reason", "message", "detail", "line", "lines", "log_tail", "version"];
 
-/** A copy of a JSON document in which each message and command is `masked`. It leaves the fields `except` alone. */
+/** A copy of a JSON document in which each message and command is `masked`. The fields in `except` are left alone. */
 export function maskedValue<Value>(value: Value, except: readonly string[] = []): Value {
-  const visit = (one: unknown, field: string): unknown => {
-    if (dataFields.includes(field) || except.includes(field)) return one;
-    if (typeof one === "string") return /[\s=@]/.test(one) || quotingFields.includes(field) ? masked(one) : one;
-    if (typeof one !== "object" || one === null) return one;
-    if (Array.isArray(one)) return typeof one[0] === "number" ? one : one.map((item) => visit(item, field));
-    if (Object.getPrototypeOf(one) !== Object.prototype) return one;
-    return Object.fromEntries(Object.entries(one).map(([name, part]) => [name, visit(part, name)]));
+  const visit = (child: unknown, field: string): unknown => {
+    if (dataFields.includes(field) || except.includes(field)) return child;
+    if (typeof child === "string") {
+      // In other fields, a single word is a name or a path that a reader of the document may depend on.
+      const mayHoldSecret = /[\s=@]/.test(child) || quotingFields.includes(field);
+      return mayHoldSecret ? masked(child) : child;
+    }
+
+    if (typeof child !== "object" || child === null) return child;
+    // A list of numbers may be long, and holds no text.
+    if (Array.isArray(child)) return typeof child[0] === "number" ? child : child.map((item) => visit(item, field));
+    if (Object.getPrototypeOf(child) !== Object.prototype) return child;
+    return Object.fromEntries(Object.entries(child).map(([name, item]) => [name, visit(item, name)]));
   };
   return visit(value, "") as Value;
 }

@@ -1,5 +1,5 @@
-// Where the recorder's lines go. When `append` returns, the operating system has the bytes, so they
-// outlive a killed runner.
+// A *sink* is where the recorder's lines go. When `append` returns, the operating system has the bytes, so they
+// outlive a killed runner. The sink also hashes what it writes, so that a run can notice if its file was changed.
 import { createHash } from "node:crypto";
 import { closeSync, constants, openSync, writeSync } from "node:fs";
 import { messageOf } from "../common/index.js";
@@ -26,20 +26,25 @@ export interface AppendSink {
 export interface FileSinkOptions {
   /** The size limit of the file. Reaching it ends the run with an error. Default 16 GiB. */
   readonly maxBytes?: number;
-  /** How bytes are written; tests put a full disk here. */
+  /** Replaces `writeSync`, so that a test can simulate a full disk. */
   readonly write?: (descriptor: number, bytes: Uint8Array, offset: number) => number;
 }
 
-/** A new file (an existing one is an error), written with writeSync. */
+/** A call of the hash costs as much as hashing 2 KB, so small appends are collected until there are this many. */
+const maxUnhashedAppends = 64;
+/** A larger append is hashed at once. */
+const maxUnhashedBytes = 4096;
+
+/** Writes to a new file. A file that exists already is an error. */
 export class FileSink implements AppendSink {
   readonly #descriptor: number;
   readonly #maxBytes: number;
   readonly #write: Required<FileSinkOptions>["write"];
   readonly #hash = createHash("sha256");
-  /** What was written and is not hashed yet. Each call of the hash costs as much as 2 KB. */
+  /** The appends that were written and are not hashed yet. */
   #unhashed: Buffer[] = [];
-  #open = true;
-  #failed: SinkError | null = null;
+  #isOpen = true;
+  #failure: SinkError | null = null;
   bytesWritten = 0;
 
   constructor(
@@ -58,16 +63,19 @@ export class FileSink implements AppendSink {
 
   append(text: string): void {
     // A failure leaves a torn last line. More lines after it would look like corruption.
-    if (this.#failed !== null) throw this.#failed;
-    if (!this.#open) throw new SinkError("closed", `${this.path} is closed; nothing more can be recorded`);
+    if (this.#failure !== null) throw this.#failure;
+    if (!this.#isOpen) throw new SinkError("closed", `${this.path} is closed; nothing more can be recorded`);
+
     const bytes = Buffer.from(text, "utf8");
     if (this.bytesWritten + bytes.length > this.#maxBytes) {
       const message = `${this.path} would grow beyond its limit of ${this.#maxBytes} bytes`;
-      throw (this.#failed = new SinkError("limit-reached", message));
+      this.#failure = new SinkError("limit-reached", message);
+      throw this.#failure;
     }
+
     let offset = 0;
     try {
-      // A write may be short (a nearly full disk); each turn writes at least one byte or throws.
+      // On a nearly full disk, a write may be short. Each turn writes at least one byte or throws.
       while (offset < bytes.length) {
         const written = this.#write(this.#descriptor, bytes, offset);
         if (written <= 0) throw new Error("the operating system wrote nothing");
@@ -75,15 +83,17 @@ export class FileSink implements AppendSink {
         this.bytesWritten += written;
       }
     } catch (error) {
-      this.#failed = sinkErrorOf(error, this.path, this.bytesWritten);
-      throw this.#failed;
+      this.#failure = sinkErrorOf(error, this.path, this.bytesWritten);
+      throw this.#failure;
     }
-    if (this.#unhashed.push(bytes) >= 64 || bytes.length > 4096) this.#hashWritten();
+
+    this.#unhashed.push(bytes);
+    if (this.#unhashed.length >= maxUnhashedAppends || bytes.length > maxUnhashedBytes) this.#hashWritten();
   }
 
   /** After a failure, the file may end in a torn line. */
   get hasFailed(): boolean {
-    return this.#failed !== null;
+    return this.#failure !== null;
   }
 
   /** The SHA-256 of all that was appended, in hexadecimal. */
@@ -98,8 +108,8 @@ export class FileSink implements AppendSink {
   }
 
   close(): void {
-    if (!this.#open) return;
-    this.#open = false;
+    if (!this.#isOpen) return;
+    this.#isOpen = false;
     closeSync(this.#descriptor);
   }
 }

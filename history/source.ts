@@ -1,5 +1,7 @@
-// The bytes of a history, from a file or from memory.
+// A `Source` gives the bytes of a history at any offset, from a file or from memory. Readers take one in place of a
+// string, so that they can read a file of gigabytes part by part, and go back to a line for a message.
 import { closeSync, readSync } from "node:fs";
+import * as ascii from "./ascii.js";
 import type { TextPlace } from "./document.js";
 import { guardLimits, InputTooLarge, maxBytesOf } from "./read-file.js";
 
@@ -23,15 +25,22 @@ export function memorySource(bytes: Uint8Array): Source {
   };
 }
 
-/** A message may need the bytes again long after the reading. */
+/**
+ * Closes a file when its source is garbage collected. No earlier moment is safe, because a message may need the bytes
+ * again long after the history was read.
+ */
 const openFiles = new FinalizationRegistry(closeSync);
 
-/** It closes the descriptor when it is no longer used. A file that still grows ends at `size`. */
+/** For `guardLimits`, reading this many bytes counts as one item. */
+const bytesPerGuardStep = 256;
+
+/** The source takes over the descriptor, and closes it. A file that is still growing is read only up to `size`. */
 export function fileSource(descriptor: number, size: number, onRead?: OnRead): Source {
   const source: Source = {
     size,
     read(target, offset) {
-      guardLimits(target.length >> 8);
+      guardLimits(Math.floor(target.length / bytesPerGuardStep));
+
       const wanted = Math.max(0, Math.min(target.length, size - offset));
       for (let count = 0; count < wanted;) {
         const more = readSync(descriptor, target, count, wanted - count, offset + count);
@@ -46,42 +55,70 @@ export function fileSource(descriptor: number, size: number, onRead?: OnRead): S
   return source;
 }
 
+/** A copy of up to `length` bytes from `offset` on. By default, the whole source. */
 export function bytesOf(source: Source, offset = 0, length = source.size): Buffer {
   const bytes = Buffer.allocUnsafe(Math.min(length, source.size - offset));
   return bytes.subarray(0, source.read(bytes, offset));
 }
 
+const firstPartBytes = 2 ** 16;
+
 /**
- * All bytes, in parts that end with a line. The next part overwrites each. A line beyond `maxBytesOf.line` is cut
- * between two characters, unless `lineNumber` is given: then InputTooLarge names that line.
+ * Yields all bytes of a source in parts that consist of whole lines. Each part is overwritten by the next one.
+ * A line longer than `maxBytesOf.line` is cut between two characters. If `lineNumber` is given, such a line instead
+ * throws InputTooLarge with that number.
  */
 export function* partsOf(source: Source, lineNumber?: () => number): Generator<{ bytes: Buffer; offset: number }> {
-  let buffer = Buffer.allocUnsafe(Math.min(source.size + 1, 2 ** 16));
-  for (let offset = 0, count; (count = source.read(buffer, offset)) > 0;) {
-    let end = count < buffer.length ? count : buffer.lastIndexOf(0x0a) + 1;
-    if (end === 0 && count < maxBytesOf.line) {
-      buffer = Buffer.allocUnsafe(2 * count);
-      continue;
+  let buffer = Buffer.allocUnsafe(Math.min(source.size + 1, firstPartBytes));
+  let offset = 0;
+  for (;;) {
+    const count = source.read(buffer, offset);
+    if (count === 0) return;
+
+    const isLastPart = count < buffer.length;
+    let end = isLastPart ? count : buffer.lastIndexOf(ascii.newline) + 1;
+    if (end === 0) {
+      // One line fills the whole buffer.
+      if (count < maxBytesOf.line) {
+        buffer = Buffer.allocUnsafe(2 * count);
+        continue;
+      }
+      if (lineNumber !== undefined) throw new InputTooLarge(maxBytesOf.line, `line ${lineNumber()}`);
+      end = startOfLastCharacter(buffer);
     }
-    if (end === 0 && lineNumber !== undefined) throw new InputTooLarge(maxBytesOf.line, `line ${lineNumber()}`);
-    if (end === 0) for (end = count - 1; end > count - 4 && (buffer[end] ?? 0) >> 6 === 2;) end--;
+
     yield { bytes: buffer.subarray(0, end), offset };
     offset += end;
   }
 }
 
-/** Reads all bytes before `offset` again, so that a reader need not count lines. */
+/** In UTF-8, a character has up to four bytes, and all but its first begin with the bits 10. */
+function startOfLastCharacter(bytes: Buffer): number {
+  let offset = bytes.length - 1;
+  while (offset > bytes.length - 4 && (bytes[offset] ?? 0) >> 6 === 0b10) offset--;
+  return offset;
+}
+
+/** The line and column of a byte. This reads all bytes before `offset` again, so that a reader need not count lines. */
 export function placeIn(source: Source, offset: number): TextPlace {
   const partBytes = 1 << 20;
+  const decoder = new TextDecoder();
   let line = 1;
   let column = 1;
-  const decoder = new TextDecoder();
+
   for (let from = 0; from < offset; from += partBytes) {
     const bytes = bytesOf(source, from, Math.min(partBytes, offset - from));
     let lineStart = 0;
-    for (let at = bytes.indexOf(0x0a); at >= 0; at = bytes.indexOf(0x0a, lineStart), line++) lineStart = at + 1;
+    let newline = bytes.indexOf(ascii.newline);
+    while (newline >= 0) {
+      line += 1;
+      lineStart = newline + 1;
+      newline = bytes.indexOf(ascii.newline, lineStart);
+    }
+
     if (lineStart > 0) {
       column = 1;
+      // Drops an incomplete character that the decoder has kept from an earlier line.
       decoder.decode();
     }
     column += decoder.decode(bytes.subarray(lineStart), { stream: true }).length;

@@ -1,4 +1,7 @@
 // Counts failures by reason, so that ten thousand errors become a few lines.
+//
+// Repeats of one error often differ in a port, a time or an id. Such errors count as one *kind*, and the parts in which
+// they differ are shown as "…", as in `connect to 10.0.0.1:… refused`.
 
 export interface CountedReason {
   /** Numbers and ids in which the reasons differ (ports, times) are replaced by "…". */
@@ -6,70 +9,86 @@ export interface CountedReason {
   readonly count: number;
 }
 
-interface Kind {
-  /** Alternating text and numbers. */
+interface ErrorKind {
+  /** The error, split into fixed text at the even indices and variable parts at the odd ones. */
   readonly pieces: string[];
   count: number;
 }
 
-const kindsLimit = 50;
-const longestReason = 200;
-/** What differs between repeats of one error. */
-const varying = [
+const maxKinds = 50;
+const maxReasonLength = 200;
+/** What may differ between repeats of one error. */
+const variablePatterns = [
   /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/, // a UUID
   /\[[\da-f.]*:[\da-f:.]+\]|\d+(?:\.\d+){3}|localhost/, // an address
   /(?<![a-z\d])(?=[a-z]*\d+[a-z])[a-z\d]{6,}/, // an id that mixes letters and digits
-  /(?=[a-f]*\d)[\da-f]{4,}|\d+/,
+  /(?=[a-f]*\d)[\da-f]{4,}|\d+/, // a hexadecimal or decimal number
 ];
-const number = new RegExp(`(${varying.map(({ source }) => source).join("|")})`, "i");
+/** The group makes `split` keep the variable parts. */
+const variablePart = new RegExp(`(${variablePatterns.map(({ source }) => source).join("|")})`, "i");
 
-const rowOf = ({ pieces, count }: Kind): CountedReason => ({ reason: pieces.join(""), count });
+const rowOf = ({ pieces, count }: ErrorKind): CountedReason => ({ reason: pieces.join(""), count });
+const mostFrequentFirst = (left: CountedReason, right: CountedReason): number => right.count - left.count;
 
 export class ReasonTally {
-  readonly #kinds = new Map<string, Kind>();
-  #others = 0;
-  #latest: Kind | null = null;
+  /** The kinds, by their fixed text. */
+  readonly #kinds = new Map<string, ErrorKind>();
+  /** The count that all kinds beyond `maxKinds` share. */
+  #overflowCount = 0;
+  #latestKind: ErrorKind | null = null;
   #latestReason: string | null = null;
 
-  /** Counts a reason, ignoring its numbers. All kinds after the fiftieth share one count. */
   add(reason: string): void {
-    // A dead node gives thousands of equal errors in a row.
-    if (reason === this.#latestReason && this.#latest !== null) return void (this.#latest.count += 1);
+    // A dead node gives thousands of equal errors in a row, which need not be split again.
+    if (reason === this.#latestReason && this.#latestKind !== null) {
+      this.#latestKind.count += 1;
+      return;
+    }
     this.#latestReason = reason;
+
     const text = reason.replaceAll(/\s+/g, " ").trim();
-    const pieces = (text.length > longestReason ? `${text.slice(0, longestReason)}…` : text).split(number);
-    const name = pieces.filter((_, at) => at % 2 === 0).join("#");
-    let kind = this.#kinds.get(name) ?? null;
+    const shortened = text.length > maxReasonLength ? `${text.slice(0, maxReasonLength)}…` : text;
+    const pieces = shortened.split(variablePart);
+    const fixedText = pieces.filter((_, index) => index % 2 === 0).join("#");
+
+    let kind = this.#kinds.get(fixedText) ?? null;
     if (kind !== null) {
       kind.count += 1;
-      for (const [at, piece] of pieces.entries()) if (kind.pieces[at] !== piece) kind.pieces[at] = "…";
-    } else if (this.#kinds.size < kindsLimit) {
+      for (const [index, piece] of pieces.entries()) if (kind.pieces[index] !== piece) kind.pieces[index] = "…";
+    } else if (this.#kinds.size < maxKinds) {
       kind = { pieces, count: 1 };
-      this.#kinds.set(name, kind);
-    } else this.#others += 1;
-    this.#latest = kind;
+      this.#kinds.set(fixedText, kind);
+    } else {
+      this.#overflowCount += 1;
+    }
+    this.#latestKind = kind;
   }
 
-  /** The most frequent first. */
+  /** One row for each kind, the most frequent first. */
   get rows(): readonly CountedReason[] {
-    const kinds = [...this.#kinds.values()].map(rowOf);
-    const others = this.#others === 0 ? [] : [{ reason: "other reasons", count: this.#others }];
-    return [...kinds, ...others].toSorted((one, other) => other.count - one.count);
+    const rows = [...this.#kinds.values()].map(rowOf);
+    if (this.#overflowCount > 0) rows.push({ reason: "other reasons", count: this.#overflowCount });
+    return rows.sort(mostFrequentFirst);
   }
 
-  /** Never the count that the rare kinds share. */
+  /** The most frequent kind, which is never the row "other reasons". Null if nothing was counted. */
   get commonest(): CountedReason | null {
-    return [...this.#kinds.values()].map(rowOf).toSorted((one, other) => other.count - one.count)[0] ?? null;
+    return [...this.#kinds.values()].map(rowOf).sort(mostFrequentFirst)[0] ?? null;
   }
 
   /** Lists the latest reason, then the most frequent: `timed out (once) and 3 other reasons`. */
-  text(max = 2): string {
-    const latest = this.#latest === null ? [] : [rowOf(this.#latest)];
+  text(maxReasons = 2): string {
+    const latest = this.#latestKind === null ? [] : [rowOf(this.#latestKind)];
     const rows = [...latest, ...this.rows.filter(({ reason }) => reason !== latest[0]?.reason)];
-    const shown = rows
-      .slice(0, max)
-      .map(({ reason, count }) => `${reason} (${count === 1 ? "once" : `${count} times`})`);
-    const more = rows.length - shown.length;
-    return `${shown.join(", ")}${more === 0 ? "" : ` and ${more} other ${more === 1 ? "reason" : "reasons"}`}`;
+    const shown = rows.slice(0, maxReasons).map(formatRow).join(", ");
+
+    const omitted = rows.length - maxReasons;
+    if (omitted <= 0) return shown;
+    const noun = omitted === 1 ? "reason" : "reasons";
+    return `${shown} and ${omitted} other ${noun}`;
   }
+}
+
+function formatRow({ reason, count }: CountedReason): string {
+  return count === 1 ? `${reason} (once)` : `${reason} (${count} times)`;
 }

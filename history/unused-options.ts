@@ -1,42 +1,57 @@
-// Which reader uses which option. A verdict that passed over an option would answer another question than the user's.
+// Refuses an option of `ReadOptions` that the reader of a file would not use. A verdict that silently passed over an
+// option would answer another question than the one that the user asked.
 import type { HistoryFormat, ReadOptions } from "./document.js";
 import { MalformedHistory } from "./malformed.js";
 
 /** `transactions`: Jepsen's transactions in EDN or JSON. `sessions`: the formats of `sessionFormats`. */
 type Reader = HistoryFormat | "transactions" | "sessions";
 
-const jepsen = ["edn", "json", "jepsen-txt", "jepsen-log"] as const;
-const foreign = "the files of Jepsen and Porcupine";
+const jepsenFormats = ["edn", "json", "jepsen-txt", "jepsen-log"] as const;
+const jepsenAndPorcupine = "the files of Jepsen and Porcupine";
 
-/** Every reader uses the other options. */
-const users: Record<
+/** The readers that use each option, and how a message names their files. Every reader uses the options that are not listed. */
+const readersOfOption: Record<
   Exclude<keyof ReadOptions, "format" | "model" | "initial">,
   readonly [readers: readonly Reader[], description: string]
 > = {
-  keyed: [jepsen, "Jepsen's files without transactions"],
-  failedCas: [jepsen, "Jepsen's files without transactions"],
-  writeAnswer: [[...jepsen, "porcupine"], `${foreign} without transactions`],
-  order: [[...jepsen, "transactions"], "Jepsen's files"],
+  keyed: [jepsenFormats, "Jepsen's files without transactions"],
+  failedCas: [jepsenFormats, "Jepsen's files without transactions"],
+  writeAnswer: [[...jepsenFormats, "porcupine"], `${jepsenAndPorcupine} without transactions`],
+  order: [[...jepsenFormats, "transactions"], "Jepsen's files"],
   emptyRead: [["porcupine"], "Porcupine's files"],
-  fields: [["edn", "json", "porcupine", "transactions"], `${foreign} in EDN or JSON`],
-  functions: [[...jepsen, "porcupine"], foreign],
+  fields: [["edn", "json", "porcupine", "transactions"], `${jepsenAndPorcupine} in EDN or JSON`],
+  functions: [[...jepsenFormats, "porcupine"], jepsenAndPorcupine],
   transactionOrder: [["transactions"], "Jepsen's transactions in EDN or JSON"],
 };
 
 /** The flag of `minos check` for an option, such as `--failed-cas` for `failedCas`. */
-export const flagOfOption = (option: string): string =>
-  `--${option.replace(/(?<=^field|^function)s$/, "").replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+export function flagOfOption(option: string): string {
+  // The flags of `fields` and `functions` are repeated for each entry, so their names are singular.
+  const name = option === "fields" || option === "functions" ? option.slice(0, -1) : option;
+  const kebabCase = name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  return `--${kebabCase}`;
+}
+
+type RestrictedOption = keyof typeof readersOfOption;
+
+/** Whether the value of an option asks for something that a reader without that option would not do anyway. */
+function asksForSomething(option: RestrictedOption, options: ReadOptions, reader: Reader): boolean {
+  const value = options[option];
+  // The values of Porcupine never hold keys.
+  if (reader === "porcupine" && option === "keyed" && value === false) return false;
+  if (typeof value !== "object") return value !== undefined;
+
+  // Every reader that warns of fields which it does not judge can also be told to ignore one.
+  const mayIgnore = option === "fields" && reader !== "sessions";
+  return Object.values(value).some((meaning) => !(mayIgnore && meaning === "ignored"));
+}
 
 /** Throws MalformedHistory if the reader would pass over one of the options. */
 export function assertOptionsUsed(reader: Reader, options: ReadOptions): void {
-  for (const [option, [readers, description]] of Object.entries(users)) {
-    const value = options[option as keyof typeof users];
-    // Each reader that names a field as not judged can also ignore it.
-    const isNeeded = (meaning: string) => option !== "fields" || meaning !== "ignored" || reader === "sessions";
-    const isGiven = typeof value === "object" ? Object.values(value).some(isNeeded) : value !== undefined;
-    // No reader finds keys inside the values of Porcupine.
-    if (reader === "porcupine" && option === "keyed" && value === false) continue;
+  for (const [option, [readers, description]] of Object.entries(readersOfOption)) {
+    if (readers.includes(reader) || !asksForSomething(option as RestrictedOption, options, reader)) continue;
+
     const problem = `${flagOfOption(option)} applies only to ${description}: leave it out for this file`;
-    if (isGiven && !readers.includes(reader)) throw new MalformedHistory(problem, { line: 1, column: 1 });
+    throw new MalformedHistory(problem, { line: 1, column: 1 });
   }
 }

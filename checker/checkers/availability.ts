@@ -12,7 +12,13 @@ import { dueNs, startOfPhase } from "../common/events.js";
 import type { FaultSpan } from "../common/faults.js";
 import { secondsOf } from "../explain/moments.js";
 import type { JudgeGroup } from "../common/judge-input.js";
-import { resultOf, systemViolation, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
+import {
+  resultOf,
+  systemViolation,
+  type CheckerResult,
+  type UnknownReason,
+  type Violation,
+} from "../common/verdict.js";
 import { keysOf } from "../common/access.js";
 
 export interface AvailabilityInput {
@@ -112,7 +118,8 @@ function judgeMissedBound(recovery: Recovery, { history, boundMs }: Availability
   const { subject, quietSinceNs, isRequest, requests, deadlineNs, firstAnswerNs } = recovery;
   const [healedAt = "", answeredAt = ""] = secondsOf(quietSinceNs, firstAnswerNs ?? quietSinceNs);
   const silence = firstAnswerNs === null ? "served no request" : `served no request until ${answeredAt}`;
-  const isUnserved = (index: number): boolean => isRequest(index) && history.callNs(index) < (firstAnswerNs ?? Infinity);
+  const isUnserved = (index: number): boolean =>
+    isRequest(index) && history.callNs(index) < (firstAnswerNs ?? Infinity);
   const errors = withCommonestError(history.where(isUnserved));
 
   if (lackedProcess(commonestError(history.where(isUnserved))?.reason ?? ""))

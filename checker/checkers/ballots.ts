@@ -62,7 +62,10 @@ class BallotRules {
 
   checkPromiseIsKept(sample: BallotSample): void {
     const { timeNs, node, group, ballot } = sample;
-    const promise = getOrCreate(this.#promises, `${group} ${node}`, () => ({ current: ballot, abandoned: new Set<string>() }));
+    const promise = getOrCreate(this.#promises, `${group} ${node}`, () => ({
+      current: ballot,
+      abandoned: new Set<string>(),
+    }));
     const previous = promise.current;
     if (previous === ballot) return;
 

@@ -14,7 +14,14 @@ import { find, filter, type JsonValue, type Operation, type Sequence } from "../
 import { keysIn, selected } from "../common/keys.js";
 import { firstRefused } from "../common/shapes.js";
 import { show } from "../common/values.js";
-import { resultOf, validityOf, type CheckerResult, type KeyResult, type UnknownReason, type Violation } from "../common/verdict.js";
+import {
+  resultOf,
+  validityOf,
+  type CheckerResult,
+  type KeyResult,
+  type UnknownReason,
+  type Violation,
+} from "../common/verdict.js";
 import type { Found } from "../engines/direct/answer.js";
 import { copiesOf, messagesOf, wronglyTaken, type Message } from "../engines/direct/messages.js";
 import { violationsOf } from "../explain/describe-violation.js";
@@ -149,7 +156,13 @@ function findLoss(
     name: "lost write",
     operations: [...undelivered.slice(0, maxShown), proof],
     claims: [
-      { says: "never delivered", operation: proof.index, since: firstLost.index, count: undelivered.length, unknown: indeterminate },
+      {
+        says: "never delivered",
+        operation: proof.index,
+        since: firstLost.index,
+        count: undelivered.length,
+        unknown: indeterminate,
+      },
     ],
   };
 }

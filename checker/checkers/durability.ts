@@ -66,7 +66,8 @@ export function checkDurability({ events, operations, onlyLeaderServes = false }
     const { writer } = first;
     const lack = `final reads of ${show(key)} lack ${describeAppends(first, rest.length)}`;
     const recentRead = reads.find(
-      (read) => (onlyLeaderServes || read.node === writer.node) && showsAppendBegunAfter(read, writer.returnNs ?? Infinity),
+      (read) =>
+        (onlyLeaderServes || read.node === writer.node) && showsAppendBegunAfter(read, writer.returnNs ?? Infinity),
     );
     if (recentRead === undefined) {
       unknown.push({ code: "not-settled", message: `all ${lack}, but they may be stale` });

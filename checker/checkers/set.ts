@@ -45,7 +45,10 @@ export function checkSet(operations: Sequence<Operation>, initial: JsonValue): C
 
     for (const name of ["lost", "stale", "phantom", "duplicated"] as const)
       counts[name] += mistakes.filter(({ kind }) => kind === name).length;
-    violations = violations.concat(violationsOf("set", mistakes, operationsOnKey), lostFromStart("set", unshown, operationsOnKey));
+    violations = violations.concat(
+      violationsOf("set", mistakes, operationsOnKey),
+      lostFromStart("set", unshown, operationsOnKey),
+    );
   }
 
   const hasRead = answered(operations, "get", "contains").length > 0;
@@ -59,7 +62,11 @@ export const isUnshown = ({ isInitial, known, removedNs }: Element): boolean =>
   isInitial && known === null && removedNs === Infinity;
 
 /** The violation for an initial element that no read shows. Empty without such an element, or without a read. */
-export function lostFromStart(checker: string, lost: Element | undefined, operationsOnKey: Sequence<Operation>): Violation[] {
+export function lostFromStart(
+  checker: string,
+  lost: Element | undefined,
+  operationsOnKey: Sequence<Operation>,
+): Violation[] {
   const read = lost && findLast(operationsOnKey, ({ function: name, outcome }) => name === "get" && outcome === "ok");
   if (read === undefined || lost === undefined) return [];
   const message = `The set began with ${show(lost.value)}, and no read shows it.`;

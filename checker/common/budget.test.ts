@@ -50,9 +50,9 @@ describe("a budget", () => {
         { memoryMb: 1 },
         () => 0,
         () => {
-heap += 500_000;
-return heap;
-},
+          heap += 500_000;
+          return heap;
+        },
       ),
     ).toBe("memory");
     expect(

@@ -3,7 +3,15 @@
 // A result may come from a user's JavaScript or from a stored file, so nothing in it is trusted. A result of the wrong
 // shape, or one that contradicts itself, becomes unknown with a message that says what is wrong.
 import type { Operation, Sequence } from "../../history/index.js";
-import { resultOf, unknownCodes, validityOf, type CheckerResult, type Finding, type Result, type Violation } from "./verdict.js";
+import {
+  resultOf,
+  unknownCodes,
+  validityOf,
+  type CheckerResult,
+  type Finding,
+  type Result,
+  type Violation,
+} from "./verdict.js";
 
 /** Turns what a checker returned into the form that a verdict lists. A result that makes no sense becomes unknown. */
 export function completed(
@@ -54,7 +62,11 @@ const displayFields = ["message", "warnings", "figures", "table", "isBoundByTime
 const resultFields = ["valid", "violations", "unknown", "parts", ...displayFields];
 
 /** Fills in what a finding lacks. The key and the time default to those of its last operation. */
-function completeViolation(checker: string, finding: Finding | Violation, allOperations: Sequence<Operation>): Violation {
+function completeViolation(
+  checker: string,
+  finding: Finding | Violation,
+  allOperations: Sequence<Operation>,
+): Violation {
   if ("checker" in finding && "fingerprint" in finding) return finding;
 
   const { class: name, message, operations = [], fingerprint = `${name}/${checker}` } = finding;
@@ -65,7 +77,8 @@ function completeViolation(checker: string, finding: Finding | Violation, allOpe
 }
 
 /** A user may give a time as a BigInt, from `process.hrtime.bigint()`. Whatever is no finite number becomes null. */
-const toTimeNs = (time: unknown): number | null => (time !== null && Number.isFinite(Number(time)) ? Number(time) : null);
+const toTimeNs = (time: unknown): number | null =>
+  time !== null && Number.isFinite(Number(time)) ? Number(time) : null;
 
 const isText = (value: unknown): boolean => typeof value === "string" && value !== "";
 const isListOf = <Item>(list: readonly Item[], isItem: (item: Item | null) => boolean): boolean =>

@@ -19,9 +19,9 @@ afterEach(() => vi.restoreAllMocks());
 function fakeClock(stepMs: number): { nowMs: number } {
   const clock = { nowMs: 0 };
   vi.spyOn(performance, "now").mockImplementation(() => {
-clock.nowMs += stepMs;
-return clock.nowMs;
-});
+    clock.nowMs += stepMs;
+    return clock.nowMs;
+  });
   return clock;
 }
 
@@ -31,9 +31,9 @@ function lateStaleRead(writes: number): readonly Operation[] {
   let value = 0;
   let nowNs = 0;
   const draw = (below: number): number => {
-seed = (seed * 48271) % 2147483647;
-return seed % below;
-};
+    seed = (seed * 48271) % 2147483647;
+    return seed % below;
+  };
   const history: RecordedOperation[] = [];
   const add = (process: number, name: string, input: JsonValue, output: JsonValue) =>
     history.push({ process, function: name, input, output, callNs: nowNs + process, returnNs: nowNs + 50 + process });
@@ -44,8 +44,8 @@ return seed % below;
       if (done > 0 && draw(10) < 5) add(process, "cas", { expected, new: value }, { status: "ok" });
       else add(process, "put", value, null);
     }
-nowNs += 100;
-}
+    nowNs += 100;
+  }
   for (const last of [1, 2]) {
     add(0, "put", last, null);
     nowNs += 100;

@@ -146,7 +146,8 @@ export function toleratedMisses(faults: readonly FaultSpan[]): readonly FaultSpa
   return [...toleratedStepMisses(steps), ...toleratedSingleMisses(singleFaults)];
 }
 
-const isCertainlyOver = ({ requested, confirmedOff }: FaultSpan): boolean => requested === null || confirmedOff !== null;
+const isCertainlyOver = ({ requested, confirmedOff }: FaultSpan): boolean =>
+  requested === null || confirmedOff !== null;
 
 /** The steps of a sequence often leave each other no target or no traffic, so it is enough that a third show an effect. */
 function toleratedStepMisses(steps: readonly FaultSpan[]): readonly FaultSpan[] {

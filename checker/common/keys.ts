@@ -163,7 +163,8 @@ export class Clients {
   #replaceLast(process: number, operation: Operation): Operation | undefined {
     const denseLength = this.#lastOfDenseProcesses.length;
     if (process >= 0 && process <= denseLength + maxProcessGap && Number.isInteger(process)) {
-      for (let next = denseLength; next <= process; next++) this.#lastOfDenseProcesses.push(this.#lastOfProcess.get(next));
+      for (let next = denseLength; next <= process; next++)
+        this.#lastOfDenseProcesses.push(this.#lastOfProcess.get(next));
       const earlier = this.#lastOfDenseProcesses[process];
       this.#lastOfDenseProcesses[process] = operation;
       return earlier;

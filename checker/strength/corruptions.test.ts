@@ -348,8 +348,8 @@ function valueBefore(
 ): JsonValue | undefined {
   let values: JsonValue[] = [initial];
   const see = (value: JsonValue): void => {
-values = [value, ...values.filter((other) => other !== value)];
-};
+    values = [value, ...values.filter((other) => other !== value)];
+  };
   for (const index of order) {
     const one = history[index];
     if (one === undefined) continue;

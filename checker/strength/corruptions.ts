@@ -223,7 +223,6 @@ function olderAnswers(
     } else if (registerInitial !== null && !(operation.outcome === "ok" && isRefusedCas(operation))) {
       const written = valueWritten(operation);
       if (written !== undefined) see(written);
-
     }
   }
   return answers;
@@ -269,7 +268,10 @@ const readsOf = (parts: readonly Part[]): Read[] =>
   parts.flatMap((part) => part.reads.map((read) => ({ part, ...read })));
 
 /** Lets one read after another return the previous value, and counts those that are caught, until `isDone` says so. */
-function countExposing(reads: readonly Read[], isDone: (tried: number, exposed: number, isExhausted: boolean) => boolean) {
+function countExposing(
+  reads: readonly Read[],
+  isDone: (tried: number, exposed: number, isExhausted: boolean) => boolean,
+) {
   const judge = new DamageJudge(workForReads);
   let tried = 0;
   let exposed = 0;
@@ -328,7 +330,11 @@ function firstReadsNear(planned: readonly PlannedPart[], windows: readonly Fault
  * Counts the exposing reads near faults. This takes the earliest reads, and not a random sample of the run, because a
  * count from a sample of fixed size would fall as the run grows.
  */
-function exposingNearFaults(reads: readonly NearRead[], windows: readonly FaultWindow[], run: CorruptionInput): RunMeasure[] {
+function exposingNearFaults(
+  reads: readonly NearRead[],
+  windows: readonly FaultWindow[],
+  run: CorruptionInput,
+): RunMeasure[] {
   const bound = boundOf("exposing_reads_near_faults", run);
   if (windows.length === 0 && bound === null) return [];
 

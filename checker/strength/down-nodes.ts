@@ -115,7 +115,11 @@ function* callsWhileDown(
  * Whether the run could have noticed that its clients talk to something else. That needs a call to a node that was down.
  * With several `nodes`, some operation must also have succeeded while a node was down, or all clients might dial the same.
  */
-export function showsWhomClientsReach(history: History, declared: ClientDeclarations, nodes: readonly string[]): boolean {
+export function showsWhomClientsReach(
+  history: History,
+  declared: ClientDeclarations,
+  nodes: readonly string[],
+): boolean {
   if (!some(callsWhileDown(history, declared), ({ isToDownNode }) => isToDownNode)) return false;
   return nodes.length < 2 || some(callsWhileDown(history, declared), ({ isAnswered }) => isAnswered);
 }

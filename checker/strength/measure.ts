@@ -149,7 +149,9 @@ const maxNamedLinks = 4;
 export function describeMeasure(measure: Measure): MeasureDescription {
   const [, name, meaning] = descriptionOf(measure.id);
   const detail =
-    measure.subject === null ? describeSample(measure.sample) : (measure.links ?? []).slice(0, maxNamedLinks).join(", ");
+    measure.subject === null
+      ? describeSample(measure.sample)
+      : (measure.links ?? []).slice(0, maxNamedLinks).join(", ");
   return { name, meaning: detail === "" ? meaning : `${meaning}: ${detail}` };
 }
 

@@ -64,7 +64,11 @@ export function piecesOf(whole: Piece<Sequence<Operation>>): readonly PlannedPie
 
     unusedWrites ??= unusedWritesOf(whole);
     const latestUnused = unusedWrites.filter(({ callNs }) => callNs <= endNs).slice(-maxUnusedWrites);
-    return { operations: [...latestUnused, ...linearized].sort(byCall), initial: valueBefore(start), linearization: order };
+    return {
+      operations: [...latestUnused, ...linearized].sort(byCall),
+      initial: valueBefore(start),
+      linearization: order,
+    };
   };
 
   const pieces: PlannedPiece[] = [];

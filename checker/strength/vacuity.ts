@@ -39,7 +39,10 @@ function faultGaps({ faults, expectedFaults = 0, history }: VacuityInput): Unkno
   for (let index = 0; index < expectedFaults; index++) {
     if (tolerated.has(index)) continue;
     const span = faults.find(({ fault }) => fault === index);
-    const gap = span === undefined ? vacuous("fault-not-begun", `fault ${index} of the schedule was never begun`) : gapOfFault(span);
+    const gap =
+      span === undefined
+        ? vacuous("fault-not-begun", `fault ${index} of the schedule was never begun`)
+        : gapOfFault(span);
     if (gap !== null) gaps.push(gap);
   }
 
@@ -62,7 +65,8 @@ function gapOfFault(span: FaultSpan): UnknownReason | null {
   const name = `fault ${span.fault} (${span.kind})`;
   if (span.trouble?.stage === "void")
     return withTrouble(span.lackedLeader ? "no-leader-known" : "fault-not-begun", `${name} was skipped`, span);
-  if (span.confirmedOn === null) return withTrouble("fault-unconfirmed", `${name} was never confirmed at its target`, span);
+  if (span.confirmedOn === null)
+    return withTrouble("fault-unconfirmed", `${name} was never confirmed at its target`, span);
   if (span.confirmedOff === null) return withTrouble("fault-not-ended", `${name} was never seen to end`, span);
   return null;
 }
@@ -80,7 +84,8 @@ function keyGaps(input: VacuityInput): UnknownReason[] {
   // If no write or no read works at all, more load on a key does not help. The message then quotes the error.
   const errorOfAttempts = (keysOfAttempt: (operation: Operation) => readonly JsonValue[]): string =>
     withCommonestError(filter(history, (operation) => keysOfAttempt(operation).length > 0));
-  const writeError = written.size > 0 ? "" : errorOfAttempts((operation) => keysWritten(operation, setup?.declared?.reads));
+  const writeError =
+    written.size > 0 ? "" : errorOfAttempts((operation) => keysWritten(operation, setup?.declared?.reads));
   const readError = read.size > 0 ? "" : errorOfAttempts(keysRead);
   const gapOf = (key: JsonValue, access: "write" | "read", error: string): UnknownReason =>
     vacuous(error === "" ? "keys-untouched" : "function-fails", `key ${show(key)} has no completed ${access}${error}`);
