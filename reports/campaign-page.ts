@@ -4,9 +4,26 @@
 import type { Violation } from "../checker/index.js";
 import { plural } from "../common/index.js";
 import { maskedValue } from "../history/index.js";
-import { htmlPage, stateStyles, markup, section, stateSign, table, wide, type Content, type Html } from "./html.js";
+import {
+  htmlPage,
+  stateStyles,
+  markup,
+  section,
+  stateSign,
+  table,
+  scrollableRegion,
+  type Content,
+  type Html,
+} from "./html.js";
 import { verdictNames, verdictTitles } from "./verdict-labels.js";
-import { extremes, fingerprints, mark, scores, seedMark, type CanaryRow } from "./campaign-sections.js";
+import {
+  extremesSection,
+  fingerprintsSection,
+  mark,
+  scoresSection,
+  seedMark,
+  type CanaryRow,
+} from "./campaign-sections.js";
 
 export type RunState = keyof typeof stateStyles;
 
@@ -22,7 +39,7 @@ export interface CampaignPageRun {
   /** The settings with which the system ran, such as a mutant, or null if it had none. */
   readonly settings: string | null;
   readonly violations: readonly Pick<Violation, "fingerprint" | "class" | "message" | "known">[];
-  /** The share of operations that were not answered; null without operations. */
+  /** The share of operations that were not answered, or null without operations. */
   readonly unknownShare: number | null;
   /** A sentence that says why the run is not valid. It is empty for a valid run. */
   readonly detail: string;
@@ -35,7 +52,7 @@ export interface CampaignPageRun {
   /** The number of faults, or null if that is unknown. */
   readonly faults: number | null;
   readonly durationMs: number;
-  /** The link to its report, relative to the page; null without a report. */
+  /** The link to its report, relative to the page, or null without a report. */
   readonly link: string | null;
   readonly machine: MachineLoad | null;
   /** An earlier attempt that was starved: its machine was too busy for a verdict, so the run was repeated. */
@@ -46,7 +63,7 @@ export interface CampaignPageRun {
 export interface MachineLoad {
   readonly name: string;
   readonly processors: number;
-  /** The share of the processors' time that any program used, from 0 to 1; null if unknown. */
+  /** The share of the processors' time that any program used, from 0 to 1, or null if unknown. */
   readonly busy_share: number | null;
   /** The one-minute load average at the end of the run. */
   readonly load_average: number;
@@ -96,19 +113,19 @@ export function campaignPage(unmasked: CampaignPage): string {
   };
 
   if (allRuns !== undefined) {
-    const lists = [fingerprints(runs, allRuns), notValidSection(runs, allRuns)];
-    return htmlPage({ ...header, main: [countsSection(combinations), confidence, scores([], canary), lists] });
+    const lists = [fingerprintsSection(runs, allRuns), notValidSection(runs, allRuns)];
+    return htmlPage({ ...header, main: [countsSection(combinations), confidence, scoresSection([], canary), lists] });
   }
 
   return htmlPage({
     ...header,
     main: [
       section(`${name}: ${plural(runs.length, "run")}, workload by nemesis`, [matrix(runs), legend]),
-      fingerprints(runs),
+      fingerprintsSection(runs),
       notValidSection(runs),
       repeatedRunsSection(runs),
-      scores(runs, canary),
-      extremes(runs),
+      scoresSection(runs, canary),
+      extremesSection(runs),
       confidence,
       section("Every run", runsTable(runs)),
       section("Machines and times", machinesAndTimes(runs)),
@@ -139,7 +156,7 @@ function matrix(runs: readonly CampaignPageRun[]): Html {
   });
 
   const heads = ["workload", ...columns].map((name) => markup`<th scope="col">${name}</th>`);
-  return wide(
+  return scrollableRegion(
     "Verdicts by workload and nemesis",
     markup`<table class="matrix"><thead><tr>${heads}</tr></thead><tbody>${rows}</tbody></table>`,
   );

@@ -38,7 +38,7 @@ const marks = (runs: readonly CampaignPageRun[]): Html =>
   markup`<div class="marks">${runs.slice(0, maxListed).map(seedMark)}</div>`;
 
 /** Groups violations by known bug, or else by fingerprint: a short text that violations of one kind share. */
-export function fingerprints(runs: readonly CampaignPageRun[], allRuns = runs.length): Content {
+export function fingerprintsSection(runs: readonly CampaignPageRun[], allRuns = runs.length): Content {
   const violations = runs.flatMap((run) => run.violations.map((violation) => ({ ...violation, run })));
   const groups = [...groupBy(violations, (violation) => violation.known?.title ?? violation.fingerprint)].map(
     ([fingerprint, alike]) => ({
@@ -75,7 +75,7 @@ const canaryStates: Readonly<Record<CanaryRow["outcome"], RunState>> = {
 };
 
 /** Shows which settings, such as mutants, and which canaries led to violations. */
-export function scores(runs: readonly CampaignPageRun[], canary: readonly CanaryRow[] | null): Content {
+export function scoresSection(runs: readonly CampaignPageRun[], canary: readonly CanaryRow[] | null): Content {
   const varied = runs.filter(({ settings }) => settings !== null);
   const variants = groupBy(varied, ({ settings }) => settings ?? "");
   const parts: Html[] = [];
@@ -111,7 +111,7 @@ export function scores(runs: readonly CampaignPageRun[], canary: readonly Canary
 }
 
 /** Lists the slowest runs, and those with the largest share of unanswered operations. */
-export function extremes(runs: readonly CampaignPageRun[]): Content {
+export function extremesSection(runs: readonly CampaignPageRun[]): Content {
   const ran = runs.filter(({ state }) => state !== "not run");
   if (ran.length < 2) return null;
 

@@ -12,7 +12,7 @@ import { gatherNodes, sinceLoad, type ReportStatusSample } from "./nodes.js";
 import { EventPacker, PackedHistory, type PackedEvents } from "./encoding/pack-events.js";
 import { payloadVersion, type ExactTimes, type LogExcerpt, type ReportSubject } from "./payload.js";
 import type { Payload, PayloadVerdict, RecordedFile, ReportPlan } from "./payload.js";
-import { drawTrace } from "./trace/diagram.js";
+import { buildDiagram } from "./trace/diagram.js";
 
 /** Everything that a report shows. */
 export interface ReportInput<Events = Sequence<HistoryEvent>> {
@@ -132,7 +132,7 @@ export function encodePayload(input: StreamedReport): Uint8Array {
     exact,
     logs: input.logs ?? [],
     diagram:
-      trace === undefined ? null : drawTrace({ trace, violations: verdict.violations, operations, faults, groups }),
+      trace === undefined ? null : buildDiagram({ trace, violations: verdict.violations, operations, faults, groups }),
     operations: dictionaries,
   };
 

@@ -61,14 +61,14 @@ export function table(heads: readonly string[], rows: readonly (readonly Content
       : markup`<th scope="col">${name}</th>`,
   );
   const bodyRows = rows.map((row) => markup`<tr>${row.map(cell)}</tr>`);
-  return wide(
+  return scrollableRegion(
     heads.filter(Boolean).join(", "),
     markup`<table><thead><tr>${headCells}</tr></thead><tbody>${bodyRows}</tbody></table>`,
   );
 }
 
 /** Wraps content in a region that scrolls sideways. `label` names the region for screen readers. */
-export const wide = (label: string, body: Html): Html =>
+export const scrollableRegion = (label: string, body: Html): Html =>
   markup`<div class="wide" tabindex="0" role="region" aria-label="${label}">${body}</div>`;
 
 export interface HtmlPage {

@@ -1,6 +1,5 @@
-// The report: one HTML file that shows what broke, when and why. This folder puts a run's data into
-// the viewer, which is prebuilt from `viewer/` (Vite, Preact, uPlot, canvases). The file needs no
-// network, and no value of a run can become markup in it.
+// Everything that shows runs to people: the HTML report of a run, its picture, its text for an issue, and the pages
+// about many runs. `README.md` describes the parts and defines their terms.
 export { reportPage, writeReport, type ReportInput, type StreamedReport } from "./build.js";
 export * from "./results-pages.js";
 export { campaignPage, type CampaignPageRun, type MachineLoad } from "./campaign-page.js";
@@ -10,7 +9,7 @@ export { issueParagraphs, markdownList } from "./issue.js";
 export { drawPicture } from "./picture/picture.js";
 export { findChromium, writePng } from "./picture/png.js";
 export { findBreaches } from "./trace/breaches.js";
-export { drawTrace } from "./trace/diagram.js";
+export { buildDiagram } from "./trace/diagram.js";
 export { filterTrace, type TraceFilter } from "./trace/filter.js";
 export { traceText } from "./trace/text.js";
 export { figuresOf, isolationOf, meaningOf, stillHolding, verdictNames, systemOfPlan } from "./verdict-labels.js";

@@ -23,7 +23,7 @@ export interface NodeSeries {
   readonly silences: readonly CountedReason[];
   /** How many log entries the node had decided (committed). An item, or the whole list, is null if not reported. */
   readonly decided: readonly (number | null)[] | null;
-  /** Percent of one processor since the previous sample; null if not measured. */
+  /** Percent of one processor since the previous sample, or null if not measured. */
   readonly cpuPercent: readonly (number | null)[] | null;
   readonly memoryMb: readonly (number | null)[] | null;
 }
@@ -96,7 +96,7 @@ function memoryMbOf({ resident_bytes: bytes }: ReportStatusSample): number | nul
   return typeof bytes === "number" ? Math.round(bytes / 1e5) / 10 : null;
 }
 
-/** Percent of a processor between two samples; null across a restart, which resets the counter. */
+/** Percent of a processor between two samples, or null across a restart, which resets the counter. */
 function cpuShare(before: ReportStatusSample | undefined, sample: ReportStatusSample): number | null {
   const from = before?.cpu_time_ms;
   const to = sample.cpu_time_ms;

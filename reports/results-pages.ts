@@ -11,7 +11,7 @@ type ListedVerdict = boolean | "unknown" | "damaged" | null;
 export interface ListedRun {
   /** The run's path in the results folder, such as `register/20261122T194530.123Z`. */
   readonly id: string;
-  /** Milliseconds since 1970; null if the folder's name is not a time. */
+  /** Milliseconds since 1970, or null if the folder's name is not a time. */
   readonly startedMs: number | null;
   /** Null if the run is under way, or ended before it was judged. */
   readonly valid: ListedVerdict;

@@ -13,7 +13,7 @@ import {
 } from "../viewer/src/faults.js";
 import { plural, timeTicks } from "../viewer/src/format.js";
 import type { Drawn } from "./core.js";
-import { box, colours, fitted, number, text, textWidth } from "./shapes.js";
+import { box, colours, fitted, coordinate, text, textWidth } from "./shapes.js";
 
 /** The histograms begin at this x. The names of the nodes stand to its left. */
 const left = 96;
@@ -130,14 +130,14 @@ function drawRow({ name, ok, notOk }: Row, top: number, max: number, columnPx: n
     for (const [column, value] of counts.entries()) {
       if (value === 0) continue;
       const foot = base - (stackedOn === null ? 0 : scale(stackedOn[column] ?? 0));
-      path += `M${number(left + column * columnPx)},${number(foot)}v${number(-scale(value))}h${columnPx - 1}v${number(scale(value))}z`;
+      path += `M${coordinate(left + column * columnPx)},${coordinate(foot)}v${coordinate(-scale(value))}h${columnPx - 1}v${coordinate(scale(value))}z`;
     }
     return path;
   };
 
   return [
     text(left - 10, base - 2, fittedName(name), { size: name.length > 7 ? 11 : 13, anchor: "end" }),
-    `<path d="M${left},${number(base)} H${right}" stroke="${colours.line}" stroke-width="1"/>`,
+    `<path d="M${left},${coordinate(base)} H${right}" stroke="${colours.line}" stroke-width="1"/>`,
     `<path d="${barsPath(ok, null)}" fill="${colours.get}"/>`,
     `<path d="${barsPath(notOk, ok)}" fill="${colours.info}"/>`,
   ].join("");
@@ -209,7 +209,7 @@ function drawAxis(endNs: number, bottom: number, x: (ns: number) => number, righ
   return timeTicks(0, endNs, 10)
     .filter(({ ns }) => x(ns) < right - 16)
     .map(({ ns, text: label }) => {
-      const tick = `<path d="M${number(x(ns))},${number(bottom)} v5" stroke="${colours.muted}"/>`;
+      const tick = `<path d="M${coordinate(x(ns))},${coordinate(bottom)} v5" stroke="${colours.muted}"/>`;
       const anchor = ns === 0 ? "start" : "middle";
       return tick + text(x(ns), bottom + 19, label, { size: 12, fill: colours.muted, anchor });
     })
@@ -217,7 +217,7 @@ function drawAxis(endNs: number, bottom: number, x: (ns: number) => number, righ
 }
 
 function drawViolationMarker(x: number, top: number, bottom: number): string {
-  const line = `<path d="M${number(x)},${number(top)} V${number(bottom + 5)}" stroke="${colours.bad}" stroke-width="2"/>`;
-  const triangle = `<path d="M${number(x - 6)},${number(bottom + 13)} h12 l-6,-9 z" fill="${colours.bad}"/>`;
+  const line = `<path d="M${coordinate(x)},${coordinate(top)} V${coordinate(bottom + 5)}" stroke="${colours.bad}" stroke-width="2"/>`;
+  const triangle = `<path d="M${coordinate(x - 6)},${coordinate(bottom + 13)} h12 l-6,-9 z" fill="${colours.bad}"/>`;
   return line + triangle;
 }

@@ -16,7 +16,7 @@ import { initialBoxCount, conclusionOf, layOutCycle } from "../viewer/src/transa
 import { levelName, levelSets } from "../viewer/src/transactions/levels.js";
 import { drawCore, type Drawn } from "./core.js";
 import { drawDensity } from "./density.js";
-import { box, colours, fitted, number, safeText, sans, svgOf, text, wrapped } from "./shapes.js";
+import { box, colours, fitted, coordinate, safeText, sans, svgOf, text, wrapped } from "./shapes.js";
 
 export interface Picture {
   readonly svg: string;
@@ -146,7 +146,7 @@ function drawFooter(input: ReportInput, top: number): Drawn {
   const size = 13;
   const lines = wrapped(input.rerun, width - 80 - 90, { size, mono: true }, 3);
   const svg = [
-    `<path d="M40,${number(top)} H${width - 40}" stroke="${colours.line}"/>`,
+    `<path d="M40,${coordinate(top)} H${width - 40}" stroke="${colours.line}"/>`,
     text(40, top + 24, fitted(planPhrases(input).join(" · "), width - 80, { size: 14 }), { size: 14 }),
     text(40, top + 50, "rerun:", { size: 14, fill: colours.muted }),
     ...lines.map((line, index) => text(100, top + 50 + index * 19, line, { size, mono: true })),

@@ -70,7 +70,7 @@ export const mono = "ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans
 export const safeText = (text: string): string => escapeHtml(text.replaceAll(/[\p{Cc}\p{Cs}\uFFFE\uFFFF]/gu, "\uFFFD"));
 
 /** A coordinate as text, rounded to a tenth of a pixel. */
-export const number = (value: number): string => String(Math.round(value * 10) / 10);
+export const coordinate = (value: number): string => String(Math.round(value * 10) / 10);
 
 export interface TextStyle {
   readonly size: number;
@@ -86,12 +86,12 @@ export function text(x: number, y: number, value: string, style: TextStyle): str
   const alignment = anchor === "start" ? "" : ` text-anchor="${anchor}"`;
   const family = style.mono === true ? ` font-family="${mono}"` : "";
   const attributes = `font-size="${size}" fill="${fill}"${weight}${alignment}${family}`;
-  return `<text x="${number(x)}" y="${number(y)}" ${attributes}>${safeText(value)}</text>`;
+  return `<text x="${coordinate(x)}" y="${coordinate(y)}" ${attributes}>${safeText(value)}</text>`;
 }
 
 export function box(x: number, y: number, width: number, height: number, attributes: string): string {
-  const size = `width="${number(Math.max(width, 0))}" height="${number(Math.max(height, 0))}"`;
-  return `<rect x="${number(x)}" y="${number(y)}" ${size} ${attributes}/>`;
+  const size = `width="${coordinate(Math.max(width, 0))}" height="${coordinate(Math.max(height, 0))}"`;
+  return `<rect x="${coordinate(x)}" y="${coordinate(y)}" ${size} ${attributes}/>`;
 }
 
 const narrowLetter = /[ijlI.,:;'|!()[\] ]/;

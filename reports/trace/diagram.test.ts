@@ -5,7 +5,7 @@ import type { Violation } from "../../checker/index.js";
 import { builtInKinds, describeFault } from "../../nemesis/index.js";
 import type { FaultRecord } from "../payload.js";
 import { command, lateAccept, TraceWriter } from "../testing/sample-trace.js";
-import { drawTrace, isHeartbeat, select } from "./diagram.js";
+import { buildDiagram, isHeartbeat, selectEvents } from "./diagram.js";
 import { filterTrace } from "./filter.js";
 import { traceText } from "./text.js";
 
@@ -46,7 +46,7 @@ const cut: FaultRecord = {
 const groups = [{ group: 0, nodes: ["n1", "n2", "n3"].map((node) => ({ node, records: [] })) }];
 
 test("the causal trace has fault, sending, promise, election and breach in order, and its window holds them all", () => {
-  const diagram = drawTrace({
+  const diagram = buildDiagram({
     trace: lateAccept(true),
     violations: [violation([])],
     operations: [],
@@ -89,7 +89,13 @@ test("a violation's operations get lanes, and steps from request to answer", () 
     input: null,
   } as const;
   const end = { type: "ok", time: 4.2e6, process: 4, function: "get", key: "a", output: null } as const;
-  const diagram = drawTrace({ trace, violations: [violation([0])], operations: [{ call, end }], faults: [], groups });
+  const diagram = buildDiagram({
+    trace,
+    violations: [violation([0])],
+    operations: [{ call, end }],
+    faults: [],
+    groups,
+  });
   expect(diagram?.causalTrace?.threads).toEqual([4]);
   expect(diagram?.causalTrace?.steps.map(({ kind, text }) => `${kind}: ${text}`)).toEqual([
     "client: Client 4 asks n3: “get a”.",
@@ -114,7 +120,7 @@ test("an answer is matched to its client, though every client numbers its reques
       end: { type: "ok", time: 4.2e6, output: null, ...common },
     },
   ] as const;
-  const diagram = drawTrace({ trace, violations: [violation([0])], operations, faults: [], groups });
+  const diagram = buildDiagram({ trace, violations: [violation([0])], operations, faults: [], groups });
   expect(diagram?.causalTrace?.steps.map(({ text }) => text)).toEqual([
     "Client 4 asks n3: “get a”.",
     "n3 answers “get a” (read nothing) from its own copy, without asking the others: it cannot know whether they have decided more.",
@@ -142,7 +148,7 @@ test("the cause names the violation's read, not the first wrongly answered read"
     } as const;
   });
   const stale = { ...violation([6, 7]), culprit: 7 };
-  const diagram = drawTrace({ trace: writer.document, violations: [stale], operations, faults: [], groups });
+  const diagram = buildDiagram({ trace: writer.document, violations: [stale], operations, faults: [], groups });
   expect(diagram?.causalTrace?.cause).toMatch(/^n3 answers “get k7” /);
   expect(diagram?.fromNs).toBeGreaterThan(500e6);
 });
@@ -160,7 +166,7 @@ test("an unavailable group's causal trace names the waiting node, its repeated m
     .state(300, "n1", "leader", "2.n1", 9, 2);
   for (let at = 20; at < 26; at += 1) writer.message(at, at + 1, "n2", "n3", "PrepareReq", "2.n1");
   const unavailable = { ...violation([]), class: "unavailable" } as const;
-  const diagram = drawTrace({
+  const diagram = buildDiagram({
     trace: writer.document,
     violations: [unavailable],
     operations: [],
@@ -178,9 +184,9 @@ test("an unavailable group's causal trace names the waiting node, its repeated m
 
 test("a run without a violation has no causal trace, an empty trace no diagram", () => {
   const trace = lateAccept(true);
-  expect(drawTrace({ trace, violations: [], operations: [], faults: [], groups })?.causalTrace).toBeNull();
+  expect(buildDiagram({ trace, violations: [], operations: [], faults: [], groups })?.causalTrace).toBeNull();
   const none = { header: trace.header, events: [] };
-  expect(drawTrace({ trace: none, violations: [], operations: [], faults: [], groups })).toBeNull();
+  expect(buildDiagram({ trace: none, violations: [], operations: [], faults: [], groups })).toBeNull();
 });
 
 const heartbeat = (at: number): TraceEvent => ({
@@ -201,12 +207,12 @@ test("where there are too many events the nearest stay, in order, and heartbeats
     write: at,
   }));
   const events = important.flatMap((event) => [event, heartbeat(event.time_ns)]);
-  const four = select(events, 6, 7, 4);
+  const four = selectEvents(events, 6, 7, 4);
   expect(four.map(({ time_ns: at }) => at)).toEqual([5, 6, 7, 8]);
   expect(four.some(isHeartbeat)).toBe(false);
-  const more = select(events, 6, 7, 13);
+  const more = selectEvents(events, 6, 7, 13);
   expect(more.filter(isHeartbeat).map(({ time_ns: at }) => at)).toEqual([5, 6, 7]);
-  expect(select(events, 6, 7, 100)).toEqual(events);
+  expect(selectEvents(events, 6, 7, 100)).toEqual(events);
 });
 
 test("filters let through what they name: time, node, key, and heartbeats only when asked for", () => {

@@ -46,7 +46,7 @@ export function isHeartbeat(event: TraceEvent): boolean {
 const quorumRules: readonly Rule[] = ["decided without a quorum", "answered without a quorum"];
 
 /** Returns null if the trace has no events. */
-export function drawTrace(input: DiagramInput): Diagram | null {
+export function buildDiagram(input: DiagramInput): Diagram | null {
   const { trace, groups, violations } = input;
   const isOpaque = trace.header.opaque === true;
   const events = isOpaque && violations.length > 0 ? withHeartbeats(withoutInFlight(trace.events)) : trace.events;
@@ -68,7 +68,7 @@ export function drawTrace(input: DiagramInput): Diagram | null {
   const { fromNs, toNs } = causalTrace ?? defaultWindow(input);
   // The causal trace of a program can span a whole run, from a write to the final read.
   const moments = isOpaque ? (causalTrace?.steps ?? []).map(({ timeNs }) => timeNs) : [];
-  const kept = select(events, fromNs, toNs, violations.length === 0 ? maxEventsOfValidRun : maxEvents, moments);
+  const kept = selectEvents(events, fromNs, toNs, violations.length === 0 ? maxEventsOfValidRun : maxEvents, moments);
 
   const nodes = [...new Set(events.flatMap(({ node }) => node ?? []))].toSorted(byName);
   const leftOut = trace.header.dropped + events.length - kept.length;
@@ -89,7 +89,7 @@ function defaultWindow({ faults, operations, trace }: DiagramInput): Pick<Diagra
  * Keeps at most `max` events, in their order: those nearest to the span, or to `moments` if there are any.
  * Heartbeats get only the room that other events leave.
  */
-export function select(
+export function selectEvents(
   events: readonly TraceEvent[],
   fromNs: number,
   toNs: number,

@@ -40,7 +40,7 @@ export class Replicas {
   }
 
   /**
-   * The request with this attempt id; null if it is unknown or ambiguous.
+   * The request with this attempt id, or null if it is unknown or ambiguous.
    * If `client` is null, the id must belong to only one request.
    */
   asked(id: string | null, client: ClientConnection | null = null): TracedCommand | null {

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { expect, test } from "vitest";
-import { drawTrace, findBreaches } from "../../reports/index.js";
+import { buildDiagram, findBreaches } from "../../reports/index.js";
 import { Trace } from "../../cluster/simulation/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
 import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
@@ -98,7 +98,7 @@ test("the trace of a stale read shows the client, the stale node and an up-to-da
   const { run, verdict, trace } = await traced("M15", 1000);
   const operations = run.events.flatMap((event) => (event.type === "invoke" ? [{ call: event, end: null }] : []));
   expect(verdict.valid).toBe(false);
-  const diagram = drawTrace({
+  const diagram = buildDiagram({
     trace: { header: trace.header, events: trace.events() },
     violations: verdict.violations,
     operations,

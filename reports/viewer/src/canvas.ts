@@ -29,7 +29,11 @@ export function contextOf(canvas: HTMLCanvasElement, settings: CanvasRenderingCo
 }
 
 /** Resizes the canvas, and scales its context, so that callers can draw in CSS pixels on a screen of any resolution. */
-export function fit(context: CanvasRenderingContext2D, width: number, height: number): CanvasRenderingContext2D {
+export function resizeCanvas(
+  context: CanvasRenderingContext2D,
+  width: number,
+  height: number,
+): CanvasRenderingContext2D {
   const { canvas } = context;
   const ratio = Math.min(devicePixelRatio || 1, 3);
   const deviceWidth = Math.round(width * ratio);

@@ -53,7 +53,7 @@ const functionOf = ({ functions, function: indices }: Run["operations"], row: nu
   functions[indices[row] ?? 0] ?? "";
 const isRead = (name: string): boolean => name === "get" || name === "read";
 
-/** The JSON of the value that an operation may have written; null if it wrote nothing. */
+/** The JSON of the value that an operation may have written, or null if it wrote nothing. */
 export function written({ operations }: Run, operation: number): string | null {
   const name = functionOf(operations, operation);
   const outcome = operations.outcome[operation] ?? outcomeFail;

@@ -27,7 +27,7 @@ import { Keys } from "./sections/keys.js";
 import { Leaders } from "./sections/leaders.js";
 import { Environment } from "./sections/environment.js";
 import { Strength } from "./sections/strength.js";
-import { Top, VerdictSign } from "./sections/top.js";
+import { FirstScreen, VerdictSign } from "./sections/first-screen.js";
 import { Why } from "./sections/why.js";
 import { timeline } from "./timeline/controller.js";
 import { Timeline } from "./timeline/timeline.js";
@@ -130,7 +130,7 @@ function Page({ run, viewModel }: RunViewProperties) {
       <a class="skip" href="#timeline-lanes">
         Skip to the timeline
       </a>
-      <Top run={run} viewModel={viewModel} />
+      <FirstScreen run={run} viewModel={viewModel} />
       <nav class="sections" aria-label="Sections">
         <a href="#top" class={`nav-verdict verdict-${verdictNames[`${valid}`]}`}>
           <VerdictSign valid={valid} size={18} /> {verdictTitles[`${valid}`]}

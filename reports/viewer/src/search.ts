@@ -71,8 +71,8 @@ function predicateOf(run: Run, term: string): RowPredicate {
 const rowsBetweenYields = 20_000;
 
 /**
- * Finds the matching operations in order of call; null if `signal` aborts the search.
- * It yields regularly, so that the page stays responsive.
+ * Finds the matching operations in order of call. Returns null if `signal` aborts the search.
+ * The search yields to the event loop regularly, so that the page stays responsive.
  */
 export async function search(run: Run, query: string, signal: AbortSignal): Promise<Int32Array | null> {
   const terms = query.match(/\S+/g) ?? [];

@@ -2,7 +2,7 @@
 // be drawn again, so that a section only has to say what to draw.
 import type { RenderableProps } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { chartOf, contextOf, fit, keepDrawn, type Chart } from "./canvas.js";
+import { chartOf, contextOf, resizeCanvas, keepDrawn, type Chart } from "./canvas.js";
 import { debounced, type RunViewProperties } from "./view.js";
 
 interface Properties extends RunViewProperties {
@@ -31,7 +31,8 @@ export function TimeChart(properties: RenderableProps<Properties>) {
     const context = contextOf(canvas.current);
     redraw.current = keepDrawn(holder, () => {
       const width = holder.clientWidth;
-      if (width > 0) latest.current.draw(chartOf(fit(context, width, height), run, viewModel.view, width, height));
+      if (width > 0)
+        latest.current.draw(chartOf(resizeCanvas(context, width, height), run, viewModel.view, width, height));
     });
     viewModel.listenToSpan(isSlow ? debounced(redraw.current) : redraw.current);
     attach?.(holder);

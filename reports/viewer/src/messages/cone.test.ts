@@ -1,7 +1,7 @@
 // Tests that an event's causal cone holds exactly the events that messages connect to it.
 import { expect, test } from "vitest";
 import { TraceWriter } from "../../../testing/sample-trace.js";
-import { drawTrace } from "../../../trace/diagram.js";
+import { buildDiagram } from "../../../trace/diagram.js";
 import { coneOf, onNodes, withinCone } from "./cone.js";
 import { shapesOf, type Shapes } from "./shapes.js";
 
@@ -13,7 +13,7 @@ const trace = new TraceWriter()
   .message(1, null, "n3", "n2", "Lost", "1.n1").document;
 
 function shapes(): Shapes {
-  const diagram = drawTrace({ trace, violations: [], operations: [], faults: [], groups: [] });
+  const diagram = buildDiagram({ trace, violations: [], operations: [], faults: [], groups: [] });
   if (diagram === null) throw new Error("the trace gives no diagram");
   return shapesOf(diagram);
 }

@@ -59,7 +59,7 @@ export function inView(
   shown: ReadonlySet<Topic>,
   fromNs: number,
   toNs: number,
-  /** If there are too many shapes, prefer those near this time; null: near the causal trace. */
+  /** If there are too many shapes, those near this time are kept. If it is null, those near the causal trace are. */
   focusNs: number | null = null,
 ): InView {
   const within = (ns: number | null): boolean => ns !== null && ns >= fromNs && ns <= toNs;

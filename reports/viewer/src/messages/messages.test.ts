@@ -1,6 +1,6 @@
 // Tests the shapes, the time axis and the visible part of the space-time diagram.
 import { expect, test } from "vitest";
-import { drawTrace, type Diagram } from "../../../trace/diagram.js";
+import { buildDiagram, type Diagram } from "../../../trace/diagram.js";
 import { lateAccept, TraceWriter } from "../../../testing/sample-trace.js";
 import { messageAxis, sampled, captionHeight } from "./axis.js";
 import { inView, itemsOf, type Topic } from "./in-view.js";
@@ -17,7 +17,7 @@ function diagramOf(trace: ReturnType<typeof lateAccept>, violated = true): Diagr
     fingerprint: "",
   } as const;
   const groups = [{ group: 0, nodes: ["n1", "n2", "n3"].map((node) => ({ node, records: [] })) }];
-  const diagram = drawTrace({ trace, violations: violated ? [violation] : [], operations: [], faults: [], groups });
+  const diagram = buildDiagram({ trace, violations: violated ? [violation] : [], operations: [], faults: [], groups });
   if (diagram === null) throw new Error("the sample trace gives no diagram");
   return diagram;
 }

@@ -50,7 +50,7 @@ export function Messages({ run }: { readonly run: Run }) {
   );
 }
 
-/** The nodes of the causal trace's groups; null if these are all nodes or there is no causal trace. */
+/** The nodes of the causal trace's groups, or null if these are all nodes or there is no causal trace. */
 function nodesOfCausalTrace(run: Run, { causalTrace, nodes }: Diagram): readonly string[] | null {
   const named = new Set(causalTrace?.steps.map(({ node }) => node));
   const groups = run.payload.groups.map((group) => group.nodes.map(({ node }) => node));

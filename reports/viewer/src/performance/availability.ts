@@ -1,5 +1,5 @@
 // Computes the availability of each node and each group: the share of its requests that it answered with `ok`, and the
-// longest time for which it answered none. `by-node.tsx` shows the results.
+// longest time for which it answered none. `availability-chart.tsx` shows the results.
 import { isOnKey, outcomeOk, type Operations } from "../../../encoding/columns.js";
 import { byName } from "../../../order.js";
 import type { GroupRecord } from "../../../payload.js";

@@ -7,7 +7,7 @@ import { Table } from "../table.js";
 import { TextAlternative, Section } from "../components.js";
 import type { RunViewProperties } from "../view.js";
 import { bucketsOf, overallQuantiles } from "./buckets.js";
-import { ByNode } from "./by-node.js";
+import { AvailabilityChart } from "./availability-chart.js";
 import { Lines, type Line } from "./lines.js";
 import { RecoveryTable } from "./recovery-table.js";
 import { Scatter } from "./latency-scatter.js";
@@ -82,7 +82,7 @@ export function Performance({ run, viewModel }: RunViewProperties) {
       <TextAlternative title="Latencies and rates as a table">
         <NumbersTable run={run} />
       </TextAlternative>
-      <ByNode run={run} viewModel={viewModel} />
+      <AvailabilityChart run={run} viewModel={viewModel} />
       <RecoveryTable run={run} />
     </Section>
   );

@@ -5,7 +5,7 @@
 //   head       the time axis, phases, faults, events and leaders
 //   lanes      the operations, in an area that scrolls; a transparent overlay holds the cursor and the selection
 import { createRef } from "preact";
-import { chartOf, contextOf, fit, keepDrawn, oncePerFrame, type Chart } from "../canvas.js";
+import { chartOf, contextOf, resizeCanvas, keepDrawn, oncePerFrame, type Chart } from "../canvas.js";
 import { listen, navigate } from "../navigate.js";
 import type { Run } from "../run.js";
 import { timeScale, type View, type ViewModel } from "../view.js";
@@ -181,7 +181,7 @@ export class TimelineController {
   }
 
   #chart(context: CanvasRenderingContext2D, height: number): Chart {
-    return chartOf(fit(context, this.#width, height), this.#run, this.#viewModel.view, this.#width, height);
+    return chartOf(resizeCanvas(context, this.#width, height), this.#run, this.#viewModel.view, this.#width, height);
   }
 
   draw(): void {

@@ -13,7 +13,7 @@ import { calledBefore, occupiedUntil, type Layout, type Row } from "./rows.js";
 export interface LanesPicture extends Chart {
   readonly scrollTop: number;
   readonly layout: Layout;
-  /** 1 for each operation that matches the search; null without a search. */
+  /** 1 for each operation that matches the search, or null without a search. */
   readonly matches: Uint8Array | null;
 }
 

@@ -193,7 +193,7 @@ export function layOut(operations: Operations, kind: LaneKind, key: number | nul
   return { lanes, height: top, rowOf, rows };
 }
 
-/** The operation of a row nearest to a moment, within a tolerance; null when none is that near. */
+/** The operation of a row nearest to a moment, within a tolerance, or null when none is that near. */
 export function operationAt(
   operations: Operations,
   row: Row,

@@ -13,7 +13,7 @@ import { nodeSetsOf, availabilityOf, availabilitySlices, type NodeSet } from "./
 const rowHeight = 24;
 const slicePx = 5;
 
-export function ByNode({ run, viewModel }: RunViewProperties) {
+export function AvailabilityChart({ run, viewModel }: RunViewProperties) {
   const nodeSets = useMemo(() => nodeSetsOf(run.operations, run.payload.groups), [run]);
   if (nodeSets.length === 0) return null;
   return (

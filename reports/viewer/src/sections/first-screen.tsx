@@ -233,7 +233,7 @@ function ViolationContext({ run, viewModel, violation }: RunViewProperties & { r
   );
 }
 
-export function Top({ run, viewModel }: RunViewProperties) {
+export function FirstScreen({ run, viewModel }: RunViewProperties) {
   const { verdict, plan, rerun } = run.payload;
   const [firstViolation] = verdict.violations;
   const [firstKind, ...otherKinds] = kindsOf(verdict);
