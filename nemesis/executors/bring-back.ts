@@ -1,14 +1,22 @@
-// What follows the final heal: nodes that stay down are started again, and the cluster must be seen whole.
+// Brings the cluster back to health after the final heal, so that the final reads can be taken.
+//
+// A node with an intact disk must get ready, and is started again for as long as it keeps exiting. A node whose disk a
+// fault has damaged need not: refusing to serve from bad data is correct. Such a node is listed as "refused".
 import type { Cluster, NodeName } from "../../cluster/index.js";
 import type { Polling } from "../faults/confirm.js";
 import { mergeEvidence, type Confirmation } from "../faults/confirmation.js";
 import type { NodeControl } from "../faults/node-control.js";
 import type { RefusedNode } from "./contract.js";
 
-/** The wait doubles each round, so that a node that cannot start does not flood its log. */
+/**
+ * The wait before the first restart. It doubles each round, so that a node that cannot start does not flood its log.
+ */
 const firstWaitMs = 500;
 
-/** Starts each of the nodes that is down, again and again, until the signal aborts. Some systems need their last leader to serve. */
+/**
+ * Starts each of the nodes that has exited, again and again, until the signal aborts. One start may not be enough,
+ * because some systems need their last leader before another node can serve.
+ */
 export async function keepRestarting(
   cluster: Cluster,
   nodes: readonly NodeName[],
@@ -18,6 +26,7 @@ export async function keepRestarting(
   for (let waitMs = firstWaitMs; !signal.aborted; waitMs *= 2) {
     await delay(waitMs, signal);
     if (signal.aborted) return;
+
     await Promise.all(
       nodes.map(async (node) => {
         // Errors can be ignored: the caller confirms that the node runs.
@@ -28,50 +37,63 @@ export async function keepRestarting(
   }
 }
 
-/** Finds the nodes with damaged disks that exit or never get ready after their restart. */
+/**
+ * Watches the nodes with damaged disks for up to `settleMs`. Returns those that exit or never get ready, in the order
+ * of `allNodes`.
+ */
 export async function refusedNodes(
   control: NodeControl,
-  all: readonly NodeName[],
+  allNodes: readonly NodeName[],
   { nowMs, pollMs }: Polling,
   settleMs: number,
 ): Promise<readonly RefusedNode[]> {
   const giveUpMs = nowMs() + settleMs;
   const refused: RefusedNode[] = [];
-  const open = new Set(control.damaged.keys());
-  while (open.size > 0) {
-    const nodes = [...open];
+  const undecided = new Set(control.damaged.keys());
+
+  while (undecided.size > 0) {
+    const nodes = [...undecided];
     const sample = await control.observer.poll({ processes: nodes, ready: nodes });
-    const late = nowMs() >= giveUpMs;
+    const isTimeUp = nowMs() >= giveUpMs;
+
     for (const node of nodes) {
-      const seen = sample.processes.get(node);
-      const after = `after ${control.damaged.get(node) ?? "damage"} of its disk`;
-      if (sample.ready.get(node)) open.delete(node);
-      else if (seen?.state === "exited" && ((seen.exitCode ?? 0) !== 0 || control.corrupt.includes(node))) {
-        open.delete(node);
-        const how = seen.exitSignal ?? `exit code ${seen.exitCode}`;
-        refused.push({ node, reason: `it refused to start ${after}, with ${how}` });
-      } else if (late) {
-        open.delete(node);
-        if (seen?.state === "running")
-          refused.push({ node, reason: `${after} it runs and was not ready for ${settleMs} ms` });
+      const process = sample.processes.get(node);
+      const afterDamage = `after ${control.damaged.get(node) ?? "damage"} of its disk`;
+      // On damaged files, any exit is a refusal. On other damage, only an exit with an error code is.
+      const isRefusal = (process?.exitCode ?? 0) !== 0 || control.corrupt.includes(node);
+
+      if (sample.ready.get(node)) {
+        undecided.delete(node);
+      } else if (process?.state === "exited" && isRefusal) {
+        undecided.delete(node);
+        const exit = process.exitSignal ?? `exit code ${process.exitCode}`;
+        refused.push({ node, reason: `it refused to start ${afterDamage}, with ${exit}` });
+      } else if (isTimeUp) {
+        undecided.delete(node);
+        if (process?.state === "running")
+          refused.push({ node, reason: `${afterDamage} it runs and was not ready for ${settleMs} ms` });
       }
     }
-    if (open.size > 0) await control.wait(pollMs);
+    if (undecided.size > 0) await control.wait(pollMs);
   }
-  return refused.toSorted((one, other) => all.indexOf(one.node) - all.indexOf(other.node));
+
+  return refused.toSorted((one, other) => allNodes.indexOf(one.node) - allNodes.indexOf(other.node));
 }
 
-/** Confirms that the nodes are ready and the links deliver. The evidence lists the exceptions. */
+/**
+ * Confirms that the nodes run and are ready, and that `links` confirms too. The evidence lists the nodes that are not
+ * ready. It includes the evidence of the links only while those are unconfirmed.
+ */
 export function confirmAllHealthy(nodes: readonly NodeName[], links: Confirmation): Confirmation {
   return {
     probes: () => ({ ...links.probes(), processes: nodes, ready: nodes }),
     evaluate: (sample) => {
       const down = nodes.filter((node) => sample.processes.get(node)?.state !== "running" || !sample.ready.get(node));
       const { confirmed, evidence } = links.evaluate(sample);
-      const ofLinks = confirmed ? {} : evidence;
+      const linkEvidence = confirmed ? {} : evidence;
       return {
         confirmed: down.length === 0 && confirmed,
-        evidence: mergeEvidence({ extra: { not_running_or_not_ready: down } }, ofLinks),
+        evidence: mergeEvidence({ extra: { not_running_or_not_ready: down } }, linkEvidence),
       };
     },
   };

@@ -1,5 +1,21 @@
-// Executes a schedule on a cluster and confirms each step. The schedule decides when a fault
-// starts, `planner.ts` resolves its targets, and each action's confirmations judge the evidence.
+// The confirming executor carries out a schedule on a cluster, and proves that each fault took effect and then ended.
+//
+// A test whose faults silently fail to happen passes without showing anything. So every fault goes through these
+// stages, and each stage is recorded in the history:
+//
+//   requested        The fault is due. `planner.ts` has resolved its targets, and they were sampled as a baseline.
+//      |               The action's `begin` is called, and the targets are sampled until they show the fault.
+//   confirmed-on     The fault now lasts for its `for_ms`.
+//      |
+//   heal-requested   The action's `end` is called, and the targets are sampled until the fault is gone.
+//      |
+//   confirmed-off
+//
+// If a confirmation does not come in time, `unconfirmed` is recorded in its place. A fault whose start is unconfirmed
+// is healed at once. A fault that finds no target is recorded as `void`, and has no other stage.
+//
+// When a fault is due is decided elsewhere: by `timetable.ts` for fixed times, and by `pace.ts` and `sequence.ts` for
+// a paced schedule. What a fault does, and what confirms it, is its action (`../faults/actions.ts`).
 import { setMaxListeners } from "node:events";
 import { linkName, type Cluster, type DirectedLink, type NodeName } from "../../cluster/index.js";
 import type { FaultEvidence, FaultStage } from "../../history/index.js";
@@ -22,7 +38,7 @@ import { delayWithTimer } from "./delay.js";
 import { describeFault, type Fault } from "../faults/index.js";
 import { groupsDisturbed, avoidFinishedJobs } from "../faults/roles.js";
 import { withTimeLimit, type Observer, type Sample } from "../faults/observe.js";
-import { runPaced } from "./pace.js";
+import { runPaced, type Pace } from "./pace.js";
 import { Sequences, type Step } from "./sequence.js";
 import { isStep } from "../faults/definition.js";
 import { noCrashPointEvidence, pointsChecker } from "../faults/points/checker.js";
@@ -31,23 +47,27 @@ import { confirmFlowing, type Observation, type Confirmation } from "../faults/c
 import { confirmOnUsedLinks } from "../faults/unused-links.js";
 import type { ClusterView } from "../faults/view.js";
 
-/** How often the load is polled. Many operations take hardly longer. */
+/** The time between two looks at the load. It is this short because many operations take hardly longer. */
 const loadPollMs = 1;
 
 const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)));
 
 /** A fault that was requested and is not over. */
 interface OpenFault {
+  /** The fault's index in the schedule, which is its number in the history. */
   readonly fault: number;
+  /** The fault as it is recorded. Once it has begun, this includes the fields that its action has chosen. */
   spec: Fault;
+  /** The names of the nodes or links that the fault acts on. */
   readonly targets: readonly string[];
   readonly action: FaultAction;
+  /** The samples of the targets from before the fault began. */
   readonly before: readonly Sample[];
   stage: ActiveFault["stage"];
-  /** Operations called before it was confirmed. */
+  /** How many operations the load had called when the wait for the fault's start ended. */
   calledBefore: number;
-  /** The error of the call that was to start it. */
-  problem?: string | null;
+  /** The error message of the action's `begin`, or null if that call succeeded. */
+  beginError?: string | null;
 }
 
 class ConfirmingExecutor implements Executor {
@@ -60,17 +80,22 @@ class ConfirmingExecutor implements Executor {
   readonly #delay: (ms: number, signal: AbortSignal) => Promise<void>;
   readonly #polling: Polling;
   readonly #observer: Observer;
-  readonly #open = new Map<number, OpenFault>();
-  /** The action of each fault, from its plan to its end. */
+  /** The faults that were requested and are not over, by their index in the schedule. */
+  readonly #openFaults = new Map<number, OpenFault>();
+  /**
+   * The action of each fault, from the moment at which it is planned until it ends. A fault thereby claims its nodes
+   * and links: later faults are planned as if it had taken effect already.
+   */
   readonly #claims = new Map<number, FaultAction>();
-  /** Links that any fault has touched: each must deliver in the end. */
-  readonly #touched = new Map<string, DirectedLink>();
-  readonly #stillOn: string[] = [];
+  /** The links that any fault has acted on, by name. After the final heal, each must deliver again. */
+  readonly #touchedLinks = new Map<string, DirectedLink>();
+  /** One sentence for each fault that was not seen to end, and that the final heal cannot undo. */
+  readonly #maybeStillOn: string[] = [];
   readonly #control: NodeControl;
   readonly #planner: Planner;
-  /** A failed history write, or a bug. The schedule stops, faults are healed, `run` rejects. */
+  /** The first failed write to the history, or bug. It stops the schedule, and `run` rejects with it after healing. */
   #failure: Error | null = null;
-  /** Ends the waits of the schedule. */
+  /** Aborts when the load ends or the executor fails, and so ends all waits of the schedule. */
   readonly #stop = new AbortController();
 
   constructor(options: ExecutorOptions) {
@@ -79,78 +104,116 @@ class ConfirmingExecutor implements Executor {
     this.#limits = { ...defaultExecutorLimits, ...options.limits };
     this.#nowMs = options.nowMs ?? (() => performance.now());
     this.#delay = options.delay ?? delayWithTimer;
-    const clients = options.clients ?? null;
     this.#planner = new Planner(options.kinds, options.random);
+
+    const clients = options.clients ?? null;
     this.#polling = { nowMs: this.#nowMs, delay: this.#delay, pollMs: this.#limits.pollMs };
     this.#control = new NodeControl({ ...options, clients, ...this.#limits, ...this.#polling });
     this.#observer = this.#control.observer;
   }
 
   active(): readonly ActiveFault[] {
-    const open = [...this.#open.values()].filter(({ fault }) => this.#claims.has(fault));
+    // A step of a sequence that has ended stays open until its end is confirmed, but it has given up its claim.
+    const open = [...this.#openFaults.values()].filter(({ fault }) => this.#claims.has(fault));
     return open.map(({ fault, spec, targets, stage }) => ({ fault, kind: spec.kind, targets, stage }));
   }
 
   async run(signal: AbortSignal): Promise<void> {
     const { faults, groups, pace } = this.#options;
-    const originMs = this.#nowMs();
     const stopped = this.#stop.signal;
+
+    // The times of a schedule count from now.
+    const originMs = this.#nowMs();
     const nowMs = (): number => this.#nowMs() - originMs;
     const sleepUntil = async (atMs: number): Promise<void> => {
       while (!stopped.aborted && nowMs() < atMs) await this.#delay(atMs - nowMs(), stopped);
     };
+
+    /** The faults whose turn has not come yet, by their index. */
     const pending = new Map(faults.entries());
+
+    /** Takes one fault through all its stages. */
     const carryOut = async (spec: Fault, index: number): Promise<void> => {
       if (stopped.aborted) return;
       pending.delete(index);
-      if (this.#control.points.hasNoCrashPoint(spec)) return this.#record({ fault: index, spec, targets: [] }, "void", noCrashPointEvidence);
+      if (this.#control.points.hasNoCrashPoint(spec)) return this.#recordSkipped(index, spec, noCrashPointEvidence);
+
       this.#control.points.markAllServing();
       const open = await this.#request(spec, index, signal);
-      if (open !== null) await this.#begin(open);
-      if (open?.stage === "confirmed-on") await sleepUntil(nowMs() + spec.for_ms);
-      if (open !== null) await this.#heal(open, signal);
+      if (open === null) return;
+
+      await this.#begin(open);
+      if (open.stage === "confirmed-on") await sleepUntil(nowMs() + spec.for_ms);
+      await this.#prolongAndHeal(open, signal);
     };
+
     const stop = (): void => this.#stop.abort();
     // All faults of a schedule may wait on this signal at once.
     setMaxListeners(0, stopped);
     signal.addEventListener("abort", stop, { once: true });
     if (signal.aborted) stop();
+
     if (faults.some(({ kind }) => kind === "crash-point")) this.checker = pointsChecker(this.#control.points);
-    const options: TimetableOptions = {
+
+    const timetable: TimetableOptions = {
       groupsOf: (fault) => groupsDisturbed(fault, groups()),
       gapMs: this.#limits.gapMs,
       nowMs,
       sleepUntil,
       carryOut: (spec, index) => carryOut(spec, index).catch((error: unknown) => this.#fail(error)),
     };
-    if (pace === undefined) await runTimetable(faults, options);
-    else {
-      const sequences = new Sequences({
-        ...this.#polling,
-        control: this.#control,
-        stopped,
-        timeLimitMs: pace.timeLimitMs,
-        groupsOf: options.groupsOf,
-        leaderOf: this.#options.leaderOf,
-        request: (spec, index, mayWait) => {
-          pending.delete(index);
-          if (mayWait) this.#control.points.markAllServing();
-          return this.#requestStep(spec, index, mayWait, signal);
-        },
-      });
-      await runPaced(faults, options, sequences, pace, stopped).catch((error: unknown) => this.#fail(error));
+    if (pace === undefined) {
+      await runTimetable(faults, timetable);
+    } else {
+      const sequences = this.#createSequences(pace, timetable, pending, signal);
+      await runPaced(faults, timetable, sequences, pace, stopped).catch((error: unknown) => this.#fail(error));
     }
     signal.removeEventListener("abort", stop);
+
     if (this.#failure !== null) {
-      await Promise.all([...this.#open.values()].map((open) => this.#healOpen(open, signal)));
+      await Promise.all([...this.#openFaults.values()].map((open) => this.#endAndConfirm(open, signal)));
       throw this.#failure;
     }
-    if (pace !== undefined) this.tally = { faults: faults.length - pending.size, skipped: 0 };
-    else
-      for (const [fault, spec] of pending)
-        this.#record({ fault, spec, targets: [] }, "void", {
-          no_effect: { cause: "load-ended", message: "load ended before it could start" },
-        });
+    this.#accountForPending(pending);
+  }
+
+  /** Creates what carries out the sequences of a paced schedule. Each step leaves `pending` when it is requested. */
+  #createSequences(
+    { timeLimitMs }: Pace,
+    { groupsOf }: TimetableOptions,
+    pending: Map<number, Fault>,
+    signal: AbortSignal,
+  ): Sequences {
+    return new Sequences({
+      ...this.#polling,
+      control: this.#control,
+      stopped: this.#stop.signal,
+      timeLimitMs,
+      groupsOf,
+      leaderOf: this.#options.leaderOf,
+      request: (spec, index, mayWait) => {
+        pending.delete(index);
+        if (mayWait) this.#control.points.markAllServing();
+        return this.#requestStep(spec, index, mayWait, signal);
+      },
+    });
+  }
+
+  /**
+   * Deals with the faults whose turn never came. A paced schedule may drop them; a timetable records each as skipped.
+   */
+  #accountForPending(pending: ReadonlyMap<number, Fault>): void {
+    const { faults, pace } = this.#options;
+    if (pace !== undefined) {
+      this.tally = { faults: faults.length - pending.size, skipped: 0 };
+      return;
+    }
+
+    for (const [index, spec] of pending) {
+      this.#recordSkipped(index, spec, {
+        no_effect: { cause: "load-ended", message: "load ended before it could start" },
+      });
+    }
   }
 
   #fail(error: unknown): void {
@@ -158,15 +221,23 @@ class ConfirmingExecutor implements Executor {
     this.#stop.abort();
   }
 
+  #recordSkipped(index: number, spec: Fault, evidence: FaultEvidence): void {
+    this.#record({ fault: index, spec, targets: [] }, "void", evidence);
+  }
+
+  /** Writes one stage of a fault to the history. */
   #record(
     { fault, spec, targets, action }: Pick<OpenFault, "fault" | "spec" | "targets"> & Partial<OpenFault>,
     stage: FaultStage,
     evidence: FaultEvidence,
   ): void {
     const { kinds, record } = this.#options;
-    const isNew =
-      stage === "requested" || stage === "void" || (stage === "confirmed-on" && action?.chosen !== undefined);
-    const description = isNew ? { words: describeFault(spec, targets, kinds) } : {};
+
+    // A fault is described in its first event, and again if its action has chosen fields, such as a crash point.
+    const isFirstEvent = stage === "requested" || stage === "void";
+    const hasChosenFields = stage === "confirmed-on" && action?.chosen !== undefined;
+    const description = isFirstEvent || hasChosenFields ? { words: describeFault(spec, targets, kinds) } : {};
+
     try {
       record({ type: "fault", fault, stage, kind: spec.kind, spec, targets, evidence, ...description });
     } catch (error) {
@@ -175,92 +246,121 @@ class ConfirmingExecutor implements Executor {
     }
   }
 
-  /** Most steps do not wait for a target. A step can show only while it lasts, but a stop must be complete before the start. */
+  /** Requests a step of a sequence, whose start and end `sequence.ts` then times. Returns null if it has no target. */
   async #requestStep(spec: Fault, index: number, mayWait: boolean, signal: AbortSignal): Promise<Step | null> {
     const open = await this.#request(spec, index, signal, mayWait);
     if (open === null) return null;
+
     const { action } = open;
     return {
       action,
       begin: (over) => {
+        // `begin` of a request returns only with the answer, so the wait for that must be given up from outside.
         if (action.isRequest === true)
           over.addEventListener("abort", () => void action.end(this.#cluster, this.#control));
+
+        // A step can be seen only while it lasts, so its confirmation ends with it. A step that stops nodes is the
+        // exception: they must have exited before they can be started again.
         return this.#begin(open, action.startsNodes === true ? undefined : over);
       },
       end: () => this.#end(open, signal),
     };
   }
 
-  /** Gives a due fault its targets, and records that. Null: it found none. */
-  async #request(given: Fault, index: number, signal: AbortSignal, mayWait = true): Promise<OpenFault | null> {
+  /**
+   * Resolves the targets of a fault that is due, samples them, and records the stage `requested`. Returns null if the
+   * fault has no target. Without `mayWait`, the fault does not wait for a target, and gets only one baseline sample.
+   */
+  async #request(scheduled: Fault, index: number, signal: AbortSignal, mayWait = true): Promise<OpenFault | null> {
     const { nodes, exits } = this.#cluster;
-    const spec = exits === undefined ? given : avoidFinishedJobs(given, nodes, nodes.filter(exits.isFinishedJob));
-    const planned = await this.#resolve(spec, index, signal, mayWait ? this.#limits.resolveMs : 0);
+    const spec =
+      exits === undefined ? scheduled : avoidFinishedJobs(scheduled, nodes, nodes.filter(exits.isFinishedJob));
+
+    const planned = await this.#planWithRetries(spec, index, signal, mayWait ? this.#limits.resolveMs : 0);
     if (planned.type === "void") {
       const { cause = "no-target", reason } = planned;
-      this.#record({ fault: index, spec, targets: [] }, "void", { no_effect: { cause, message: reason } });
+      this.#recordSkipped(index, spec, { no_effect: { cause, message: reason } });
       return null;
     }
+
     const { action, targets } = planned;
-    const before = await this.#sampleBaseline(action, mayWait ? (action.probesBeforeTimes ?? 1) : 1, signal);
-    if (!isStep(spec)) await this.#untilLoad((load) => load.underWay() > 0, this.#limits.inFlightMs, signal);
+    const sampleCount = mayWait ? (action.probesBeforeTimes ?? 1) : 1;
+    const before = await this.#sampleBaseline(action, sampleCount, signal);
+
+    // A fault finds more if it meets an operation in flight. A step must keep to its time, and does not wait for one.
+    if (!isStep(spec)) await this.#waitForLoad((load) => load.underWay() > 0, this.#limits.inFlightMs, signal);
+
     const open: OpenFault = { fault: index, spec, targets, action, before, stage: "requested", calledBefore: 0 };
-    this.#open.set(index, open);
-    for (const link of linksOf(action)) this.#touched.set(linkName(link), link);
+    this.#openFaults.set(index, open);
+    for (const link of linksOf(action)) this.#touchedLinks.set(linkName(link), link);
     this.#record(open, "requested", {});
     return open;
   }
 
-  /** Starts a fault, and waits for its confirmation or for `over`. */
+  /** Injects a fault, and waits until that is confirmed, the time is up, or `over` aborts. Records the outcome. */
   async #begin(open: OpenFault, over = new AbortController().signal): Promise<void> {
     const { spec, action, before } = open;
-    const problem = await this.#call("the fault", () => action.begin(this.#cluster, this.#control), action.hasSteps);
+    const begin = () => action.begin(this.#cluster, this.#control);
+    const callError = await this.#callAndCatch("the fault", begin, action.hasSteps);
     if (action.chosen !== undefined) open.spec = { ...spec, ...action.chosen() };
-    const watched = await this.#confirm(
-      this.#confirmLinks(open, false, action.confirmOn(this.#seen(before))),
-      over,
-      action.beginsSlowly === true ? this.#limits.stopMs : isStep(spec) ? spec.for_ms : 0,
-    );
-    const isUndone = action.callMustSucceed === true && problem !== null;
-    const seen = isUndone ? { ...watched, confirmed: false } : watched;
-    open.problem = problem;
-    if (seen.confirmed) open.stage = "confirmed-on";
+
+    const confirmation = this.#skippingUnusedLinks(open, false, action.confirmOn(this.#baselineOf(before)));
+    const observation = await this.#confirm(confirmation, over, this.#timeToBeginMs(spec, action));
+    const hasRequiredCallFailed = action.callMustSucceed === true && callError !== null;
+    const isConfirmed = observation.confirmed && !hasRequiredCallFailed;
+
+    open.beginError = callError;
+    if (isConfirmed) open.stage = "confirmed-on";
     open.calledBefore = this.#options.load?.called() ?? 0;
-    this.#record(open, seen.confirmed ? "confirmed-on" : "unconfirmed", withCallError(problem, seen.evidence));
+    this.#record(open, isConfirmed ? "confirmed-on" : "unconfirmed", withCallError(callError, observation.evidence));
   }
 
-  /** Plans a fault, and waits a bounded time for a missing target. */
-  async #resolve(spec: Fault, index: number, signal: AbortSignal, waitMs: number): Promise<PlannedFault> {
+  /** How long this fault may take to show, if that can exceed the usual limit of a confirmation. Otherwise 0. */
+  #timeToBeginMs(spec: Fault, action: FaultAction): number {
+    if (action.beginsSlowly === true) return this.#limits.stopMs;
+    return isStep(spec) ? spec.for_ms : 0;
+  }
+
+  /** Plans a fault and claims its targets. If a target may yet appear, such as a leader, retries for up to `waitMs`. */
+  async #planWithRetries(spec: Fault, index: number, signal: AbortSignal, waitMs: number): Promise<PlannedFault> {
     const giveUpMs = this.#nowMs() + waitMs;
     for (;;) {
-      // Nothing may wait between reading the claims and adding one.
-      const view = withClaims(await this.#view(), [...this.#claims.values()]);
+      // No `await` may come between reading the claims and adding one, or two faults could claim the same targets.
+      const view = withClaims(await this.#currentView(), [...this.#claims.values()]);
       const planned = isStep(spec)
         ? this.#planner.planStep(spec, `fault ${index}`, view, [...this.#claims.values()])
         : this.#planner.plan(spec, `fault ${index}`, view);
-      if (planned.type === "planned") this.#claims.set(index, planned.action);
-      if (planned.type === "planned" || !planned.transient || this.#nowMs() >= giveUpMs) return planned;
+      if (planned.type === "planned") {
+        this.#claims.set(index, planned.action);
+        return planned;
+      }
+
+      if (!planned.transient || this.#nowMs() >= giveUpMs) return planned;
       if (signal.aborted) return { ...planned, reason: `load ended; ${planned.reason}` };
       await this.#delay(this.#limits.pollMs, signal);
     }
   }
 
-  /** Waits for the load, but no longer than `forMs`. */
-  async #untilLoad(isReached: (load: LoadWatch) => boolean, forMs: number, signal: AbortSignal): Promise<void> {
+  /** Waits until the load has reached some state, but no longer than `forMs`. */
+  async #waitForLoad(isReached: (load: LoadWatch) => boolean, forMs: number, signal: AbortSignal): Promise<void> {
     const { load } = this.#options;
     if (load === undefined) return;
+
     const giveUpMs = this.#nowMs() + forMs;
     while (!isReached(load) && this.#nowMs() < giveUpMs && !signal.aborted) await this.#delay(loadPollMs, signal);
   }
 
-  async #view(): Promise<ClusterView> {
-    // A job that has finished is no target, and counts for no majority.
-    const isLeft = (node: NodeName): boolean => this.#cluster.exits?.isFinishedJob(node) !== true;
-    const nodes = this.#cluster.nodes.filter(isLeft);
-    const groups = this.#options.groups().map((group) => ({ ...group, members: group.members.filter(isLeft) }));
+  /** Looks at the cluster as it is now, so that a fault can be planned. */
+  async #currentView(): Promise<ClusterView> {
+    // A job is a node that exits when its work is done. Once finished, it is no target, and counts for no majority.
+    const isInService = (node: NodeName): boolean => this.#cluster.exits?.isFinishedJob(node) !== true;
+    const nodes = this.#cluster.nodes.filter(isInService);
+    const groups = this.#options.groups().map((group) => ({ ...group, members: group.members.filter(isInService) }));
+
     const damaged = [...this.#control.damaged.keys()];
     const sample = await this.#observer.poll({ processes: nodes, ready: damaged });
     const links = [...this.#claims.values()].flatMap(linksOf);
+
     return {
       nodes,
       groups,
@@ -279,124 +379,157 @@ class ConfirmingExecutor implements Executor {
       await this.#delay(this.#limits.pollMs, signal);
       samples.push(await this.#observer.poll(probesBefore(action)));
     }
+
     return samples;
   }
 
-  #seen(before: readonly Sample[]): Baseline {
+  #baselineOf(before: readonly Sample[]): Baseline {
     const last = before.at(-1);
     if (last === undefined) throw new Error("a fault is confirmed against a sample from before it");
     return { before, last, observationMs: this.#limits.observationMs };
   }
 
-  /** Returns the error of a failed or hung call as evidence. Only observation confirms a fault. */
-  async #call(what: string, action: () => Promise<unknown>, hasSteps = false): Promise<string | null> {
+  /**
+   * Makes a call that changes the cluster. Returns the error message if it fails or hangs, and otherwise null. An error
+   * is only evidence, because the call may have taken effect all the same.
+   */
+  async #callAndCatch(description: string, call: () => Promise<unknown>, hasSteps = false): Promise<string | null> {
     try {
-      await withTimeLimit(action(), this.#control.callLimitMs(hasSteps), what);
+      await withTimeLimit(call(), this.#control.callLimitMs(hasSteps), description);
       return null;
     } catch (error) {
       return asError(error).message;
     }
   }
 
-  /** Waits for a confirmation. `timeoutMs` extends the limit for a slow system. */
+  /** Waits for a confirmation, for at most `confirmMs` or `timeoutMs`, whichever is longer. */
   #confirm(confirmation: Confirmation, signal: AbortSignal, timeoutMs = 0): Promise<Observation> {
     return confirm(confirmation, this.#observer, this.#polling, Math.max(this.#limits.confirmMs, timeoutMs), signal);
   }
 
-  #confirmLinks({ action, spec }: OpenFault, healed: boolean, confirmation: Confirmation): Confirmation {
+  /** Lets a fault of links be confirmed without those links that carry no traffic (`../faults/unused-links.ts`). */
+  #skippingUnusedLinks({ action, spec }: OpenFault, healed: boolean, confirmation: Confirmation): Confirmation {
     if (!("links" in action) || action.isSeenOnUnusedLinks?.(healed) === true) return confirmation;
-    const { unusedMs, observationMs } = this.#limits;
-    return confirmOnUsedLinks(action.links, confirmation, { unusedMs: isStep(spec) ? observationMs : unusedMs, healed });
+
+    // A step may be over before the usual time has passed.
+    const unusedMs = isStep(spec) ? this.#limits.observationMs : this.#limits.unusedMs;
+    return confirmOnUsedLinks(action.links, confirmation, { unusedMs, healed });
   }
 
-  /** Heals a fault and waits for its confirmation. */
-  async #heal(open: OpenFault, loading: AbortSignal): Promise<void> {
+  /** Lets a fault last until it has met enough operations, and then heals it. `loadEnded` aborts with the load. */
+  async #prolongAndHeal(open: OpenFault, loadEnded: AbortSignal): Promise<void> {
     const { spec, stage, calledBefore, action } = open;
-    const hasSeenCalls = (load: LoadWatch): boolean => load.called() - calledBefore >= load.minCalled;
-    // If all clients wait for another group that is down, a short fault may see no calls, so
-    // prolong it. The faults of a series are short on purpose, and count as one.
+
+    // If all clients wait for another group that is down, a short fault may meet no operation, and so is prolonged.
+    // The faults of a series are short on purpose, and count as one.
+    const hasMetEnoughCalls = (load: LoadWatch): boolean => load.called() - calledBefore >= load.minCalled;
     if (stage === "confirmed-on" && spec.series === undefined)
-      await this.#untilLoad(hasSeenCalls, this.#limits.prolongMs, loading);
-    // Clients get no more answers if the load ended early.
-    await this.#healOpen(open, action.endsWithLoad === true ? loading : new AbortController().signal);
+      await this.#waitForLoad(hasMetEnoughCalls, this.#limits.prolongMs, loadEnded);
+
+    // A heal is confirmed even after the load has ended, unless only the clients' operations can show it.
+    await this.#endAndConfirm(open, action.endsWithLoad === true ? loadEnded : new AbortController().signal);
   }
 
-  async #healOpen(open: OpenFault, signal: AbortSignal): Promise<string | null> {
-    return (await this.#end(open, signal))();
+  /** Heals a fault and confirms that. Returns a sentence if the fault was not seen to end, and otherwise null. */
+  async #endAndConfirm(open: OpenFault, signal: AbortSignal): Promise<string | null> {
+    const confirmEnd = await this.#end(open, signal);
+    return confirmEnd();
   }
 
-  /** Ends a fault. The returned function waits for the confirmation, and gives the problem if none comes. */
+  /** Heals a fault. Returns the function that confirms this, which a sequence calls only after all its steps. */
   async #end(open: OpenFault, signal: AbortSignal): Promise<() => Promise<string | null>> {
     const beforeHeal = await this.#observer.poll(probesBefore(open.action));
     open.stage = "heal-requested";
     this.#record(open, "heal-requested", {});
+
     const { action } = open;
-    const problem = await this.#call("the heal", () => action.end(this.#cluster, this.#control), action.hasSteps);
+    const end = () => action.end(this.#cluster, this.#control);
+    const callError = await this.#callAndCatch("the heal", end, action.hasSteps);
+
+    // The next step of the sequence may need these targets before this end is confirmed.
     if (isStep(open.spec)) this.#claims.delete(open.fault);
-    return () => this.#confirmEnd(open, beforeHeal, problem, signal);
+    return () => this.#confirmEnd(open, beforeHeal, callError, signal);
   }
 
-  async #confirmEnd(open: OpenFault, beforeHeal: Sample, problem: string | null, signal: AbortSignal) {
+  /** Waits until a healed fault is seen to be gone, and records the outcome. Returns the problem, or null. */
+  async #confirmEnd(
+    open: OpenFault,
+    beforeHeal: Sample,
+    callError: string | null,
+    signal: AbortSignal,
+  ): Promise<string | null> {
     const { action } = open;
-    const off = action.confirmOff(this.#seen(open.before), beforeHeal);
-    const confirmation: Confirmation = {
-      probes: () => off.probes(),
-      evaluate: (one) => off.evaluate({ ...one, corrupt: this.#control.corrupt }),
+    const confirmOff = action.confirmOff(this.#baselineOf(open.before), beforeHeal);
+    // A node with damaged files may rightly fail to start, so the confirmation is told which nodes have them.
+    const strict: Confirmation = {
+      probes: () => confirmOff.probes(),
+      evaluate: (sample) => confirmOff.evaluate({ ...sample, corrupt: this.#control.corrupt }),
     };
-    const seen = await this.#confirm(
-      // After a heal that failed, a silent link may well be a cut one.
-      problem === null ? this.#confirmLinks(open, true, confirmation) : confirmation,
-      signal,
-      action.startsNodes === true || isStep(open.spec) ? this.#limits.bootMs : 0,
-    );
-    this.#open.delete(open.fault);
+    // After a heal that failed, a silent link may well be a cut one, and must not pass as unused.
+    const confirmation = callError === null ? this.#skippingUnusedLinks(open, true, strict) : strict;
+    const mayWaitForBoot = action.startsNodes === true || isStep(open.spec);
+    const { confirmed, evidence } = await this.#confirm(confirmation, signal, mayWaitForBoot ? this.#limits.bootMs : 0);
+
+    this.#openFaults.delete(open.fault);
     this.#claims.delete(open.fault);
-    this.#record(open, seen.confirmed ? "confirmed-off" : "unconfirmed", withCallError(problem, seen.evidence));
-    if (seen.confirmed) return null;
-    const message = `fault ${open.fault} (${open.spec.kind}) was not seen to end`;
-    const why = open.problem ?? problem ?? seen.evidence.missing ?? JSON.stringify(seen.evidence);
-    if (action.outlastsFinalHeal?.() === true) this.#stillOn.push(`${message}, and may still be on: ${why}`);
-    return message;
+    this.#record(open, confirmed ? "confirmed-off" : "unconfirmed", withCallError(callError, evidence));
+    if (confirmed) return null;
+
+    const problem = `fault ${open.fault} (${open.spec.kind}) was not seen to end`;
+    const reason = open.beginError ?? callError ?? evidence.missing ?? JSON.stringify(evidence);
+    if (action.outlastsFinalHeal?.() === true) this.#maybeStillOn.push(`${problem}, and may still be on: ${reason}`);
+    return problem;
   }
 
   async finalHeal(signal: AbortSignal): Promise<HealReport> {
+    const { damaged } = this.#control;
     const problems: string[] = [];
-    const note = (problem: string | null) => problem !== null && problems.push(problem);
-    await Promise.all([...this.#open.values()].map(async (open) => note(await this.#healOpen(open, signal))));
-    const links = [...this.#touched.values()].filter(
-      ({ from, to }) => !this.#control.damaged.has(from) && !this.#control.damaged.has(to),
-    );
+    const addProblem = (problem: string | null): void => {
+      if (problem !== null) problems.push(problem);
+    };
+
+    // First each open fault is healed by its own action.
+    const openFaults = [...this.#openFaults.values()];
+    await Promise.all(openFaults.map(async (open) => addProblem(await this.#endAndConfirm(open, signal))));
+
+    // Then the cluster undoes whatever is left, and open membership changes are completed and undone.
+    const links = [...this.#touchedLinks.values()].filter(({ from, to }) => !damaged.has(from) && !damaged.has(to));
     const beforeHeal = await this.#observer.poll({ links: links.length > 0 });
-    const problem = await this.#call("healing everything", () => this.#cluster.healEverything());
-    note(problem === null ? null : `healing everything: ${problem}`);
-    note(await this.#control.settleMembers());
+    const healError = await this.#callAndCatch("healing everything", () => this.#cluster.healEverything());
+    if (healError !== null) problems.push(`healing everything: ${healError}`);
+    addProblem(await this.#control.settleMembers());
+
+    // Now all nodes with intact disks must get ready, and the links between them must deliver.
     const { nodes, exits } = this.#cluster;
-    const whole = nodes.filter((node) => !this.#control.damaged.has(node) && exits?.isFinishedJob(node) !== true);
-    const confirmation = confirmAllHealthy(
-      whole,
-      confirmOnUsedLinks(links, confirmFlowing(links, beforeHeal), { unusedMs: this.#limits.unusedMs, healed: true }),
-    );
-    const watched = new AbortController();
-    const back = keepRestarting(this.#cluster, whole, this.#delay, watched.signal);
-    const seen = await this.#confirm(confirmation, signal, this.#limits.bootMs);
-    watched.abort();
-    await back;
-    if (!seen.confirmed) note(`the cluster is not whole: ${JSON.stringify(seen.evidence)}`);
-    if (this.#failure !== null) note(`the nemesis failed: ${this.#failure.message}`);
-    const refused = await refusedNodes(this.#control, nodes, this.#polling, this.#limits.settleMs);
-    const linksHealed = problem === null && seen.evidence.links === undefined;
+    const intactNodes = nodes.filter((node) => !damaged.has(node) && exits?.isFinishedJob(node) !== true);
+    const { unusedMs, bootMs, settleMs } = this.#limits;
+    const linksDeliver = confirmOnUsedLinks(links, confirmFlowing(links, beforeHeal), { unusedMs, healed: true });
+    const allHealthy = confirmAllHealthy(intactNodes, linksDeliver);
+
+    const stopRestarting = new AbortController();
+    const restarting = keepRestarting(this.#cluster, intactNodes, this.#delay, stopRestarting.signal);
+    const { confirmed, evidence } = await this.#confirm(allHealthy, signal, bootMs);
+    stopRestarting.abort();
+    await restarting;
+    if (!confirmed) problems.push(`the cluster is not whole: ${JSON.stringify(evidence)}`);
+    if (this.#failure !== null) problems.push(`the nemesis failed: ${this.#failure.message}`);
+
+    const refused = await refusedNodes(this.#control, nodes, this.#polling, settleMs);
+    const { corrupt } = this.#control;
     return {
       healed: problems.length === 0,
       problems,
-      linksHealed,
+      // The evidence has `links` only if some link does not deliver.
+      linksHealed: healError === null && evidence.links === undefined,
       refused,
-      ...(this.#control.corrupt.length === 0 ? {} : { corrupt: this.#control.corrupt }),
-      ...(this.#stillOn.length === 0 ? {} : { stillOn: this.#stillOn }),
+      ...(corrupt.length === 0 ? {} : { corrupt }),
+      ...(this.#maybeStillOn.length === 0 ? {} : { stillOn: this.#maybeStillOn }),
     };
   }
 }
 
-const withCallError = (error: string | null, seen: FaultEvidence): FaultEvidence =>
-  error === null ? seen : { ...seen, call_error: error };
+const withCallError = (error: string | null, evidence: FaultEvidence): FaultEvidence =>
+  error === null ? evidence : { ...evidence, call_error: error };
 
+/** Creates the confirming executor. */
 export const createExecutor = (options: ExecutorOptions): Executor => new ConfirmingExecutor(options);

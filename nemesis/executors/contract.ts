@@ -1,4 +1,7 @@
-// The interface of an executor, which carries a schedule out: its options, limits, events and final report.
+// The interface of an executor, which carries out a schedule of faults on a cluster.
+//
+// A run calls `run` while its load goes on, and `finalHeal` before its final reads. There are two executors:
+// `confirming.ts` and `overlapping.ts`. This file has what both share: their options, time limits and final report.
 import type { Checker } from "../../checker/index.js";
 import type { PointsChecker } from "../faults/points/checker.js";
 import type { PointMemory } from "../faults/points/memory.js";
@@ -14,7 +17,7 @@ import type { Schedule } from "../schedule.js";
 export type FaultRecord = Omit<FaultEvent, "time">;
 
 export const defaultExecutorLimits = {
-  /** Longest wait for a confirmation, on or off. */
+  /** Longest wait for the confirmation that a fault has begun, or that it has ended. */
   confirmMs: 10_000,
   /** Longest wait for a started node to get ready, if longer than `confirmMs`. */
   bootMs: 0,
@@ -26,9 +29,9 @@ export const defaultExecutorLimits = {
   unusedMs: 2_000,
   /** How long a paused process's CPU time, or a cut link's byte count, must stay unchanged. */
   observationMs: 150,
-  /** Longest wait for a target to exist (a leader to be known). A new fault is skipped after it. */
+  /** Longest wait for a fault's target to exist, such as a leader. After that, the fault is skipped. */
   resolveMs: 3_000,
-  /** Minimum gap after the confirmed end of a late fault, before the group's next one starts. */
+  /** If a fault ends later than planned, the next fault of its group still waits this long, or for its planned gap. */
   gapMs: 2_000,
   /** How long a fault waits for an operation in flight before it starts anyway. */
   inFlightMs: 500,
@@ -41,7 +44,7 @@ export const defaultExecutorLimits = {
 };
 export type ExecutorLimits = Readonly<typeof defaultExecutorLimits>;
 
-/** Derives limits from a system's timing. */
+/** The limits that depend on how fast a system boots, stops and elects a leader. */
 export function limitsOf(timing: SystemTiming): Partial<ExecutorLimits> {
   const { electionTimeoutMs, bootTimeoutMs, stopTimeoutMs = 0 } = timing;
   const settleMs = Math.max(defaultExecutorLimits.settleMs, bootTimeoutMs);
@@ -52,18 +55,20 @@ export function limitsOf(timing: SystemTiming): Partial<ExecutorLimits> {
 export interface ExecutorOptions {
   readonly cluster: Cluster;
   readonly faults: readonly Fault[];
-  /** The definitions of their kinds. */
+  /** The definition of each kind of fault that the schedule may have. */
   readonly kinds: FaultKinds;
   readonly random: Random;
   /** The groups as the nodes report them. */
   readonly groups: () => readonly GroupLayout[];
+  /** The service that each node belongs to, if the system has several tiers, such as gateways and storage nodes. */
   readonly services?: System["services"];
-  /** The leader that a group's members agree on now (from the admin path), or null. */
+  /** The leader that a group's members name in their latest statuses, or null if they do not agree. */
   readonly leaderOf: (group: number) => NodeName | null;
+  /** Writes a stage of a fault to the history. */
   readonly record: (event: FaultRecord) => void;
   /** Lets faults wait for operations, because a fault without load shows nothing. */
   readonly load?: LoadWatch;
-  /** Set if the faults are paced. They then keep to it, and not to a fixed schedule. */
+  /** Set if the faults are paced: each then begins when the system serves again, and not at a fixed time. */
   readonly pace?: Pace | undefined;
   /** The clients of the load. Without them, client faults are never confirmed. */
   readonly clients?: ClientControl;
@@ -88,21 +93,26 @@ export interface ExecutorRun extends ExecutorOptions {
   readonly askStatuses: () => void;
 }
 
+/** What an executor sees of the load. */
 export interface LoadWatch {
   /** Operations in flight. A fault waits briefly for one. */
   readonly underWay: () => number;
-  /** Operations called so far. A fault is prolonged until `minCalled` fall into it. */
+  /** Operations called so far. */
   readonly called: () => number;
+  /** A fault is prolonged, by at most `prolongMs`, until so many operations were called during it. */
   readonly minCalled: number;
 }
 
+/** A fault that was requested and is not over. */
 export interface ActiveFault {
+  /** The fault's number in the history. */
   readonly fault: number;
   readonly kind: string;
   readonly targets: readonly string[];
   readonly stage: "requested" | "confirmed-on" | "heal-requested";
 }
 
+/** The state in which the final heal has left the cluster. */
 export interface HealReport {
   /** All faults are confirmed off, all nodes are ready, and all touched links deliver. */
   readonly healed: boolean;
@@ -114,20 +124,24 @@ export interface HealReport {
   readonly stillOn?: readonly string[];
   /** Nodes that rightly stopped serving after disk damage. The final reads skip them. */
   readonly refused: readonly RefusedNode[];
-  /** Nodes with damaged files. They get final reads unless they have refused, but need not answer. */
+  /** Nodes with damaged files. Unless they are in `refused`, they get final reads, but need not answer them. */
   readonly corrupt?: readonly NodeName[];
 }
 
+/** A node that does not serve because a fault has damaged its disk. */
 export interface RefusedNode {
   readonly node: NodeName;
-  /** What was done to its disk, and what was seen of it since. */
+  /** What was done to the node's disk, and how the node has reacted. */
   readonly reason: string;
 }
 
 export interface Executor {
-  /** If the schedule does not say how many faults there are: those that began, and those without a target. */
+  /**
+   * Counts the faults that began, and those that were skipped for lack of a target. It is set only if the schedule does
+   * not tell how many faults there are, as with paced faults and triggers.
+   */
   readonly tally?: { readonly faults: number; readonly skipped: number } | undefined;
-  /** Judges what only the executor knows of its faults. */
+  /** A checker for what only the executor knows, such as the crash points at which it has injected faults. */
   readonly checker?: (Checker & Partial<PointsChecker>) | undefined;
   /**
    * Executes the schedule and resolves when every fault is over. Times count from this call.

@@ -1,5 +1,8 @@
-// What the executor of overlapping faults needs of a cluster beside its parts: its messages, and its state at this
-// instant.
+// What the executor of overlapping faults (`overlapping.ts`) needs beyond the ordinary `Cluster`.
+//
+// That executor acts within a millisecond, so it cannot poll. A "fault host" is a cluster whose messages pass through
+// Minos and whose state can be read at once. There are two: the simulation (`simulated/world-host.ts`), and the network
+// of Maelstrom programs (`maelstrom/rough/fault-host.ts`).
 import type { NodeName } from "../../cluster/index.js";
 import type { FaultAction } from "../faults/actions.js";
 import type { Executor } from "./contract.js";
@@ -9,14 +12,17 @@ import type { ClusterView } from "../faults/view.js";
 import type { Observation } from "../faults/confirmation.js";
 import type { Notice, Trigger } from "../triggers.js";
 
-/** A fault with its targets. */
+/** A fault that is ready to be injected: its targets are resolved, and it has its action. */
 export interface Injection {
   readonly spec: Fault;
   readonly targets: readonly string[];
   readonly action: FaultAction;
 }
 
-/** Starts and records a fault. `cause` tells people what has set it off. The returned function ends the fault. */
+/**
+ * Starts and records a fault, and returns the function that ends it. `cause` tells the reader of the history what has
+ * set the fault off. With null, neither function does anything.
+ */
 export type BeginInjection = (injection: Injection | null, cause: string) => Promise<() => Promise<void>>;
 
 /** When a trigger injects its fault, in ms since the load began, and for how long. */
@@ -25,28 +31,28 @@ export interface Moment {
   readonly forMs: number;
 }
 
-/** `open` holds the faults that were requested and are not yet seen to be over. */
+/** In these methods, the parameter `open` holds the faults that were requested and are not yet seen to be over. */
 export interface FaultHost extends Pick<Executor, "checker"> {
   nowNs(): number;
-  /** The cluster as this fault finds it. */
+  /** The cluster as it is now, for planning this fault. */
   view(spec: Fault, open: Iterable<Injection>): ClusterView;
-  /** Whether it can notice what the trigger waits for, and do what it asks. */
+  /** Whether the host can notice the event that the trigger waits for, and inject the fault that it asks for. */
   takes(trigger: Trigger): boolean;
-  /** What a trigger does to the node. Null if the node cannot take it now. */
+  /** The fault that a trigger injects at the node, or null if the node cannot take it now. */
   injectionOf(trigger: Trigger, node: NodeName, moment: Moment, open: Iterable<Injection>): Injection | null;
-  /** Reports each message between nodes. Null stops that. */
+  /** Calls `notice` for each message between nodes from now on. With null, the calls stop. */
   listen(notice: Notice | null): void;
   /** Looks at the targets after a step of a built-in fault. */
   observe(injection: Injection, step: "begin" | "end"): Observation | Promise<Observation>;
   /** One sentence for each problem that the final heal has left. */
   problemsAfterHeal(): Promise<readonly string[]>;
-  /** The fault that is injected in place of a planned one. Default: that one. */
+  /** The fault to inject in place of a planned one. By default, the planned fault is injected as it is. */
   substituteFor?(spec: Fault): Fault;
   /** Whether these nodes can take the fault, beyond what the view shows. Default: true. */
   allows?(spec: Fault, nodes: readonly NodeName[]): boolean;
-  /** Plays faults of its own during the load. Resolves to the number that found no target. */
+  /** Plays the host's scenes during the load (`../scenes.ts`). Resolves to the number that could not be played. */
   play?(begin: BeginInjection, signal: AbortSignal): Promise<number>;
-  /** Default: a `NodeControl`. */
+  /** Creates the `NodeControl` for the actions, if the host needs a subclass of it. */
   control?(options: NodeControlOptions): NodeControl;
 }
 

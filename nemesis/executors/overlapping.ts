@@ -1,7 +1,15 @@
-// The executor of overlapping faults and triggers, for hunts and for rough faults on either clock.
+// The executor of overlapping faults, which the simulation and the network of Maelstrom programs use.
 //
-// It uses the actions of the confirming executor, but not its fixed schedule or its confirmations. Those keep
-// faults apart, and need a part of a second to see one. Overlapping faults may last a millisecond.
+// The confirming executor (`confirming.ts`) keeps faults apart, and polls for a part of a second to see one. Here,
+// faults may overlap freely and last a millisecond. This executor calls the same actions, but asks its host
+// (`fault-host.ts`) for their effect at once. Faults come from three sources, which run side by side:
+//
+// - timed faults, each at its `at_ms`;
+// - triggers, which inject a fault when a certain message passes (`../triggers.ts`);
+// - scenes, which are scripts of several faults that the host plays (`../scenes.ts`).
+//
+// A membership change is the exception, because it takes time. If it is not done when the load ends, it stays open,
+// and the final heal completes and undoes it.
 import { ClusterError, type NodeName } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import type { FaultEvidence, FaultStage } from "../../history/index.js";
@@ -20,33 +28,43 @@ import { NodeControl } from "../faults/node-control.js";
 import { createObserver } from "../faults/observe.js";
 import { whyDisksMustBeSpared } from "../faults/planning.js";
 import { notYet, type Observation } from "../faults/confirmation.js";
-import { isChangeOfMembers as isChange, type FaultHost, type BeginInjection, type Injection } from "./fault-host.js";
+import { isChangeOfMembers, type FaultHost, type BeginInjection, type Injection } from "./fault-host.js";
 import { watchTriggers, type Trigger } from "../triggers.js";
 
+/** A fault that was requested and is not over. */
 interface OpenFault extends Injection {
+  /** The fault's number in the history. Faults are numbered in the order in which they begin. */
   readonly fault: number;
   stage: ActiveFault["stage"];
 }
 
-/** Backoff while a fault waits for a target. */
+/** The fault of a trigger with `until_next`, which lasts until the trigger fires at another node. */
+interface Hold {
+  readonly node: NodeName;
+  /** Ends the fault early, and resolves when it is over. */
+  release(): Promise<void>;
+}
+
+/** The first wait of a fault that has no target yet. Each further wait is longer by half, up to `retryMaxMs`. */
 const retryMs = 20;
 const retryMaxMs = 250;
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
-const unseen = ({ fault, spec }: OpenFault): string => `fault ${fault} (${spec.kind}) was not seen to end`;
+const notSeenToEnd = ({ fault, spec }: OpenFault): string => `fault ${fault} (${spec.kind}) was not seen to end`;
 
 export class OverlappingExecutor implements Executor {
   readonly tally = { faults: 0, skipped: 0 };
   readonly #open = new Set<OpenFault>();
+  /** One sentence for each fault that was not seen to end, and that the final heal cannot undo. */
   readonly #stillOn: string[] = [];
   readonly #planner: Planner;
   readonly #control: NodeControl;
   readonly #polling: Polling;
-  /** For each trigger with `until_next`: the node that it holds now. */
-  readonly #held = new Map<Trigger, { readonly node: NodeName; release(): Promise<void> }>();
+  readonly #holds = new Map<Trigger, Hold>();
+  /** The host's time at which the load began. */
   #originNs = 0;
-  /** Ends the load. Null once the final heal has begun. */
-  #loading: AbortSignal | null = never;
+  /** Aborts when the load ends. It is null once the final heal has begun. */
+  #loadEnded: AbortSignal | null = neverAborted;
 
   constructor(
     private readonly host: FaultHost,
@@ -55,9 +73,10 @@ export class OverlappingExecutor implements Executor {
     const { cluster, kinds, random, nowMs, delay, clients = null } = options;
     this.#polling = { nowMs, delay, pollMs: defaultExecutorLimits.pollMs };
     this.#planner = new Planner(kinds, random);
-    const deadline = () => this.#deadline();
-    const control = { cluster, clients, ...defaultExecutorLimits, ...this.#polling, deadline };
-    this.#control = host.control?.(control) ?? new NodeControl(control);
+
+    const deadline = () => this.#startDeadline();
+    const controlOptions = { cluster, clients, ...defaultExecutorLimits, ...this.#polling, deadline };
+    this.#control = host.control?.(controlOptions) ?? new NodeControl(controlOptions);
   }
 
   get checker(): Executor["checker"] {
@@ -71,159 +90,208 @@ export class OverlappingExecutor implements Executor {
   async run(signal: AbortSignal): Promise<void> {
     const { plan } = this.options;
     const { faults, triggers } = this.options.schedule;
-    const unfit = triggers.findIndex((trigger) => !this.host.takes(trigger));
-    if (unfit >= 0)
-      throw new ClusterError(`this cluster cannot carry out triggers[${unfit}]`, "remove it from the plan");
+    const unsupported = triggers.findIndex((trigger) => !this.host.takes(trigger));
+    if (unsupported >= 0)
+      throw new ClusterError(`this cluster cannot carry out triggers[${unsupported}]`, "remove it from the plan");
+
     this.#originNs = this.host.nowNs();
-    this.#loading = signal;
-    const timed = Promise.all([...faults.map((fault) => this.#one(fault, signal)), this.#playScenes(signal)]);
+    this.#loadEnded = signal;
+
+    const timedFaults = faults.map((fault) => this.#runTimedFault(fault, signal));
+    const timed = Promise.all([...timedFaults, this.#playScenes(signal)]);
+
     const triggered: Promise<void>[] = [];
     if (triggers.length > 0) {
       const inject = (trigger: Trigger, node: NodeName, message: string): void => {
-        if (!signal.aborted) triggered.push(this.#trigger(trigger, node, message, signal));
+        if (!signal.aborted) triggered.push(this.#runTrigger(trigger, node, message, signal));
       };
       this.host.listen(watchTriggers(triggers, () => this.host.nowNs(), inject));
       await this.options.delay(plan.time_limit_ms, signal);
       this.host.listen(null);
     }
+
     await timed;
     await Promise.all(triggered);
   }
 
-  /** The time since the load began, and until it ends. */
+  /** The time since the load began. */
   get #nowMs(): number {
     return (this.host.nowNs() - this.#originNs) / 1e6;
   }
 
+  /** The time until the load ends. */
   get #leftMs(): number {
     return (this.#originNs + this.options.plan.time_limit_ms * 1e6 - this.host.nowNs()) / 1e6;
   }
 
-  /** A membership change may take until the load ends. After the heal, each half gets the bound of recovery. */
-  #deadline(): () => boolean {
-    const loading = this.#loading;
+  /**
+   * Starts the time that a membership change may take, and returns the test of whether it is up. During the load, a
+   * change may take until the load ends. In the final heal, the change and its undoing each get the recovery bound.
+   */
+  #startDeadline(): () => boolean {
+    const loadEnded = this.#loadEnded;
     const giveUpMs = this.#nowMs + this.options.plan.recovery_bound_ms;
-    return loading === null ? () => this.#nowMs >= giveUpMs : () => loading.aborted || this.#leftMs <= 0;
+    return loadEnded === null ? () => this.#nowMs >= giveUpMs : () => loadEnded.aborted || this.#leftMs <= 0;
   }
 
   async #playScenes(signal: AbortSignal): Promise<void> {
     const begin: BeginInjection = async (injection, cause) => {
-      const open = injection && (await this.#begin(injection, cause));
-      return async () => void (open && (await this.#end(open)));
+      const open = injection === null ? null : await this.#begin(injection, cause);
+      return async () => {
+        if (open !== null) await this.#end(open);
+      };
     };
+
     const skipped = (await this.host.play?.(begin, signal)) ?? 0;
     this.tally.skipped += skipped;
   }
 
-  /** Injects a trigger's fault at the given node. */
-  async #trigger(trigger: Trigger, node: NodeName, message: string, signal: AbortSignal): Promise<void> {
+  /** Injects the fault of a trigger that has fired. `message` names the message that has set it off. */
+  async #runTrigger(trigger: Trigger, node: NodeName, message: string, signal: AbortSignal): Promise<void> {
     await this.options.delay(trigger.delay_ms, signal);
-    for (let held = this.#held.get(trigger); held !== undefined; held = this.#held.get(trigger)) {
-      if (held.node === node) return;
-      await held.release();
+
+    // A trigger holds one node at a time. While one is released, another firing may take the next one.
+    let hold = this.#holds.get(trigger);
+    while (hold !== undefined) {
+      if (hold.node === node) return;
+      await hold.release();
+      hold = this.#holds.get(trigger);
     }
+
     if (signal.aborted || this.#leftMs <= 0) return;
     const forMs = Math.min(trigger.for_ms, Math.ceil(this.#leftMs));
     const injection = this.host.injectionOf(trigger, node, { nowMs: this.#nowMs, forMs }, this.#open);
     if (injection === null) return;
+
     const cause = `${message} ${trigger.what}, ${trigger.delay_ms} ms before; aims at its ${trigger.target}`;
     if (trigger.until_next !== true) return this.#carryOut(injection, signal, cause);
-    const early = new AbortController();
-    const over = this.#carryOut(injection, AbortSignal.any([signal, early.signal]), cause).finally(() =>
-      this.#held.delete(trigger),
-    );
+
+    const released = new AbortController();
+    const endSignal = AbortSignal.any([signal, released.signal]);
+    const over = this.#carryOut(injection, endSignal, cause).finally(() => this.#holds.delete(trigger));
     const release = (): Promise<void> => {
-      early.abort();
+      released.abort();
       return over;
     };
-    this.#held.set(trigger, { node, release });
+    this.#holds.set(trigger, { node, release });
     await over;
   }
 
-  /** Waits for a target for as long as the fault was to last, and injects it in the step in which it finds one. */
-  async #one(listed: Fault, signal: AbortSignal): Promise<void> {
-    await this.options.delay(listed.at_ms, signal);
-    const spec = this.host.substituteFor?.(listed) ?? listed;
+  /**
+   * Carries out a fault at its `at_ms`. If it has no target then, it waits for one for as long as it was to last.
+   * No `await` separates planning from injecting, so the targets cannot change in between.
+   */
+  async #runTimedFault(scheduled: Fault, signal: AbortSignal): Promise<void> {
+    await this.options.delay(scheduled.at_ms, signal);
+    const spec = this.host.substituteFor?.(scheduled) ?? scheduled;
     const giveUpNs = this.host.nowNs() + spec.for_ms * 1e6;
+
     for (let attempt = 0; !signal.aborted; attempt += 1) {
-      const view = { ...this.host.view(spec, this.#open), ...(isChange(spec) ? this.#harmed : {}) };
-      // Fork by time, not by index, so that the draws survive the removal of other faults.
+      const hostView = this.host.view(spec, this.#open);
+      const view = isChangeOfMembers(spec) ? { ...hostView, ...this.#diskAndMemberState } : hostView;
+      // The label seeds the draws. It has the fault's time and not its index, so that removing others changes no draw.
       const planned = this.#planner.plan(spec, `swarm ${spec.kind} at ${spec.at_ms}/try ${attempt}`, view);
       if (planned.type === "planned" && this.#allows(spec, planned.action))
         return this.#carryOut({ ...planned, spec }, signal, null);
+
       if (planned.type === "planned" || !planned.transient || this.host.nowNs() >= giveUpNs) break;
       await this.options.delay(Math.min(retryMaxMs, retryMs * 1.5 ** attempt), signal);
     }
+
     this.tally.skipped += 1;
   }
 
-  get #harmed() {
+  /** What a host's view lacks: the nodes whose disks are damaged, and those that are joining or leaving. */
+  get #diskAndMemberState() {
     return { lost: new Set(this.#control.damaged.keys()), changing: this.#control.members.changing };
   }
 
+  /** Whether a planned fault may be injected at its nodes. */
   #allows(spec: Fault, action: FaultAction): boolean {
     if (!("nodes" in action)) return true;
     if (this.host.allows?.(spec, action.nodes) === false) return false;
     if (action.harmsDisks !== true) return true;
+
     // Damage may hit only a minority of each group in one run.
     if (action.nodes.some((node) => this.#control.damaged.has(node))) return false;
-    return whyDisksMustBeSpared(action.nodes, { groups: this.options.groups(), ...this.#harmed }) === null;
+    return whyDisksMustBeSpared(action.nodes, { groups: this.options.groups(), ...this.#diskAndMemberState }) === null;
   }
 
+  /** Injects a fault, lets it last for its `for_ms` or until the signal aborts, and ends it. */
   async #carryOut(injection: Injection, signal: AbortSignal, cause: string | null): Promise<void> {
     const open = await this.#begin(injection, cause);
-    const canWait = isChange(open.spec);
-    if (canWait && open.stage === "requested") return;
-    await this.options.delay(Math.min(open.spec.for_ms, canWait ? this.#leftMs : Infinity), signal);
-    if (!canWait || !this.#deadline()()) await this.#end(open);
+
+    // A membership change is left to the final heal if it did not come about, or if the load ends while it lasts.
+    const isChange = isChangeOfMembers(open.spec);
+    if (isChange && open.stage === "requested") return;
+
+    await this.options.delay(Math.min(open.spec.for_ms, isChange ? this.#leftMs : Infinity), signal);
+    const isPastDeadline = this.#startDeadline();
+    if (!isChange || !isPastDeadline()) await this.#end(open);
   }
 
   async #begin(injection: Injection, cause: string | null): Promise<OpenFault> {
     const open: OpenFault = { ...injection, fault: this.tally.faults++, stage: "requested" };
     this.#open.add(open);
     this.#record(open, "requested", cause === null ? {} : { extra: { triggered_by: cause } });
-    await this.#step(open, "begin");
+    await this.#callAndRecord(open, "begin");
     return open;
   }
 
+  /** Heals a fault, and returns whether that is confirmed. The final heal may call this again for the same fault. */
   async #end(open: OpenFault): Promise<boolean> {
     if (open.stage !== "heal-requested") this.#record(open, "heal-requested", {});
     open.stage = "heal-requested";
-    return this.#step(open, "end");
+    return this.#callAndRecord(open, "end");
   }
 
-  /** Calls the action, and records what is seen. The final heal goes on with a change that is not done. */
-  async #step(open: OpenFault, step: "begin" | "end"): Promise<boolean> {
-    const { confirmed, evidence } = await this.#see(open, step, open.action[step](this.options.cluster, this.#control));
-    if (!confirmed && isChange(open.spec) && this.#loading !== null) return false;
-    if (step === "end" && !confirmed && open.action.outlastsFinalHeal?.() === true)
-      this.#stillOn.push(
-        `${unseen(open)}, and may still be on: ${evidence.call_error ?? evidence.missing ?? JSON.stringify(evidence)}`,
-      );
-    if (step === "end") this.#open.delete(open);
-    else if (confirmed) open.stage = "confirmed-on";
-    this.#record(open, !confirmed ? "unconfirmed" : step === "end" ? "confirmed-off" : "confirmed-on", evidence);
+  /** Calls `begin` or `end` of the fault's action, and records the outcome. Returns whether it is confirmed. */
+  async #callAndRecord(open: OpenFault, step: "begin" | "end"): Promise<boolean> {
+    const call = open.action[step](this.options.cluster, this.#control);
+    const { confirmed, evidence } = await this.#observeAfter(open, step, call);
+
+    const isLeftToFinalHeal = !confirmed && isChangeOfMembers(open.spec) && this.#loadEnded !== null;
+    if (isLeftToFinalHeal) return false;
+
+    if (step === "begin") {
+      if (confirmed) open.stage = "confirmed-on";
+      this.#record(open, confirmed ? "confirmed-on" : "unconfirmed", evidence);
+      return confirmed;
+    }
+
+    if (!confirmed && open.action.outlastsFinalHeal?.() === true) {
+      const reason = evidence.call_error ?? evidence.missing ?? JSON.stringify(evidence);
+      this.#stillOn.push(`${notSeenToEnd(open)}, and may still be on: ${reason}`);
+    }
+    this.#open.delete(open);
+    this.#record(open, confirmed ? "confirmed-off" : "unconfirmed", evidence);
     return confirmed;
   }
 
-  async #see(injection: Injection, step: "begin" | "end", call: Promise<unknown>): Promise<Observation> {
+  /** Waits for the call of an action, and then finds out whether it has had its effect. */
+  async #observeAfter(injection: Injection, step: "begin" | "end", call: Promise<unknown>): Promise<Observation> {
     const { spec, action } = injection;
-    const isOwn = !builtInKinds.has(spec.kind);
+    const isUserDefined = !builtInKinds.has(spec.kind);
+    const isChange = isChangeOfMembers(spec);
+
     try {
       const result = await call;
-      if (isChange(spec)) return { confirmed: true, evidence: result as FaultEvidence };
+      // A membership change confirms itself, and resolves to its evidence.
+      if (isChange) return { confirmed: true, evidence: result as FaultEvidence };
     } catch (error) {
-      if (!(isOwn || isChange(spec) || error instanceof ClusterError)) throw error;
-      // Another fault may have started or resumed a node already, and that is no failure.
-      if (isOwn || isChange(spec) || step === "begin") return notYet({ call_error: messageOf(error) });
+      if (isUserDefined || isChange) return notYet({ call_error: messageOf(error) });
+      if (!(error instanceof ClusterError)) throw error;
+      // An error of `end` is no failure, because another fault may have started or resumed the node already.
+      if (step === "begin") return notYet({ call_error: messageOf(error) });
     }
-    if (!isOwn) return this.host.observe(injection, step);
-    // A host does not show a user's fault.
+    if (!isUserDefined) return this.host.observe(injection, step);
+
+    // The host knows nothing of a user's fault, so that fault's own confirmation is polled.
     const observer = createObserver(this.options.cluster, this.#polling.nowMs);
     const last = await observer.poll({});
-    const seen = { before: [last], last, observationMs: 0 };
-    const confirmation = step === "begin" ? action.confirmOn(seen) : action.confirmOff(seen, last);
-    return confirm(confirmation, observer, this.#polling, defaultExecutorLimits.confirmMs, never);
+    const baseline = { before: [last], last, observationMs: 0 };
+    const confirmation = step === "begin" ? action.confirmOn(baseline) : action.confirmOff(baseline, last);
+    return confirm(confirmation, observer, this.#polling, defaultExecutorLimits.confirmMs, neverAborted);
   }
 
   #record({ fault, spec, targets }: OpenFault, stage: FaultStage, evidence: FaultEvidence): void {
@@ -232,14 +300,19 @@ export class OverlappingExecutor implements Executor {
   }
 
   async finalHeal(): Promise<HealReport> {
-    this.#loading = null;
+    this.#loadEnded = null;
     await this.options.cluster.healEverything();
-    const unhealed = this.host.problemsAfterHeal();
-    const left = [...this.#open].map(async (open) => {
-      const isOn = open.stage !== "requested" || !isChange(open.spec) || (await this.#step(open, "begin"));
-      return isOn && (await this.#end(open)) ? [] : [unseen(open)];
+
+    const hostProblems = this.host.problemsAfterHeal();
+    const faultProblems = [...this.#open].map(async (open) => {
+      // A membership change that did not come about may still do so. It must be completed before it can be undone.
+      const isIncomplete = open.stage === "requested" && isChangeOfMembers(open.spec);
+      const canEnd = !isIncomplete || (await this.#callAndRecord(open, "begin"));
+      const hasEnded = canEnd && (await this.#end(open));
+      return hasEnded ? [] : [notSeenToEnd(open)];
     });
-    const problems = [...(await unhealed), ...(await Promise.all(left)).flat()];
+    const problems = [...(await hostProblems), ...(await Promise.all(faultProblems)).flat()];
+
     this.#open.clear();
     return { healed: problems.length === 0, problems, linksHealed: true, refused: [], stillOn: this.#stillOn };
   }

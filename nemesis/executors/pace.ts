@@ -1,22 +1,30 @@
-// A paced schedule has no fixed times: each fault begins as soon as the system has served again.
+// Runs a paced schedule, which has no fixed times: each fault begins as soon as the system has served again.
+//
+//   warm-up | serves? | fault 1 | serves? | fault 2 | serves? | …
+//
+// So a system that recovers fast gets many faults, and a slow one is not hit while it is still down. The list of faults
+// may be longer than the run: those at its end that are marked `droppable` are left out when the time is up.
 import type { Fault } from "../faults/index.js";
 import { stepsStartingAt, type Sequences } from "./sequence.js";
 import type { TimetableOptions } from "./timetable.js";
 
-/** What a run tells a paced schedule. */
+/** What a paced schedule needs from the run. */
 export interface Pace {
   /** No droppable fault begins later than this after the start of the load. */
   readonly timeLimitMs: number;
-  /** Waits until the system has served. False: it has not within its bound, or the run is to end. */
+  /** Waits until the system has served. Returns false if it has not done so in time, or if the run is to end. */
   untilServed(signal: AbortSignal): Promise<boolean>;
-  /** Starts no operation of the load for this long. */
+  /** Keeps the load from starting operations for this long. */
   holdLoad?(forMs: number): void;
 }
 
-/** Load before the first fault, so that the keys are written, the busy points are known, and a bug that needs no fault shows alone. */
+/**
+ * The load runs for this long before the first fault. By then the keys are written, the busy crash points are known,
+ * and a bug that needs no fault has had the chance to show without one.
+ */
 const warmUpMs = 3_000;
 /** A fault that is due takes effect within this time. */
-const beginMs = 150;
+const timeToBeginMs = 150;
 
 /** Carries out the faults in the order of their list, until the time is up or the system stops serving. */
 export async function runPaced(
@@ -28,19 +36,25 @@ export async function runPaced(
 ): Promise<void> {
   const lastRequired = faults.findLastIndex(({ droppable }) => droppable !== true);
   const isDropped = (index: number): boolean => index > lastRequired && nowMs() >= pace.timeLimitMs;
+
   await sleepUntil(warmUpMs);
   if (!(await pace.untilServed(signal))) return;
-  let next = 0;
+
+  let nextIndex = 0;
   for (const [index, fault] of faults.entries()) {
-    if (index < next) continue;
+    // The later steps of a sequence were carried out together with its first.
+    if (index < nextIndex) continue;
+
     await sleepUntil(Math.max(fault.at_ms, nowMs() + (fault.quiet_before_ms ?? 0)));
     if (isDropped(index)) return;
+
     if (fault.idle_ms !== undefined) {
-      pace.holdLoad?.(fault.idle_ms + beginMs);
+      pace.holdLoad?.(fault.idle_ms + timeToBeginMs);
       await sleepUntil(nowMs() + fault.idle_ms);
     }
+
     const steps = stepsStartingAt(faults, index);
-    next = index + steps.length;
+    nextIndex = index + steps.length;
     await (steps.length === 0 ? carryOut(fault, index) : sequences.carryOut(steps, index, isDropped));
     if (!(await pace.untilServed(signal))) return;
   }

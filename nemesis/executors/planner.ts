@@ -1,29 +1,38 @@
-// Turns a fault into an action on concrete targets, given the cluster's current state. Pure.
+// Turns a fault of the schedule, such as "kill the leader of group 0", into an action on concrete nodes or links.
+//
+// The definition of each kind plans a single fault. The planner adds what spans several: the faults of one `series` hit
+// the same targets, and each role (`../faults/roles.ts`) means the same node throughout a series. It does no I/O.
 import type { Random } from "../../common/index.js";
 import type { FaultAction } from "../faults/actions.js";
 import { isStep } from "../faults/definition.js";
 import { definitionOf, type Fault, type FaultKinds } from "../faults/index.js";
 import type { Planned, PlannedFault } from "../faults/planning.js";
 import { assignRoles, groupOfRoles, withRolesResolved, type RoleAssignment } from "../faults/roles.js";
-import { resolveGroup, resolveLeader } from "../faults/targets.js";
+import { resolveGroup, resolveLeader, type NoTarget } from "../faults/targets.js";
 import type { ClusterView } from "../faults/view.js";
 
 /** Gives a fault the targets of an earlier one of its series, unless it names its own. */
 function withTargetsOf(fault: Fault, { action, targets, targetNodes }: Planned): Fault {
-  if ("scope" in fault) {
+  const isShapedPartition = "scope" in fault;
+  if (isShapedPartition) {
     const { group: _group, scope: _scope, ...rest } = fault;
     return "links" in action ? { ...rest, shape: "custom", links: targets } : fault;
   }
-  if ("links" in fault || fault.target.by === "name" || targetNodes === undefined) return fault;
+
+  const namesItsTargets = "links" in fault || fault.target.by === "name";
+  if (namesItsTargets || targetNodes === undefined) return fault;
   return { ...fault, target: { by: "name", nodes: targetNodes } };
 }
+
+/** The nodes that an action keeps in some state until it ends. A mere request keeps none. */
+const nodesHeldBy = (action: FaultAction) => ("nodes" in action && action.isRequest !== true ? action.nodes : []);
 
 /** Plans the faults of a schedule, and remembers what those of one series have in common. */
 export class Planner {
   /** The nodes behind the roles of each series. */
-  readonly #casts = new Map<string, RoleAssignment>();
-  /** What the first fault of each series did. */
-  readonly #first = new Map<string, Planned>();
+  readonly #roleAssignments = new Map<string, RoleAssignment>();
+  /** How an earlier fault of each series was planned. Later faults take its targets, and so pass them on. */
+  readonly #firstOfSeries = new Map<string, Planned>();
 
   constructor(
     private readonly kinds: FaultKinds,
@@ -35,39 +44,52 @@ export class Planner {
    * depend only on `label`, not on when it is planned.
    */
   plan(fault: Fault, label: string, view: ClusterView): PlannedFault {
-    const cast = this.#castOf(fault, view);
-    if ("type" in cast) return cast;
+    const roles = this.#rolesFor(fault, view);
+    if ("type" in roles) return roles;
+
+    // The steps of a sequence share a series too, but each has targets of its own.
     const { series = null } = fault;
-    const first = series === null || isStep(fault) ? undefined : this.#first.get(series);
-    const named = withRolesResolved(fault, cast);
-    const targeted = first === undefined ? named : withTargetsOf(named, first);
+    const earlier = series === null || isStep(fault) ? undefined : this.#firstOfSeries.get(series);
+    const withNodes = withRolesResolved(fault, roles);
+    const targeted = earlier === undefined ? withNodes : withTargetsOf(withNodes, earlier);
+
     const planned = definitionOf(fault, this.kinds).plan(targeted, view, this.random.fork(label));
-    if (planned.type === "planned" && series !== null) this.#first.set(series, planned);
+    if (planned.type === "planned" && series !== null) this.#firstOfSeries.set(series, planned);
     return planned;
   }
 
-  /** Like `plan`. A step leaves alone the nodes that the other steps hold, since each would undo what the other did. */
+  /**
+   * Like `plan`, for a step of a sequence. `others` are the actions of the steps that are on. A step leaves their nodes
+   * alone, since each step would undo what the other did.
+   */
   planStep(step: Fault, label: string, view: ClusterView, others: readonly FaultAction[]): PlannedFault {
-    const held = (action: FaultAction) => ("nodes" in action && action.isRequest !== true ? action.nodes : []);
     const planned = this.plan(step, label, { ...view, isForStep: true });
-    const taken =
-      planned.type === "planned" && held(planned.action).find((node) => others.flatMap(held).includes(node));
-    return taken ? { type: "void", reason: `${taken}: another step is on there`, transient: true } : planned;
+    if (planned.type === "void") return planned;
+
+    const busyNodes = others.flatMap(nodesHeldBy);
+    const busyNode = nodesHeldBy(planned.action).find((node) => busyNodes.includes(node));
+    if (busyNode === undefined) return planned;
+    return { type: "void", reason: `${busyNode}: another step is on there`, transient: true };
   }
 
-  /** Assigns roles when the first fault that names a role begins. */
-  #castOf(fault: Fault, view: ClusterView): RoleAssignment | Extract<PlannedFault, { readonly type: "void" }> {
+  /**
+   * The nodes behind the fault's roles. They are assigned when the first fault of the series that names a role begins.
+   */
+  #rolesFor(fault: Fault, view: ClusterView): RoleAssignment | NoTarget {
     const group = groupOfRoles(fault);
     if (group === null) return new Map();
-    const name = `${group} ${fault.series ?? ""}`;
-    const known = this.#casts.get(name);
+
+    const key = `${group} ${fault.series ?? ""}`;
+    const known = this.#roleAssignments.get(key);
     if (known !== undefined) return known;
+
     const layout = resolveGroup(group, view, this.random);
     if (layout.type === "void") return layout;
     const leader = resolveLeader(layout.value, view);
     if (leader.type === "void") return leader;
-    const cast = assignRoles(layout.value, leader.value, this.random.fork(`roles ${name}`));
-    this.#casts.set(name, cast);
-    return cast;
+
+    const roles = assignRoles(layout.value, leader.value, this.random.fork(`roles ${key}`));
+    this.#roleAssignments.set(key, roles);
+    return roles;
   }
 }

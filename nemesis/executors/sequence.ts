@@ -1,139 +1,216 @@
-// A sequence is a series of paced faults that overlap. These are its steps. Each keeps to its time, whatever the system
-// does, and only after the last one does the run wait for service.
+// Carries out sequences. A sequence is a series of paced faults that overlap, and these faults are called its steps.
+//
+//   step 1 (start_ms 0)     |---- cut the leader's links ----|
+//   step 2 (start_ms 300)        |------ pause the leader ------|
+//   step 3 (when: new-leader)                 |-- kill a follower --|
+//                                                                    ^ all ends are confirmed here
+//
+// Each step keeps to its time, whether or not the system serves. A step may also wait for an event (`when`), or end
+// early at one (`until`). The end of a step is confirmed only when all have ended, because another step may keep its
+// links silent. Only then does the run wait for the system to serve.
+//
+// Many sequences depend on how long an election takes, which the plan can only guess (`election_ms`). So elections are
+// measured as they happen, and the times of later steps are scaled to fit.
 import { linkName, type DirectedLink, type NodeName } from "../../cluster/index.js";
 import type { FaultAction } from "../faults/actions.js";
 import type { Fault } from "../faults/index.js";
+import type { Sample } from "../faults/observe.js";
 import type { NodeControl } from "../faults/node-control.js";
 import { deliveredSince } from "../faults/confirmation.js";
 import { isStep, minStepMs } from "../faults/definition.js";
 
+/** Waits for the confirmation that a step has ended. */
+type ConfirmEnd = () => Promise<unknown>;
+
 /** A step that has been requested. */
 export interface Step {
   readonly action: FaultAction;
-  /** Begins it, and looks for its effect. `over` aborts when it is due to end. */
+  /** Injects the step's fault, and looks for its effect. `over` aborts when the step is due to end. */
   begin(over: AbortSignal): Promise<void>;
-  /** Ends it. The returned function confirms that, which needs the other steps to have ended too. */
-  end(): Promise<() => Promise<unknown>>;
+  /** Heals the step's fault. The returned function must not be called before the other steps have ended too. */
+  end(): Promise<ConfirmEnd>;
 }
 
 export interface SequenceOptions {
   readonly control: NodeControl;
   readonly nowMs: () => number;
   readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
-  /** Ends all waits. */
+  /** Aborts when the schedule is stopped, and so ends all waits. */
   readonly stopped: AbortSignal;
+  /** The groups that a fault disturbs. */
   readonly groupsOf: (fault: Fault) => ReadonlySet<number> | "all";
   readonly leaderOf: (group: number) => NodeName | null;
-  /** Null: the step found no target. */
+  /** Resolves the targets of a step. Returns null if it has none. Only with `mayWait` does it wait for a target. */
   readonly request: (spec: Fault, index: number, mayWait: boolean) => Promise<Step | null>;
+  /** The length of the load. No time of a step is scaled beyond it. */
   readonly timeLimitMs: number;
 }
 
 /** The steps of the sequence that begins at `index`; none if that fault is no step. */
 export function stepsStartingAt(faults: readonly Fault[], index: number): readonly Fault[] {
-  const end = faults.findIndex((one, at) => at >= index && (!isStep(one) || one.series !== faults[index]?.series));
+  const series = faults[index]?.series;
+  const end = faults.findIndex((fault, other) => other >= index && (!isStep(fault) || fault.series !== series));
   return faults.slice(index, end < 0 ? undefined : end);
 }
 
-/** One odd election must not make all later sequences endless or void. */
-const scales = { min: 0.25, max: 4 } as const;
+// The scale of a step's times is limited, so that odd elections do not make later sequences endless or too short.
+const minScale = 0.25;
+const maxScale = 4;
+/** The fields of a step that scale with the length of an election. */
+const scaledFields = ["start_ms", "for_ms", "latency_ms"];
+
+/** Returns the leader of a sequence's group as it is known now, or null. */
+type CurrentLeader = () => NodeName | null;
 
 export class Sequences {
-  /** How long it took to replace a leader that had fallen silent. */
+  /** How long each election took, from the moment at which a step silenced the leader. */
   readonly #electionsMs: number[] = [];
-  #expectedMs = Infinity;
+  /** The length of an election to which the latest step was scaled. */
+  #expectedElectionMs = Infinity;
 
   constructor(private readonly options: SequenceOptions) {}
 
-  /** Resolves when all steps have ended. `index` is the number of the first. No step begins once `isDropped` says so. */
-  async carryOut(steps: readonly Fault[], index: number, isDropped: (index: number) => boolean): Promise<void> {
+  /**
+   * Carries out the steps of one sequence, and resolves when all have ended. `firstIndex` is the index of the first in
+   * the schedule. No further step begins once `isDropped` is true.
+   */
+  async carryOut(steps: readonly Fault[], firstIndex: number, isDropped: (index: number) => boolean): Promise<void> {
     const { nowMs, delay, stopped, request, leaderOf, control } = this.options;
     const first = steps[0];
-    const underWay = [] as Promise<() => Promise<unknown>>[];
     if (first === undefined) return;
+
     const groups = this.options.groupsOf(first);
     const [group = 0] = groups === "all" ? [] : groups;
-    const leader = (): NodeName | null => leaderOf(group);
+    const currentLeader: CurrentLeader = () => leaderOf(group);
+
+    const running: Promise<ConfirmEnd>[] = [];
+    /** The actions of the steps that have ended, the latest last. */
     const ended: FaultAction[] = [];
+    /** The time from which `start_ms` counts. */
     let originMs = nowMs();
-    let lastLeader = leader();
-    let lastForMs = 0;
-    for (const [at, spec] of steps.map((one) => this.#scaled(one)).entries()) {
-      if (isDropped(index + at)) break;
+    let lastLeader = currentLeader();
+    let previousForMs = 0;
+
+    const scaledSteps = steps.map((step) => this.#scaleToElections(step));
+    for (const [position, spec] of scaledSteps.entries()) {
+      if (isDropped(firstIndex + position)) break;
+
+      // Wait for the step's time, and then for the event that its `when` names.
       const dueMs = (): number => originMs + (spec.start_ms ?? 0);
       if (nowMs() < dueMs()) await delay(dueMs() - nowMs(), stopped);
-      const hasCome = spec.when === "catch-up" ? this.#catchUp(ended, leader) : replaces(lastLeader, leader);
-      if (spec.when !== undefined)
-        await control.pollUntil(() => stopped.aborted || hasCome(), Math.max(spec.for_ms, lastForMs));
+      if (spec.when !== undefined) {
+        const hasEventCome =
+          spec.when === "catch-up"
+            ? this.#watchForCatchUp(ended, currentLeader)
+            : watchForNewLeader(lastLeader, currentLeader);
+        await control.pollUntil(() => stopped.aborted || hasEventCome(), Math.max(spec.for_ms, previousForMs));
+      }
       if (stopped.aborted) break;
-      const step = await request(spec, index + at, at === 0 || spec.until !== undefined);
-      lastLeader = leader() ?? lastLeader;
+
+      const mayWaitForTarget = position === 0 || spec.until !== undefined;
+      const step = await request(spec, firstIndex + position, mayWaitForTarget);
+      lastLeader = currentLeader() ?? lastLeader;
       // The later steps keep their distance from one that had to wait.
-      if ((spec.when ?? spec.until) !== undefined || at === 0) originMs += nowMs() - dueMs();
-      lastForMs = step === null ? 0 : spec.for_ms;
+      if (mayWaitForTarget || spec.when !== undefined) originMs += nowMs() - dueMs();
+      previousForMs = step === null ? 0 : spec.for_ms;
       if (step === null) continue;
+
+      // The step lasts for its `for_ms`. With `until`, a new leader ends it earlier.
       const over = new AbortController();
-      const isReplaced = replaces(lastLeader, leader);
+      const hasNewLeader = watchForNewLeader(lastLeader, currentLeader);
       const lasting =
         spec.until === undefined
           ? delay(spec.for_ms, stopped)
-          : control.pollUntil(() => stopped.aborted || isReplaced(), spec.for_ms);
+          : control.pollUntil(() => stopped.aborted || hasNewLeader(), spec.for_ms);
       const lasted = lasting.then(() => over.abort());
-      // A catch-up that a later step waits for is that of this step's node.
+
+      // If a later step waits for a catch-up, it means that of this step's node, and not of an earlier one.
       if (spec.until !== undefined) ended.length = 0;
-      if (silences(spec, step.action, leader())) void this.#timeElection(spec, leader, over.signal);
-      const begun = Promise.all([step.begin(over.signal), lasted]);
-      underWay.push(begun.then(() => step.end()).finally(() => ended.push(step.action)));
+      if (silencesLeader(spec, step.action, currentLeader())) void this.#timeElection(spec, currentLeader, over.signal);
+
+      const readyToEnd = Promise.all([step.begin(over.signal), lasted]);
+      running.push(readyToEnd.then(() => step.end()).finally(() => ended.push(step.action)));
     }
-    await Promise.all((await Promise.all(underWay)).map((confirmEnd) => confirmEnd()));
+
+    const confirmEnds = await Promise.all(running);
+    await Promise.all(confirmEnds.map((confirmEnd) => confirmEnd()));
   }
 
-  /** The step with its times for the median of the elections so far. The history keeps these, so a repeat has them too. */
-  #scaled({ election_ms: plannedMs, ...spec }: Fault): Fault {
+  /**
+   * Scales the times of a step to the median of the elections so far. The history keeps the scaled times without
+   * `election_ms`, so that a repeat of the run has the same times.
+   */
+  #scaleToElections({ election_ms: plannedMs, ...spec }: Fault): Fault {
     if (plannedMs === undefined) return spec;
+
     // The statuses lag, so single elections look far too short or too long. The plan's length counts as one more.
-    const allMs = [plannedMs, ...this.#electionsMs].toSorted((one, other) => one - other);
-    const medianMs = allMs.length < 3 ? plannedMs : (allMs[Math.floor(allMs.length / 2)] ?? plannedMs);
-    const scale = Math.min(scales.max, Math.max(scales.min, medianMs / plannedMs));
-    this.#expectedMs = scale * plannedMs;
-    const times = Object.entries(spec).filter(([name]) => ["start_ms", "for_ms", "latency_ms"].includes(name));
-    const scaled = times.map(([name, ms]) => [name, Math.min(this.options.timeLimitMs, Math.ceil(scale * Number(ms)))]);
-    const step: Fault = { ...spec, ...Object.fromEntries(scaled) };
-    return { ...step, for_ms: Math.max(step.for_ms, Math.min(spec.for_ms, minStepMs)) };
+    const lengthsMs = [plannedMs, ...this.#electionsMs].toSorted((one, other) => one - other);
+    const medianMs = lengthsMs.length < 3 ? plannedMs : (lengthsMs[Math.floor(lengthsMs.length / 2)] ?? plannedMs);
+    const scale = Math.min(maxScale, Math.max(minScale, medianMs / plannedMs));
+    this.#expectedElectionMs = scale * plannedMs;
+
+    const scaleTime = (ms: number): number => Math.min(this.options.timeLimitMs, Math.ceil(scale * ms));
+    const times = Object.entries(spec).filter(([field]) => scaledFields.includes(field));
+    const scaledTimes = times.map(([field, ms]) => [field, scaleTime(Number(ms))]);
+    const step: Fault = { ...spec, ...Object.fromEntries(scaledTimes) };
+
+    // Scaling must not make a step too short to be confirmed.
+    const shortestMs = Math.min(spec.for_ms, minStepMs);
+    return { ...step, for_ms: Math.max(step.for_ms, shortestMs) };
   }
 
-  async #timeElection(spec: Fault, leader: () => NodeName | null, over: AbortSignal): Promise<void> {
+  /** Measures how long the group takes to replace the leader that this step silences. */
+  async #timeElection(spec: Fault, currentLeader: CurrentLeader, over: AbortSignal): Promise<void> {
     const { nowMs, control } = this.options;
-    const isReplaced = replaces(leader(), leader);
+    const hasNewLeader = watchForNewLeader(currentLeader(), currentLeader);
     const sinceMs = nowMs();
-    await control.pollUntil(() => over.aborted || isReplaced(), spec.for_ms);
-    // If the expected election has not come, it takes at least this long.
-    if (isReplaced() || spec.for_ms > this.#expectedMs) this.#electionsMs.push(nowMs() - sinceMs);
+    await control.pollUntil(() => over.aborted || hasNewLeader(), spec.for_ms);
+
+    // If the step was long enough for the expected election and none came, an election takes at least this long.
+    if (hasNewLeader() || spec.for_ms > this.#expectedElectionMs) this.#electionsMs.push(nowMs() - sinceMs);
   }
 
-  /** Returns whether the node of the latest step that has ended gets bytes again, from the leader if there is one. */
-  #catchUp(ended: readonly FaultAction[], leader: () => NodeName | null): () => Promise<boolean> {
+  /**
+   * Returns a test of whether a node has begun to catch up: bytes arrive again at the targets of the step that ended
+   * last. If a leader is known, only its bytes count.
+   */
+  #watchForCatchUp(ended: readonly FaultAction[], currentLeader: CurrentLeader): () => Promise<boolean> {
     const { observer } = this.options.control;
-    let before: ReturnType<typeof observer.poll> | undefined;
+    let firstSample: Promise<Sample> | undefined;
+
     return async () => {
       const action = ended.at(-1);
       if (action === undefined) return false;
-      const was = await (before ??= observer.poll({ links: true }));
-      const is = await observer.poll({ links: true });
-      const isBack = (link: DirectedLink): boolean =>
+
+      firstSample ??= observer.poll({ links: true });
+      const before = await firstSample;
+      const sample = await observer.poll({ links: true });
+
+      const leadsToTarget = (link: DirectedLink): boolean =>
         "links" in action ? action.links.map(linkName).includes(linkName(link)) : action.nodes.includes(link.to);
-      return [...is.links].some(
-        ([name, { link }]) =>
-          isBack(link) && link.from === (leader() ?? link.from) && deliveredSince(was, is, name) > 0,
+      const isFromLeader = ({ from }: DirectedLink): boolean => from === (currentLeader() ?? from);
+      return [...sample.links].some(
+        ([name, { link }]) => leadsToTarget(link) && isFromLeader(link) && deliveredSince(before, sample, name) > 0,
       );
     };
   }
 }
 
-const replaces = (old: NodeName | null, leader: () => NodeName | null) => (): boolean => (leader() ?? old) !== old;
+/** Returns a test of whether the group has a leader other than `oldLeader`. */
+function watchForNewLeader(oldLeader: NodeName | null, currentLeader: CurrentLeader): () => boolean {
+  return () => {
+    const leader = currentLeader();
+    return leader !== null && leader !== oldLeader;
+  };
+}
 
-/** Whether the others hear nothing from the leader for a while, and so must wait for their time-outs. */
-function silences(spec: Fault, action: FaultAction, leader: NodeName | null): boolean {
+/**
+ * Whether the followers hear nothing from the leader during this step, and so must wait for their timeouts. A kill or a
+ * reset does not count, because it closes the connections.
+ */
+function silencesLeader(spec: Fault, action: FaultAction, leader: NodeName | null): boolean {
   if ("nodes" in action) return spec.kind === "pause" && action.nodes.some((node) => node === leader);
-  return "mode" in spec && spec.mode !== "reset" && action.links.filter(({ from }) => from === leader).length > 1;
+
+  const isSilentCut = "mode" in spec && spec.mode !== "reset";
+  return isSilentCut && action.links.filter(({ from }) => from === leader).length > 1;
 }

@@ -1,10 +1,19 @@
-// Decides when each fault of a schedule begins. Times are milliseconds since the load began.
+// Decides when each fault of a schedule with fixed times begins. Times are milliseconds since the load began.
+//
+// A fault lasts for its `for_ms` only once it is confirmed, so it often ends later than planned. The next fault of the
+// same group then waits, so that faults that were planned apart do not overlap:
+//
+//   planned   |-- A --|   gap   |-- B --|
+//   actual    |...confirming...|-- A --|   gap   |-- B --|
+//
+// Faults that were planned to overlap keep the distance between their starts, because their effect depends on it.
+// Faults of different groups do not wait for each other.
 import type { Fault } from "../faults/index.js";
 
 export interface TimetableOptions {
   /** The groups that a fault disturbs. */
   readonly groupsOf: (fault: Fault) => ReadonlySet<number> | "all";
-  /** The least gap after a late fault, unless the planned gap is shorter. */
+  /** The gap that a fault keeps after the end of the one before it, unless the planned gap is shorter. */
   readonly gapMs: number;
   readonly nowMs: () => number;
   /** Resolves at this time, or earlier if the schedule is stopped. */
@@ -13,44 +22,55 @@ export interface TimetableOptions {
   readonly carryOut: (fault: Fault, index: number) => Promise<void>;
 }
 
-interface Turn {
+type Groups = ReadonlySet<number> | "all";
+
+/** A fault that has its place in the timetable. */
+interface Entry {
   readonly fault: Fault;
-  readonly groups: ReturnType<TimetableOptions["groupsOf"]>;
+  readonly groups: Groups;
+  /** Resolves to the time at which the fault really began. */
   readonly begunMs: Promise<number>;
+  /** Resolves to the time at which the fault was really over. */
   readonly overMs: Promise<number>;
 }
 
-const meet = (one: Turn["groups"], other: Turn["groups"]): boolean =>
-  one === "all" || other === "all" || [...one].some((group) => other.has(group));
+const shareGroup = (first: Groups, second: Groups): boolean =>
+  first === "all" || second === "all" || [...first].some((group) => second.has(group));
 
-/**
- * Carries out each fault when it is due, and resolves when all are over. A late fault delays later
- * ones of its group. Groups do not wait for each other. Overlapping faults move together, because
- * their effect depends on the time between their starts.
- */
+/** Carries out each fault when it is due, and resolves when all are over. */
 export async function runTimetable(faults: readonly Fault[], options: TimetableOptions): Promise<void> {
   const { groupsOf, gapMs, nowMs, sleepUntil, carryOut } = options;
-  const turns: Turn[] = [];
+  const entries: Entry[] = [];
   /** Faults that are due at once share a timer, so that nothing happens between their starts. */
   const timers = new Map<number, Promise<void>>();
-  async function untilDue({ at_ms: atMs }: Fault, groups: Turn["groups"]): Promise<number> {
-    let dueMs = atMs;
-    for (const earlier of turns) {
-      const afterMs = atMs - earlier.fault.at_ms;
-      if (afterMs <= 0) break;
-      if (!meet(groups, earlier.groups)) continue;
-      const plannedGapMs = afterMs - earlier.fault.for_ms;
-      if (plannedGapMs < 0) dueMs = Math.max(dueMs, (await earlier.begunMs) + afterMs);
+
+  /** Waits until the fault may begin, and returns that time. */
+  async function waitUntilDue({ at_ms: plannedMs }: Fault, groups: Groups): Promise<number> {
+    let dueMs = plannedMs;
+    for (const earlier of entries) {
+      const startDistanceMs = plannedMs - earlier.fault.at_ms;
+      if (startDistanceMs <= 0) break;
+      if (!shareGroup(groups, earlier.groups)) continue;
+
+      const plannedGapMs = startDistanceMs - earlier.fault.for_ms;
+      const overlaps = plannedGapMs < 0;
+      if (overlaps) dueMs = Math.max(dueMs, (await earlier.begunMs) + startDistanceMs);
       else dueMs = Math.max(dueMs, (await earlier.overMs) + Math.min(gapMs, plannedGapMs));
     }
-    timers.set(dueMs, timers.get(dueMs) ?? sleepUntil(dueMs));
-    await timers.get(dueMs);
+
+    const timer = timers.get(dueMs) ?? sleepUntil(dueMs);
+    timers.set(dueMs, timer);
+    await timer;
     return nowMs();
   }
-  for (const [index, fault] of [...faults.entries()].sort(([, one], [, other]) => one.at_ms - other.at_ms)) {
+
+  const byStart = [...faults.entries()].sort(([, one], [, other]) => one.at_ms - other.at_ms);
+  for (const [index, fault] of byStart) {
     const groups = groupsOf(fault);
-    const begunMs = untilDue(fault, groups);
-    turns.push({ fault, groups, begunMs, overMs: begunMs.then(() => carryOut(fault, index)).then(nowMs) });
+    const begunMs = waitUntilDue(fault, groups);
+    const overMs = begunMs.then(() => carryOut(fault, index)).then(nowMs);
+    entries.push({ fault, groups, begunMs, overMs });
   }
-  await Promise.all(turns.map(({ overMs }) => overMs));
+
+  await Promise.all(entries.map(({ overMs }) => overMs));
 }

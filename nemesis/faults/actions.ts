@@ -1,5 +1,10 @@
-// An action changes a cluster or its clients for a fault. It defines how the change begins and
-// ends, and what confirms both at the targets. A successful call confirms nothing.
+// An action is what one fault does once its targets are known. The definition of a kind of fault (`definition.ts`)
+// creates it, and an executor calls it in this order:
+//
+//   sample the targets -> begin -> confirmOn -> the fault lasts -> sample the targets -> end -> confirmOff
+//
+// `begin` and `end` change the cluster or its clients. That such a call has succeeded confirms nothing, so `confirmOn`
+// and `confirmOff` give the confirmations that judge samples of the targets (`confirmation.ts`).
 import type { Cluster, DirectedLink, NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { NodeControl } from "./node-control.js";
@@ -7,50 +12,54 @@ import type { Probes, Sample } from "./observe.js";
 import type { Changing } from "./view.js";
 import type { Confirmation } from "./confirmation.js";
 
-/** What a confirmation knows when it starts. */
+/** The state of the targets before the fault, with which a confirmation compares later samples. */
 export interface Baseline {
   /** Samples from before the fault was requested; at least one. */
   readonly before: readonly Sample[];
-  /** The last of them. */
+  /** The last sample of `before`. */
   readonly last: Sample;
-  /** How long a target must be seen unchanged. */
+  /** How long a target must be seen unchanged, such as the byte count of a cut link. */
   readonly observationMs: number;
 }
 
 /** What one fault does to its targets. A call throws if the cluster does not support it. */
 export interface Action {
+  /** Injects the fault. */
   begin(cluster: Cluster, control: NodeControl): Promise<unknown>;
+  /** Heals the fault. It is also called if `begin` has failed, or was not confirmed. */
   end(cluster: Cluster, control: NodeControl): Promise<unknown>;
   /** The fields that `begin` has chosen. The history adds them to the fault, so that a plan can repeat it. */
   chosen?(): Readonly<Record<string, JsonValue | undefined>>;
-  /** What to observe beforehand, for comparison. Default: the processes or the links. */
+  /** What the samples from before the fault and before the heal hold. Default: the target processes, or all links. */
   readonly probesBefore?: Probes;
-  /** Default: once. */
+  /** How many samples are taken before the fault. Default: 1. */
   readonly probesBeforeTimes?: number;
   /** Confirms the start. */
   confirmOn(baseline: Baseline): Confirmation;
   /** Confirms the end. `beforeHeal` is a sample from just before the heal. */
   confirmOff(baseline: Baseline, beforeHeal: Sample): Confirmation;
 
-  /** Its start may take as long as the system needs to stop. */
+  /** The fault may take as long to show as the system needs for an orderly stop. */
   readonly beginsSlowly?: boolean;
-  /** Its end may take as long as a node needs to boot. */
+  /** `end` starts nodes, so its confirmation may take as long as a boot. */
   readonly startsNodes?: true;
-  /** Its calls take several steps, and may wait for a boot and an election between them. */
+  /** `begin` and `end` take several steps, and may wait for a boot and an election. They get a longer time limit. */
   readonly hasSteps?: true;
-  /** Its end can be seen only while there is load. */
+  /** The end of the fault can be seen only while the clients send operations. */
   readonly endsWithLoad?: true;
-  /** A node may never serve again, or forget what it acknowledged. */
+  /** A target may never serve again, or forget what it acknowledged. Such faults are kept to a minority of a group. */
   readonly harmsDisks?: true;
-  /** Its nodes join or leave a group. */
+  /** The membership change that the targets undergo, if any. */
   readonly changes?: Changing;
-  /** It is a request that leaves nothing to undo. `end` only gives up on the answer. */
+  /** The fault is a request to the system, and leaves nothing to undo. `end` only stops waiting for the answer. */
   readonly isRequest?: true;
-  /** It is confirmed only if the call succeeded. */
+  /** The start counts as confirmed only if `begin` has succeeded too, because the samples cannot show all of it. */
   readonly callMustSucceed?: true;
-  /** The final heal cannot undo it. So the system need not recover unless it is seen to end. */
+  /**
+   * Whether the final heal cannot undo the fault. If so, the system need not recover unless the fault is seen to end.
+   */
   readonly outlastsFinalHeal?: () => boolean;
-  /** Whether its start, or its end, can be confirmed on unused links too. */
+  /** Whether the start, or with `healed` the end, can be confirmed even on links that carry no traffic. */
   isSeenOnUnusedLinks?(healed: boolean): boolean;
 }
 
@@ -62,4 +71,5 @@ export type FaultAction = Action &
 export const probesBefore = (action: FaultAction): Probes =>
   action.probesBefore ?? ("nodes" in action ? { processes: action.nodes } : { links: true });
 
+/** The links that an action targets. An action on nodes has none. */
 export const linksOf = (action: FaultAction): readonly DirectedLink[] => ("links" in action ? action.links : []);

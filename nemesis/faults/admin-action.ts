@@ -1,4 +1,10 @@
-// Asks the system for one of its admin actions, such as a compaction. Its description confirms it.
+// The fault `operation` asks the system for one of its admin actions, such as a compaction or a transfer of leadership.
+//
+// Operators do these things to a system under load, but they hardly ever happen by themselves in a short test. So this
+// fault reaches bugs in code that rewrites a node's files or hands over its role while clients go on.
+//
+// The description of the system lists the actions, and knows how to perform each. The fault is confirmed when that call
+// has returned its evidence for every target. There is nothing to heal.
 import { allOrFirstError } from "../../common/index.js";
 import { needsLeader, partOf, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
@@ -22,45 +28,56 @@ export const adminAction = defineKind("operation", {
   needsOfSystem: "`adminActions`",
   onlyByName: true,
   problems: (fault, limits) => problemsOfAdminAction(fault.name, fault.target, limits),
-  plan: planOnNodes((nodes, fault) => operate(fault.name, nodes)),
+  plan: planOnNodes((nodes, fault) => performAdminAction(fault.name, nodes)),
   draw({ adminActions, members, random, target }) {
-    const drawn = random.pick(adminActions);
-    const takers = needsLeader[drawn.on] ? [] : members.filter((node) => drawn.nodes?.includes(node));
-    if (takers.length > 0) return { name: drawn.name, target: { by: "name", nodes: [random.pick(takers)] } };
-    return { name: drawn.name, target: needsLeader[drawn.on] ? target(["leader"]) : target() };
+    const action = random.pick(adminActions);
+    if (needsLeader[action.on]) return { name: action.name, target: target(["leader"]) };
+
+    // An action may list the nodes that accept it.
+    const accepting = members.filter((node) => action.nodes?.includes(node));
+    if (accepting.length === 0) return { name: action.name, target: target() };
+    return { name: action.name, target: { by: "name", nodes: [random.pick(accepting)] } };
   },
 });
 
-/** Why the target cannot be asked for this admin action. */
-export function problemsOfAdminAction(action: string, { by }: Target, limits: ScheduleLimits): readonly string[] {
+/** The reasons why the target cannot be asked for this admin action. Empty if it can. */
+export function problemsOfAdminAction(actionName: string, { by }: Target, limits: ScheduleLimits): readonly string[] {
   const { adminActions = [] } = limits;
-  const asked = adminActions.find((one) => one.name === action);
-  if (asked === undefined && adminActions.length > 0)
-    return [`there is no admin action "${action}": choose one of ${adminActions.map((one) => one.name).join(", ")}`];
-  const mayLead = by === "leader" || by === "name";
-  return asked !== undefined && needsLeader[asked.on] && !mayLead
-    ? [`only the leader takes "${action}": aim at it by "leader"`]
-    : [];
+  // A system without any admin action is refused elsewhere, because it lacks that capability.
+  if (adminActions.length === 0) return [];
+
+  const action = adminActions.find((offered) => offered.name === actionName);
+  if (action === undefined) {
+    const choices = adminActions.map((offered) => offered.name).join(", ");
+    return [`there is no admin action "${actionName}": choose one of ${choices}`];
+  }
+
+  const mayBeLeader = by === "leader" || by === "name";
+  if (needsLeader[action.on] && !mayBeLeader) return [`only the leader takes "${actionName}": aim at it by "leader"`];
+  return [];
 }
 
-function operate(action: string, nodes: readonly NodeName[]): Action {
-  const done = new Map<NodeName, JsonValue>();
-  const over = new AbortController();
+function performAdminAction(actionName: string, nodes: readonly NodeName[]): Action {
+  /** The evidence from each node that has completed the action. */
+  const results = new Map<NodeName, JsonValue>();
+  const faultEnded = new AbortController();
+
   return {
     begin: (cluster, control) =>
       allOrFirstError(
         nodes.map(async (node) => {
-          control.points.enter(node, `operation ${action}`);
-          done.set(node, await partOf(cluster, "adminActions").perform(action, node, over.signal));
+          // The crash points that the node reaches from now on are those of this action.
+          control.points.enter(node, `operation ${actionName}`);
+          results.set(node, await partOf(cluster, "adminActions").perform(actionName, node, faultEnded.signal));
         }),
       ),
-    end: async () => over.abort(),
+    end: async () => faultEnded.abort(),
     hasSteps: true,
     isRequest: true,
     confirmOn: () =>
       confirmGathered(() => ({
-        confirmed: done.size === nodes.length,
-        evidence: { extra: Object.fromEntries(done) },
+        confirmed: results.size === nodes.length,
+        evidence: { extra: Object.fromEntries(results) },
         isFinal: true,
       })),
     confirmOff: () => confirmNodes(nodes, {}, () => seenAtNode(true, noted("nothing to undo"))),

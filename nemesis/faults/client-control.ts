@@ -1,18 +1,23 @@
-// The interface through which a nemesis disturbs and observes the clients of a run.
+// The interface through which a nemesis disturbs and observes the clients of a run. The run implements it.
+//
+// For the faults of `connections.ts`, each client gets a relay: a small TCP proxy between it and its server, which
+// breaks the connection at a chosen moment. A client library may go around its relay, if it has learned the servers'
+// real addresses. The counters below show whether a fault has reached the clients at all.
 import type { NodeName, RequestRepeat } from "../../cluster/index.js";
 
 /** Counters of one node's clients since the run began. */
 export interface ClientCounts {
   /** Operations with a recorded call. */
   readonly called: number;
-  /** Those of them that only read. */
+  /** How many of the called operations only read. */
   readonly readsCalled: number;
-  /** Breaks of connections that took effect. A late request counts when the server has answered it, or has hung up. */
+  /** Connections that a relay has broken. A late request counts when the server has answered it, or has hung up. */
   readonly broken: number;
-  /** During such faults: operations that succeeded or broke in their relay, and those that succeeded without or could not use one. */
+  /** Operations that went through their relay, and succeeded or were broken there. */
   readonly relayed: number;
+  /** Operations that should have gone through a relay, but succeeded without it or could not use one. */
   readonly bypassed: number;
-  /** Why a client could not use a relay. */
+  /** Why a client could not use a relay, or null if none had such a problem. */
   readonly relayProblem: string | null;
   /** Operations that are indeterminate because their client died during the request. */
   readonly lost: number;
@@ -24,17 +29,20 @@ export interface ClientCounts {
   readonly answeredAgain: number;
 }
 
-/** So many operations that did not use their relay show that the clients go around it. */
+/** From this many operations that did not use their relay, Minos concludes that the clients go around it. */
 export const minBypassing = 20;
 
-/** Whether these clients have only failed behind relays, without reaching one. Further relays would be a mere outage. */
+/**
+ * Whether these clients have only failed since they got relays, and never reached one. Relays are then a mere outage.
+ */
 export const cannotUseRelays = (counts: Pick<ClientCounts, "relayed" | "bypassed" | "relayProblem">): boolean =>
   counts.relayProblem !== null && counts.relayed === 0 && counts.bypassed >= minBypassing;
 
 export const connectionFaults = ["lost-answers", "closed-connections", "late-requests", "silent-connections"] as const;
 export type ConnectionFault = (typeof connectionFaults)[number];
-export const isConnectionFault = (kind: string): boolean => connectionFaults.some((own) => own === kind);
+export const isConnectionFault = (kind: string): boolean => connectionFaults.some((fault) => fault === kind);
 
+/** What a fault does to clients. `ClientControl.trouble` describes the cases. */
 export type ClientTrouble =
   | { readonly how: "die" }
   | { readonly how: "break"; readonly fault: ConnectionFault }
@@ -51,6 +59,6 @@ export interface ClientControl {
    */
   trouble(nodes: readonly NodeName[], trouble: ClientTrouble | null): void;
   counts(node: NodeName): ClientCounts;
-  /** The writes that the clients of these nodes have got acknowledged since the run began. */
+  /** How many writes the clients of these nodes have had acknowledged since the run began. */
   writesThrough(nodes: readonly NodeName[]): number;
 }

@@ -1,4 +1,11 @@
-// Faults of the clients that are connected to a node. The load's own counters confirm them.
+// Faults of the clients that are connected to a node.
+//
+// - `client-death` stands for an application that crashes while its request is under way. It finds servers that
+//   mishandle a request whose sender is gone.
+// - `duplicate-requests` and `retry-storm` stand for clients that resend. They find systems that apply one request
+//   twice, although they promise to recognise a repeat.
+//
+// The load carries these faults out itself (`client-control.ts`), and its counters confirm them.
 import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { ClientCounts, ClientTrouble } from "./client-control.js";
@@ -10,10 +17,10 @@ import { whole } from "./fields.js";
 
 /** More copies of one request only fill buffers. */
 const maxCopies = 20;
-/** Limit of retries for one request. */
+/** In a retry storm, one request is repeated at most this often. */
 const maxRetries = 200;
 
-const repeating = {
+const sharedByRepeats = {
   confirmedOn: "the clients of each target sent copies, and the system answered a request again",
   confirmedOff: "for a while operations were called, and no copy was sent",
   layer: "clients",
@@ -34,19 +41,22 @@ export const clientFaults = [
   }),
   defineKind("duplicate-requests", {
     fields: { copies: whole(1, maxCopies), every_ms: whole(1) },
-    ...repeating,
+    ...sharedByRepeats,
     description:
       "The clients that are connected to the target send several identical copies of each request, some of them after its answer.",
     plan: planOnNodes((nodes, { copies, every_ms }) =>
       troubleClients(nodes, { how: "repeat", repeat: { copies, everyMs: every_ms, untilAnswered: false } }),
     ),
-    // The last copy comes long after most requests were answered, and after the client's next
-    // one.
-    draw: ({ target, between }) => ({ target: target(singleNodeRoles), copies: between(1, 4), every_ms: between(40, 5) }),
+    // The last copy comes long after most requests were answered, and after the client's next request.
+    draw: ({ target, between }) => ({
+      target: target(singleNodeRoles),
+      copies: between(1, 4),
+      every_ms: between(40, 5),
+    }),
   }),
   defineKind("retry-storm", {
     fields: { every_ms: whole(1) },
-    ...repeating,
+    ...sharedByRepeats,
     description:
       "The clients that are connected to the target repeat each request until it is answered, without backing off.",
     plan: planOnNodes((nodes, { every_ms }) =>
@@ -60,6 +70,7 @@ export const clientFaults = [
   }),
 ] as const;
 
+/** The faults of this file. Broken connections have their own action, in `connections.ts`. */
 type Trouble = Exclude<ClientTrouble, { readonly how: "break" }>;
 
 const troubleClients = (nodes: readonly NodeName[], trouble: Trouble): Action => ({
@@ -72,7 +83,7 @@ const troubleClients = (nodes: readonly NodeName[], trouble: Trouble): Action =>
     trouble.how === "die" ? confirmAnswered(nodes) : confirmQuiet("copies", nodes, beforeHeal, observationMs),
 });
 
-/** How much a counter of a node's clients has grown. */
+/** How much a counter of a node's clients has grown from the sample `before` to `sample`. */
 export const counterIncrease = (
   node: NodeName,
   name: Exclude<keyof ClientCounts, "relayProblem">,
@@ -80,17 +91,20 @@ export const counterIncrease = (
   sample: Sample,
 ): number => (sample.clients?.get(node)?.[name] ?? 0) - (before.clients?.get(node)?.[name] ?? 0);
 
-/** A client of each node died during a request; or copies were sent, and one was answered again. */
+/** Confirms that a client of each node died during a request, or that copies were sent and one was answered again. */
 const confirmClientTrouble = (trouble: Trouble, nodes: readonly NodeName[], before: Sample): Confirmation =>
   confirmNodes(nodes, { clients: nodes }, (node, sample) => {
     const lost = counterIncrease(node, "lost", before, sample);
     if (trouble.how === "die") return seenAtNode(lost > 0, { extra: { operations_lost: lost } });
+
     const copies = counterIncrease(node, "copies", before, sample);
-    const again = counterIncrease(node, "answeredAgain", before, sample);
-    return seenAtNode(copies > 0 && again > 0, { extra: { copies_sent: copies, answered_again: again } });
+    const answeredAgain = counterIncrease(node, "answeredAgain", before, sample);
+    return seenAtNode(copies > 0 && answeredAgain > 0, {
+      extra: { copies_sent: copies, answered_again: answeredAgain },
+    });
   });
 
-/** Each new client got an answer. */
+/** Confirms that each client that has replaced a dead one got an answer. */
 const confirmAnswered = (nodes: readonly NodeName[]): Confirmation => ({
   probes: () => ({ clients: nodes }),
   evaluate: (sample) => {
@@ -100,27 +114,31 @@ const confirmAnswered = (nodes: readonly NodeName[]): Confirmation => ({
   },
 });
 
-/** For a while operations were called, and the counter stayed as it was. */
+/** Confirms that operations were called for `observationMs`, in which no copy was sent or no connection was broken. */
 export function confirmQuiet(
   counter: "copies" | "broken",
   nodes: readonly NodeName[],
   beforeHeal: Sample,
   observationMs: number,
 ): Confirmation {
-  const without = counter === "broken" ? "without_a_break_for_ms" : "without_a_copy_for_ms";
-  let since = beforeHeal;
+  const evidenceKey = counter === "broken" ? "without_a_break_for_ms" : "without_a_copy_for_ms";
+  let quietSince = beforeHeal;
+
   return {
     probes: () => ({ clients: nodes }),
     evaluate: (sample) => {
-      // A copy or a break may have been under way when the fault was healed.
-      if (nodes.some((node) => counterIncrease(node, counter, since, sample) > 0)) since = sample;
-      const called = nodes.map((node) => [node, counterIncrease(node, "called", since, sample)] as const);
-      const forMs = sample.startedMs - since.endedMs;
+      // A copy or a break may have been under way when the fault was healed. The quiet time then begins anew.
+      if (nodes.some((node) => counterIncrease(node, counter, quietSince, sample) > 0)) quietSince = sample;
+      const quietMs = sample.startedMs - quietSince.endedMs;
+
+      const called = nodes.map((node) => [node, counterIncrease(node, "called", quietSince, sample)] as const);
+      const nodesWithLoad = called.filter(([, operations]) => operations > 0).length;
       // A fault of connections targets whole groups, in which only the leader may take clients.
-      const hasLoad = called[counter === "broken" ? "some" : "every"](([, operations]) => operations > 0);
+      const hasLoad = counter === "broken" ? nodesWithLoad > 0 : nodesWithLoad === nodes.length;
+
       return {
-        confirmed: forMs >= observationMs && hasLoad,
-        evidence: { extra: { [without]: Math.max(0, Math.round(forMs)), called: Object.fromEntries(called) } },
+        confirmed: quietMs >= observationMs && hasLoad,
+        evidence: { extra: { [evidenceKey]: Math.max(0, Math.round(quietMs)), called: Object.fromEntries(called) } },
       };
     },
   };

@@ -1,4 +1,12 @@
-// Faults of clocks. The node's own readings confirm them: how far its clocks were ahead of the machine's.
+// Faults of a node's clocks. A node has two: the time of day (the wall clock), and the monotonic clock of its timers.
+//
+// - `clock-jump`, `clock-drift` and `clock-strobe` move the time of day, as an operator or a faulty time server may.
+//   They find systems that order writes or let leases expire by that clock.
+// - `clock-rate` lets the monotonic clock run fast or slow. It finds leases that leave too little margin for that.
+//
+// A system may state how much of this it tolerates (`ClockTolerance`). Drawn faults stay within that, and the evidence
+// says whether a fault did. The node's own readings confirm a fault: they show how far its clocks were ahead of those
+// of the machine.
 import {
   partOf,
   type ClockReading,
@@ -8,7 +16,15 @@ import {
 } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planOnNodes } from "./planning.js";
-import { confirmNodes, noted, seenAtNode, stayConfirmed } from "./confirmation.js";
+import {
+  confirmNodes,
+  noted,
+  seenAtNode,
+  stayConfirmed,
+  type Confirmation,
+  type ObservedNode,
+} from "./confirmation.js";
+import type { Sample } from "./observe.js";
 import { defineKind } from "./definition.js";
 import { signedInteger, number, whole } from "./fields.js";
 import type { ExtraEvidence } from "../../history/index.js";
@@ -19,28 +35,50 @@ const longestOffsetMs = 315_360_000_000;
 const minOffsetMs = 100;
 const minDrift = 1e-4;
 
-/** The kinds of which some fault stays within what a system tolerates. A drift has no bound on its offset. */
-export const toleratedKinds = ({ offsetMs = 0, drift = 0 }: ClockTolerance = {}): readonly string[] => [
-  ...(offsetMs >= minOffsetMs ? ["clock-jump", "clock-strobe"] : []),
-  ...(offsetMs === Infinity ? ["clock-drift"] : []),
-  ...(drift >= minDrift ? ["clock-rate"] : []),
-];
+/**
+ * The kinds that can stay within what a system tolerates. `clock-drift` needs an unlimited offset, as its own grows.
+ */
+export function toleratedKinds({ offsetMs = 0, drift = 0 }: ClockTolerance = {}): readonly string[] {
+  const kinds: string[] = [];
+  if (offsetMs >= minOffsetMs) kinds.push("clock-jump", "clock-strobe");
+  if (offsetMs === Infinity) kinds.push("clock-drift");
+  if (drift >= minDrift) kinds.push("clock-rate");
+  return kinds;
+}
 
-/** The offset, or the largest one that is tolerated. Where none is, whoever names the kind gets what is drawn. */
+/**
+ * Limits an offset to what the system tolerates. If it tolerates none, the offset stays as it is, because the fault is
+ * then drawn only for a user who has asked for it by name.
+ */
 export const offsetWithin = (wantedMs: number, { offsetMs = 0 }: ClockTolerance = {}): number =>
   Math.floor(offsetMs >= minOffsetMs ? Math.min(wantedMs, offsetMs) : wantedMs);
 
-/** The slowest (-1) or the fastest (1) rate that is tolerated. A milder one would only show fewer mistakes. */
+/**
+ * The slowest (`sign` -1) or the fastest (`sign` 1) rate that the system tolerates, since a milder one would only show
+ * fewer bugs. If the system tolerates no drift, the rate is a half or double.
+ */
 export const rateWithin = (sign: number, { drift = 0 }: ClockTolerance = {}): number =>
   drift >= minDrift ? Math.round((1 + sign * drift) * 1e6) / 1e6 : 2 ** sign;
 
-/** Unless it states a limit, a system must tolerate any time of day, because administrators set it. It need not tolerate drift. */
+/**
+ * Whether the system must stay correct under this fault. Unless it states limits, it must tolerate any time of day,
+ * because administrators set that, but no wrong rate.
+ */
 function isTolerated(trouble: ClockTrouble, { offsetMs = Infinity, drift = 0 }: ClockTolerance = {}): boolean {
+  // Rates are rounded to millionths.
   if (trouble.how === "rate") return Math.abs(trouble.rate - 1) <= drift + 1e-6;
-  return (trouble.how === "drift" ? Infinity : Math.abs(trouble.offsetMs)) <= offsetMs;
+  if (trouble.how === "drift") return offsetMs === Infinity;
+  return Math.abs(trouble.offsetMs) <= offsetMs;
 }
 
-const common = {
+/** The size of a jump on a logarithmic scale, from half a second at 0 percent to a day at 100. */
+function jumpMsAt(percent: number): number {
+  const shortestMs = 500;
+  const dayMs = 86_400_000;
+  return Math.round(shortestMs * (dayMs / shortestMs) ** (percent / 100));
+}
+
+const sharedByClockFaults = {
   layer: "clocks",
   needs: ["clock"],
   needsOfSystem: "nothing, but `varied` and hunts draw it only within `clockTolerance`",
@@ -51,20 +89,18 @@ const common = {
 export const clockFaults = [
   defineKind("clock-jump", {
     fields: { offset_ms: signedInteger(minOffsetMs, longestOffsetMs) },
-    ...common,
+    ...sharedByClockFaults,
     description: "Moves the target's time of day by `offset_ms`, and back afterwards. Its monotonic clock stays right.",
     confirmedOn: "in a reading of the node, its time of day was ahead by the offset, to within 20 ms",
     plan: planOnNodes((nodes, { offset_ms }) => setClock(nodes, { how: "jump", offsetMs: offset_ms })),
     draw: ({ target, random, between, clockTolerance }) => ({
       target: target(),
-      // From half a second to a day.
-      offset_ms:
-        random.pick([-1, 1]) * offsetWithin(Math.round(500 * 172_800 ** (between(0, 100) / 100)), clockTolerance),
+      offset_ms: random.pick([-1, 1]) * offsetWithin(jumpMsAt(between(0, 100)), clockTolerance),
     }),
   }),
   defineKind("clock-drift", {
     fields: { ms_per_s: signedInteger(20, 900) },
-    ...common,
+    ...sharedByClockFaults,
     description:
       "Lets the target's time of day gain or lose `ms_per_s` milliseconds a second, in steps 50 ms apart. Its monotonic clock stays right.",
     confirmedOn:
@@ -77,7 +113,7 @@ export const clockFaults = [
   }),
   defineKind("clock-strobe", {
     fields: { offset_ms: signedInteger(minOffsetMs, longestOffsetMs), period_ms: whole(100) },
-    ...common,
+    ...sharedByClockFaults,
     description: "Moves the target's time of day forward and back, once every period. Its monotonic clock stays right.",
     confirmedOn:
       "in the node's readings, its time of day was ahead by the offset, then right, then ahead again, to within 20 ms",
@@ -92,7 +128,7 @@ export const clockFaults = [
   }),
   defineKind("clock-rate", {
     fields: { rate: number(0.1, 10) },
-    ...common,
+    ...sharedByClockFaults,
     needs: ["clock", "clock-rate"],
     description:
       "Lets the target's monotonic clock and all its timers run at `rate` times their speed. That clock never goes back, so it keeps what it has gained or lost. The time of day stays right.",
@@ -108,27 +144,29 @@ export const clockFaults = [
   }),
 ] as const;
 
-type See = (reading: ClockReading) => { readonly confirmed: boolean; readonly evidence: ExtraEvidence };
+/** Judges the readings of one node's clocks, one after the other. It may remember earlier ones. */
+type ClockCheck = (reading: ClockReading) => { readonly confirmed: boolean; readonly evidence: ExtraEvidence };
 
 function setClock(nodes: readonly NodeName[], trouble: ClockTrouble): Action {
   let tolerated = false;
-  /** Each node gets a `See` of its own, because that may remember readings. */
-  const confirm = (makeSee: () => See, isEnd: boolean) => {
-    const seeOf = new Map(nodes.map((node) => [node, makeSee()]));
-    return confirmNodes(
-      nodes,
-      { clocks: nodes, ready: isEnd ? nodes : [] },
-      stayConfirmed((node: NodeName, { clocks, ready }) => {
-        const reading = clocks?.get(node);
-        if (reading === undefined) return seenAtNode(false, noted("the node's clock cannot be seen"));
-        if (!reading.isOwn && !isEnd) return seenAtNode(false, noted("no process of the node has read a clock"));
-        const { confirmed = false, evidence = {} } = seeOf.get(node)?.(reading) ?? {};
-        const isReady = ready.get(node) ?? false;
-        if (isEnd) return seenAtNode(confirmed && isReady, { extra: { ...evidence, ready: isReady } });
-        return seenAtNode(confirmed, { clock_is_tolerated: tolerated, extra: evidence });
-      }),
-    );
-  };
+
+  /** Gives each node a check of its own. At the end of the fault, the node must also be ready. */
+  function confirmClocks(createCheck: () => ClockCheck, isEnd: boolean): Confirmation {
+    const checks = new Map(nodes.map((node) => [node, createCheck()]));
+    const observeNode = (node: NodeName, { clocks, ready }: Sample): ObservedNode => {
+      const reading = clocks?.get(node);
+      if (reading === undefined) return seenAtNode(false, noted("the node's clock cannot be seen"));
+      if (!reading.isOwn && !isEnd) return seenAtNode(false, noted("no process of the node has read a clock"));
+
+      const { confirmed = false, evidence = {} } = checks.get(node)?.(reading) ?? {};
+      if (!isEnd) return seenAtNode(confirmed, { clock_is_tolerated: tolerated, extra: evidence });
+
+      const isReady = ready.get(node) ?? false;
+      return seenAtNode(confirmed && isReady, { extra: { ...evidence, ready: isReady } });
+    };
+    return confirmNodes(nodes, { clocks: nodes, ready: isEnd ? nodes : [] }, stayConfirmed(observeNode));
+  }
+
   return {
     begin(cluster) {
       const clocks = partOf(cluster, "clocks");
@@ -136,64 +174,95 @@ function setClock(nodes: readonly NodeName[], trouble: ClockTrouble): Action {
       return Promise.all(nodes.map((node) => clocks.set(node, trouble)));
     },
     end: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "clocks").set(node, null))),
-    confirmOn: () => confirm(() => seeTrouble(trouble), false),
-    confirmOff: () => confirm(() => (trouble.how === "rate" ? seeRate(1) : seeRight()), true),
+    confirmOn: () => confirmClocks(() => checkTrouble(trouble), false),
+    confirmOff: () => confirmClocks(() => (trouble.how === "rate" ? checkRate(1) : checkTimeIsRight()), true),
   };
 }
 
+/** How far a reading of the time of day may be from what is expected. */
 const toleranceMs = 20;
-const near = (value: number, wanted: number): boolean => Math.abs(value - wanted) <= toleranceMs;
-const round = (ms: number): number => Math.round(ms * 10) / 10;
+/** How far the gain of a clock may be from what is expected, as a share of that. */
+const gainTolerance = 0.25;
 
-function seeTrouble(trouble: ClockTrouble): See {
-  if (trouble.how === "rate") return seeRate(trouble.rate);
-  // The margins allow for its steps.
-  if (trouble.how === "drift") return seeGain("wallAheadMs", trouble.msPerS, { minMs: 500, share: 0.25, edgeMs: 5 });
-  if (trouble.how === "strobe") return seeStrobe(trouble.offsetMs);
+const isNear = (valueMs: number, wantedMs: number): boolean => Math.abs(valueMs - wantedMs) <= toleranceMs;
+const roundToTenths = (ms: number): number => Math.round(ms * 10) / 10;
+
+/** The check that a clock has this fault. */
+function checkTrouble(trouble: ClockTrouble): ClockCheck {
+  if (trouble.how === "rate") return checkRate(trouble.rate);
+  // A drift moves the time of day in steps, and so needs a longer measurement and a wider margin.
+  if (trouble.how === "drift") return checkGain("wallAheadMs", trouble.msPerS, { minMs: 500, marginMs: 5 });
+  if (trouble.how === "strobe") return checkStrobe(trouble.offsetMs);
+
   return ({ wallAheadMs }) => ({
-    confirmed: near(wallAheadMs, trouble.offsetMs),
-    evidence: { moved_ms: round(wallAheadMs), wanted_ms: trouble.offsetMs },
+    confirmed: isNear(wallAheadMs, trouble.offsetMs),
+    evidence: { moved_ms: roundToTenths(wallAheadMs), wanted_ms: trouble.offsetMs },
   });
 }
 
-const seeRate = (rate: number): See =>
-  seeGain("monotonicAheadMs", (rate - 1) * 1000, { minMs: 200, share: 0.25, edgeMs: 0.003 });
+/** Checks that the monotonic clock runs at `rate` times the speed of the machine's. */
+const checkRate = (rate: number): ClockCheck =>
+  checkGain("monotonicAheadMs", (rate - 1) * 1000, { minMs: 200, marginMs: 0.003 });
 
-function seeGain(
+interface Measurement {
+  /** The gain is measured for at least this long. */
+  readonly minMs: number;
+  /** The error that is allowed in addition to `gainTolerance`. A smaller gain proves nothing. */
+  readonly marginMs: number;
+}
+
+/** Checks that a clock gains `msPerS` milliseconds on the machine's in each second. */
+function checkGain(
   clock: "wallAheadMs" | "monotonicAheadMs",
   msPerS: number,
-  { minMs, share, edgeMs }: Readonly<Record<"minMs" | "share" | "edgeMs", number>>,
-): See {
+  { minMs, marginMs }: Measurement,
+): ClockCheck {
   let first: ClockReading | undefined;
+
   return (reading) => {
-    const was = (first ??= reading);
-    const overMs = reading.machineMs - was.machineMs;
-    const gainedMs = reading[clock] - was[clock];
+    first ??= reading;
+    const overMs = reading.machineMs - first.machineMs;
+    const gainedMs = reading[clock] - first[clock];
     const wantedMs = (msPerS * overMs) / 1000;
-    const isRight = Math.abs(gainedMs - wantedMs) <= share * Math.abs(wantedMs) + edgeMs;
+
+    const isLongEnough = overMs >= minMs;
+    const isAsWanted = Math.abs(gainedMs - wantedMs) <= gainTolerance * Math.abs(wantedMs) + marginMs;
+    const isBeyondMargin = msPerS === 0 || Math.abs(gainedMs) > marginMs;
     // Restart the measurement: the first reading may predate the change, or a step came late.
-    if (overMs >= minMs && !isRight) first = reading;
-    const evidence = { gained_ms: round(gainedMs), over_ms: round(overMs), wanted_ms_per_s: round(msPerS) };
-    return { confirmed: overMs >= minMs && isRight && (msPerS === 0 || Math.abs(gainedMs) > edgeMs), evidence };
+    if (isLongEnough && !isAsWanted) first = reading;
+
+    const evidence = {
+      gained_ms: roundToTenths(gainedMs),
+      over_ms: roundToTenths(overMs),
+      wanted_ms_per_s: roundToTenths(msPerS),
+    };
+    return { confirmed: isLongEnough && isAsWanted && isBeyondMargin, evidence };
   };
 }
 
-function seeStrobe(offsetMs: number): See {
+/** Checks that the time of day was ahead by the offset, then right, and then ahead again. */
+function checkStrobe(offsetMs: number): ClockCheck {
+  /** The states that the clock was seen in. No state follows itself. */
   const turns: ("ahead" | "right")[] = [];
+  const addTurn = (state: "ahead" | "right"): void => {
+    if (turns.at(-1) !== state) turns.push(state);
+  };
+
   return ({ wallAheadMs }) => {
-    const now = near(wallAheadMs, offsetMs) ? "ahead" : near(wallAheadMs, 0) ? "right" : null;
-    if (now !== null && turns.at(-1) !== now) turns.push(now);
-    const first = turns.indexOf("ahead");
-    const confirmed = first >= 0 && turns.length >= first + 3;
-    return { confirmed, evidence: { turns: [...turns], moved_ms: round(wallAheadMs) } };
+    if (isNear(wallAheadMs, offsetMs)) addTurn("ahead");
+    else if (isNear(wallAheadMs, 0)) addTurn("right");
+
+    const firstAhead = turns.indexOf("ahead");
+    const confirmed = firstAhead >= 0 && turns.length >= firstAhead + 3;
+    return { confirmed, evidence: { turns: [...turns], moved_ms: roundToTenths(wallAheadMs) } };
   };
 }
 
-/** Confirms that the time of day is right in three readings in a row. */
-function seeRight(): See {
-  let readings = 0;
+/** Checks that the time of day is right in three readings in a row. */
+function checkTimeIsRight(): ClockCheck {
+  let rightInARow = 0;
   return ({ wallAheadMs }) => {
-    readings = near(wallAheadMs, 0) ? readings + 1 : 0;
-    return { confirmed: readings >= 3, evidence: { moved_ms: round(wallAheadMs) } };
+    rightInARow = isNear(wallAheadMs, 0) ? rightInARow + 1 : 0;
+    return { confirmed: rightInARow >= 3, evidence: { moved_ms: roundToTenths(wallAheadMs) } };
   };
 }

@@ -1,9 +1,11 @@
-// Polls targets until a confirmation succeeds, or the time is up.
+// The loop that waits for a confirmation (`confirmation.ts`): it takes a sample of the targets (`observe.ts`), lets the
+// confirmation evaluate it, and repeats that until the fault is confirmed or the time is up.
 import { ReasonTally, type FaultEvidence } from "../../history/index.js";
 import { getOrCreate } from "../../checker/index.js";
 import type { Observer, Sample } from "./observe.js";
 import { mergeEvidence, type Observation, type Confirmation } from "./confirmation.js";
 
+/** The clock of a polling loop, which is a virtual one in a simulation. */
 export interface Polling {
   readonly nowMs: () => number;
   readonly delay: (ms: number, signal: AbortSignal) => Promise<void>;
@@ -11,7 +13,10 @@ export interface Polling {
   readonly pollMs: number;
 }
 
-/** Samples at least once. On failure the evidence adds read errors and why nodes were not ready. */
+/**
+ * Samples the targets at least once, and for at most `forMs`. If the time runs out or the signal aborts, the evidence
+ * also tells which reads failed, and why nodes were not ready.
+ */
 export async function confirm(
   confirmation: Confirmation,
   observer: Observer,
@@ -21,11 +26,13 @@ export async function confirm(
 ): Promise<Observation> {
   const giveUpMs = nowMs() + forMs;
   const reasons = new Map<string, ReasonTally>();
+
   for (;;) {
     const sample = await observer.poll(confirmation.probes());
     const observation = confirmation.evaluate(sample);
     if (observation.confirmed || observation.isFinal === true) return observation;
-    for (const [node, why] of sample.notReady ?? []) getOrCreate(reasons, node, () => new ReasonTally()).add(why);
+
+    for (const [node, reason] of sample.notReady ?? []) getOrCreate(reasons, node, () => new ReasonTally()).add(reason);
     if (nowMs() >= giveUpMs || signal.aborted) {
       return { confirmed: false, evidence: withObstacles(observation.evidence, sample, reasons) };
     }
@@ -36,12 +43,14 @@ export async function confirm(
 /** Adds what has kept a fault from being confirmed: the nodes that were still not ready, and the reads that failed. */
 function withObstacles(
   evidence: FaultEvidence,
-  last: Sample,
+  lastSample: Sample,
   reasons: ReadonlyMap<string, ReasonTally>,
 ): FaultEvidence {
   let merged = evidence;
-  for (const node of last.notReady?.keys() ?? [])
+  for (const node of lastSample.notReady?.keys() ?? [])
     merged = mergeEvidence(merged, { nodes: { [node]: { not_ready: reasons.get(node)?.text() ?? "" } } });
 
-  return last.failures.length === 0 ? merged : mergeEvidence(merged, { extra: { failures: last.failures } });
+  return lastSample.failures.length === 0
+    ? merged
+    : mergeEvidence(merged, { extra: { failures: lastSample.failures } });
 }

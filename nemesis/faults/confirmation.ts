@@ -53,6 +53,7 @@ export interface ObservedLink extends LinkDoubts {
 export interface Confirmation {
   /** What the next sample must hold. */
   probes(): Probes;
+  /** Judges the latest sample. A confirmation may remember earlier ones, and so serves only one wait. */
   evaluate(sample: Sample): Observation;
 }
 
@@ -133,20 +134,25 @@ export const confirmNodes = (
   evaluate: (sample) => observationOfNodes(nodes.map((node) => [node, evaluate(node, sample)])),
 });
 
-/** Confirms when `evaluate` confirms every link. Each sample holds the links' byte counts, and what `probes` asks for. */
+/**
+ * Confirms when `evaluate` confirms every link. Each sample holds the links' byte counts, and what `probes` asks for.
+ */
 export const confirmLinks = (
   links: readonly DirectedLink[],
   evaluate: (name: string, sample: Sample, link: DirectedLink) => ObservedLink,
   probes: Probes = {},
 ): Confirmation => ({
   probes: () => ({ links: true, ...probes }),
-  evaluate: (sample) => observationOfLinks(links.map((link) => [linkName(link), evaluate(linkName(link), sample, link)])),
+  evaluate: (sample) =>
+    observationOfLinks(links.map((link) => [linkName(link), evaluate(linkName(link), sample, link)])),
 });
 
 /** Wraps `evaluate` so that a node or a link stays confirmed once it was confirmed. */
-export function stayConfirmed<Name extends string, Rest extends readonly unknown[], Seen extends ObservedNode | ObservedLink>(
-  evaluate: (name: Name, ...rest: Rest) => Seen,
-): (name: Name, ...rest: Rest) => Seen {
+export function stayConfirmed<
+  Name extends string,
+  Rest extends readonly unknown[],
+  Seen extends ObservedNode | ObservedLink,
+>(evaluate: (name: Name, ...rest: Rest) => Seen): (name: Name, ...rest: Rest) => Seen {
   const confirmed = new Map<Name, Seen>();
 
   return (name, ...rest) => {

@@ -1,4 +1,11 @@
-// Faults between clients and servers. Each client of a target connects anew, through a relay that counts what it does.
+// Faults of the connections between clients and servers: an answer is lost, a connection is closed, a request arrives
+// late, or a connection goes silent.
+//
+// Such faults test the client library as much as the server. They find libraries that repeat a write that has already
+// taken effect, that report a failure when the outcome is unknown, or that hand an answer to the wrong request.
+//
+// Each client of a target connects anew, through a relay that breaks its connections (`client-control.ts`). The fault
+// is confirmed when a relay has broken one, and most operations went through the relays and not around them.
 import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { cannotUseRelays, minBypassing, type ConnectionFault } from "./client-control.js";
@@ -8,29 +15,34 @@ import { defineKind } from "./definition.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
 
-const bypassing =
+const bypassedMessage =
   "the client's operations succeed without the addresses that Minos gave it, so its library dials others that it has learned";
-const failing = "no operation succeeded through a relay, whose address a certificate or a list of hosts may lack";
+const nothingRelayedMessage =
+  "no operation succeeded through a relay, whose address a certificate or a list of hosts may lack";
 
-/** In some systems only the leader takes clients, so a break at any of the targets is enough. */
+/** Confirms that a relay has broken a connection. Only the leader may take clients, so one target is enough. */
 export const confirmBroken = (nodes: readonly NodeName[], before: Sample): Confirmation => ({
   probes: () => ({ clients: nodes }),
   evaluate(sample) {
-    const sum = (name: "broken" | "relayed" | "bypassed"): number =>
-      nodes.reduce((total, node) => total + counterIncrease(node, name, before, sample), 0);
+    const sum = (counter: "broken" | "relayed" | "bypassed"): number =>
+      nodes.reduce((total, node) => total + counterIncrease(node, counter, before, sample), 0);
     const broken = sum("broken");
     const relayed = sum("relayed");
     const bypassed = sum("bypassed");
     const byNode = Object.fromEntries(nodes.map((node) => [node, counterIncrease(node, "broken", before, sample)]));
     const extra = { connections_broken: byNode, operations_relayed: relayed, operations_not_relayed: bypassed };
-    const all = nodes.flatMap((node) => sample.clients?.get(node) ?? []);
-    // A library that asks its first address only for the others still sends something there.
-    if (!(relayed === 0 && all.some(cannotUseRelays)) && (bypassed < minBypassing || bypassed <= 2 * relayed))
-      return relayed === 0
-        ? notYet({ no_effect: { cause: "relay-bypassed", message: failing }, extra })
-        : { confirmed: broken > 0 && relayed > bypassed, evidence: { extra } };
-    const reason = all.find(({ relayProblem }) => relayProblem !== null)?.relayProblem ?? bypassing;
-    return { ...notYet({ no_effect: { cause: "relay-bypassed", message: reason }, extra }), isFinal: true };
+
+    const counts = nodes.map((node) => sample.clients?.get(node)).filter((ofNode) => ofNode !== undefined);
+    const areRelaysUnusable = relayed === 0 && counts.some(cannotUseRelays);
+    // A library that asks its first address only for the other addresses still sends a little through the relay.
+    const areRelaysBypassed = bypassed >= minBypassing && bypassed > 2 * relayed;
+    if (areRelaysUnusable || areRelaysBypassed) {
+      const message = counts.find(({ relayProblem }) => relayProblem !== null)?.relayProblem ?? bypassedMessage;
+      return { ...notYet({ no_effect: { cause: "relay-bypassed", message }, extra }), isFinal: true };
+    }
+
+    if (relayed === 0) return notYet({ no_effect: { cause: "relay-bypassed", message: nothingRelayedMessage }, extra });
+    return { confirmed: broken > 0 && relayed > bypassed, evidence: { extra } };
   },
 });
 
@@ -43,7 +55,7 @@ const breakConnections = (fault: ConnectionFault, nodes: readonly NodeName[]): A
   confirmOff: ({ observationMs }, beforeHeal) => confirmQuiet("broken", nodes, beforeHeal, observationMs),
 });
 
-const defineBreak = <const K extends ConnectionFault>(kind: K, description: string, confirmedOn: string) =>
+const defineConnectionFault = <const K extends ConnectionFault>(kind: K, description: string, confirmedOn: string) =>
   defineKind(kind, {
     description,
     confirmedOn,
@@ -58,22 +70,22 @@ const defineBreak = <const K extends ConnectionFault>(kind: K, description: stri
   });
 
 export const faultsOfConnections = [
-  defineBreak(
+  defineConnectionFault(
     "lost-answers",
     "The server gets a request and answers. Minos drops the answer and closes the connection. A client that retries gets through. This and the next three are [faults of the client's connection](client-libraries.md#the-faults).",
     "a target sent bytes after a request, and the operation had not got them when its connection ended",
   ),
-  defineBreak(
+  defineConnectionFault(
     "closed-connections",
     "Minos closes the connections of the target's clients: between two requests of one operation, in place of a request, and while they are idle.",
     "a connection of a client that used it was closed",
   ),
-  defineBreak(
+  defineConnectionFault(
     "late-requests",
     "Minos holds a request back, and closes the client's side of the connection. The client goes on over a new one. After its next write, the server gets the old request.",
     "a target answered such a request, or had closed its connection",
   ),
-  defineBreak(
+  defineConnectionFault(
     "silent-connections",
     "All connections of a client go silent during an operation, and none is closed. When the operation has given up, everything arrives late.",
     "a request or an answer was withheld until its operation had ended",

@@ -1,8 +1,23 @@
-// Injects a fault into a node just before it changes a file or writes a log line. Its interceptor confirms the point.
+// The fault `crash-point` kills a node, or cuts its power, just before it changes a file or writes a log line.
+//
+// A kill at a random time hardly ever falls between two particular calls, such as the write of a snapshot and its
+// rename. This fault aims there, and so finds recovery code that cannot handle a half-finished change of the disk. It
+// can also make the call fail, which finds code that ignores an error of the disk.
+//
+// A crash point is a kind of call and a file, such as "sync wal/#.log". Each node runs behind an interceptor, which
+// reports the points that the node reaches, and can hold a call before it has any effect.
+//
+//   interceptor   armed ... reports the call | holds it, or makes it fail |
+//   target        ------------ runs --------------------------------------x killed         | starts again
+//
+// With `behind_ms`, the other members are killed around this (`peers.ts`). `points/coverage.ts` chooses the point and
+// the failure mode if the plan leaves them open, and `points/wait-at-point.ts` waits for the node. The fault is
+// confirmed when the process has exited and, if the plan names an exact point, the interceptor has reported that.
 import * as v from "valibot";
 import { allOrFirstError } from "../../common/index.js";
-import { callErrors, partOf, pointCalls } from "../../cluster/index.js";
-import type { CutResult, NodeName, Point } from "../../cluster/index.js";
+import { callErrors, partOf, pointCalls, type CapabilityName } from "../../cluster/index.js";
+import type { Cluster, CutResult, NodeName, Point } from "../../cluster/index.js";
+import type { PointCoverage } from "./points/coverage.js";
 import type { Action } from "./actions.js";
 import { planProcessFault } from "./planning.js";
 import {
@@ -15,18 +30,17 @@ import {
   type PointSpec,
 } from "./points/wait-at-point.js";
 import { confirmAll, confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
-import { defineKind, singleNodeRoles } from "./definition.js";
+import { defineKind, listTargets, singleNodeRoles } from "./definition.js";
 import { flag, name, oneOf, optional, whole } from "./fields.js";
 import { problemsOfAdminAction } from "./admin-action.js";
 import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
 import { killAll, startUpToDateLast, peersOf, type Peers } from "./peers.js";
 import { seedOfCut, unsynced } from "./power-cut.js";
 
-const noPoint = `expected one of ${pointCalls.join(", ")} or *, a space, and a name, such as "write wal/#.wal"`;
-export const point = v.pipe(
-  v.string(noPoint),
-  v.regex(new RegExp(`^(?:${pointCalls.join("|")}|\\*) .{1,250}$`), noPoint),
-);
+const notAPoint = `expected one of ${pointCalls.join(", ")} or *, a space, and a name, such as "write wal/#.wal"`;
+const callAndName = new RegExp(`^(?:${pointCalls.join("|")}|\\*) .{1,250}$`);
+/** The schema of a field that names a crash point, or a pattern of them. */
+export const point = v.pipe(v.string(notAPoint), v.regex(callAndName, notAPoint));
 
 const fields = {
   how: v.pipe(
@@ -61,27 +75,34 @@ export const crashPoint = defineKind("crash-point", {
     "Holds or fails a call with which the target changes a file or writes a log line, and then kills it or cuts its power. Afterwards it starts again. See [crash points](deep.md#crash-points).",
   confirmedOn:
     "the old process has exited; if the fault names one point, the interceptor has reported that call before it had an effect",
-  title: (spec) => `crash-point: ${momentOf(spec)}`,
-  begins: (spec, [node, ...others]) =>
-    `${node} ${spec.power_cut === true ? "loses power" : "is killed"} (${momentOf(spec)})${others.length === 0 ? "" : `, with ${others.slice(0, 4).join(", ")}`}`,
+  title: (spec) => `crash-point: ${describeMoment(spec)}`,
+  begins(spec, [node, ...others]) {
+    const fate = spec.power_cut === true ? "loses power" : "is killed";
+    const company = others.length === 0 ? "" : `, with ${listTargets(others)}`;
+    return `${node} ${fate} (${describeMoment(spec)})${company}`;
+  },
   tests: ["crash-points", "failed-writes", "failed-syncs"],
   countsAs: ({ power_cut: cutsPower }) => ["crash-point", cutsPower === true ? "power-cut" : "kill"],
   needs: ["crash-points", "kill"],
-  needsOf: ({ power_cut: cutsPower, operation }) => [
-    "crash-points",
-    cutsPower === true ? "power-cut" : "kill",
-    ...(operation === undefined ? [] : (["admin-actions"] as const)),
-  ],
+  needsOf({ power_cut: cutsPower, operation }) {
+    const needs: CapabilityName[] = ["crash-points", cutsPower === true ? "power-cut" : "kill"];
+    if (operation !== undefined) needs.push("admin-actions");
+    return needs;
+  },
   problems(spec, limits) {
-    const { how, point: at = "write *", starting, operation, target, unsynced: fate, power_cut: cutsPower } = spec;
+    const { how, point: pattern = "write *", starting, operation, target, power_cut: cutsPower } = spec;
     if ("live_ms" in spec && !isCallError(how)) return [`live_ms needs an error; set how to ${callErrors.join(", ")}`];
-    if (isShortWrite(how) && !at.startsWith("write ")) return ['only a write can be short; name a point such as "write *"'];
-    if (fate !== undefined && how === "any") return ["how: any also chooses what a cut leaves; leave unsynced out"];
-    if (fate !== undefined && cutsPower !== true) return ["a kill loses no unsynced data; add power_cut: true"];
+    if (isShortWrite(how) && !pattern.startsWith("write "))
+      return ['only a write can be short; name a point such as "write *"'];
+
+    if (spec.unsynced !== undefined) {
+      if (how === "any") return ["how: any also chooses what a cut leaves; leave unsynced out"];
+      if (cutsPower !== true) return ["a kill loses no unsynced data; add power_cut: true"];
+    }
+
     if (operation === undefined) return [];
-    return starting === true
-      ? ["a node that starts takes no admin action; leave one out"]
-      : problemsOfAdminAction(operation, target, limits);
+    if (starting === true) return ["a node that starts takes no admin action; leave one out"];
+    return problemsOfAdminAction(operation, target, limits);
   },
   plan(spec, targeted, view, random) {
     const peers = peersOf(spec.behind_ms === undefined ? [] : targeted, view, random);
@@ -89,70 +110,95 @@ export const crashPoint = defineKind("crash-point", {
     return planProcessFault(nodes, view, injectAtPoint(targeted, peers, spec, seedOfCut(random)));
   },
   draw: ({ target, members, random }) => ({
+    // A group of one has no follower.
     target: target(singleNodeRoles.slice(0, members.length)),
     how: random.pick(["hang", "hold", "release"] as const),
   }),
   onlyByName: true,
 });
 
-type GivenSpec = Omit<PointSpec, "how"> & { readonly how: PointSpec["how"] | "any" };
+/** The fields as the plan has them. With `how: "any"`, the failure mode is chosen when the fault begins. */
+type PlannedSpec = Omit<PointSpec, "how"> & { readonly how: PointSpec["how"] | "any" };
 
-function momentOf({ how, point: at, starting, operation }: GivenSpec): string {
-  const during = starting === true ? "its start" : operation;
-  return `${how}${at === undefined ? "" : ` at ${at}`}${during === undefined ? "" : `, during ${during}`}`;
+/** For example "hang at sync wal/#.log, during its start". */
+function describeMoment({ how, point: pattern, starting, operation }: PlannedSpec): string {
+  const occasion = starting === true ? "its start" : operation;
+  const atPoint = pattern === undefined ? "" : ` at ${pattern}`;
+  const during = occasion === undefined ? "" : `, during ${occasion}`;
+  return `${how}${atPoint}${during}`;
 }
 
-function injectAtPoint(targeted: readonly NodeName[], peers: Peers, given: GivenSpec, seed: number): Action {
-  let spec = given;
+/** Settles what the plan leaves open: the failure mode, and the occasion on which an untried point may come. */
+function completeSpec(planned: PlannedSpec, node: NodeName | undefined, cluster: Cluster, points: PointCoverage) {
+  const { how } = planned;
+  const tier = points.tiers[node ?? ""];
+  const defaults = isShortWrite(how) ? { point: "write *" } : {};
+  const spec = how === "any" ? points.chooseFailureMode(planned, tier) : { ...defaults, ...planned, how };
+  return points.memory.steer(spec, cluster, node, tier);
+}
+
+function injectAtPoint(targeted: readonly NodeName[], peers: Peers, planned: PlannedSpec, seed: number): Action {
   const { behind, upToDate } = peers;
   const nodes = [...targeted, ...behind, ...upToDate];
-  const reached = new Map<NodeName, Point | null>();
+  /** The fields of the fault. `begin` completes them. */
+  let spec = planned;
   const waits = new Map<NodeName, PointWait>();
-  const cuts = new Map<NodeName, CutResult>();
-  const interceptors = confirmNodes(targeted, {}, (node) => {
+  /** The point at which each target got the fault, or null if it came to none. */
+  const reached = new Map<NodeName, Point | null>();
+  const powerCuts = new Map<NodeName, CutResult>();
+
+  const atPoint = confirmNodes(targeted, {}, (node) => {
     const point = reached.get(node) ?? null;
-    const cut = cuts.get(node);
+    const cut = powerCuts.get(node);
     const marker = cut?.marker ?? null;
     const files = [...(waits.get(node)?.files ?? []), ...(cut?.files ?? [])];
 
+    // If a point that Minos chose has not come, the fault still counts, as a plain kill or power cut.
     const isAtPoint = point !== null || !isExactPoint(spec.point);
     const hasLostPower = spec.power_cut !== true || marker === "lost";
     return seenAtNode(isAtPoint && hasLostPower, { crash_point: point, files, extra: { marker } });
   });
+
   return {
     async begin(cluster, control) {
-      const { points } = control;
-      const { how } = given;
-      const tier = points.tiers[targeted[0] ?? ""];
-      const way =
-        how === "any" ? points.chooseFailureMode(given, tier) : { ...(isShortWrite(how) && { point: "write *" }), ...given, how };
-      const steered = (spec = points.memory.steer(way, cluster, targeted[0], tier));
-      const [first, second] = spec.starting === true ? [targeted, behind] : [behind, []];
-      await allOrFirstError(first.map((node) => control.stopAndWait(node, "kill")));
+      const completed = completeSpec(planned, targeted[0], cluster, control.points);
+      spec = completed;
+
+      // Some nodes are down for a while, and so miss writes: with `starting` the targets, and otherwise a minority.
+      const absent = spec.starting === true ? targeted : behind;
+      const killedAfterAbsence = spec.starting === true ? behind : [];
+      await allOrFirstError(absent.map((node) => control.stopAndWait(node, "kill")));
       await control.wait((spec.behind_ms ?? 0) + (spec.absent_ms ?? 0));
-      await killAll(cluster, second);
+      await killAll(cluster, killedAfterAbsence);
+
       const cut = { hangMs: 0, flush: false, unsynced: spec.unsynced ?? "drop", seed };
-      const inject = async (node: NodeName): Promise<unknown> =>
+      const crash = async (node: NodeName): Promise<unknown> =>
         spec.power_cut === true
-          ? cuts.set(node, await partOf(cluster, "power").cut(node, cut))
+          ? powerCuts.set(node, await partOf(cluster, "power").cut(node, cut))
           : cluster.processes.kill(node);
-      for (const node of targeted) waits.set(node, new PointWait(cluster, control, node, steered));
+      for (const node of targeted) waits.set(node, new PointWait(cluster, control, node, completed));
       await allOrFirstError(
-        [...waits].map(async ([node, wait]) => reached.set(node, await wait.injectAtPoint(() => inject(node)))),
+        [...waits].map(async ([node, wait]) => reached.set(node, await wait.injectAtPoint(() => crash(node)))),
       );
+
       await killAll(cluster, upToDate);
     },
     end: (_, control) => startUpToDateLast(control, targeted, peers),
     chosen() {
-      const [only = null, ...others] = new Set(reached.values());
-      return only === null || others.length > 0 ? { ...spec } : { ...spec, point: only };
+      // The history names the point only if all targets came to the same one.
+      const [first = null, ...others] = new Set(reached.values());
+      return first === null || others.length > 0 ? { ...spec } : { ...spec, point: first };
     },
     startsNodes: true,
     hasSteps: true,
     callMustSucceed: true,
     confirmOn({ last }): Confirmation {
-      const all = confirmAll(interceptors, confirmStopped(nodes, last));
-      return { ...all, evaluate: (sample) => ({ ...all.evaluate(sample), isFinal: !interceptors.evaluate(sample).confirmed }) };
+      const both = confirmAll(atPoint, confirmStopped(nodes, last));
+      // No later sample can make up for a missed point.
+      return {
+        ...both,
+        evaluate: (sample) => ({ ...both.evaluate(sample), isFinal: !atPoint.evaluate(sample).confirmed }),
+      };
     },
     confirmOff: ({ last }) => confirmRecovered(nodes, last),
   };

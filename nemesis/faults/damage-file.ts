@@ -1,7 +1,14 @@
-// Damages a file of a stopped node, and starts the node on it (docs/durability.md).
+// The fault `damage-file` damages a file of a stopped node, and starts the node on it (docs/durability.md).
+//
+//   stop the target -> damage one file -> read it back -> the fault lasts -> start the target
+//
+// The fault stands for a disk that silently returns wrong data. It finds systems that serve such data, or pass it on to
+// the intact replicas. Refusing to start is correct. With `undo`, a node that refuses gets its file back and starts
+// again, so that one run can try many files. The fault is confirmed when the process has exited and the damage was read
+// back. `damage/damager.ts` chooses the file and the bytes.
 import * as v from "valibot";
+import { partOf, type CapabilityName, type Cluster, type NodeName } from "../../cluster/index.js";
 import { allOrFirstError, type Random } from "../../common/index.js";
-import { partOf, type Cluster, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Damage } from "./damage/damager.js";
 import type { NodeControl } from "./node-control.js";
@@ -9,25 +16,30 @@ import { planOnNodes } from "./planning.js";
 import { problemsUnlessThreeMembers } from "./view.js";
 import { confirmNodes, seenAtNode } from "./confirmation.js";
 import { point } from "./crash-point.js";
-import { defineKind } from "./definition.js";
+import { defineKind, listTargets } from "./definition.js";
 import { flag, name, oneOf, optional, whole } from "./fields.js";
 import { endsWithRestart, confirmRestarted } from "./processes.js";
 import type { NodeEvidence } from "../../history/index.js";
 
+/** The modes that damage a piece of a file. The only other mode removes the whole file. */
 export const pieceDamageModes = ["flip", "zero", "truncate", "swap"] as const;
 export const damageModes = [...pieceDamageModes, "remove"] as const;
 export type DamageMode = (typeof damageModes)[number];
 
 const sectorBytes = 512;
 
+/** Matches a path of which no part is empty, "." or "..". */
+const pathBelowFolder = /^(?!(?:.*\/)?\.{0,2}(?:\/|$))/;
 const filePattern = v.pipe(
   name,
-  // No part of the path is empty, "." or "..".
-  v.regex(/^(?!(?:.*\/)?\.{0,2}(?:\/|$))/, 'expected a path below the data directory, such as "wal/*.log"'),
+  v.regex(pathBelowFolder, 'expected a path below the data directory, such as "wal/*.log"'),
 );
 
 const fields = {
-  how: v.pipe(oneOf(damageModes), v.description("Flips a bit, zeroes or swaps pieces, truncates, or removes the file.")),
+  how: v.pipe(
+    oneOf(damageModes),
+    v.description("Flips a bit, zeroes or swaps pieces, truncates, or removes the file."),
+  ),
   file: optional(
     filePattern,
     "A pattern of paths below the data directory. Default: the system's `dataFiles`, or any file.",
@@ -41,7 +53,7 @@ const fields = {
 type DamageSpec = v.InferOutput<v.StrictObjectSchema<typeof fields, undefined>>;
 
 const describeDamage = ({ how, file = "a file" }: DamageSpec): string =>
-  `${how}${how === "remove" ? "" : " in"} ${file}`;
+  how === "remove" ? `remove ${file}` : `${how} in ${file}`;
 
 export const damageFile = defineKind("damage-file", {
   fields,
@@ -52,14 +64,14 @@ export const damageFile = defineKind("damage-file", {
   confirmedOn: "the process has exited, and the changed bytes were read back from the file",
   confirmedOff: "a new process is ready, has ended, or has had its time",
   title: (spec) => `damage-file: ${describeDamage(spec)}`,
-  begins: (spec, targets) => `Stopped and damaged (${describeDamage(spec)}): ${targets.slice(0, 4).join(", ")}`,
+  begins: (spec, targets) => `Stopped and damaged (${describeDamage(spec)}): ${listTargets(targets)}`,
   countsAs: ({ stop = "kill" }) => ["damage-file", stop],
   needs: ["damage-file", "kill"],
-  needsOf: (spec) => [
-    "damage-file",
-    spec.stop ?? "kill",
-    ...(spec.file === undefined && spec.point !== undefined ? (["crash-points"] as const) : []),
-  ],
+  needsOf(spec) {
+    const needs: CapabilityName[] = ["damage-file", spec.stop ?? "kill"];
+    if (spec.file === undefined && spec.point !== undefined) needs.push("crash-points");
+    return needs;
+  },
   problems: (_, limits) => problemsUnlessThreeMembers(limits, "only a minority is damaged"),
   // Always the same member, so that the damaged nodes stay a minority.
   draw: ({ members, random }) => ({
@@ -69,59 +81,74 @@ export const damageFile = defineKind("damage-file", {
   }),
   onlyByName: true,
   plan(spec, nodes, view, random) {
-    // The action revives a node that has ended on earlier damage.
-    const revived = nodes.filter((node) => spec.undo && view.lost?.has(node) && view.processes.get(node) === "exited");
-    const processes = new Map([...view.processes, ...revived.map((node) => [node, "running"] as const)]);
-    return planOnNodes(() => damage(nodes, spec, random))(spec, nodes, { ...view, processes });
+    // With `undo`, the action first revives a node that has exited on earlier damage, so that node counts as running.
+    const processes = new Map(view.processes);
+    for (const node of nodes)
+      if (spec.undo && view.lost?.has(node) && processes.get(node) === "exited") processes.set(node, "running");
+
+    const plan = planOnNodes(() => damageFiles(nodes, spec, random));
+    return plan(spec, nodes, { ...view, processes });
   },
 });
 
-function patternsOf({ file, point: at }: DamageSpec, cluster: Cluster, control: NodeControl): readonly string[] {
-  if (file !== undefined) return [file];
-  return at === undefined ? (partOf(cluster, "disks").dataFiles() ?? ["*"]) : control.points.filesAt(at);
+/** The patterns of the files among which one is damaged. */
+function patternsOf(spec: DamageSpec, cluster: Cluster, control: NodeControl): readonly string[] {
+  if (spec.file !== undefined) return [spec.file];
+  if (spec.point !== undefined) return control.points.filesAt(spec.point);
+  return partOf(cluster, "disks").dataFiles() ?? ["*"];
 }
 
-/** A damaged node may end by itself at any moment, or ignore its stop signal. */
-async function stopAnyhow(node: NodeName, how: DamageSpec["stop"], control: NodeControl): Promise<void> {
+/**
+ * Stops a node that may be damaged already. Such a node may exit by itself at any moment, or ignore its stop signal.
+ */
+async function ensureStopped(node: NodeName, stopMode: DamageSpec["stop"], control: NodeControl): Promise<void> {
   try {
-    await control.stopAndWait(node, how ?? "kill");
+    await control.stopAndWait(node, stopMode ?? "kill");
   } catch {
     if (!(await control.hasExited(node))) await control.stopAndWait(node, "kill");
   }
 }
 
-async function revive(node: NodeName, control: NodeControl): Promise<void> {
+async function undoAndStart(node: NodeName, control: NodeControl): Promise<void> {
   await control.files.undo(node);
   await control.startIfDown(node);
 }
 
-function damage(nodes: readonly NodeName[], spec: DamageSpec, random: Random): Action {
-  const done = new Map<NodeName, Damage>();
+function damageFiles(nodes: readonly NodeName[], spec: DamageSpec, random: Random): Action {
+  const damages = new Map<NodeName, Damage>();
+  /** The nodes that did not get ready on their damaged file, and so got it back. */
   const refused = new Set<NodeName>();
-  const broken = new Set<NodeName>();
-  async function begin(node: NodeName, cluster: Cluster, control: NodeControl): Promise<void> {
+  /** The nodes that did not get ready even before this damage. */
+  const downBefore = new Set<NodeName>();
+
+  async function stopAndDamage(node: NodeName, cluster: Cluster, control: NodeControl): Promise<void> {
     if (spec.undo === true && (await control.hasExited(node))) {
-      await revive(node, control);
-      if (!(await control.waitUntilReady(node))) broken.add(node);
+      await undoAndStart(node, control);
+      if (!(await control.waitUntilReady(node))) downBefore.add(node);
     }
+
     partOf(cluster, "disks").keepCache?.(node);
-    await stopAnyhow(node, spec.stop, control);
-    const way = { how: spec.how, bytes: spec.bytes ?? sectorBytes, bits: spec.bits ?? 1 };
-    done.set(node, await control.files.damage(node, patternsOf(spec, cluster, control), way, random.fork(node)));
+    await ensureStopped(node, spec.stop, control);
+    const options = { how: spec.how, bytes: spec.bytes ?? sectorBytes, bits: spec.bits ?? 1 };
+    damages.set(node, await control.files.damage(node, patternsOf(spec, cluster, control), options, random.fork(node)));
     control.damaged.set(node, "damage-file");
   }
-  async function end(node: NodeName, control: NodeControl): Promise<void> {
+
+  async function startOnDamage(node: NodeName, control: NodeControl): Promise<void> {
     await control.startIfDown(node);
-    if (spec.undo !== true || !done.has(node) || (await control.waitUntilReady(node))) return;
+    if (spec.undo !== true || !damages.has(node) || (await control.waitUntilReady(node))) return;
+
     refused.add(node);
-    await stopAnyhow(node, "kill", control);
-    await revive(node, control);
+    await ensureStopped(node, "kill", control);
+    await undoAndStart(node, control);
   }
+
   return {
-    begin: (cluster, control) => allOrFirstError(nodes.map((node) => begin(node, cluster, control))),
-    end: (_, control) => allOrFirstError(nodes.map((node) => end(node, control))),
+    begin: (cluster, control) => allOrFirstError(nodes.map((node) => stopAndDamage(node, cluster, control))),
+    end: (_, control) => allOrFirstError(nodes.map((node) => startOnDamage(node, control))),
     chosen() {
-      const [file, ...others] = new Set([...done.values()].map(({ pattern }) => pattern));
+      // The history names the file only if it is the same for all targets.
+      const [file, ...others] = new Set([...damages.values()].map(({ pattern }) => pattern));
       return file === undefined || others.length > 0 ? {} : { file };
     },
     startsNodes: true,
@@ -132,13 +159,13 @@ function damage(nodes: readonly NodeName[], spec: DamageSpec, random: Random): A
     confirmOn: () =>
       confirmNodes(nodes, { processes: nodes }, (node, { processes }) => {
         const { state = "unseen" } = processes.get(node) ?? {};
-        const damage = done.get(node);
+        const damage = damages.get(node);
         if (damage === undefined) return seenAtNode(state === "exited", { state });
 
         const { path, change, pattern } = damage;
         return seenAtNode(state === "exited", {
           state,
-          damage: { path, change, was_down: broken.has(node) },
+          damage: { path, change, was_down: downBefore.has(node) },
           extra: { pattern },
         });
       }),

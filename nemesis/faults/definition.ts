@@ -1,5 +1,12 @@
-// What defines a kind of fault. Its type, parser, JSON Schema, documentation, drawn schedules and
-// title in the report follow from this.
+// What defines a kind of fault, such as `kill` or `partition`. A fault passes through three forms:
+//
+//   fault        plain data in a plan: { kind: "kill", target: { by: "leader", group: 0 }, at_ms: 1000, for_ms: 3000 }
+//   definition   one for each kind; its `plan` resolves the target when the fault is due, and creates the action
+//   action       injects, confirms and heals the fault at concrete nodes or links (`actions.ts`)
+//
+// The definition is the only place that knows a kind. The fault's type, parser and JSON Schema, its entry in
+// docs/faults.md, its random draws and its title in the report all follow from it. `packet-loss.ts` is a short example,
+// and `index.ts` lists all kinds.
 import * as v from "valibot";
 import type { CapabilityName, ClockTolerance, CutMode, NodeName, AdminActions } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
@@ -10,7 +17,7 @@ import type { ClusterView } from "./view.js";
 import type { PartitionShape } from "./partition-shapes.js";
 import { flag, name, number, object, oneOf, optional, target, type Frozen, type Target } from "./fields.js";
 
-/** Every fault has these. Times are milliseconds since load began. */
+/** The fields that every fault has, and that say when it happens. Times are milliseconds since the load began. */
 export const timed = {
   at_ms: v.pipe(number(0), v.description("Start.")),
   for_ms: v.pipe(number(1), v.description("How long it lasts once confirmed.")),
@@ -51,10 +58,16 @@ export const isStep = (fault: Timed): boolean => fault.start_ms !== undefined;
 /** A shorter step ends before it can be confirmed. */
 export const minStepMs = 200;
 
+/** The first few targets, for a sentence about a fault. */
+export const listTargets = (targets: readonly string[]): string => targets.slice(0, 4).join(", ");
+
 /** What a fault acts on. Faults of some layers may overlap in one group. */
 export type Layer = "links" | "clocks" | "clients" | "processes";
 
-/** The ids of what only a fault can test. run/judge/not-tested/ describes them, and decides whether a fault has. */
+/**
+ * The ids of the weaknesses that only a fault can expose. `run/judge/not-tested/` describes each, and decides whether
+ * the faults of a run have really tested it.
+ */
 export type TestedByFault =
   | "recovery-from-disk"
   | "missing-fsyncs"
@@ -76,18 +89,21 @@ type FieldsOf<F> = F extends unknown ? Omit<F, "kind" | keyof Timed> : never;
 
 export interface FaultDefinition<F extends { readonly kind: string } = { readonly kind: string }> {
   readonly kind: F["kind"];
+  /** Parses a fault of this kind. */
   readonly schema: v.GenericSchema<unknown, F>;
-  /** This and the next two appear in docs/faults.md. */
+  /** What the fault does, for docs/faults.md. */
   readonly description: string;
+  /** What confirms its start, for docs/faults.md. */
   readonly confirmedOn: string;
+  /** What confirms its end, for docs/faults.md. */
   readonly confirmedOff: string;
-  /** For the report; default: its kind. */
+  /** The fault's title in the report. Default: its kind. */
   title?(fault: F): string;
-  /** Describes the start in the description of a violation. Default: kind and targets. */
+  /** Describes the fault's start in the account of a violation. Default: kind and targets. */
   begins?(fault: F, targets: readonly string[]): string;
-  /** Describes the end. Default: "The KIND ends". */
+  /** Describes the fault's end there. Default: "The KIND ends". */
   ends?(fault: F, targets: readonly string[]): string;
-  /** What such a fault can test. It does so only with a witness in the run's record. */
+  /** What such a fault can test. A run gets credit for that only if its record shows that the situation arose. */
   readonly tests?: readonly TestedByFault[];
   /** The kinds whose `tests` and documented weaknesses apply to this fault. Default: its own. */
   countsAs?(fault: F): readonly string[];
@@ -106,34 +122,40 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
 
   /** Resolves the action and its targets in the cluster's current state. */
   plan(fault: F, view: ClusterView, random: Random): PlannedFault;
-  /** How long it takes to begin. Default: no time. */
+  /** How long the action works before the fault itself takes effect. Default: 0. */
   beginsAfterMs?(fault: F): number;
   /** Whether the fault should depose the leader if it lasts. */
   unseatsLeader?(fault: F): boolean;
 
   /** Draws one fault, for presets and `--nemesis KIND`. Absent: plans must list such faults. */
   draw?(from: Draw): FieldsOf<F>;
-  /** It is drawn only where it is named, and so never for the preset `varied`. */
+  /** The kind is drawn only if someone names it, and so never for the preset `varied`. */
   readonly onlyByName?: true;
-  /** It is confirmed quickly enough to flap. */
+  /** The kind is confirmed quickly enough to flap, that is, to be turned on and off in quick succession. */
   readonly canFlap?: true;
 }
 
+/** How a target picks nodes within a group, such as "leader" or "minority". */
 export type Role = Extract<Target, { readonly group: unknown }>["by"];
-/** Only one node is targeted, so that the group still answers and the fault can be confirmed. */
+/** The roles that mean one node. With such a target the group still answers, so that the fault can be confirmed. */
 export const singleNodeRoles = ["leader", "follower"] as const satisfies readonly Role[];
 
 /** The inputs for drawing one fault. */
 export interface Draw {
+  /** The group that the fault is to disturb. */
   readonly group: number;
   readonly members: readonly NodeName[];
   readonly random: Random;
   readonly adminActions: AdminActions["offered"];
   readonly clockTolerance?: ClockTolerance | undefined;
-  /** These two draw one of the enabled modes and shapes. */
+  /** Draws one of the enabled modes of a cut. */
   readonly mode: () => CutMode;
+  /** Draws one of the enabled shapes of a partition. */
   readonly shape: () => PartitionShape;
-  /** A whole number between the two, near the seed's roughness if it has one. Either may be greater. */
+  /**
+   * Draws a whole number between a mild and a rough value, of which either may be the greater. If the seed has fixed
+   * how rough the whole run is, the number is near that.
+   */
   readonly between: (mild: number, rough: number) => number;
   /** Draws an enabled role from `possible`, or any of them if none is enabled. */
   readonly target: (possible?: readonly Role[]) => Target;
@@ -144,13 +166,14 @@ export type TargetedFault<K extends string = string> = Timed & { readonly kind: 
 type FaultOf<K extends string, E extends v.ObjectEntries> = TargetedFault<K> &
   Frozen<v.InferOutput<v.StrictObjectSchema<E, undefined>>>;
 
+/** What `defineKind` takes. It adds the schema, and resolves the `target` before it calls `plan`. */
 interface TargetedDefinition<F extends TargetedFault> extends Omit<
   FaultDefinition<F>,
   "kind" | "schema" | "plan" | "layer"
 > {
   /** Default: `processes`. */
   readonly layer?: Layer;
-  /** Gives the action against `nodes`, which the fault's target means now. */
+  /** Creates the action. `nodes` are those that the fault's target means now. */
   readonly plan: (fault: F, nodes: readonly NodeName[], view: ClusterView, random: Random) => PlannedFault;
 }
 
@@ -164,9 +187,11 @@ export function defineKind<const K extends string, E extends v.ObjectEntries = R
   const plan = (fault: FaultOf<K, E>, view: ClusterView, random: Random): PlannedFault => {
     const nodes = resolveTarget(fault.target, view, random);
     if (nodes.type === "void") return nodes;
+
     const planned = definition.plan(fault, nodes.value, view, random);
     return planned.type === "void" ? planned : { ...planned, targetNodes: nodes.value };
   };
+
   // The compiler cannot infer the output of a schema with generic entries.
   return { layer: "processes", ...definition, kind, schema, plan } as unknown as FaultDefinition<FaultOf<K, E>>;
 }

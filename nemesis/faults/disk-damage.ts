@@ -1,4 +1,11 @@
-// Faults that cost a node its whole disk. They hit at most a minority of each group.
+// Faults that cost a node its whole disk: `latent-error` makes a sector of its log unreadable, and `wipe-disk` stands
+// for a disk that was replaced by an empty one.
+//
+//   kill the target -> damage or wipe its disk -> the fault lasts -> start the target
+//
+// Such faults find nodes that rejoin as if nothing had happened, although they have forgotten their votes and the
+// writes that they acknowledged. Refusing to start is correct. Such faults hit at most a minority of each group
+// (`planning.ts`).
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
@@ -7,6 +14,7 @@ import { confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { isNewProcess, confirmStopped } from "./processes.js";
 
+/** The kinds of fault that harm a node's disk. */
 export type DiskDamage = "damage-file" | "latent-error" | "wipe-disk";
 
 export const diskDamageFaults = [
@@ -17,7 +25,7 @@ export const diskDamageFaults = [
     confirmedOn: "the old process has exited, and the sector cannot be read",
     confirmedOff: "the node was started again and refused",
     needs: ["latent-error"],
-    plan: planOnNodes((nodes) => damage(nodes, "latent-error")),
+    plan: planOnNodes((nodes) => damageDisks(nodes, "latent-error")),
   }),
   defineKind("wipe-disk", {
     description:
@@ -26,20 +34,21 @@ export const diskDamageFaults = [
     confirmedOff: "a new process runs on the empty disk, or has refused",
     needs: ["wipe-disk"],
     needsOfSystem: "`wipedNodeMayRejoin`, or `rejectsWipedNodes` as the store has",
-    plan: planOnNodes((nodes) => damage(nodes, "wipe-disk")),
+    plan: planOnNodes((nodes) => damageDisks(nodes, "wipe-disk")),
   }),
 ] as const;
 
 /** Kills the nodes, and damages their disks before they start again. */
-const damage = (nodes: readonly NodeName[], how: "latent-error" | "wipe-disk"): Action => ({
+const damageDisks = (nodes: readonly NodeName[], kind: "latent-error" | "wipe-disk"): Action => ({
   begin: (cluster, control) =>
     Promise.all(
       nodes.map(async (node) => {
         await cluster.processes.kill(node);
         // Only a stopped node's disk may be touched.
         await control.waitForState(node, "exited");
-        await (how === "wipe-disk" ? partOf(cluster, "disks").wipe(node) : partOf(cluster, "disks").breakSector(node));
-        control.damaged.set(node, how);
+        const disks = partOf(cluster, "disks");
+        await (kind === "wipe-disk" ? disks.wipe(node) : disks.breakSector(node));
+        control.damaged.set(node, kind);
       }),
     ),
   end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.start(node))),
@@ -47,19 +56,19 @@ const damage = (nodes: readonly NodeName[], how: "latent-error" | "wipe-disk"): 
   harmsDisks: true,
   // An exited process does not prove the damage. Only the call reads the disk back.
   callMustSucceed: true,
-  confirmOn: ({ last }) => confirmStopped(nodes, last, how === "wipe-disk"),
-  confirmOff: ({ last }) => confirmRefused(nodes, last),
+  confirmOn: ({ last }) => confirmStopped(nodes, last, kind === "wipe-disk"),
+  confirmOff: ({ last }) => confirmStartAttempted(nodes, last),
 });
 
-/** A new process has started on the damaged disk. It runs, or has ended by itself. */
-const confirmRefused = (nodes: readonly NodeName[], before: Sample): Confirmation =>
+/** Confirms that a new process has started on the damaged disk. It may run, or have exited with an error. */
+const confirmStartAttempted = (nodes: readonly NodeName[], before: Sample): Confirmation =>
   confirmNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
-    const is = sample.processes.get(node);
+    const process = sample.processes.get(node);
     const extra = {
-      incarnation: is?.incarnation ?? null,
-      exit_code: is?.exitCode ?? null,
+      incarnation: process?.incarnation ?? null,
+      exit_code: process?.exitCode ?? null,
       ready: sample.ready.get(node) ?? false,
     };
-    const started = is?.state === "running" || (is?.state === "exited" && is.exitCode !== 0);
-    return seenAtNode(started && isNewProcess(node, before, sample), { state: is?.state ?? "unseen", extra });
+    const hasStarted = process?.state === "running" || (process?.state === "exited" && process.exitCode !== 0);
+    return seenAtNode(hasStarted && isNewProcess(node, before, sample), { state: process?.state ?? "unseen", extra });
   });

@@ -1,5 +1,9 @@
-// Disks that are full or slow for a while. The free space of the file system and the time that a
-// write takes confirm them.
+// Disks that are full or slow for a while.
+//
+// - `disk-full` makes writes fail for lack of space. It finds nodes that acknowledge what they could not store, or that
+//   cannot recover from a half-written record. The free space of the file system confirms it.
+// - `disk-slow` throttles writes, so that an fsync takes long. It finds nodes that mishandle being far behind, or that
+//   answer before their data is durable. The time that a test write takes confirms it.
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
@@ -16,7 +20,7 @@ export const diskLimitFaults = [
     confirmedOff: "the file system has room, and the node runs and reports that it is ready",
     tests: ["full-disks"],
     needs: ["disk-full"],
-    // Such a disk outlives its container, but wiping needs a new container.
+    // A disk that can be filled outlives its container, but a disk is wiped by creating a new container.
     excludes: {
       "disk-slow": "disk-full keeps disks in memory, so the same run cannot slow them",
       "wipe-disk": "a run with disk-full cannot wipe disks",
@@ -72,24 +76,27 @@ const confirmDiskRoom = (nodes: readonly NodeName[]): Confirmation =>
   });
 
 function slowDisk(nodes: readonly NodeName[], bytesPerS: number): Action {
-  // Half a second's worth, and never less than a page.
+  // The test write has half a second's worth of bytes, and never less than a page.
   const bytes = Math.max(pageBytes, Math.round(bytesPerS / 2));
   const probes = { writes: { nodes, bytes } };
-  // Half of what the rate implies: the kernel lets the first bytes of an interval through at once.
+  // A write is slow from half of the time that the rate implies, because the kernel lets the first bytes through at
+  // once.
   const slowMs = (bytes / bytesPerS) * 500;
-  /** Times a probe write. `fits` gets whether it is slow now, and whether it was before. */
-  const confirmWrites = (before: Sample, fits: (is: boolean, was: boolean) => boolean): Confirmation =>
+
+  /** Times a test write. `isExpected` is told whether the write is slow now, and whether it was before the fault. */
+  const confirmWrites = (before: Sample, isExpected: (isSlow: boolean, wasSlow: boolean) => boolean): Confirmation =>
     confirmNodes(nodes, probes, (node, sample) => {
-      const was = before.writes?.get(node);
-      const is = sample.writes?.get(node);
+      const beforeMs = before.writes?.get(node)?.tookMs;
+      const tookMs = sample.writes?.get(node)?.tookMs;
       const extra = {
         bytes,
-        durable_after_ms: is === undefined ? null : Math.round(is.tookMs),
-        before_ms: was === undefined ? null : Math.round(was.tookMs),
+        durable_after_ms: tookMs === undefined ? null : Math.round(tookMs),
+        before_ms: beforeMs === undefined ? null : Math.round(beforeMs),
       };
-      const confirmed = is !== undefined && was !== undefined && fits(is.tookMs >= slowMs, was.tookMs >= slowMs);
-      return seenAtNode(confirmed, { extra });
+      if (tookMs === undefined || beforeMs === undefined) return seenAtNode(false, { extra });
+      return seenAtNode(isExpected(tookMs >= slowMs, beforeMs >= slowMs), { extra });
     });
+
   return {
     begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").slowDisk(node, bytesPerS))),
     end: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").slowDisk(node, null))),

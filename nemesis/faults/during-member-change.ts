@@ -1,10 +1,18 @@
-// A kill or a partition in the middle of a membership change. A fixed schedule cannot place it there,
-// because a plan cannot know when a change begins, or which nodes stay.
+// A kill or a partition in the middle of a membership change. Plans ask for it with the field `amid` of the change, and
+// this file calls it the nested fault.
+//
+//   membership change   |-- asked for until it is acknowledged and listed --|
+//   nested fault          afterMs |-- confirmed --|-- amid_ms --|
+//
+// While the members change, nodes may disagree on what a majority is. Losing the leader just then finds bugs such as
+// two leaders with different lists of members. A schedule could not place an ordinary fault there, because a plan
+// cannot know when a change begins, or which nodes stay. The change counts as confirmed only if the nested fault is.
 import type { Cluster, GroupLayout, NodeName } from "../../cluster/index.js";
 import { messageOf, type Random } from "../../common/index.js";
 import type { FaultAction } from "./actions.js";
 import type { NodeControl } from "./node-control.js";
-import { linksAround, planProcessFault, type PlannedFault } from "./planning.js";
+import { linksAround, planProcessFault } from "./planning.js";
+import type { NoTarget } from "./targets.js";
 import { confirmOnUsedLinks } from "./unused-links.js";
 import type { ClusterView } from "./view.js";
 import { mergeEvidence, notYet, type Observation } from "./confirmation.js";
@@ -16,64 +24,81 @@ import { stop } from "./processes.js";
 const unusedMs = 1_000;
 /** A used link counts as cut if it delivers nothing for this long. */
 const observationMs = 150;
-/** The other fault must fit into the time limit of the change. */
+/** The longest `amid_ms`. The nested fault must fit into the time limit of the change. */
 export const maxNestedFaultMs = 12_000;
-const defaultAmidMs = 200;
+const defaultNestedFaultMs = 200;
+/** The possible delays of a fault at the start of a change, whose request takes milliseconds. */
+const delaysAtStartMs = [5, 10, 30, 120];
+/** The possible delays of a fault while a change is undone. The boot of a new member takes up to a second. */
+const delaysAtEndMs = [20, 100, 400, 1_000];
 
 export const amidFields = {
   amid: optional(
     oneOf(["kill", "partition"]),
     "A member is killed or cut off during the change: the leader, if it can be.",
   ),
-  amid_ms: optional(whole(1, maxNestedFaultMs), `How long that lasts once confirmed. Default: ${defaultAmidMs}.`),
+  amid_ms: optional(
+    whole(1, maxNestedFaultMs),
+    `How long that lasts once confirmed. Default: ${defaultNestedFaultMs}.`,
+  ),
   amid_end: optional(flag, "It comes while the change is undone."),
 };
 
+/** The values of `amidFields` in a fault. */
 export interface AmidFields {
   readonly amid?: "kill" | "partition";
   readonly amid_ms?: number;
   readonly amid_end?: boolean;
 }
 
-export const problemsOfAmid = ({ amid, amid_ms, amid_end }: AmidFields): readonly string[] =>
-  amid === undefined && (amid_ms ?? amid_end) !== undefined
-    ? ['amid_ms and amid_end need a second fault during the change: add "amid: kill" or "amid: partition"']
-    : [];
+export function problemsOfAmid({ amid, amid_ms, amid_end }: AmidFields): readonly string[] {
+  const hasDetails = amid_ms !== undefined || amid_end !== undefined;
+  if (amid !== undefined || !hasDetails) return [];
+  return ['amid_ms and amid_end need a second fault during the change: add "amid: kill" or "amid: partition"'];
+}
 
 export interface NestedFault {
   readonly type: "planned";
   readonly action: FaultAction;
+  /** Whether the fault comes while the change is made, or while it is undone. */
   readonly during: "begin" | "end";
-  /** From the start of the change. With 0, the other fault comes first. */
+  /** The time from the start of the change to the fault. With 0, the fault is injected before the change. */
   readonly afterMs: number;
+  /** How long the fault lasts once it is confirmed. */
   readonly forMs: number;
 }
 
-/** Plans the other fault, if the change asks for one. Only a member that stays is killed, because it must start again. */
+/**
+ * Plans the nested fault, or returns null if the change asks for none. `staying` are the members that no change
+ * affects. Only one of them is killed, because it must start again.
+ */
 export function planNestedFault(
-  { amid, amid_ms: forMs = defaultAmidMs, amid_end: isAtEnd = false }: AmidFields,
+  { amid, amid_ms: forMs = defaultNestedFaultMs, amid_end: isAtEnd = false }: AmidFields,
   { group, members }: GroupLayout,
   staying: readonly NodeName[],
   view: ClusterView,
   random: Random,
-): NestedFault | Extract<PlannedFault, { readonly type: "void" }> | null {
+): NestedFault | NoTarget | null {
   if (amid === undefined) return null;
-  // A leader that is cut off before its removal still takes requests.
+
+  // A partition comes before the change, and may also hit a leader that is about to be removed. Such a leader does not
+  // learn of its removal, and still takes requests.
   const comesFirst = amid === "partition" && !isAtEnd;
-  const victim =
-    (comesFirst ? members : staying).find((one) => one === view.leaders.get(group)) ?? random.pick(staying);
+  const candidates = comesFirst ? members : staying;
+  const victim = candidates.find((member) => member === view.leaders.get(group)) ?? random.pick(staying);
   const planned =
     amid === "kill"
       ? planProcessFault([victim], view, stop([victim], "kill"))
       : planCut(linksAround(victim, members), random.pick(["drop", "stall"]), view);
-  // Right after a shrink has ended, the latest statuses may still list one member. The next ones have the others.
+  // Right after a `member-shrink` has ended, the latest statuses may still list only one member. Waiting helps then.
   if (planned.type === "void") return { ...planned, transient: planned.transient || members.length < 2 };
-  // A request takes milliseconds, and a new member's boot up to a second.
-  const afterMs = comesFirst ? 0 : random.pick(isAtEnd ? [20, 100, 400, 1_000] : [5, 10, 30, 120]);
+
+  const delaysMs = isAtEnd ? delaysAtEndMs : delaysAtStartMs;
+  const afterMs = comesFirst ? 0 : random.pick(delaysMs);
   return { type: "planned", action: planned.action, during: isAtEnd ? "end" : "begin", afterMs, forMs };
 }
 
-/** Makes the change while the other fault comes and goes. Ends when both are over, with the evidence of both. */
+/** Makes the change while the nested fault comes and goes. Resolves when both are over, with the evidence of both. */
 export async function injectNestedFault(
   { action, afterMs, forMs }: NestedFault,
   change: () => Promise<Observation>,
@@ -81,30 +106,36 @@ export async function injectNestedFault(
   control: NodeControl,
 ): Promise<Observation> {
   const last = await control.observer.poll("links" in action ? { links: true } : { processes: action.nodes });
-  const seen = { before: [last], last, observationMs };
+  const baseline = { before: [last], last, observationMs };
   const begun = control.wait(afterMs).then(() => action.begin(cluster, control));
-  async function inject(): Promise<Observation> {
+
+  async function confirmAndHeal(): Promise<Observation> {
     await begun;
-    const confirmation = action.confirmOn(seen);
-    const on = await control.confirm(
-      "links" in action ? confirmOnUsedLinks(action.links, confirmation, { unusedMs, healed: false }) : confirmation,
+    const confirmOn = action.confirmOn(baseline);
+    const atStart = await control.confirm(
+      "links" in action ? confirmOnUsedLinks(action.links, confirmOn, { unusedMs, healed: false }) : confirmOn,
     );
+
     await control.wait(forMs);
     await action.end(cluster, control);
-    // The links of a removed node stay silent, so the final heal confirms that all deliver again.
-    const off = "links" in action ? on : await control.confirm(action.confirmOff(seen, last));
-    return off.confirmed ? on : off;
+
+    // The links of a removed node stay silent, so it is left to the final heal to confirm that all deliver again.
+    if ("links" in action) return atStart;
+    const atEnd = await control.confirm(action.confirmOff(baseline, last));
+    return atEnd.confirmed ? atStart : atEnd;
   }
-  const injected = inject().catch((error: unknown) => notYet({ call_error: messageOf(error) }));
+
+  const injected = confirmAndHeal().catch((error: unknown) => notYet({ call_error: messageOf(error) }));
   if (afterMs === 0) await Promise.allSettled([begun]);
   const changed = change();
   await Promise.allSettled([changed, injected]);
 
-  // The targets of the nested fault are not those of the change, so its evidence is only shown.
-  const ofChange = await changed;
-  const ofFault = await injected;
+  // The targets of the nested fault are not those of the change, so its evidence goes into `extra`, which is only
+  // shown.
+  const changeObservation = await changed;
+  const faultObservation = await injected;
   return {
-    confirmed: ofChange.confirmed && ofFault.confirmed,
-    evidence: mergeEvidence(ofChange.evidence, { extra: { nested_fault: ofFault.evidence } }),
+    confirmed: changeObservation.confirmed && faultObservation.confirmed,
+    evidence: mergeEvidence(changeObservation.evidence, { extra: { nested_fault: faultObservation.evidence } }),
   };
 }

@@ -1,29 +1,34 @@
-// Fields of faults. Each is a type, a parser and a JSON Schema at once.
+// The building blocks for the fields of faults, such as `whole(1, 20)` or `optional(flag, "…")`.
+//
+// Each is a Valibot schema, and so gives a field its TypeScript type, its parser and its JSON Schema at once. The error
+// messages are written for someone who has made a mistake in a plan file.
 import * as v from "valibot";
 
 type Message = (issue: v.BaseIssue<unknown>) => string;
 const expected =
-  (what: string): Message =>
+  (description: string): Message =>
   ({ input }) =>
-    `expected ${what}, got ${JSON.stringify(input)}`;
+    `expected ${description}, got ${JSON.stringify(input)}`;
 
 /** A number from `min` to `max`. */
 export function number(min: number, max?: number): v.GenericSchema<number> {
   const message = expected(`a number of at least ${min}`);
-  return v.pipe(v.number(message), v.minValue(min, message), limit(max, message));
+  return v.pipe(v.number(message), v.minValue(min, message), upperLimit(max, message));
 }
 
+/** A whole number from `min` to `max`. */
 export function whole(min: number, max?: number): v.GenericSchema<number> {
   const message = expected(`a whole number of at least ${min}`);
-  return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), limit(max, message));
+  return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), upperLimit(max, message));
 }
 
-const limit = (max: number | undefined, message: Message) =>
+/** Without a `max`, a number must at least be finite. */
+const upperLimit = (max: number | undefined, message: Message) =>
   max === undefined
     ? v.finite<number, Message>(message)
     : v.maxValue<number, number, Message>(max, expected(`at most ${max}`));
 
-/** Positive or negative, and large enough to be seen. */
+/** A whole number from `min` to `max`, or from `-max` to `-min`. */
 export function signedInteger(min: number, max: number): v.GenericSchema<number> {
   const between = (low: number, high: number) => v.pipe(v.number(), v.integer(), v.minValue(low), v.maxValue(high));
   return v.union(
@@ -44,25 +49,31 @@ export const optional = <S extends v.GenericSchema>(schema: S, description: stri
   v.exactOptional(v.pipe(schema, v.description(description)));
 
 /** A non-empty list of strings. */
-export function names(what = "names", one: v.GenericSchema<string> = v.string(`expected a list of ${what}`)) {
-  const message = `expected a list of ${what}`;
-  return v.pipe(v.array(one, message), v.minLength(1, message));
+export function names(
+  itemsName = "names",
+  item: v.GenericSchema<string> = v.string(`expected a list of ${itemsName}`),
+) {
+  const message = `expected a list of ${itemsName}`;
+  return v.pipe(v.array(item, message), v.minLength(1, message));
 }
 
 /** A list of at most `max` items. */
-export function listOf<S extends v.GenericSchema>(one: S, max: number) {
+export function listOf<S extends v.GenericSchema>(item: S, max: number) {
   const message = `expected a list of at most ${max}`;
-  return v.pipe(v.array(one, message), v.maxLength(max, message));
+  return v.pipe(v.array(item, message), v.maxLength(max, message));
 }
 
 /** An object with exactly these fields. A missing field gives that field's own error. */
 export function object<E extends v.ObjectEntries>(entries: E): v.StrictObjectSchema<E, Message> {
   return v.strictObject(entries, ({ expected: wanted, path }) => {
+    // Valibot expects "Object" for a value of another type, and "never" for a field that the schema does not have.
     if (wanted === "Object") return "expected an object";
+
     const key = String(path?.at(-1)?.key);
     const entry = entries[key];
     if (wanted === "never" || entry === undefined)
       return `unknown field ${key}; use ${Object.keys(entries).join(", ")}`;
+
     return v.safeParse(entry, undefined).issues?.[0].message ?? `expected ${wanted}`;
   });
 }
@@ -79,6 +90,7 @@ export const groupTargets = {
 } as const;
 export const groupTargetNames = Object.keys(groupTargets) as (keyof typeof groupTargets)[];
 
+/** The number of a group, or "random". */
 export const group = v.union([whole(0), v.literal("random")], expected('a whole number of at least 0, or "random"'));
 
 /** The nodes that a fault targets; resolved when it starts. */
@@ -96,15 +108,21 @@ export const target = v.variant(
       : `expected one of name, random, ${groupTargetNames.join(", ")}, all, got ${JSON.stringify(input)}`,
 );
 
+/** `T`, read-only at every depth. */
 export type Frozen<T> = T extends object ? { readonly [K in keyof T]: Frozen<T[K]> } : T;
 export type Target = Frozen<v.InferOutput<typeof target>>;
 
-/** Reads a value. Throws an Error that begins with `where` and names the wrong field. */
+/**
+ * Parses a value. Throws an Error that begins with `where` and the path of the wrong field, as in "faults[2].for_ms".
+ */
 export function read<S extends v.GenericSchema>(schema: S, value: unknown, where: string): v.InferOutput<S> {
   const result = v.safeParse(schema, value);
   if (result.success) return result.output;
+
   const [{ message, path = [], expected: wanted }] = result.issues;
-  // An unknown field is reported at the object that has it.
   const keys = path.map(({ key }) => (typeof key === "number" ? `[${key}]` : `.${String(key)}`));
-  throw new Error(`${where}${(wanted === "never" ? keys.slice(0, -1) : keys).join("")}: ${message}`);
+  // An unknown field is reported at the object that has it.
+  const isUnknownField = wanted === "never";
+  const location = (isUnknownField ? keys.slice(0, -1) : keys).join("");
+  throw new Error(`${where}${location}: ${message}`);
 }

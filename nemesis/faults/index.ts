@@ -1,11 +1,12 @@
-// All families of faults. The preset `varied` draws them in this order, so changing it changes its seeds.
+// The registry of all kinds of fault, and what can be asked about a fault of any kind. `definition.ts` explains how a
+// kind is defined.
 import type { CapabilityName } from "../../cluster/index.js";
 import { clientFaults } from "./clients.js";
 import { faultsOfConnections } from "./connections.js";
 import { clockFaults } from "./clocks.js";
 import { crashPoint } from "./crash-point.js";
 import { damageFile } from "./damage-file.js";
-import type { TargetedFault, FaultDefinition } from "./definition.js";
+import { listTargets, type TargetedFault, type FaultDefinition } from "./definition.js";
 import { diskDamageFaults } from "./disk-damage.js";
 import { diskLimitFaults } from "./disk-limits.js";
 import { lateAnswers } from "./late-answers.js";
@@ -28,6 +29,7 @@ import { partialPauseFaults } from "./partial-pause.js";
 import { upgradeNode } from "./upgrade-node.js";
 import type { FaultEvent, FaultSpec } from "../../history/index.js";
 
+/** The preset `varied` draws the kinds in this order, so changing the order changes what its seeds mean. */
 const definitions = [
   ...processFaults,
   partition,
@@ -68,22 +70,30 @@ export type Fault = BuiltInFault | TargetedFault;
 export type FaultKinds = ReadonlyMap<string, FaultDefinition<Fault>>;
 
 /** Adds kinds to the built-in ones. Throws an Error if two have the same name. */
-export function kindsWith(more: readonly FaultDefinition[] = []): FaultKinds {
+export function kindsWith(userKinds: readonly FaultDefinition[] = []): FaultKinds {
   const kinds = new Map<string, FaultDefinition>();
-  for (const one of [...definitions, ...more]) {
-    if (typeof Object(one).plan !== "function") throw new Error("expected a kind of fault that defineFault() has made");
-    if ((kinds.get(one.kind) ?? one) !== one) throw new Error(`two kinds of fault are named ${one.kind}; rename yours`);
-    kinds.set(one.kind, one);
+  for (const definition of [...definitions, ...userKinds]) {
+    // A user's JavaScript may pass anything, even null.
+    if (typeof Object(definition).plan !== "function")
+      throw new Error("expected a kind of fault that defineFault() has made");
+
+    const sameName = kinds.get(definition.kind);
+    if (sameName !== undefined && sameName !== definition)
+      throw new Error(`two kinds of fault are named ${definition.kind}; rename yours`);
+    kinds.set(definition.kind, definition);
   }
+
   // A definition gets only faults of its own kind, which the compiler cannot know.
   return kinds as unknown as FaultKinds;
 }
+
 export const builtInKinds = kindsWith();
 
-/** Throws an Error that begins with `where`, and says how to load a kind that is missing. */
+/** The definition of a fault's kind. For an unknown kind, throws an Error that begins with `where`. */
 export function definitionOf({ kind }: Pick<Fault, "kind">, kinds: FaultKinds, where = ""): FaultDefinition<Fault> {
   const definition = kinds.get(kind);
   if (definition !== undefined) return definition;
+
   const advice = "If this kind is yours, add it to `faults` of the system, or pass it to schedule()";
   throw new Error(`${where}expected one of ${[...kinds.keys()].join(", ")}, got ${JSON.stringify(kind)}. ${advice}`);
 }
@@ -94,19 +104,21 @@ export function needsOf(fault: Fault, kinds: FaultKinds): readonly CapabilityNam
   return definition.needsOf?.(fault) ?? definition.needs;
 }
 
-/** Whether the fault should depose its group's leader. A glitch is too short for that. */
+/** Whether the fault should depose its group's leader. A fault that is marked as a `glitch` is too short for that. */
 export function unseatsLeader(fault: Fault, kinds: FaultKinds): boolean {
   if (fault.glitch === true) return false;
   return definitionOf(fault, kinds).unseatsLeader?.(fault) ?? false;
 }
 
-/** Describes a fault with the texts of its definition. The history keeps these, so reports need none. */
+/**
+ * Describes a fault with the texts of its definition. The history keeps the result, so a report needs no definitions.
+ */
 export function describeFault(fault: Fault, targets: readonly string[], kinds: FaultKinds) {
   const { kind } = fault;
   const definition = kinds.get(kind);
   return {
     title: definition?.title?.(fault) ?? kind,
-    begins: definition?.begins?.(fault, targets) ?? `${kind} ${targets.slice(0, 4).join(", ")}`,
+    begins: definition?.begins?.(fault, targets) ?? `${kind} ${listTargets(targets)}`,
     ends: definition?.ends?.(fault, targets) ?? `The ${kind} ends`,
   };
 }

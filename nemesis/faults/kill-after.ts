@@ -1,18 +1,26 @@
-// Kills a node at the moment when the leader has finished an admin action, so the node may be in its last steps.
-// The writes rest meanwhile, because a later write can repair what the action has left on the disk.
+// The fault `kill-after` kills a node at the moment when its leader has finished an admin action, such as a compaction.
+//
+//   writes of the load   ------|           paused            |------
+//   leader                        |-- admin action --|
+//   target                                            x killed        | starts again
+//
+// A follower may then be in the last steps of the same action, so the fault finds actions that leave a node's disk
+// inconsistent for a moment. The load is asked to pause its writes, because a later write can repair what the action
+// has left. The fault is confirmed when the action has succeeded and the process has exited.
 import { allOrFirstError } from "../../common/index.js";
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { NodeControl } from "./node-control.js";
 import { planProcessFault } from "./planning.js";
-import { defineKind } from "./definition.js";
+import { defineKind, listTargets } from "./definition.js";
 import { name } from "./fields.js";
 import { problemsOfAdminAction } from "./admin-action.js";
 import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
 import { killAll } from "./peers.js";
 
-/** The writes rest if none was acknowledged for this long. */
+/** The writes count as paused if none was acknowledged for this long. */
 const quietMs = 80;
+/** The longest wait for that. Not every workload pauses its writes. */
 const maxWaitMs = 1_000;
 
 export const killAfter = defineKind("kill-after", {
@@ -22,18 +30,17 @@ export const killAfter = defineKind("kill-after", {
     "Asks the target's leader for an admin action of the system, and kills the target as soon as that has ended. Without a leader, it asks the target. The workload `watch` writes nothing meanwhile. Afterwards the target starts again.",
   confirmedOn: "the admin action has succeeded, and the old process has exited",
   title: ({ operation }) => `kill after ${operation}`,
-  begins: ({ operation }, targets) =>
-    `Killed just after the admin action ${operation}: ${targets.slice(0, 4).join(", ")}`,
+  begins: ({ operation }, targets) => `Killed just after the admin action ${operation}: ${listTargets(targets)}`,
   countsAs: ({ operation }) => ["kill-after", "kill", `operation ${operation}`],
   needs: ["admin-actions", "kill"],
   needsOfSystem: "`adminActions`",
   onlyByName: true,
   problems: ({ operation }, limits) => problemsOfAdminAction(operation, { by: "leader", group: 0 }, limits),
   plan({ operation }, nodes, view) {
-    const own = view.groups.find(({ members }) => nodes.some((node) => members.includes(node)));
-    const asked = view.leaders.get(own?.group ?? 0) ?? nodes[0];
-    if (asked === undefined) return { type: "void", reason: "the target names no node", transient: false };
-    return planProcessFault(nodes, view, operateAndKill(operation, asked, nodes));
+    const group = view.groups.find(({ members }) => nodes.some((node) => members.includes(node)));
+    const performer = view.leaders.get(group?.group ?? 0) ?? nodes[0];
+    if (performer === undefined) return { type: "void", reason: "the target names no node", transient: false };
+    return planProcessFault(nodes, view, performAndKill(operation, performer, nodes));
   },
   draw: ({ adminActions, random, target }) => ({
     operation: random.pick(adminActions).name,
@@ -41,7 +48,7 @@ export const killAfter = defineKind("kill-after", {
   }),
 });
 
-function untilWritesRest(control: NodeControl, nodes: readonly NodeName[]): Promise<boolean> {
+function waitUntilWritesStop(control: NodeControl, nodes: readonly NodeName[]): Promise<boolean> {
   let writes = -1;
   const isUnchanged = (): boolean => {
     const before = writes;
@@ -51,21 +58,21 @@ function untilWritesRest(control: NodeControl, nodes: readonly NodeName[]): Prom
   return control.pollUntil(isUnchanged, maxWaitMs, quietMs);
 }
 
-function operateAndKill(operation: string, asked: NodeName, nodes: readonly NodeName[]): Action {
-  const over = new AbortController();
+function performAndKill(operation: string, performer: NodeName, nodes: readonly NodeName[]): Action {
+  const faultEnded = new AbortController();
   return {
     async begin(cluster, control) {
       control.clients().writesRest = true;
       try {
-        await untilWritesRest(control, cluster.nodes);
-        await partOf(cluster, "adminActions").perform(operation, asked, over.signal);
+        await waitUntilWritesStop(control, cluster.nodes);
+        await partOf(cluster, "adminActions").perform(operation, performer, faultEnded.signal);
         await killAll(cluster, nodes);
       } finally {
         control.clients().writesRest = false;
       }
     },
     async end(_, control) {
-      over.abort();
+      faultEnded.abort();
       await allOrFirstError(nodes.map((node) => control.startIfDown(node)));
     },
     startsNodes: true,

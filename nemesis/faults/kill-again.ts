@@ -1,4 +1,10 @@
-// Kills nodes again while they recover. Unlike `crash-loop`, it does not wait until they are ready.
+// The fault `kill-again` kills nodes again while they recover from a kill.
+//
+//   kill -> start -> up for `up_ms`, or until a leader is known -> kill -> … -> the fault lasts -> start
+//
+// The fault stands for a crash during recovery, and finds nodes that destroy or rewrite their old state before the new
+// one is durable. Unlike the composition `crash-loop`, it does not wait until the nodes are ready. The fault is
+// confirmed when each process has exited before the next start, and the last one has exited too.
 import * as v from "valibot";
 import { allOrFirstError } from "../../common/index.js";
 import { type NodeName, type NodeStatus } from "../../cluster/index.js";
@@ -6,11 +12,11 @@ import type { JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import { planOnNodes } from "./planning.js";
 import { confirmAll, confirmGathered } from "./confirmation.js";
-import { defineKind } from "./definition.js";
+import { defineKind, listTargets } from "./definition.js";
 import { whole } from "./fields.js";
 import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
 
-/** All lives together must fit into the time limit of one call. */
+/** The longest `up_ms`. All starts and kills together must fit into the time limit of one call of an action. */
 export const maxUpMs = 5_000;
 
 export const killAgain = defineKind("kill-again", {
@@ -25,7 +31,7 @@ export const killAgain = defineKind("kill-again", {
   description:
     "Kills the target, starts it, and kills it again while it recovers. With all nodes as the target and `up_ms` below an election, no leader is elected in between. Afterwards it starts again.",
   confirmedOn: "each process exited before the next start, and the last one has exited",
-  begins: ({ times }, targets) => `Killed ${times + 1} times in a row: ${targets.slice(0, 4).join(", ")}`,
+  begins: ({ times }, targets) => `Killed ${times + 1} times in a row: ${listTargets(targets)}`,
   countsAs: () => ["kill-again", "kill"],
   needs: ["kill"],
   plan: planOnNodes((nodes, { times, up_ms: upMs }) => killRepeatedly(nodes, times, upMs)),
@@ -40,16 +46,18 @@ export const killAgain = defineKind("kill-again", {
 const namesLeader = ({ groups }: NodeStatus): boolean => groups.some(({ leader }) => leader != null);
 
 function killRepeatedly(nodes: readonly NodeName[], times: number, upMs: number): Action {
+  /** The evidence for each time from a start to the next kill. */
   const lives: JsonValue[] = [];
+
   return {
     async begin(_, control) {
       while (lives.length < times) {
         await allOrFirstError(nodes.map((node) => control.stopAndWait(node, "kill")));
         await allOrFirstError(nodes.map((node) => control.startIfDown(node)));
-        const led = await control.withTimeout(upMs, (done) =>
+        const statusWithLeader = await control.withTimeout(upMs, (done) =>
           Promise.race(nodes.map((node) => control.waitForStatus(node, namesLeader, done))),
         );
-        lives.push({ had_leader: led !== null });
+        lives.push({ had_leader: statusWithLeader !== null });
       }
       await allOrFirstError(nodes.map((node) => control.stop(node, "kill")));
     },

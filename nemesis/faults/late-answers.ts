@@ -1,5 +1,15 @@
-// Answers that reach a leader after the others have replaced it. They were true when they left, so the
-// leader must know which question each one answers. Each step waits for what it sees, not for a clock.
+// The fault `late-answers` lets answers reach a leader after the others have replaced it.
+//
+// Before it serves a read, a leader asks its followers whether it still leads. Their answers were true when they left.
+// A leader that takes them for answers to a later question serves a stale read, and this fault finds that bug.
+//
+//   answers, to the leader       |------------------------- held -------------------------|
+//   questions, from the leader             |--------------------- held ----------------------|
+//   clients of the leader           read 1                                         read 2
+//   the other members                        elect a leader, write   |-- for_ms --|
+//
+// Each step waits for what it sees, and not for a fixed time. The fault is confirmed if answers were held, none
+// arrived, and the other members have had a write acknowledged under a new leader.
 import { partOf, type Cluster, type GroupLayout, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { NodeControl } from "./node-control.js";
@@ -10,7 +20,7 @@ import { confirmFlowing, confirmGathered, evidenceOfCut, mergeEvidence } from ".
 import { defineKind } from "./definition.js";
 
 /** The longest wait for a read at the leader. A workload may have none, and a leader may close its port. */
-const readMs = 500;
+const maxReadWaitMs = 500;
 /** A request reaches the leader, and the leader's question its followers, within this time. */
 const travelMs = 25;
 
@@ -30,7 +40,7 @@ export const lateAnswers = defineKind("late-answers", {
   unseatsLeader: () => true,
   problems: ({ target }) => (target.by === "leader" ? [] : ['it needs the target { by: "leader" }']),
   plan: (_, [leader], view) => {
-    const group = view.groups.find((one) => view.leaders.get(one.group) === leader);
+    const group = view.groups.find((layout) => view.leaders.get(layout.group) === leader);
     if (leader === undefined || group === undefined || group.members.length < 3)
       return { type: "void", reason: "only a group of three or more can replace its leader", transient: false };
     return planLinkFault(linksAround(leader, group.members), view, holdAnswers(leader, group));
@@ -42,27 +52,35 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
   const questions = linksFrom(leader, group.members);
   const answers = questions.map(({ from, to }) => ({ from: to, to: from }));
   const others = questions.map(({ to }) => to);
-  const seen = { held_bytes: 0, delivered_bytes: 0, new_leader: null as NodeName | null, writes_since: 0 };
-  const wereLate = (): boolean => seen.held_bytes > 0 && seen.delivered_bytes === 0 && seen.writes_since > 0;
+  /** What `begin` has seen. The history keeps it as evidence. */
+  const findings = { held_bytes: 0, delivered_bytes: 0, new_leader: null as NodeName | null, writes_since: 0 };
+  const wereLate = (): boolean =>
+    findings.held_bytes > 0 && findings.delivered_bytes === 0 && findings.writes_since > 0;
 
-  async function untilRead(control: NodeControl): Promise<void> {
+  /** Waits until a client has sent the leader a read, and the leader has had time to ask its followers. */
+  async function waitForRead(control: NodeControl): Promise<void> {
     const reads = (): number => control.clients().counts(leader).readsCalled;
     const before = reads();
-    await control.pollUntil(() => reads() > before, readMs);
+    await control.pollUntil(() => reads() > before, maxReadWaitMs);
     await control.wait(travelMs);
   }
 
-  async function untilReplaced(cluster: Cluster, control: NodeControl): Promise<void> {
+  /** Waits until the other members have elected a new leader, and a write has been acknowledged through them. */
+  async function waitUntilReplaced(cluster: Cluster, control: NodeControl): Promise<void> {
     const isElected = await control.waitForElection(async () => {
       // The old leader's status may hang while it is cut off.
-      const named = agreedLeader(await statusesOf(cluster, others), group);
-      seen.new_leader = named === leader ? null : named;
-      return seen.new_leader !== null;
+      const agreed = agreedLeader(await statusesOf(cluster, others), group);
+      findings.new_leader = agreed === leader ? null : agreed;
+      return findings.new_leader !== null;
     });
     if (!isElected) return;
+
     const writes = (): number => control.clients().writesThrough(others);
     const before = writes();
-    await control.pollUntil(() => (seen.writes_since = writes() - before) > 0, control.recoveryMs);
+    await control.pollUntil(() => {
+      findings.writes_since = writes() - before;
+      return findings.writes_since > 0;
+    }, control.recoveryMs);
   }
 
   return {
@@ -71,18 +89,20 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
     async begin(cluster, control) {
       const before = await bytesOn(cluster, answers);
       await partOf(cluster, "links").cut(answers, "stall");
-      await untilRead(control);
+      await waitForRead(control);
+
       // Followers that still hear their leader elect no other.
       await partOf(cluster, "links").cut(questions, "stall");
-      const cutOff = await bytesOn(cluster, answers);
-      await untilReplaced(cluster, control);
+      const whenCutOff = await bytesOn(cluster, answers);
+      await waitUntilReplaced(cluster, control);
+
       const { offered, delivered } = await bytesOn(cluster, answers);
-      seen.held_bytes = offered - before.offered - (delivered - before.delivered);
-      seen.delivered_bytes = delivered - cutOff.delivered;
+      findings.held_bytes = offered - before.offered - (delivered - before.delivered);
+      findings.delivered_bytes = delivered - whenCutOff.delivered;
     },
     async end(cluster, control) {
       try {
-        await untilRead(control);
+        await waitForRead(control);
         // The answers go first, because each new question would tell the leader that it was replaced.
         await partOf(cluster, "links").heal(answers);
         await control.wait(travelMs);
@@ -93,7 +113,7 @@ function holdAnswers(leader: NodeName, group: GroupLayout): Action {
     isSeenOnUnusedLinks: (healed) => !healed,
     confirmOn: () =>
       confirmGathered(() => {
-        const evidence = mergeEvidence(evidenceOfCut(answers, seen.delivered_bytes), { extra: { ...seen } });
+        const evidence = mergeEvidence(evidenceOfCut(answers, findings.delivered_bytes), { extra: { ...findings } });
         return { confirmed: wereLate(), isFinal: true, evidence };
       }),
     confirmOff: (_, beforeHeal) => confirmFlowing([...answers, ...questions], beforeHeal),

@@ -1,4 +1,12 @@
-// Delays every byte on a link. Byte counts at two moments prove how long some byte was under way.
+// The faults `latency` and `link-latency` delay every byte on some links, as a distant or congested network does.
+//
+// Such faults find timeouts that are too tight, and nodes that act on a message as if it had just been sent. The proxy
+// on each link adds the delay. It does not time single bytes, so the proof comes from its byte counts at two moments:
+//
+//   reading 1   offered 500, delivered 300
+//   reading 2   offered 900, delivered 450   (100 ms later)
+//
+// Byte 500 had entered the link by the first reading, and had not left it at the second. So it took at least 100 ms.
 import * as v from "valibot";
 import { linkName, partOf, type DirectedLink } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
@@ -19,13 +27,13 @@ import {
 import { defineKind, singleNodeRoles, timed, type FaultDefinition } from "./definition.js";
 import { object, whole, type Frozen } from "./fields.js";
 import { hasCarried, latestWindow, LinkReadings, shaping, waitingBefore, type LinkReading } from "./shaping.js";
-import { confirmChurning, confirmSettled } from "./short-connections.js";
+import { confirmConnectionsKeepEnding, confirmConnectionsLast } from "./short-connections.js";
 
 interface Delay {
   readonly shape: { readonly latencyMs: number; readonly jitterMs: number };
   readonly links: readonly DirectedLink[];
-  /** A subset of the links, whose connections also end after `limitBytes`. */
-  readonly also?: { readonly limitBytes: number; readonly links: readonly DirectedLink[] };
+  /** The links among `links` whose connections also end after `limitBytes`. */
+  readonly limited?: { readonly limitBytes: number; readonly links: readonly DirectedLink[] };
 }
 
 export const latency = defineKind("latency", {
@@ -44,8 +52,10 @@ export const latency = defineKind("latency", {
   title: ({ latency_ms, jitter_ms }) => `latency ${latency_ms} ± ${jitter_ms} ms`,
   plan: planOnLinks(linksAround, (links, { latency_ms, jitter_ms, sent_limit_bytes: limitBytes }, nodes) => {
     const shape = { latencyMs: latency_ms, jitterMs: jitter_ms };
-    const sent = links.filter(({ from }) => nodes.includes(from));
-    return delaying({ shape, links, ...(limitBytes === undefined ? {} : { also: { limitBytes, links: sent } }) });
+    if (limitBytes === undefined) return delayLinks({ shape, links });
+
+    const outbound = links.filter(({ from }) => nodes.includes(from));
+    return delayLinks({ shape, links, limited: { limitBytes, links: outbound } });
   }),
   // A round trip takes longer than a client's retry interval, and less than its timeout. Byte
   // counts cannot prove much less, because readings through Docker are about 40 ms apart.
@@ -56,11 +66,16 @@ export const latency = defineKind("latency", {
   }),
 });
 
-const ofLinks = object({ kind: v.literal("link-latency"), ...timed, links: directedLinks, latency_ms: whole(1) });
+const linkLatencySchema = object({
+  kind: v.literal("link-latency"),
+  ...timed,
+  links: directedLinks,
+  latency_ms: whole(1),
+});
 
-export const linkLatency: FaultDefinition<Frozen<v.InferOutput<typeof ofLinks>>> = {
+export const linkLatency: FaultDefinition<Frozen<v.InferOutput<typeof linkLatencySchema>>> = {
   kind: "link-latency",
-  schema: ofLinks,
+  schema: linkLatencySchema,
   description: "Delays every byte on the listed `links`, in their direction only.",
   confirmedOn: "as `latency`",
   confirmedOff: "each link delivers bytes again",
@@ -69,7 +84,7 @@ export const linkLatency: FaultDefinition<Frozen<v.InferOutput<typeof ofLinks>>>
   title: ({ latency_ms }) => `latency ${latency_ms} ms`,
   plan(fault, view) {
     const links = customLinks(fault.links);
-    const action = delaying({ links, shape: { latencyMs: fault.latency_ms, jitterMs: 0 } });
+    const action = delayLinks({ links, shape: { latencyMs: fault.latency_ms, jitterMs: 0 } });
     // Such a delay may be longer than an election, and a proof that it is over would take as long.
     return planLinkFault(links, view, { ...action, confirmOff: (_, beforeHeal) => confirmFlowing(links, beforeHeal) });
   },
@@ -80,110 +95,122 @@ export const linkLatency: FaultDefinition<Frozen<v.InferOutput<typeof ofLinks>>>
   },
 };
 
-export const delaying = (delay: Delay): Action => ({
+export const delayLinks = (delay: Delay): Action => ({
   ...shaping(delay.links, delay.shape),
   begin: async (cluster) => {
-    const { links, shape, also } = delay;
-    const part = partOf(cluster, "links");
-    const more = new Set(also?.links.map(linkName));
-    const plain = links.filter((link) => !more.has(linkName(link)));
-    await part.shape(plain, shape);
-    if (also !== undefined) await part.shape(also.links, { ...shape, limitBytes: also.limitBytes });
+    const { links, shape, limited } = delay;
+    const network = partOf(cluster, "links");
+    const limitedNames = new Set(limited?.links.map(linkName));
+    const onlyDelayed = links.filter((link) => !limitedNames.has(linkName(link)));
+    await network.shape(onlyDelayed, shape);
+    if (limited !== undefined) await network.shape(limited.links, { ...shape, limitBytes: limited.limitBytes });
   },
-  confirmOn: ({ before }) => withLimit(delay, confirmDelayed(delay, before), confirmChurning),
-  confirmOff: ({ before }) => withLimit(delay, confirmPrompt(delay, before), confirmSettled),
+  confirmOn: ({ before }) => withByteLimit(delay, confirmDelayed(delay, before), confirmConnectionsKeepEnding),
+  confirmOff: ({ before }) => withByteLimit(delay, confirmNoLongerDelayed(delay, before), confirmConnectionsLast),
 });
 
-/** Also watches the byte limit, if the action has one. */
-function withLimit({ also }: Delay, all: Confirmation, confirmLimited: typeof confirmChurning): Confirmation {
-  if (also === undefined) return all;
-  const limited = confirmLimited(also.links, also.limitBytes);
+/** Adds the confirmation of the byte limit to that of the delay, if the fault has such a limit. */
+function withByteLimit(
+  { limited }: Delay,
+  ofDelay: Confirmation,
+  confirmLimit: typeof confirmConnectionsKeepEnding,
+): Confirmation {
+  if (limited === undefined) return ofDelay;
+
+  const ofLimit = confirmLimit(limited.links, limited.limitBytes);
   return {
-    probes: all.probes,
+    probes: ofDelay.probes,
     evaluate: (sample) => {
-      const delays = all.evaluate(sample).byLink ?? [];
-      const limits = limited.evaluate(sample).byLink;
-      return observationOfLinks([...delays].map(([name, observation]) => [name, both(observation, limits?.get(name))]));
+      const delays = ofDelay.evaluate(sample).byLink ?? [];
+      const limits = ofLimit.evaluate(sample).byLink;
+      return observationOfLinks([...delays].map(([name, delayed]) => [name, combine(delayed, limits?.get(name))]));
     },
   };
 }
 
-function both(delayed: ObservedLink, limited: ObservedLink | undefined): ObservedLink {
+/** A link that has both a delay and a byte limit is confirmed only if both are. */
+function combine(delayed: ObservedLink, limited: ObservedLink | undefined): ObservedLink {
   if (limited === undefined) return delayed;
-  const missing = delayed.confirmed ? limited : delayed;
+
+  const undecided = delayed.confirmed ? limited : delayed;
   const isRefuted = delayed.isRefuted === true || limited.isRefuted === true;
-  const isTooLittle = missing.isTooLittle === true;
+  const isTooLittle = undecided.isTooLittle === true;
   const extra = { delayed: delayed.evidence, limited: limited.evidence };
   return seenOnLink(delayed.confirmed && limited.confirmed, { extra }, { isTooLittle, isRefuted });
 }
 
 /**
- * Returns the longest time that some byte provably spent in the link. Such a byte was offered by
- * the end of one reading, and not yet delivered at the start of a later one. Ignores `lost` bytes.
+ * Returns the longest time that some byte provably spent in the link. Such a byte was offered by the end of one
+ * reading, and not yet delivered at the start of a later one. `lostBytes` will never arrive, and so prove nothing.
  */
 export function provedDelayMs(
   readings: readonly Pick<LinkReading, "startedMs" | "endedMs" | "offered" | "delivered">[],
-  lost: number,
+  lostBytes: number,
 ): number {
-  let longest = 0;
-  for (const [index, early] of readings.entries())
+  let longestMs = 0;
+  for (const [index, early] of readings.entries()) {
     for (const late of readings.slice(index + 1))
-      if (late.delivered + lost < early.offered) longest = Math.max(longest, late.startedMs - early.endedMs);
-  return longest;
+      if (late.delivered + lostBytes < early.offered) longestMs = Math.max(longestMs, late.startedMs - early.endedMs);
+  }
+  return longestMs;
 }
 
-/** The proved delay, without bytes that were lost earlier or with their connection. */
+/** The proved delay of a link. Bytes that ended with their connection, or were stuck before the fault, do not count. */
 function delayIn(readings: readonly LinkReading[], link: DirectedLink, before: readonly Sample[]): number {
-  const counted = readings.map((one) => ({ ...one, delivered: one.offered - one.waiting }));
-  return provedDelayMs(counted, waitingBefore(before, link));
+  const lostAsDelivered = readings.map((reading) => ({ ...reading, delivered: reading.offered - reading.waiting }));
+  return provedDelayMs(lostAsDelivered, waitingBefore(before, link));
 }
 
-const minDelayMs = ({ shape }: Delay): number => (shape.latencyMs - shape.jitterMs) / 2;
+/** A link counts as delayed from half of the shortest delay that the fault gives a byte. */
+const thresholdMs = ({ shape }: Delay): number => (shape.latencyMs - shape.jitterMs) / 2;
 
 /**
- * On each link some bytes are proved to have needed half of the shortest delay. A proof stays,
- * because links with little traffic give theirs at different times.
+ * Confirms that some bytes on each link have provably needed `thresholdMs`. A link stays confirmed, because links with
+ * little traffic give their proofs at different times.
  */
-export function confirmDelayed(action: Delay, before: readonly Sample[]): Confirmation {
+export function confirmDelayed(delay: Delay, before: readonly Sample[]): Confirmation {
   const readings = new LinkReadings();
-  const fast = new Set<string>();
+  /** The links that some byte has crossed faster than the fault allows. */
+  const tooFast = new Set<string>();
   let isAnyProved = false;
-  const evaluate = stayConfirmed((name: string, sample: Sample, link: DirectedLink) => {
-    const all = readings.add(link, sample);
-    const [early, late] = all.slice(-2);
-    if (early === undefined || late === undefined) return seenOnLink(false, noted("not measured yet"));
-    const isExact = early.isExact && late.isExact;
-    if (isExact && hasCarried(early, late) && late.endedMs - early.startedMs < minDelayMs(action)) fast.add(name);
-    const delayMs = delayIn(all, link, before);
-    const confirmed = !fast.has(name) && delayMs > 0 && delayMs >= minDelayMs(action);
+
+  const observeLink = (name: string, sample: Sample, link: DirectedLink): ObservedLink => {
+    const linkReadings = readings.add(link, sample);
+    const [previous, latest] = linkReadings.slice(-2);
+    if (previous === undefined || latest === undefined) return seenOnLink(false, noted("not measured yet"));
+
+    const isExact = previous.isExact && latest.isExact;
+    const betweenReadingsMs = latest.endedMs - previous.startedMs;
+    if (isExact && hasCarried(previous, latest) && betweenReadingsMs < thresholdMs(delay)) tooFast.add(name);
+
+    const delayMs = delayIn(linkReadings, link, before);
+    const isRefuted = tooFast.has(name);
+    const confirmed = !isRefuted && delayMs > 0 && delayMs >= thresholdMs(delay);
     isAnyProved ||= confirmed;
-    return seenOnLink(
-      confirmed,
-      { extra: { delay_at_least_ms: Math.round(delayMs) } },
-      {
-        // Slow or inexact readings prove a delay only by luck. Once another link has shown the fault,
-        // such a link need not. A link that the fault missed would be empty.
-        isTooLittle: isAnyProved && (!isExact || late.waiting > 0),
-        isRefuted: fast.has(name),
-      },
-    );
-  });
-  return confirmLinks(action.links, evaluate);
+
+    // Slow or inexact readings prove a delay only by luck. Once another link has shown the fault, such a link need not.
+    // A link that the fault has missed would have no waiting bytes.
+    const isTooLittle = isAnyProved && (!isExact || latest.waiting > 0);
+    return seenOnLink(confirmed, { extra: { delay_at_least_ms: Math.round(delayMs) } }, { isTooLittle, isRefuted });
+  };
+  return confirmLinks(delay.links, stayConfirmed(observeLink));
 }
 
-/** Within the delay, bytes entered and left each link. None proved to be late, and none waits. */
-function confirmPrompt(action: Delay, before: readonly Sample[]): Confirmation {
+/** Confirms that bytes entered and left each link within the time of the delay, that none was late, and none waits. */
+function confirmNoLongerDelayed(delay: Delay, before: readonly Sample[]): Confirmation {
   const readings = new LinkReadings();
-  const evaluate = stayConfirmed((_: string, sample: Sample, link: DirectedLink) => {
-    const recent = latestWindow(action.shape.latencyMs, readings.add(link, sample));
-    if (recent === null) return seenOnLink(false, noted("not measured yet"));
-    const { first, last, all } = recent;
+
+  const observeLink = (_: string, sample: Sample, link: DirectedLink): ObservedLink => {
+    const window = latestWindow(delay.shape.latencyMs, readings.add(link, sample));
+    if (window === null) return seenOnLink(false, noted("not measured yet"));
+
+    const { first, last, all } = window;
     const delayMs = delayIn(all, link, before);
     const isEmpty = last.waiting <= waitingBefore(before, link);
-    return seenOnLink(hasCarried(first, last) && isEmpty && delayMs < minDelayMs(action), {
+    return seenOnLink(hasCarried(first, last) && isEmpty && delayMs < thresholdMs(delay), {
       delivered_bytes: last.delivered - first.delivered,
       extra: { delay_at_least_ms: Math.round(delayMs), waiting_bytes: last.waiting },
     });
-  });
-  return confirmLinks(action.links, evaluate);
+  };
+  return confirmLinks(delay.links, stayConfirmed(observeLink));
 }

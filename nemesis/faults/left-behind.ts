@@ -1,5 +1,12 @@
-// Makes a running node catch up from a snapshot, while its clients stay connected.
-// Many systems keep a long log in memory, whatever their thresholds say. They forget it when they restart.
+// The fault `left-behind` makes a running node catch up from a snapshot, while its clients stay connected.
+//
+//   links of the target   |------------------------------ cut ------------------------------|
+//   the other members       write   | killed, started | elect a leader |-- for_ms --|
+//
+// The fault finds nodes that install a snapshot but keep something of their old state, such as a cache or a client's
+// watch. A long partition alone is seldom enough: many systems keep a long log in memory, whatever their thresholds
+// say, and forget it only when they restart. The fault is confirmed if the target has missed a write, and has got no
+// byte since.
 import * as v from "valibot";
 import { allOrFirstError } from "../../common/index.js";
 import { partOf, type NodeName } from "../../cluster/index.js";
@@ -11,6 +18,7 @@ import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { bytesOn } from "./observe.js";
 
+/** The longest wait for the writes that the target is to miss. */
 const maxWaitMs = 5_000;
 
 export const leftBehind = defineKind("left-behind", {
@@ -33,7 +41,8 @@ export const leftBehind = defineKind("left-behind", {
   onlyByName: true,
   problems: (_, limits) => problemsUnlessThreeMembers(limits, "the others must write without the target"),
   plan({ writes }, [node, ...more], view) {
-    const members = view.groups.find((one) => node !== undefined && one.members.includes(node))?.members ?? [];
+    const group = view.groups.find(({ members }) => node !== undefined && members.includes(node));
+    const members = group?.members ?? [];
     if (node === undefined || more.length > 0 || members.length < 3)
       return { type: "void", reason: "it needs one node of a group of three or more", transient: false };
     return planLinkFault(linksAround(node, members), view, leaveBehind(node, members, writes));
@@ -44,31 +53,38 @@ export const leftBehind = defineKind("left-behind", {
 function leaveBehind(node: NodeName, members: readonly NodeName[], writes: number): Action {
   const links = linksAround(node, members);
   const others = members.filter((member) => member !== node);
-  const seen = { missed_writes: 0, delivered_bytes: null as number | null };
-  const isBehind = (): boolean => seen.missed_writes > 0 && seen.delivered_bytes === 0;
+  /** What `begin` has seen. The history keeps it as evidence. */
+  const findings = { missed_writes: 0, delivered_bytes: null as number | null };
+  const isBehind = (): boolean => findings.missed_writes > 0 && findings.delivered_bytes === 0;
+
   return {
     hasSteps: true,
     startsNodes: true,
     callMustSucceed: true,
     async begin(cluster, control) {
-      const inward = links.filter(({ to }) => to === node);
-      const delivered = async (): Promise<number> => (await bytesOn(cluster, inward)).delivered;
-      const written = (): number => control.clients().writesThrough(others);
+      const inbound = links.filter(({ to }) => to === node);
+      const deliveredBytes = async (): Promise<number> => (await bytesOn(cluster, inbound)).delivered;
+      const writeCount = (): number => control.clients().writesThrough(others);
+
       await partOf(cluster, "links").cut(links, "reset");
-      const before = { bytes: await delivered(), writes: written() };
-      const missed = (): number => (seen.missed_writes = written() - before.writes);
-      await control.pollUntil(() => missed() >= writes, maxWaitMs);
+      const before = { bytes: await deliveredBytes(), writes: writeCount() };
+      const countMissedWrites = (): number => {
+        findings.missed_writes = writeCount() - before.writes;
+        return findings.missed_writes;
+      };
+      await control.pollUntil(() => countMissedWrites() >= writes, maxWaitMs);
       // The target may have led a group that no status shows, so the others may need an election first.
-      await control.pollUntil(() => missed() > 0, control.recoveryMs);
+      await control.pollUntil(() => countMissedWrites() > 0, control.recoveryMs);
+
       await allOrFirstError(others.map((other) => control.restart(other, "kill")));
       await control.waitForLeaderAmong(others);
-      seen.delivered_bytes = (await delivered()) - before.bytes;
+      findings.delivered_bytes = (await deliveredBytes()) - before.bytes;
     },
     end: (cluster) => partOf(cluster, "links").heal(links),
     isSeenOnUnusedLinks: (healed) => !healed,
     confirmOn: () =>
       confirmGathered(() => {
-        const evidence = mergeEvidence(evidenceOfCut(links, seen.delivered_bytes), { extra: { ...seen } });
+        const evidence = mergeEvidence(evidenceOfCut(links, findings.delivered_bytes), { extra: { ...findings } });
         return { confirmed: isBehind(), isFinal: true, evidence };
       }),
     confirmOff: (_, beforeHeal) => confirmFlowing(links, beforeHeal),

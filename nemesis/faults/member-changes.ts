@@ -1,8 +1,14 @@
-// Carries out membership changes, for both executors.
+// Carries out the membership changes of `members.ts`, for both executors.
 //
-// An indeterminate change may still take effect at any time. So none is ever given up: it is
-// asked for until it is acknowledged, and only then undone. The pending steps of a fault stay on a list, which
-// the final heal works off.
+// A request that timed out may still take effect at any time. So no change is ever given up: it is asked for until it
+// is acknowledged and the members list it, and only then undone. Each changing node has a list of the steps that are
+// still to do. The fault's start works off the first part, its end the rest, and the final heal whatever is left.
+//
+//   the system's removed nodes   change    at the start        at the end
+//   keep running                 add       add                 remove
+//                                remove    remove              add
+//                                replace   remove, renew       add
+//   stop                         any       remove, stop        enlist, add
 import type { MemberChange, Members, NodeName, NodeStatus } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import type { Changing } from "./view.js";
@@ -11,6 +17,7 @@ import { observationOfNodes, seenAtNode, type Observation, type ObservedNode } f
 export interface MemberChangesOptions {
   /** The statuses of the nodes that answer now. */
   readonly statuses: () => Promise<readonly NodeStatus[]>;
+  /** The system's own means to change and list its members. */
   readonly members: () => Members;
   /** Kills the node if it runs, and waits until it has ended. */
   readonly stop: (node: NodeName) => Promise<void>;
@@ -19,37 +26,57 @@ export interface MemberChangesOptions {
   readonly wait: (ms: number) => Promise<void>;
 }
 
-/** `renew` restarts a node on an empty disk. `enlist` makes a stopped node ready to join. */
+/**
+ * - `add` and `remove` ask the system for the change.
+ * - `renew` restarts the node on an empty disk.
+ * - `stop` stops the node, and marks it as removed.
+ * - `enlist` prepares the stopped node to join, on an empty disk if it needs one.
+ */
 type Step = MemberChange["how"] | "renew" | "stop" | "enlist";
-type Steps = Readonly<Record<"begin" | "end", readonly Step[]>>;
 
+interface Steps {
+  /** The steps that make the change. */
+  readonly begin: readonly Step[];
+  /** The steps that undo it. */
+  readonly end: readonly Step[];
+}
+
+/** For a system whose removed nodes keep running. */
 const stepsIfServing: Readonly<Record<Changing["how"], Steps>> = {
   add: { begin: ["add"], end: ["remove"] },
   remove: { begin: ["remove"], end: ["add"] },
   replace: { begin: ["remove", "renew"], end: ["add"] },
 };
+/** For a system whose removed nodes stop. */
 const stepsIfStopping: Steps = { begin: ["remove", "stop"], end: ["enlist", "add"] };
 
 interface PendingChange extends Changing {
+  /** The steps that are still to do, the next one first. */
   readonly steps: Step[];
-  /** So many of the last steps end the fault. */
-  readonly ending: number;
+  /** How many of the last steps belong to the end of the fault. */
+  readonly endStepCount: number;
 }
 
-/** A change that waits for a boot takes seconds, and each attempt asks all nodes. */
-const retryMs = { serving: 50, stopping: 200 } as const;
+/** The wait after a failed attempt. */
+const retryMs = 50;
+/** The same if removed nodes stop. A change then waits seconds for a boot, and each attempt asks all nodes. */
+const retryIfStoppingMs = 200;
 
-/** At first it is short, because the asked node may be cut off. It grows, because all may be slow. */
-const timeoutAfter = (failures: number): number => Math.min(4_000, 500 * 2 ** Math.floor(failures / 3));
+/**
+ * The time limit of a request. At first it is short, because the node that is asked may be cut off. It doubles with
+ * every third failure, because all nodes may be slow.
+ */
+const timeoutMsAfter = (failures: number): number => Math.min(4_000, 500 * 2 ** Math.floor(failures / 3));
 
 /** Whether to stop trying for now. */
 export type IsPastDeadline = () => boolean;
 
 export class MemberChanges {
   readonly #pending = new Map<NodeName, PendingChange>();
-  #asked = 0;
-  /** The node whose change is under way, if changes must not overlap. */
-  #turn: NodeName | null = null;
+  /** Counts the requests, so that the nodes take turns in being asked. */
+  #requestCount = 0;
+  /** If removed nodes stop, only one node changes at a time. This is that node, or null. */
+  #exclusiveNode: NodeName | null = null;
 
   constructor(private readonly options: MemberChangesOptions) {}
 
@@ -58,6 +85,7 @@ export class MemberChanges {
     return this.#pending;
   }
 
+  /** Whether a node stops when it is removed from its group. */
   get stopsNodes(): boolean {
     return this.options.members().removedNode !== "serves";
   }
@@ -68,108 +96,145 @@ export class MemberChanges {
     isPastDeadline: IsPastDeadline,
   ): Promise<Observation> {
     const { begin, end } = this.stopsNodes ? stepsIfStopping : stepsIfServing[how];
-    for (const node of nodes)
+    for (const node of nodes) {
       if (!this.#pending.has(node))
-        this.#pending.set(node, { how, group, steps: [...begin, ...end], ending: end.length });
-    return this.#workOff(nodes, "begin", isPastDeadline);
+        this.#pending.set(node, { how, group, steps: [...begin, ...end], endStepCount: end.length });
+    }
+    return this.#runSteps(nodes, "begin", isPastDeadline);
   }
 
   /** Completes the changes of these nodes, and undoes them. */
   end(nodes: readonly NodeName[], isPastDeadline: IsPastDeadline): Promise<Observation> {
-    return this.#workOff(nodes, "end", isPastDeadline);
+    return this.#runSteps(nodes, "end", isPastDeadline);
   }
 
-  async #workOff(nodes: readonly NodeName[], upTo: keyof Steps, isPastDeadline: IsPastDeadline): Promise<Observation> {
-    const observations = nodes.map(async (node) => [node, await this.#workOffNode(node, upTo, isPastDeadline)] as const);
+  async #runSteps(nodes: readonly NodeName[], upTo: keyof Steps, isPastDeadline: IsPastDeadline): Promise<Observation> {
+    const observations = nodes.map(
+      async (node) => [node, await this.#runStepsOfNode(node, upTo, isPastDeadline)] as const,
+    );
     return observationOfNodes(await Promise.all(observations));
   }
 
-  async #workOffNode(node: NodeName, upTo: keyof Steps, isPastDeadline: IsPastDeadline): Promise<ObservedNode> {
+  /** Runs the node's pending steps, up to the last one of `upTo`. A step that fails is repeated until the deadline. */
+  async #runStepsOfNode(node: NodeName, upTo: keyof Steps, isPastDeadline: IsPastDeadline): Promise<ObservedNode> {
     const pending = this.#pending.get(node);
     let observation = seenAtNode(true, {});
     if (pending === undefined) return observation;
-    const leaving = upTo === "begin" ? pending.ending : 0;
+
+    const stepsToKeep = upTo === "begin" ? pending.endStepCount : 0;
     let failures = 0;
-    for (let [step] = pending.steps; step !== undefined && pending.steps.length > leaving; [step] = pending.steps) {
+    while (pending.steps.length > stepsToKeep) {
+      const [step] = pending.steps;
+      if (step === undefined) break;
+
       try {
-        if (this.stopsNodes && (this.#turn ??= node) !== node) throw new Error(`it waits for ${this.#turn}`);
+        if (this.stopsNodes) this.#takeTurn(node);
         if (step === "add" || step === "remove")
-          observation = await this.#change({ how: step, node }, pending.group, timeoutAfter(failures));
-        else await this.#prepare(step, node, pending);
-        if (step === "stop" || step === "add") this.#turn = null;
+          observation = await this.#requestChange({ how: step, node }, pending.group, timeoutMsAfter(failures));
+        else await this.#prepareNode(step, node, pending);
+
+        // If removed nodes stop, these are the last steps of a fault's start and of its end.
+        if (step === "stop" || step === "add") this.#exclusiveNode = null;
         pending.steps.shift();
       } catch (error) {
         if (isPastDeadline()) return seenAtNode(false, { extra: { open_step: step, why: messageOf(error) } });
         failures += 1;
-        await this.options.wait(this.stopsNodes ? retryMs.stopping : retryMs.serving);
+        await this.options.wait(this.stopsNodes ? retryIfStoppingMs : retryMs);
       }
     }
+
     if (pending.steps.length === 0) this.#pending.delete(node);
     return observation;
   }
 
-  async #prepare(step: Exclude<Step, MemberChange["how"]>, node: NodeName, { how }: Changing): Promise<void> {
+  /** Makes this node the only one that changes. Throws while another node has the turn. */
+  #takeTurn(node: NodeName): void {
+    this.#exclusiveNode ??= node;
+    if (this.#exclusiveNode !== node) throw new Error(`it waits for ${this.#exclusiveNode}`);
+  }
+
+  /** Runs a step that concerns only the node's process and disk. */
+  async #prepareNode(step: Exclude<Step, MemberChange["how"]>, node: NodeName, { how }: Changing): Promise<void> {
     const { members, stop, wipe, start } = this.options;
     // Another fault or the final heal may have started the node again.
     await stop(node);
     if (step === "stop") return members().mark(node, "removed");
+
     if (how === "replace" || members().removedNode === "loses-disk") await wipe(node);
     if (step === "renew") await start(node);
     else members().mark(node, "joining");
   }
 
-  /** One attempt. Throws unless the change is acknowledged and the members list it. */
-  async #change(change: MemberChange, group: number, timeoutMs: number): Promise<ObservedNode> {
+  /** Asks one node for the change, once. Throws unless the change is acknowledged and the members list it. */
+  async #requestChange(change: MemberChange, group: number, timeoutMs: number): Promise<ObservedNode> {
     const members = this.options.members();
-    const ready = (await this.#reports(group)).filter(({ node }) => !this.stopsNodes || node !== change.node);
-    const through = ready[this.#asked++ % ready.length]?.node;
+
+    // A node that stops when it is removed is not asked for its own change.
+    const readyNodes = await this.#memberLists(group);
+    const candidates = readyNodes.filter(({ node }) => !this.stopsNodes || node !== change.node);
+    const through = candidates[this.#requestCount % candidates.length]?.node;
+    this.#requestCount += 1;
     if (through === undefined) throw new Error(`no node of group ${group} is ready`);
+
     if (this.stopsNodes && change.how === "remove") members.mark(change.node, "leaving");
     await members.change(change, through, timeoutMs).catch((error: unknown) => {
       throw new Error(`through ${through}: ${messageOf(error)}`);
     });
-    const lists = (await this.#reports(group)).map(async (one) => ({
-      ...one,
-      members: (await members.list(one.node).catch(() => [])) ?? one.members,
+
+    // Some systems list their members on request. For the others, `list` gives undefined, and the status counts.
+    const fromStatuses = await this.#memberLists(group);
+    const lists = fromStatuses.map(async (fromStatus) => ({
+      ...fromStatus,
+      members: (await members.list(fromStatus.node).catch(() => [])) ?? fromStatus.members,
     }));
-    // After a wipe, a group may have added the disk that it remembers. Then this must be repeated.
+    // After a wipe, a group may have added the old disk that it remembers. The request must then be repeated.
     const observation = observeChange(change, await Promise.all(lists));
     if (!observation.confirmed)
       throw new Error(`acknowledged, but the nodes list ${JSON.stringify(observation.evidence.extra)}`);
+
     if (change.how === "add") members.mark(change.node, "member");
     return observation;
   }
 
-  async #reports(group: number): Promise<readonly Report[]> {
-    return (await this.options.statuses()).flatMap(({ node, ready, groups }) =>
-      groups.filter((one) => ready && one.group === group).map(({ epoch, members }) => ({ node, epoch, members })),
-    );
+  /** The members of the group according to the status of each node that is ready. */
+  async #memberLists(group: number): Promise<readonly MemberList[]> {
+    const statuses = await this.options.statuses();
+    return statuses
+      .filter(({ ready }) => ready)
+      .flatMap(({ node, groups }) =>
+        groups.filter((status) => status.group === group).map(({ epoch, members }) => ({ node, epoch, members })),
+      );
   }
 }
 
-/** The members as one node knows them. */
-export interface Report {
+/** The members of a group as one node knows them. */
+export interface MemberList {
+  /** The node that reports this list. */
   readonly node: NodeName;
+  /** The version of the list, if the system numbers them. */
   readonly epoch?: number | undefined;
   readonly members: readonly NodeName[];
 }
 
+const areSameNodes = (first: readonly NodeName[], second: readonly NodeName[]): boolean =>
+  first.toSorted().join() === second.toSorted().join();
+
 /**
- * Confirms that a list of members has the change, and that a majority of them report this list. An added
- * node must be among them. If the system has epochs, only the newest counts.
+ * Confirms that some list of members has the change, and that a majority of the members on it report this same list.
+ * An added node must be among them. If the system has epochs, only the newest counts.
  */
-export function observeChange({ how, node }: MemberChange, reports: readonly Report[]): ObservedNode {
-  const newest = Math.max(...reports.map(({ epoch = 0 }) => epoch));
-  const current = reports.filter(({ epoch = 0 }) => epoch === newest);
-  for (const { epoch, members } of current) {
-    const reporters = current
-      .filter((one) => members.includes(one.node) && one.members.toSorted().join() === members.toSorted().join())
-      .map((one) => one.node);
+export function observeChange({ how, node }: MemberChange, lists: readonly MemberList[]): ObservedNode {
+  const newestEpoch = Math.max(...lists.map(({ epoch = 0 }) => epoch));
+  const newest = lists.filter(({ epoch = 0 }) => epoch === newestEpoch);
+
+  for (const { epoch, members } of newest) {
+    const agreeing = newest.filter((list) => members.includes(list.node) && areSameNodes(list.members, members));
+    const reporters = agreeing.map((list) => list.node);
     const isChanged = how === "add" ? reporters.includes(node) : !members.includes(node);
-    if (isChanged && 2 * reporters.length > members.length)
-      return seenAtNode(true, {
-        extra: { ...(epoch === undefined ? {} : { epoch }), members, reported_by: reporters },
-      });
+    if (isChanged && 2 * reporters.length > members.length) {
+      const version = epoch === undefined ? {} : { epoch };
+      return seenAtNode(true, { extra: { ...version, members, reported_by: reporters } });
+    }
   }
-  return seenAtNode(false, { extra: Object.fromEntries(current.map((one) => [one.node, one.members])) });
+  return seenAtNode(false, { extra: Object.fromEntries(newest.map((list) => [list.node, list.members])) });
 }

@@ -1,4 +1,12 @@
-// Faults that change the members of a group, and undo that at their end. The nodes' lists of members confirm both.
+// Faults that change the members of a group, and undo that at their end: they add a spare, remove a member, replace one
+// with an empty node, or shrink the group to a single node.
+//
+// Operators do this to a system under load. The faults find bugs in reconfiguration, such as a removed node that still
+// serves, or two majorities that do not overlap. A spare is a node that began outside of the group and may join it.
+//
+// This file defines the kinds, and refuses a change that could cost the group its majority. `member-changes.ts` carries
+// a change out, and confirms it by the nodes' lists of members. `during-member-change.ts` adds a second fault
+// meanwhile.
 import type { CapabilityName, Cluster, NodeName } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import type { Action } from "./actions.js";
@@ -18,53 +26,78 @@ import {
 import { defineKind, singleNodeRoles, type Draw } from "./definition.js";
 import { confirmNewProcess } from "./processes.js";
 
-interface Wanted extends AmidFields {
+interface WantedChange extends AmidFields {
   readonly how: Changing["how"];
-  /** So many members must stay. Default: 2. */
+  /** How many members must stay. Default: 2. */
   readonly minMembers?: number;
 }
 
-/** Plans a change of these nodes. It waits while other changes leave no room for it. */
-export function planMembers(wanted: Wanted, nodes: readonly NodeName[], view: ClusterView, random: Random) {
+/** Plans a change of these nodes. Its obstacles are transient, because they may go when other changes are undone. */
+export function planMembers(
+  wanted: WantedChange,
+  nodes: readonly NodeName[],
+  view: ClusterView,
+  random: Random,
+): PlannedFault {
   const { how, minMembers = 2 } = wanted;
-  const no = (reason: string, transient = true): PlannedFault => ({ type: "void", reason, transient });
+  const notNow = (reason: string): PlannedFault => ({ type: "void", reason, transient: true });
   const names = nodes.join(", ");
+
+  // Only a spare can be added, and only a member that is no spare can be removed or replaced.
   const layout = view.groups.find(({ members, spares = [] }) =>
     nodes.every((node) => (how === "add" ? spares.includes(node) : members.includes(node) && !spares.includes(node))),
   );
-  if (layout === undefined) return no(`${names}: not ${how === "add" ? "spares" : "lasting members"} of one group`);
-  if (nodes.some((node) => view.changing?.has(node))) return no(`${names}: another change is under way there`);
-  if (nodes.some((node) => view.lost?.has(node))) return no(`${names}: its disk was damaged`);
+  if (layout === undefined) {
+    const required = how === "add" ? "spares" : "lasting members";
+    return notNow(`${names}: not ${required} of one group`);
+  }
+  if (nodes.some((node) => view.changing?.has(node))) return notNow(`${names}: another change is under way there`);
+  if (nodes.some((node) => view.lost?.has(node))) return notNow(`${names}: its disk was damaged`);
+
+  // The group must keep a majority, whatever becomes of this change and of those under way.
   const { group } = layout;
-  const changing = new Map([...(view.changing ?? []), ...nodes.map((node) => [node, { how, group }] as const)]);
-  if (how !== "add" && stayingIn(layout, changing).length < minMembers)
-    return no(`group ${group} would have fewer than ${minMembers} members`);
-  const why = whyNoMajority(layout, changing, view.lost ?? new Set());
-  if (why !== null) return no(why);
-  const amid = planNestedFault(wanted, layout, stayingIn(layout, changing), view, random);
-  if (amid?.type === "void") return amid;
-  return planProcessFault(nodes, view, changeMembers({ how, group, nodes }, amid));
+  const changing = new Map(view.changing);
+  for (const node of nodes) changing.set(node, { how, group });
+  const staying = stayingIn(layout, changing);
+  if (how !== "add" && staying.length < minMembers)
+    return notNow(`group ${group} would have fewer than ${minMembers} members`);
+  const danger = whyNoMajority(layout, changing, view.lost ?? new Set());
+  if (danger !== null) return notNow(danger);
+
+  const nested = planNestedFault(wanted, layout, staying, view, random);
+  if (nested?.type === "void") return nested;
+  return planProcessFault(nodes, view, changeMembers({ how, group, nodes }, nested));
 }
 
-const common = { onlyByName: true, needsOfSystem: "`membership`", tests: ["membership-changes"] } as const;
+const sharedByMemberFaults = {
+  onlyByName: true,
+  needsOfSystem: "`membership`",
+  tests: ["membership-changes"],
+} as const;
+
 const needsOfAmid = { kill: ["kill"], partition: ["cut-drop", "cut-stall"] } as const;
-/** Shared by the kinds with `amidFields`. */
-const disturbable = (kind: string, ...needs: readonly CapabilityName[]) => ({
+/** The parts of a definition that depend on the nested fault. `needs` are the capabilities for the change itself. */
+const withNestedFault = (kind: string, ...needs: readonly CapabilityName[]) => ({
   needs,
   needsOf: ({ amid }: AmidFields) => [...needs, ...(amid === undefined ? [] : needsOfAmid[amid])],
   countsAs: ({ amid }: AmidFields) => (amid === undefined ? [kind] : [kind, amid]),
-  title: ({ amid, amid_end: isAtEnd }: AmidFields) =>
-    amid === undefined ? kind : `${kind}, ${amid} at its ${isAtEnd === true ? "end" : "start"}`,
+  title({ amid, amid_end: isAtEnd }: AmidFields) {
+    const half = isAtEnd === true ? "end" : "start";
+    return amid === undefined ? kind : `${kind}, ${amid} at its ${half}`;
+  },
 });
+
 const problemsOfRemoval = (fault: AmidFields, limits: ScheduleLimits): readonly string[] => [
   ...problemsOfAmid(fault),
   ...problemsUnlessThreeMembers(limits, "two members must stay"),
 ];
-const isOut = "a majority of the remaining members list the same members, without the target";
-const isIn = "a majority of the members, and the target among them, list the same members, with the target";
-const leaving = {
-  ...common,
-  confirmedOff: isIn,
+
+const listedWithoutTarget = "a majority of the remaining members list the same members, without the target";
+const listedWithTarget = "a majority of the members, and the target among them, list the same members, with the target";
+
+const sharedByRemovals = {
+  ...sharedByMemberFaults,
+  confirmedOff: listedWithTarget,
   begins: (_: unknown, targets: readonly string[]) => `the removal of ${targets.join(", ")} from the group`,
   ends: (_: unknown, targets: readonly string[]) => `A member again: ${targets.join(", ")}`,
   draw: ({ target }: Draw) => ({ target: target() }),
@@ -73,12 +106,12 @@ const leaving = {
 export const memberFaults = [
   defineKind("member-add", {
     fields: amidFields,
-    ...common,
+    ...sharedByMemberFaults,
     description: "Adds a spare node to its group, and removes it at the end. The target is `spare`, or a spare's name.",
-    confirmedOn: isIn,
-    confirmedOff: isOut,
+    confirmedOn: listedWithTarget,
+    confirmedOff: listedWithoutTarget,
     ends: (_, targets) => `A spare again: ${targets.join(", ")}`,
-    ...disturbable("member-add", "change-members", "spare-nodes"),
+    ...withNestedFault("member-add", "change-members", "spare-nodes"),
     needsOfSystem: "`membership` with a spare; for the store, `--set spares=1` and one more node",
     problems: ({ target, ...amid }) =>
       target.by === "spare" || target.by === "name"
@@ -89,35 +122,35 @@ export const memberFaults = [
   }),
   defineKind("member-remove", {
     fields: amidFields,
-    ...leaving,
+    ...sharedByRemovals,
     description:
       "Removes the target from its group, and adds it again at the end. It keeps its disk, if the system allows that.",
-    confirmedOn: isOut,
-    ...disturbable("member-remove", "change-members"),
+    confirmedOn: listedWithoutTarget,
+    ...withNestedFault("member-remove", "change-members"),
     problems: problemsOfRemoval,
     plan: (fault, ...rest) => planMembers({ ...fault, how: "remove" }, ...rest),
   }),
   defineKind("member-replace", {
     fields: amidFields,
-    ...leaving,
+    ...sharedByRemovals,
     description:
       "Removes the target from its group. Once that is confirmed, kills it. At the end, adds it as a new member with an empty disk.",
-    confirmedOn: isOut,
-    confirmedOff: `${isIn}; a new process runs`,
-    ...disturbable("member-replace", "change-members", "replace-member"),
+    confirmedOn: listedWithoutTarget,
+    confirmedOff: `${listedWithTarget}; a new process runs`,
+    ...withNestedFault("member-replace", "change-members", "replace-member"),
     problems: problemsOfRemoval,
     plan: (fault, ...rest) => planMembers({ ...fault, how: "replace" }, ...rest),
   }),
   defineKind("member-shrink", {
-    ...leaving,
+    ...sharedByRemovals,
     description:
       "Removes all other members of the target's group, so that the target serves alone. At the end, adds them again.",
     confirmedOn: "as `member-remove`, for each other member",
     confirmedOff: "as `member-remove`, for each other member",
     needs: ["change-members", "lone-member"],
     plan(_, [kept, ...more], view, random) {
-      const own = view.groups.find(({ members }) => members.some((one) => one === kept));
-      const others = own?.members.filter((one) => one !== kept) ?? [];
+      const group = view.groups.find(({ members }) => members.some((member) => member === kept));
+      const others = group?.members.filter((member) => member !== kept) ?? [];
       return more.length > 0 || others.length === 0
         ? { type: "void", reason: "the target must be one member of a larger group", transient: false }
         : planMembers({ how: "remove", minMembers: 1 }, others, view, random);
@@ -126,37 +159,47 @@ export const memberFaults = [
   }),
 ] as const;
 
-function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] }, amid: NestedFault | null): Action {
+/** The two halves of the fault: making the change, and undoing it. */
+type Half = NestedFault["during"];
+
+function changeMembers(change: Changing & { readonly nodes: readonly NodeName[] }, nested: NestedFault | null): Action {
   const { how, nodes } = change;
-  // Each change is confirmed before the next step, so only the calls have the evidence.
-  const observations: Record<NestedFault["during"], Observation> = { begin: notYet(), end: notYet() };
+  // `begin` and `end` confirm each step before the next, so they have the evidence, and no later sample is needed.
+  const observations: Record<Half, Observation> = { begin: notYet(), end: notYet() };
   let stopsNodes = false;
-  const carryOut = (half: NestedFault["during"]) => async (cluster: Cluster, control: NodeControl) => {
+
+  const callFor = (half: Half) => async (cluster: Cluster, control: NodeControl) => {
     stopsNodes = control.members.stopsNodes;
-    const work = async (): Promise<Observation> => ({
+    const runSteps = async (): Promise<Observation> => ({
       confirmed: true,
       evidence: await control.changeMembers((changes, isPastDeadline) =>
         half === "begin" ? changes.begin(change, isPastDeadline) : changes.end(nodes, isPastDeadline),
       ),
     });
-    observations[half] = await (amid?.during === half ? injectNestedFault(amid, work, cluster, control) : work());
+
+    const outcome = nested?.during === half ? injectNestedFault(nested, runSteps, cluster, control) : runSteps();
+    observations[half] = await outcome;
     if (!observations[half].confirmed) throw new Error("the fault during the change was not confirmed");
     return observations[half].evidence;
   };
-  const watch = (half: NestedFault["during"]) => confirmGathered(() => ({ ...observations[half], isFinal: true }));
+  const confirmHalf = (half: Half) => confirmGathered(() => ({ ...observations[half], isFinal: true }));
+
+  // No other fault may use the links of a nested partition meanwhile, and the final heal must see them deliver.
+  const claimedLinks =
+    nested !== null && "links" in nested.action ? { links: nested.action.links, isSeenOnUnusedLinks: () => true } : {};
+
   return {
-    begin: carryOut("begin"),
-    end: carryOut("end"),
+    begin: callFor("begin"),
+    end: callFor("end"),
     hasSteps: true,
     changes: change,
     // A stopped node that was not added again need not answer.
     outlastsFinalHeal: () => stopsNodes,
-    // No other fault may use these links meanwhile, and the final heal must see them deliver.
-    ...(amid !== null && "links" in amid.action ? { links: amid.action.links, isSeenOnUnusedLinks: () => true } : {}),
-    confirmOn: () => watch("begin"),
+    ...claimedLinks,
+    confirmOn: () => confirmHalf("begin"),
     confirmOff: ({ last }) =>
       how === "replace" && observations.end.confirmed
-        ? confirmAll(watch("end"), confirmNewProcess(nodes, last))
-        : watch("end"),
+        ? confirmAll(confirmHalf("end"), confirmNewProcess(nodes, last))
+        : confirmHalf("end"),
   };
 }

@@ -1,15 +1,27 @@
-// Limits the bandwidth of links. A link with little traffic shows nothing of the limit. So the
-// proof needs one link on which bytes waited, and no link may exceed the rate.
+// Faults that limit the bandwidth of links.
+//
+// - `bandwidth` stands for a congested network. Messages queue up, so heartbeats wait behind data.
+// - `slicing` delivers the bytes in small pieces. It also finds code that expects a whole message from one read.
+//
+// The proxy on each link applies the limit, and its byte counts confirm it. A link with little traffic shows nothing of
+// a limit. So the proof needs one link on which bytes waited all the time, and no link may have exceeded the rate.
 import type { DirectedLink, LinkShape } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { linksAround, planOnLinks } from "./planning.js";
-import { confirmLinks, noted, observationOfLinks, seenOnLink, stayConfirmed, type Confirmation } from "./confirmation.js";
+import {
+  confirmLinks,
+  noted,
+  observationOfLinks,
+  seenOnLink,
+  stayConfirmed,
+  type Confirmation,
+} from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { latestWindow, LinkReadings, shaping, waitingBefore } from "./shaping.js";
 
-const narrowing = {
+const sharedByThrottles = {
   confirmedOff: "for a while each link delivered bytes, and as many as went in",
   layer: "links",
 } as const;
@@ -17,20 +29,22 @@ const narrowing = {
 export const narrowLinkFaults = [
   defineKind("bandwidth", {
     fields: { rate_kb_per_s: whole(1) },
-    ...narrowing,
+    ...sharedByThrottles,
     description:
       "Limits how many kilobytes a second each connection between the target and the other members of its group carries, each way.",
     confirmedOn:
       "on at least one link bytes waited all the time while no more came out than the rate allows, and no link delivered more",
     needs: ["shape-bandwidth"],
     title: ({ rate_kb_per_s }) => `at most ${rate_kb_per_s} kB/s`,
-    plan: planOnLinks(linksAround, (links, { rate_kb_per_s: rate }) => narrow(links, { bandwidthKbPerS: rate }, rate)),
+    plan: planOnLinks(linksAround, (links, { rate_kb_per_s: rate }) =>
+      throttle(links, { bandwidthKbPerS: rate }, rate),
+    ),
     // This is less than a leader sends under load, and more than its heartbeats.
     draw: ({ target, between }) => ({ target: target(["leader"]), rate_kb_per_s: between(6, 2) }),
   }),
   defineKind("slicing", {
     fields: { piece_bytes: whole(1), pause_ms: whole(1) },
-    ...narrowing,
+    ...sharedByThrottles,
     description:
       "Cuts the bytes between the target and the other members of its group into small pieces, with a pause after each.",
     confirmedOn:
@@ -38,7 +52,7 @@ export const narrowLinkFaults = [
     needs: ["shape-slicing"],
     title: ({ piece_bytes }) => `pieces of ${piece_bytes} B`,
     plan: planOnLinks(linksAround, (links, { piece_bytes: pieceBytes, pause_ms: pauseMs }) =>
-      narrow(links, { slicing: { pieceBytes, pauseMs } }, pieceBytes / pauseMs),
+      throttle(links, { slicing: { pieceBytes, pauseMs } }, pieceBytes / pauseMs),
     ),
     draw: ({ target, between }) => ({
       target: target(["leader"]),
@@ -48,75 +62,79 @@ export const narrowLinkFaults = [
   }),
 ] as const;
 
-/** `rateKbPerS` equals bytes per millisecond. */
-const narrow = (links: readonly DirectedLink[], shape: LinkShape, rateKbPerS: number): Action => ({
+/** `rateKbPerS` is the rate that the shape allows. Kilobytes a second are also bytes a millisecond. */
+const throttle = (links: readonly DirectedLink[], shape: LinkShape, rateKbPerS: number): Action => ({
   ...shaping(links, shape),
   confirmOn: ({ before }) => confirmThrottled(links, rateKbPerS, before),
   confirmOff: () => confirmUnthrottled(links),
 });
 
-/** How long a link is measured. The proxy delivers one portion every 100 ms. */
-const stretchMs = 500;
-/** What a proxy may hand out beyond the rate at the edges of a stretch: one portion. */
+/** How long a link is measured. */
+const windowMs = 500;
+/** The proxy delivers its bytes in portions, one in this time. So a window may have one portion more than the rate. */
 const portionMs = 100;
-/** A segment that was under way at an edge of a stretch. */
+/** Allows for a segment that was under way at an edge of a window. */
 const slackBytes = 200;
-/** The share of a busy link's bytes that may be under way at an edge. */
+/** The share of a busy link's bytes that may be under way at an edge of a window. */
 const underWayShare = 0.02;
 
-/** Some link was held at the rate for a while, and no link carried more than the rate. */
+/** Confirms that some link had a backlog for a whole window, and that no link carried more than the rate. */
 function confirmThrottled(links: readonly DirectedLink[], rateKbPerS: number, before: readonly Sample[]): Confirmation {
   const readings = new LinkReadings();
-  const held = new Set<string>();
-  const confirmation = confirmLinks(links, (name, sample, link) => {
-    held.delete(name);
-    const stretch = latestWindow(stretchMs, readings.add(link, sample));
-    if (stretch === null) return seenOnLink(false, noted("not measured yet"));
-    const { first, last, all } = stretch;
+  /** The links that kept to the rate in the latest window, although bytes waited all the time. */
+  const backlogged = new Set<string>();
+
+  const withinRate = confirmLinks(links, (name, sample, link) => {
+    backlogged.delete(name);
+    const window = latestWindow(windowMs, readings.add(link, sample));
+    if (window === null) return seenOnLink(false, noted("not measured yet"));
+
+    const { first, last, all } = window;
     const overMs = last.endedMs - first.startedMs;
     const delivered = last.delivered - first.delivered;
-    const waiting = Math.min(...all.map((one) => one.waiting)) - waitingBefore(before, link);
+    const waiting = Math.min(...all.map((reading) => reading.waiting)) - waitingBefore(before, link);
+
     // Each connection has the rate for itself.
     const connections = Math.max(1, ...all.map(({ open }) => open));
-    const confirmed = delivered <= connections * (rateKbPerS * (overMs + portionMs) + slackBytes);
-    if (confirmed && waiting > 0) held.add(name);
-    const extra = {
-      over_ms: Math.round(overMs),
-      connections,
-      waiting_bytes_at_least: waiting,
-    };
-    return seenOnLink(confirmed, { delivered_bytes: delivered, extra });
+    const allowedBytes = connections * (rateKbPerS * (overMs + portionMs) + slackBytes);
+    const isWithinRate = delivered <= allowedBytes;
+    if (isWithinRate && waiting > 0) backlogged.add(name);
+
+    const extra = { over_ms: Math.round(overMs), connections, waiting_bytes_at_least: waiting };
+    return seenOnLink(isWithinRate, { delivered_bytes: delivered, extra });
   });
+
   return {
-    ...confirmation,
+    ...withinRate,
     evaluate: (sample) => {
-      const observation = confirmation.evaluate(sample);
-      if (held.size > 0) return observation;
-      const parts = [...(observation.byLink ?? [])];
+      const observation = withinRate.evaluate(sample);
+      if (backlogged.size > 0) return observation;
+
+      // Without any backlog, a link that kept to the rate may simply have had too little to carry.
+      const byLink = [...(observation.byLink ?? [])];
       return observationOfLinks(
-        parts.map(([name, one]) => [name, seenOnLink(false, one.evidence, { isTooLittle: one.confirmed })]),
+        byLink.map(([name, link]) => [name, seenOnLink(false, link.evidence, { isTooLittle: link.confirmed })]),
       );
     },
   };
 }
 
 /**
- * For a while each link delivered bytes, and as many as it was offered. If it delivers more, an old
- * backlog is still running off. Only differences count, so bytes that were lost do not matter.
+ * Confirms that each link delivered bytes for a while, and as many as it was offered. If it delivers more, an old
+ * backlog is still draining. Only differences count, so bytes that were lost earlier do not matter.
  */
 function confirmUnthrottled(links: readonly DirectedLink[]): Confirmation {
   const readings = new LinkReadings();
-  const evaluate = stayConfirmed((_: string, sample: Sample, link: DirectedLink) => {
-    const stretch = latestWindow(2 * stretchMs, readings.add(link, sample));
-    if (stretch === null) return seenOnLink(false, noted("not measured yet"));
-    const { first, last } = stretch;
+
+  const observeLink = (_: string, sample: Sample, link: DirectedLink) => {
+    const window = latestWindow(2 * windowMs, readings.add(link, sample));
+    if (window === null) return seenOnLink(false, noted("not measured yet"));
+
+    const { first, last } = window;
     const offered = last.offered - first.offered;
     const delivered = last.delivered - first.delivered;
-    const underWay = Math.abs(offered - delivered);
-    return seenOnLink(delivered > 0 && underWay <= slackBytes + underWayShare * offered, {
-      offered_bytes: offered,
-      delivered_bytes: delivered,
-    });
-  });
-  return confirmLinks(links, evaluate);
+    const keepsUp = Math.abs(offered - delivered) <= slackBytes + underWayShare * offered;
+    return seenOnLink(delivered > 0 && keepsUp, { offered_bytes: offered, delivered_bytes: delivered });
+  };
+  return confirmLinks(links, stayConfirmed(observeLink));
 }

@@ -1,4 +1,9 @@
-// What faults do to nodes in several calls: stop and wait, and restart.
+// The toolbox of the actions. Every `begin` and `end` gets the run's one `NodeControl` beside the cluster.
+//
+// The class offers what takes more than one call to the cluster, such as stopping a node and waiting until it has
+// exited, or waiting for an election. Its waits use the executor's clock, which is virtual in a simulation. It also
+// holds the state that outlives a single fault: the damaged nodes, the open membership changes, and the crash points so
+// far.
 import { partOf, type Cluster, type NodeName, type NodeStatus, type System } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import type { ClientControl } from "./client-control.js";
@@ -13,10 +18,12 @@ import { PointMemory } from "./points/memory.js";
 import type { Observation, Confirmation } from "./confirmation.js";
 import type { FaultEvidence } from "../../history/index.js";
 
-/** Longest wait for one call that changes the cluster: the contract's ten seconds. */
+/** Longest wait for one call that changes the cluster. A `Cluster` must complete each call within this time. */
 export const callTimeoutMs = 10_000;
+/** Longest wait for a node to tell its status. */
 const statusTimeoutMs = 2_000;
 const statusPollMs = 100;
+/** The time that a new leader gets for its first writes. */
 const firstWritesMs = 300;
 
 export interface NodeControlOptions
@@ -24,15 +31,18 @@ export interface NodeControlOptions
   readonly cluster: Cluster;
   readonly services?: System["services"];
   readonly pointMemory?: PointMemory | undefined;
-  /** Null: no fault of clients can be carried out. */
+  /** The clients of the load. With null, no fault that needs them can be carried out. */
   readonly clients: ClientControl | null;
-  /** Starts the time that a membership change may take. Default: most of a call's time. */
+  /**
+   * Starts the time that a membership change may take, and returns the test of whether it is up. By default, a change
+   * may take most of the time limit of an action's call.
+   */
   readonly deadline?: () => IsPastDeadline;
 }
 
 export class NodeControl {
   protected readonly cluster: Cluster;
-  /** Nodes whose disks were damaged, and how: they may be refused for good. */
+  /** The nodes whose disks were damaged, and by which kind of fault. Such a node may refuse to serve for good. */
   readonly damaged = new Map<NodeName, DiskDamage>();
   readonly members = new MemberChanges({
     statuses: () => statusesOf(this.cluster),
@@ -42,8 +52,11 @@ export class NodeControl {
     start: (node) => this.cluster.processes.start(node),
     wait: (ms) => this.wait(ms),
   });
+  /** The crash points that the nodes have reached, and the faults that each has had. */
   readonly points: PointCoverage;
+  /** Takes samples of nodes and links. */
   readonly observer: Observer;
+  /** Damages files, and undoes that. */
   readonly files: Damager;
 
   constructor(private readonly options: NodeControlOptions) {
@@ -55,7 +68,7 @@ export class NodeControl {
 
   /** The nodes whose files were damaged. Even a ready one may not have read the damage yet. */
   get corrupt(): readonly NodeName[] {
-    return [...this.damaged].flatMap(([node, how]) => (how === "damage-file" ? node : []));
+    return [...this.damaged.keys()].filter((node) => this.damaged.get(node) === "damage-file");
   }
 
   clients(): ClientControl {
@@ -64,19 +77,20 @@ export class NodeControl {
     return clients;
   }
 
-  stop(node: NodeName, how: "kill" | "terminate"): Promise<void> {
-    return how === "kill" ? this.cluster.processes.kill(node) : this.cluster.processes.terminate(node);
+  /** Sends SIGKILL, or the system's own stop signal. */
+  stop(node: NodeName, stopMode: "kill" | "terminate"): Promise<void> {
+    return stopMode === "kill" ? this.cluster.processes.kill(node) : this.cluster.processes.terminate(node);
   }
 
-  /** Stops the node, and waits until it has ended. */
-  async stopAndWait(node: NodeName, how: "kill" | "terminate"): Promise<void> {
-    await this.stop(node, how);
-    if (!(await this.waitForState(node, "exited", how === "terminate" ? this.options.stopMs : 0)))
-      throw new Error(`${node} did not end, so it was not started again`);
+  /** Stops the node, and waits until it has exited. Throws if it does not. */
+  async stopAndWait(node: NodeName, stopMode: "kill" | "terminate"): Promise<void> {
+    await this.stop(node, stopMode);
+    const hasExited = await this.waitForState(node, "exited", stopMode === "terminate" ? this.options.stopMs : 0);
+    if (!hasExited) throw new Error(`${node} did not end, so it was not started again`);
   }
 
-  async restart(node: NodeName, how: "kill" | "terminate"): Promise<void> {
-    await this.stopAndWait(node, how);
+  async restart(node: NodeName, stopMode: "kill" | "terminate"): Promise<void> {
+    await this.stopAndWait(node, stopMode);
     await this.cluster.processes.start(node);
   }
 
@@ -87,11 +101,16 @@ export class NodeControl {
     if (!(await this.waitForState(node, "exited"))) throw new Error(`${node} did not end, so its disk was not touched`);
   }
 
-  /** Works on membership changes, and returns the evidence. Throws if one stays open. */
-  async changeMembers(work: (changes: MemberChanges, isPastDeadline: IsPastDeadline) => Promise<Observation>): Promise<FaultEvidence> {
+  /**
+   * Calls `work` with the membership changes and a deadline, and returns its evidence. Throws if a change stays open.
+   */
+  async changeMembers(
+    work: (changes: MemberChanges, isPastDeadline: IsPastDeadline) => Promise<Observation>,
+  ): Promise<FaultEvidence> {
     const { nowMs, deadline } = this.options;
     const giveUpMs = nowMs() + this.callLimitMs(true) - callTimeoutMs;
-    const { confirmed, evidence } = await work(this.members, deadline?.() ?? (() => nowMs() >= giveUpMs));
+    const isPastDeadline = deadline?.() ?? (() => nowMs() >= giveUpMs);
+    const { confirmed, evidence } = await work(this.members, isPastDeadline);
     if (!confirmed) throw new Error(`the members did not change: ${JSON.stringify(evidence)}`);
     return evidence;
   }
@@ -99,7 +118,10 @@ export class NodeControl {
   /** Completes and undoes the changes that faults have left open. Returns the problem, or null. */
   settleMembers(): Promise<string | null> {
     const nodes = [...this.members.changing.keys()];
-    return this.changeMembers((changes, isPastDeadline) => changes.end(nodes, isPastDeadline)).then(() => null, messageOf);
+    return this.changeMembers((changes, isPastDeadline) => changes.end(nodes, isPastDeadline)).then(
+      () => null,
+      messageOf,
+    );
   }
 
   /** Confirms one step of an action. It waits as long as a boot may take. */
@@ -108,7 +130,7 @@ export class NodeControl {
     return confirm(confirmation, this.observer, this.options, forMs, new AbortController().signal);
   }
 
-  /** An action that was cut short may have left its node running. */
+  /** Starts the node unless it runs, which it may if an action was cut short. */
   async startIfDown(node: NodeName): Promise<void> {
     const { state } = await this.cluster.processes.observe(node);
     if (state === "exited" || state === "never-started") await this.cluster.processes.start(node);
@@ -118,7 +140,9 @@ export class NodeControl {
     return this.options.delay(ms, new AbortController().signal);
   }
 
-  /** Gives null if the work takes longer, by the cluster's clock. Its signal aborts when the wait is over. */
+  /**
+   * Returns the result of `work`, or null if it takes longer than `limitMs`. The signal `done` aborts in either case.
+   */
   async withTimeout<T>(limitMs: number, work: (done: AbortSignal) => Promise<T>): Promise<T | null> {
     const done = new AbortController();
     try {
@@ -132,68 +156,74 @@ export class NodeControl {
     return (await this.cluster.processes.observe(node).catch(() => null))?.state === "exited";
   }
 
-  /** Asks the node until its status fits. Null once it has exited, or `done` has aborted. */
+  /** Asks the node until its status is as wanted. Returns null if the node has exited, or once `done` has aborted. */
   async waitForStatus(
     node: NodeName,
-    fits: (status: NodeStatus) => boolean,
+    isWanted: (status: NodeStatus) => boolean,
     done: AbortSignal,
   ): Promise<NodeStatus | null> {
-    for (; !done.aborted; await this.options.delay(statusPollMs, done)) {
+    while (!done.aborted) {
       const status = await this.cluster.status(node, AbortSignal.timeout(statusTimeoutMs)).catch(() => null);
-      if (status === null ? await this.hasExited(node) : fits(status)) return status;
+      if (status !== null && isWanted(status)) return status;
+      if (status === null && (await this.hasExited(node))) return null;
+      await this.options.delay(statusPollMs, done);
     }
     return null;
   }
 
-  /** False if a started node ends, or is not ready within the time of a boot. */
+  /** Waits until a started node is ready. Returns false if it exits, or is not ready within the time of a boot. */
   async waitUntilReady(node: NodeName): Promise<boolean> {
     const limitMs = Math.max(this.options.bootMs, callTimeoutMs / 2);
-    return (await this.withTimeout(limitMs, (done) => this.waitForStatus(node, ({ ready }) => ready, done))) !== null;
+    const status = await this.withTimeout(limitMs, (done) => this.waitForStatus(node, ({ ready }) => ready, done));
+    return status !== null;
   }
 
-  /** Waits until a started node is ready and has a leader, or until `sooner` resolves. It gives up quietly. */
-  async waitUntilJoined(node: NodeName, sooner: Promise<unknown>): Promise<void> {
-    const until = (limitMs: number, fits: (status: NodeStatus) => boolean) =>
-      this.withTimeout(limitMs, (done) => Promise.race([sooner, this.waitForStatus(node, fits, done)]));
-    await until(this.options.bootMs, ({ ready }) => ready);
-    await until(this.options.resolveMs, ({ groups }) => groups.every(({ leader }) => leader !== null));
+  /** Waits until a started node is ready and knows a leader, or until `stopEarly` resolves. A timeout is no error. */
+  async waitUntilJoined(node: NodeName, stopEarly: Promise<unknown>): Promise<void> {
+    const waitFor = (limitMs: number, isWanted: (status: NodeStatus) => boolean) =>
+      this.withTimeout(limitMs, (done) => Promise.race([stopEarly, this.waitForStatus(node, isWanted, done)]));
+    await waitFor(this.options.bootMs, ({ ready }) => ready);
+    await waitFor(this.options.resolveMs, ({ groups }) => groups.every(({ leader }) => leader !== null));
   }
 
-  /** Calls a user's code. Rejects if it fails or hangs; the limit is on the cluster's clock. */
-  async callWithTimeout<T>(what: string, call: () => T): Promise<Awaited<T>> {
+  /** Calls a user's code. If that fails or hangs, rejects with an Error that begins with `description`. */
+  async callWithTimeout<T>(description: string, call: () => T): Promise<Awaited<T>> {
     const done = new AbortController();
-    const late = this.options.delay(callTimeoutMs, done.signal).then(() => {
+    const timeout = this.options.delay(callTimeoutMs, done.signal).then(() => {
       throw new Error(`it took longer than ${callTimeoutMs} ms`);
     });
+
     try {
-      return await Promise.race([Promise.resolve().then(call), late]);
+      return await Promise.race([Promise.resolve().then(call), timeout]);
     } catch (error) {
-      throw new Error(`${what} failed: ${messageOf(error)}`, { cause: error });
+      throw new Error(`${description} failed: ${messageOf(error)}`, { cause: error });
     } finally {
       done.abort();
     }
   }
 
-  /** Waits for a process state after a signal. Returns false on timeout. */
+  /**
+   * Waits until the node's process is in this state, for at least half a call's time limit. Returns false on timeout.
+   */
   waitForState(node: NodeName, state: "exited" | "paused", timeoutMs = 0): Promise<boolean> {
     const hasState = async (): Promise<boolean> => (await this.cluster.processes.observe(node)).state === state;
     return this.pollUntil(hasState, Math.max(callTimeoutMs / 2, timeoutMs));
   }
 
-  /** Waits as long as a slow election takes. `isElected` may ask for statuses. Returns false on timeout. */
+  /** Polls `isElected` for as long as a slow election takes, and seldom enough for it to ask for statuses. */
   waitForElection(isElected: () => Promise<boolean>): Promise<boolean> {
     return this.pollUntil(isElected, this.options.resolveMs + callTimeoutMs / 2, statusPollMs);
   }
 
-  /** Asks at least once, and for at most `limitMs`. Returns false on timeout. */
+  /** Tests the condition at least once, and then until it holds or `limitMs` have passed. Returns whether it held. */
   async pollUntil(
-    isSeen: () => boolean | Promise<boolean>,
+    condition: () => boolean | Promise<boolean>,
     limitMs: number,
     everyMs = this.options.pollMs,
   ): Promise<boolean> {
     const giveUpMs = this.options.nowMs() + limitMs;
     for (;;) {
-      if (await isSeen()) return true;
+      if (await condition()) return true;
       if (this.options.nowMs() >= giveUpMs) return false;
       await this.wait(everyMs);
     }
@@ -204,33 +234,44 @@ export class NodeControl {
     return Math.max(callTimeoutMs, this.options.recoveryMs);
   }
 
-  /** The time limit of one call of an action. */
+  /**
+   * The time limit of an action's `begin` or `end`. With `hasSteps`, it allows for a recovery, a boot and an election.
+   */
   callLimitMs(hasSteps: boolean): number {
     const { stopMs, bootMs, resolveMs } = this.options;
     return callTimeoutMs + stopMs + (hasSteps ? this.recoveryMs + bootMs + resolveMs : 0);
   }
 
   /**
-   * Waits until the nodes are ready and follow one of themselves.
-   * It gives up quietly, because a system may rightly wait for the other nodes.
+   * Waits until the nodes are ready and all follow one of themselves. A timeout is no error, because a system may
+   * rightly wait for the other nodes. The wait also ends if one of the nodes has exited.
    */
   async waitForLeaderAmong(nodes: readonly NodeName[]): Promise<void> {
     const { nowMs, bootMs, resolveMs } = this.options;
-    const follows = ({ groups }: NodeStatus): boolean =>
+    // A status without `leader` is that of a system that has none.
+    const followsOneOfThem = ({ groups }: NodeStatus): boolean =>
       groups.some(({ members, leader }) =>
-        nodes.some((one) => members.includes(one) && (leader === undefined || leader === one)),
+        nodes.some((node) => members.includes(node) && (leader === undefined || leader === node)),
       );
-    for (let giveUpMs = nowMs() + bootMs + resolveMs; nowMs() < giveUpMs; await this.wait(statusPollMs)) {
-      const statuses = (await statusesOf(this.cluster, nodes)).filter(({ ready }) => ready);
-      if (statuses.length < nodes.length) {
-        if ((await Promise.all(nodes.map((node) => this.hasExited(node)))).includes(true)) return;
-        // A standby may need the absent primary even to get ready.
-        if (statuses.length > 0) giveUpMs = Math.min(giveUpMs, nowMs() + resolveMs + callTimeoutMs);
-        continue;
+
+    let giveUpMs = nowMs() + bootMs + resolveMs;
+    while (nowMs() < giveUpMs) {
+      const statuses = await statusesOf(this.cluster, nodes);
+      const readyStatuses = statuses.filter(({ ready }) => ready);
+
+      if (readyStatuses.length < nodes.length) {
+        const exits = await Promise.all(nodes.map((node) => this.hasExited(node)));
+        if (exits.includes(true)) return;
+        // A standby may need the absent primary even to get ready. So once one node has booted, the wait is shortened.
+        if (readyStatuses.length > 0) giveUpMs = Math.min(giveUpMs, nowMs() + resolveMs + callTimeoutMs);
+      } else if (readyStatuses.every(followsOneOfThem)) {
+        return this.wait(firstWritesMs);
+      } else {
+        // All have booted, so only the time of an election is left.
+        giveUpMs = Math.min(giveUpMs, nowMs() + resolveMs);
       }
-      // The new leader gets a moment to write under its ballot.
-      if (statuses.every(follows)) return this.wait(firstWritesMs);
-      giveUpMs = Math.min(giveUpMs, nowMs() + resolveMs);
+
+      await this.wait(statusPollMs);
     }
   }
 }

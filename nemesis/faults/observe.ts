@@ -1,5 +1,10 @@
-// Samples targets. Reads take time, so a sample records when they began and ended. Code that
-// measures an interval must use the end that weakens its claim.
+// Takes samples of a cluster, from which confirmations (`confirmation.ts`) judge whether a fault is on.
+//
+// A confirmation says what it needs (`Probes`), and the observer reads all of that at once (`Sample`). A read that
+// fails or hangs does not fail the sample: its entry is missing, and `failures` says why.
+//
+// Reads take time, so a sample records when they began and when they ended. Code that measures the time between two
+// samples must use the ends that weaken its claim. "At least this long" is `later.startedMs - earlier.endedMs`.
 import { messageOf } from "../../common/index.js";
 import {
   linkName,
@@ -22,12 +27,15 @@ import { uniqueLinks } from "./view.js";
 
 /** What a confirmation needs to see next. */
 export interface Probes {
+  /** Nodes whose process state is read. */
   readonly processes?: readonly NodeName[];
+  /** Nodes that are asked whether they are ready. */
   readonly ready?: readonly NodeName[];
+  /** Whether the byte and connection counts of all links are read. */
   readonly links?: boolean;
   /** Nodes whose own clocks are read. */
   readonly clocks?: readonly NodeName[];
-  /** Nodes that get a probe write, and its size. */
+  /** Nodes on whose disks a test write is timed, and the size of that write. */
   readonly writes?: { readonly nodes: readonly NodeName[]; readonly bytes: number };
   /** Packet counters of the links with a drop rule. */
   readonly packets?: boolean;
@@ -35,12 +43,13 @@ export interface Probes {
   readonly disks?: readonly NodeName[];
   /** Nodes whose client counters are read. */
   readonly clients?: readonly NodeName[];
-  /** A probe that a user's fault brings. It is bounded, and never rejects. */
-  readonly own?: () => Promise<Observation>;
-  /** Fresh connection attempts: they cost the most, so they are asked for last. */
+  /** A probe that the fault brings itself, as a user's fault does. It must end in time, and never reject. */
+  readonly custom?: () => Promise<Observation>;
+  /** Links on which a new connection is attempted. This costs the most, so confirmations ask for it last. */
   readonly attempts?: readonly DirectedLink[];
 }
 
+/** The answers to `Probes`. Links are keyed by their names, such as "n1>n2". */
 export interface Sample {
   /** The nodes whose files were damaged. Only the confirmation of a heal gets them. */
   readonly corrupt?: readonly NodeName[];
@@ -57,9 +66,9 @@ export interface Sample {
   readonly clients?: ReadonlyMap<NodeName, ClientCounts>;
   readonly disks?: ReadonlyMap<NodeName, DiskSpace>;
   readonly writes?: ReadonlyMap<NodeName, WriteProbe>;
-  /** By link name. Absent if not requested or unreadable. */
+  /** Absent if the counters were not asked for, or could not be read. */
   readonly packets?: ReadonlyMap<string, PacketCounts>;
-  readonly own?: Observation | undefined;
+  readonly custom?: Observation | undefined;
   /** One sentence for each failed read. */
   readonly failures: readonly string[];
 }
@@ -80,25 +89,28 @@ export async function statusesOf(
 ): Promise<readonly NodeStatus[]> {
   const signal = AbortSignal.timeout(readTimeoutMs);
   const answers = await Promise.allSettled(nodes.map((node) => cluster.status(node, signal)));
-  return answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value] : []));
+  return answers.filter((answer) => answer.status === "fulfilled").map(({ value }) => value);
 }
 
 /** Rejects when `promise` takes longer than `limitMs`; the late result is ignored. */
-export function withTimeLimit<T>(promise: Promise<T>, limitMs: number, what: string): Promise<T> {
+export function withTimeLimit<T>(promise: Promise<T>, limitMs: number, description: string): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`${what} took longer than ${limitMs} ms`)), limitMs);
+  const timeout = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(new Error(`${description} took longer than ${limitMs} ms`)), limitMs);
   });
-  return Promise.race([promise, late]).finally(() => clearTimeout(timer));
+  return Promise.race([promise, timeout]).finally(() => clearTimeout(timer));
 }
 
 /**
  * Lets concurrent callers share a read. A caller that arrives during a read shares the next one,
  * because the running read may have begun before its fault.
  */
-function shared<T>(read: () => Promise<T>): () => Promise<T> {
+function shareReads<T>(read: () => Promise<T>): () => Promise<T> {
+  /** Settles when the read under way has ended. It is null if there is none. */
   let running: Promise<unknown> | null = null;
+  /** The read that begins when the running one has ended. */
   let next: Promise<T> | null = null;
+
   const start = (): Promise<T> => {
     next = null;
     const started = read();
@@ -110,79 +122,99 @@ function shared<T>(read: () => Promise<T>): () => Promise<T> {
     running = ended;
     return started;
   };
-  return () => (running === null ? start() : (next ??= running.then(start)));
+
+  return () => {
+    if (running === null) return start();
+    next ??= running.then(start);
+    return next;
+  };
 }
 
 export function createObserver(cluster: Cluster, nowMs: () => number, clients: ClientControl | null = null): Observer {
-  // A late read stays the running one. New reads would queue up behind it, and all be late too.
-  const readLinks = shared(() => partOf(cluster, "links").observe());
+  // The time limit is outside of the sharing, so a read that has timed out still counts as the running one. If new
+  // reads began meanwhile, they would queue up behind it, and all be late too.
+  const readLinks = shareReads(() => partOf(cluster, "links").observe());
+  const statusOf = (node: NodeName): Promise<NodeStatus> => cluster.status(node, AbortSignal.timeout(readTimeoutMs));
 
   return {
     async poll(probes) {
       const failures: string[] = [];
-      /** Reads each node or link, and records errors in `failures`. */
-      async function read<K extends string | DirectedLink, T>(
-        what: string,
-        targets: readonly K[] = [],
-        one: (target: K) => Promise<T>,
+
+      /** Reads `subject` of each node or link. A target whose read fails gets an entry in `failures`, and no result. */
+      async function readEach<Target extends string | DirectedLink, Result>(
+        subject: string,
+        targets: readonly Target[] = [],
+        read: (target: Target) => Promise<Result>,
         limitMs = readTimeoutMs,
-      ): Promise<ReadonlyMap<K, T>> {
-        const found = new Map<K, T>();
+      ): Promise<ReadonlyMap<Target, Result>> {
+        const results = new Map<Target, Result>();
         const reads = targets.map(async (target) => {
           try {
-            found.set(target, await withTimeLimit(one(target), limitMs, "looking"));
+            results.set(target, await withTimeLimit(read(target), limitMs, "looking"));
           } catch (error) {
-            failures.push(`${what} of ${typeof target === "string" ? target : linkName(target)}: ${messageOf(error)}`);
+            const name = typeof target === "string" ? target : linkName(target);
+            failures.push(`${subject} of ${name}: ${messageOf(error)}`);
           }
         });
         await Promise.all(reads);
-        return found;
+        return results;
       }
-      const status = (node: NodeName): Promise<NodeStatus> => cluster.status(node, AbortSignal.timeout(readTimeoutMs));
+
       const dialled = uniqueLinks(probes.attempts ?? []);
       const startedMs = nowMs();
-      const [processes, reasons, clocks, packets, writes, disks, links, attempts] = await Promise.all([
-        read("process", probes.processes, (node) => cluster.processes.observe(node)),
+      // Packets and bytes are read for all links in one call, whose only target is called "links".
+      const [processes, readiness, clocks, packets, writes, disks, links, attempts] = await Promise.all([
+        readEach("process", probes.processes, (node) => cluster.processes.observe(node)),
         // A node that does not answer is not ready. That is not a failed read.
-        Promise.all((probes.ready ?? []).map(async (node) => [node, await whyNotReady(status(node))] as const)),
-        read("clock", probes.clocks, (node) => partOf(cluster, "clocks").observe(node)),
-        read("packets", probes.packets === true ? ["links"] : [], () => partOf(cluster, "packets").observe()),
-        read(
+        Promise.all((probes.ready ?? []).map(async (node) => [node, await whyNotReady(statusOf(node))] as const)),
+        readEach("clock", probes.clocks, (node) => partOf(cluster, "clocks").observe(node)),
+        readEach("packets", probes.packets === true ? ["links"] : [], () => partOf(cluster, "packets").observe()),
+        readEach(
           "writes",
           probes.writes?.nodes,
           (node) => partOf(cluster, "resources").probeWrites(node, probes.writes?.bytes ?? 0),
           probeTimeoutMs,
         ),
-        read("disk", probes.disks, (node) => partOf(cluster, "resources").observeDisk(node)),
-        read("bytes", probes.links === true ? ["links"] : [], readLinks, probeTimeoutMs),
-        read("attempt", dialled, (link) => partOf(cluster, "links").attempt(link), probeTimeoutMs),
+        readEach("disk", probes.disks, (node) => partOf(cluster, "resources").observeDisk(node)),
+        readEach("bytes", probes.links === true ? ["links"] : [], readLinks, probeTimeoutMs),
+        readEach("attempt", dialled, (link) => partOf(cluster, "links").attempt(link), probeTimeoutMs),
       ]);
-      const own = probes.own === undefined ? undefined : await probes.own();
-      const counts = packets.get("links");
+      const custom = probes.custom === undefined ? undefined : await probes.custom();
+
+      const notReady = new Map<NodeName, string>();
+      for (const [node, reason] of readiness) if (reason !== null) notReady.set(node, reason);
+      const packetCounts = packets.get("links");
       return {
         startedMs,
         endedMs: nowMs(),
         processes,
-        ready: new Map(reasons.map(([node, why]) => [node, why === null])),
-        notReady: new Map(reasons.flatMap(([node, why]) => (why === null ? [] : [[node, why] as const]))),
-        links: new Map(links.get("links")?.map((one) => [linkName(one.link), one])),
+        ready: new Map(readiness.map(([node, reason]) => [node, reason === null])),
+        notReady,
+        links: byLinkName(links.get("links") ?? []),
         clocks,
         attempts: new Map([...attempts].map(([link, answer]) => [linkName(link), answer])),
         clients: new Map(clients === null ? [] : probes.clients?.map((node) => [node, clients.counts(node)])),
         disks,
         writes,
-        own,
+        custom,
         failures,
-        ...(counts === undefined ? {} : { packets: new Map(counts.map((one) => [linkName(one.link), one])) }),
+        ...(packetCounts === undefined ? {} : { packets: byLinkName(packetCounts) }),
       };
     },
   };
 }
 
-/** The bytes that have entered and left these links so far. */
+function byLinkName<T extends { readonly link: DirectedLink }>(items: readonly T[]): ReadonlyMap<string, T> {
+  return new Map(items.map((item) => [linkName(item.link), item]));
+}
+
+/** The bytes that have entered (`offered`) and left (`delivered`) these links so far, all together. */
 export async function bytesOn(cluster: Cluster, links: readonly DirectedLink[]) {
   const names = links.map(linkName);
-  const seen = (await partOf(cluster, "links").observe()).filter(({ link }) => names.includes(linkName(link)));
-  const sum = (name: "offeredBytes" | "deliveredBytes"): number => seen.reduce((bytes, one) => bytes + one[name], 0);
-  return { offered: sum("offeredBytes"), delivered: sum("deliveredBytes") };
+  const allLinks = await partOf(cluster, "links").observe();
+  const wanted = allLinks.filter(({ link }) => names.includes(linkName(link)));
+  return {
+    offered: wanted.reduce((sum, { offeredBytes }) => sum + offeredBytes, 0),
+    delivered: wanted.reduce((sum, { deliveredBytes }) => sum + deliveredBytes, 0),
+  };
 }

@@ -1,4 +1,8 @@
-// Drops packets below TCP. The kernel's rule counters and the links' byte counts confirm it.
+// The fault `packet-loss` drops packets below TCP, as a bad cable or an overloaded switch does.
+//
+// TCP sends them again, so the system sees no loss, but sudden stalls of varying length. That finds bugs around nodes
+// that are suspected to be dead and are not. A rule in the kernel drops the packets, and its counters confirm the
+// fault. The links' byte counts confirm the heal.
 import { partOf, type DirectedLink } from "../../cluster/index.js";
 import type { Sample } from "./observe.js";
 import { linksFrom, planOnLinks } from "./planning.js";
@@ -23,7 +27,9 @@ export const packetLoss = defineKind("packet-loss", {
   draw: ({ target, between }) => ({ target: target(singleNodeRoles), percent: between(10, 40) }),
 });
 
-/** If a working rule passes all packets more often than this, they were too few to judge it. */
+/**
+ * If a working rule would pass all of a link's packets with a greater chance than this, they were too few to judge it.
+ */
 const minChance = 0.001;
 
 /** Confirms that each link dropped some packets and, below 100 %, passed others. */
@@ -43,17 +49,17 @@ export const confirmPacketsDropped = (links: readonly DirectedLink[], percent: n
     { packets: true, links: false },
   );
 
-/** No rule of these links is left, and each delivers bytes. */
+/** Confirms that no link has a rule left that drops packets, and that each delivers bytes. */
 const confirmPacketsPass = (links: readonly DirectedLink[], beforeHeal: Sample): Confirmation =>
   confirmLinks(
     links,
     (name, sample) => {
-      const ruled = sample.packets?.has(name) ?? null;
+      const hasRule = sample.packets?.has(name) ?? null;
       const delivered = deliveredSince(beforeHeal, sample, name);
       return seenOnLink(
-        ruled === false && delivered > 0,
-        { delivered_bytes: delivered, extra: { rule_left: ruled } },
-        { isRefuted: ruled !== false },
+        hasRule === false && delivered > 0,
+        { delivered_bytes: delivered, extra: { rule_left: hasRule } },
+        { isRefuted: hasRule !== false },
       );
     },
     { packets: true },

@@ -1,15 +1,24 @@
-// Faults in which a part of a node stands still while the rest of it runs on. The node never notices that it was away.
+// Faults in which a part of a node stands still while the rest of it runs on.
+//
+// - `pause-program` pauses one of the node's programs, such as the agent that manages a database. It finds a database
+//   that goes on as the primary when its agent can no longer demote it.
+// - `slow-call` holds the calls at a crash point (`crash-point.ts`), by default each sync, as a stalled disk does. It
+//   finds a node that still sends heartbeats or answers, although it cannot store anything.
+//
+// The state of the program's processes confirms the first, and the report of the node's interceptor the second.
 import { allOrFirstError } from "../../common/index.js";
-import { partOf, type NodeName, type Point } from "../../cluster/index.js";
+import { partOf, type Cluster, type NodeName, type Point } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import { confirmGathered } from "./confirmation.js";
 import { point } from "./crash-point.js";
 import { defineKind, singleNodeRoles } from "./definition.js";
 import { optional, whole } from "./fields.js";
+import type { NodeControl } from "./node-control.js";
 import { planOnNodes } from "./planning.js";
 
-const stopMs = 2_000;
+/** The longest wait for a program to be seen paused, or resumed. */
+const signalTimeoutMs = 2_000;
 
 export const partialPauseFaults = [
   defineKind("pause-program", {
@@ -24,6 +33,7 @@ export const partialPauseFaults = [
     onlyByName: true,
     plan: planOnNodes((nodes, { program = 0 }) => pauseProgram(nodes, program)),
     draw: ({ target, members, random }) => ({
+      // A group of one has no follower.
       target: target(singleNodeRoles.slice(0, members.length)),
       program: random.integer(0, 5),
     }),
@@ -41,34 +51,42 @@ export const partialPauseFaults = [
   }),
 ] as const;
 
-const seenBy = (nodes: readonly NodeName[], seen: ReadonlyMap<NodeName, JsonValue>) => () =>
-  confirmGathered(() => ({ confirmed: seen.size === nodes.length, evidence: { extra: Object.fromEntries(seen) } }));
+/** Confirms once the action has gathered evidence for each of the nodes. */
+const confirmEachIn = (evidence: ReadonlyMap<NodeName, JsonValue>, nodes: readonly NodeName[]) =>
+  confirmGathered(() => ({
+    confirmed: evidence.size === nodes.length,
+    evidence: { extra: Object.fromEntries(evidence) },
+  }));
 
-function pauseProgram(nodes: readonly NodeName[], place: number): Action {
+/** `programIndex` counts through each node's programs in the order of their names, and wraps around. */
+function pauseProgram(nodes: readonly NodeName[], programIndex: number): Action {
+  /** The program of each node. It is chosen once, so that the heal resumes the one that was paused. */
   const chosen = new Map<NodeName, string>();
-  const paused = new Map();
-  const resumed = new Map();
-  const set =
-    (isPaused: boolean): Action["begin"] =>
-    (cluster, control) =>
-      allOrFirstError(
-        nodes.map(async (node) => {
-          const programs = partOf(cluster, "nodePrograms");
-          const names = (await programs.observe(node)).map(({ name }) => name).toSorted();
-          const program = chosen.get(node) ?? names[place % names.length] ?? "";
-          chosen.set(node, program);
-          await programs.setPaused(node, program, isPaused);
-          const isSet = async (): Promise<boolean> =>
-            (await programs.observe(node)).some((one) => one.name === program && one.isPaused) === isPaused;
-          if (await control.pollUntil(isSet, stopMs)) (isPaused ? paused : resumed).set(node, { program });
-        }),
-      );
+  const paused = new Map<NodeName, JsonValue>();
+  const resumed = new Map<NodeName, JsonValue>();
+
+  async function setPaused(node: NodeName, isPaused: boolean, cluster: Cluster, control: NodeControl): Promise<void> {
+    const programs = partOf(cluster, "nodePrograms");
+    const names = (await programs.observe(node)).map(({ name }) => name).toSorted();
+    const program = chosen.get(node) ?? names[programIndex % names.length] ?? "";
+    chosen.set(node, program);
+    await programs.setPaused(node, program, isPaused);
+
+    const hasTakenEffect = async (): Promise<boolean> => {
+      const observed = await programs.observe(node);
+      const isSeenPaused = observed.some((candidate) => candidate.name === program && candidate.isPaused);
+      return isSeenPaused === isPaused;
+    };
+    const evidence = isPaused ? paused : resumed;
+    if (await control.pollUntil(hasTakenEffect, signalTimeoutMs)) evidence.set(node, { program });
+  }
+
   return {
-    begin: set(true),
-    end: set(false),
+    begin: (cluster, control) => allOrFirstError(nodes.map((node) => setPaused(node, true, cluster, control))),
+    end: (cluster, control) => allOrFirstError(nodes.map((node) => setPaused(node, false, cluster, control))),
     outlastsFinalHeal: () => true,
-    confirmOn: seenBy(nodes, paused),
-    confirmOff: seenBy(nodes, resumed),
+    confirmOn: () => confirmEachIn(paused, nodes),
+    confirmOff: () => confirmEachIn(resumed, nodes),
   };
 }
 
@@ -76,11 +94,12 @@ function holdCalls(nodes: readonly NodeName[], pattern: Point): Action {
   const held = new Map<NodeName, JsonValue>();
   const released = new Map<NodeName, JsonValue>();
   let stopListening = (): void => undefined;
+
   return {
     async begin(cluster) {
       const interceptors = partOf(cluster, "interceptors");
-      stopListening = interceptors.listen(({ type, node, point: at }) => {
-        if (type === "reached" && nodes.includes(node)) held.set(node, { point: at });
+      stopListening = interceptors.listen((event) => {
+        if (event.type === "reached" && nodes.includes(event.node)) held.set(event.node, { point: event.point });
       });
       await allOrFirstError(nodes.map((node) => interceptors.arm(node, { point: pattern, skip: 0, act: "hold" })));
     },
@@ -89,7 +108,7 @@ function holdCalls(nodes: readonly NodeName[], pattern: Point): Action {
       await allOrFirstError(nodes.map((node) => partOf(cluster, "interceptors").release(node)));
       for (const node of nodes) released.set(node, "released");
     },
-    confirmOn: seenBy(nodes, held),
-    confirmOff: seenBy(nodes, released),
+    confirmOn: () => confirmEachIn(held, nodes),
+    confirmOff: () => confirmEachIn(released, nodes),
   };
 }

@@ -1,10 +1,14 @@
-// Partition shapes: which directed links each one cuts. Pure.
+// The shapes of partitions. A shape, such as "halves" or "bridge", says which directed links of a group are cut.
+//
+// Most shapes are those of Jepsen. The last three cut links without splitting the group, so that some node still hears
+// a majority. Each function returns the links to cut, and draws only from the `random` that it gets.
 import { nodeName, type DirectedLink, type NodeName } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import { linksAmong, linksBetween, majoritySize, uniqueLinks } from "./view.js";
 import { linksAround, linksFrom } from "./planning.js";
 
-interface Cut {
+/** The group to which a shape is applied. */
+interface ShapeContext {
   readonly members: readonly NodeName[];
   readonly leader: NodeName | null;
   readonly random: Random;
@@ -16,28 +20,32 @@ type Shape = {
   /** In a smaller group the shape would cut nothing. Default: 2. */
   readonly minMembers?: number;
 } & (
-  | { readonly links: (cut: Cut) => readonly DirectedLink[] }
-  /** Only while the group has a leader. */
-  | { readonly fromLeader: (leader: NodeName, cut: Cut) => readonly DirectedLink[] }
+  | { readonly links: (context: ShapeContext) => readonly DirectedLink[] }
+  /** A shape that is built around the leader, and so can be cut only while the group has one. */
+  | { readonly fromLeader: (leader: NodeName, context: ShapeContext) => readonly DirectedLink[] }
 );
 
 const without = (node: NodeName, members: readonly NodeName[]): readonly NodeName[] =>
   members.filter((member) => member !== node);
-const twoSides = (members: readonly NodeName[], first: number): readonly DirectedLink[] =>
-  linksBetween(members.slice(0, first), members.slice(first));
-const oneNode = ({ members, leader, random }: Cut): NodeName =>
+
+/** The links between the first `leftSize` members and the rest. */
+const twoSides = (members: readonly NodeName[], leftSize: number): readonly DirectedLink[] =>
+  linksBetween(members.slice(0, leftSize), members.slice(leftSize));
+
+/** The leader in half of the cases, and otherwise a random member. */
+const leaderOrAnyNode = ({ members, leader, random }: ShapeContext): NodeName =>
   leader !== null && random.chance(0.5) ? leader : random.pick(members);
 
 /**
  * Jepsen's "majorities ring": each node of a shuffled ring hears a majority-sized window around it.
  * All windows differ, so no majority agrees on which nodes are reachable.
  */
-function majoritiesRing({ members, random }: Cut): readonly DirectedLink[] {
+function majoritiesRing({ members, random }: ShapeContext): readonly DirectedLink[] {
   const ring = random.shuffle(members);
   const window = majoritySize(ring.length);
-  const before = Math.floor(window / 2);
+  const reachBack = Math.floor(window / 2);
   const hears = (listener: number, speaker: number): boolean => {
-    const distance = (speaker - listener + before + ring.length) % ring.length;
+    const distance = (speaker - listener + reachBack + ring.length) % ring.length;
     return distance < window;
   };
   return linksAmong(ring).filter(({ from, to }) => !hears(ring.indexOf(to), ring.indexOf(from)));
@@ -55,14 +63,19 @@ const rowOf = (row: readonly NodeName[]): readonly DirectedLink[] =>
   linksAmong(row).filter(({ from, to }) => Math.abs(row.indexOf(from) - row.indexOf(to)) > 1);
 
 /** Splits the members at random, with at least one node on each side. */
-function randomHalves({ members, random }: Cut): readonly DirectedLink[] {
-  const [first, second, ...rest] = random.shuffle(members);
-  const sides = { left: first === undefined ? [] : [first], right: second === undefined ? [] : [second] };
-  for (const node of rest) sides[random.chance(0.5) ? "left" : "right"].push(node);
-  return linksBetween(sides.left, sides.right);
+function randomHalves({ members, random }: ShapeContext): readonly DirectedLink[] {
+  const shuffled = random.shuffle(members);
+  const left = shuffled.slice(0, 1);
+  const right = shuffled.slice(1, 2);
+  for (const node of shuffled.slice(2)) {
+    const side = random.chance(0.5) ? left : right;
+    side.push(node);
+  }
+  return linksBetween(left, right);
 }
 
-function randomGraph({ members, random }: Cut): readonly DirectedLink[] {
+/** Cuts one link, keeps another, and tosses a coin for each of the rest. */
+function randomGraph({ members, random }: ShapeContext): readonly DirectedLink[] {
   const [cut, kept, ...rest] = random.shuffle(linksAmong(members));
   if (cut === undefined || kept === undefined) return [];
   return [cut, ...rest.filter(() => random.chance(0.5))];
@@ -93,6 +106,7 @@ const shapes = {
     description: "Two halves cannot reach each other. One more node reaches both.",
     minMembers: 3,
     links: ({ members, random }) => {
+      // The node that is left out is the bridge.
       const [, ...sides] = random.shuffle(members);
       return twoSides(sides, Math.floor(sides.length / 2));
     },
@@ -109,11 +123,12 @@ const shapes = {
   },
   "one-way-in": {
     description: "One node hears no other, but all hear it. Half of the time it is the leader.",
-    links: (cut) => linksFrom(oneNode(cut), cut.members).map(({ from, to }) => ({ from: to, to: from })),
+    links: (context) =>
+      linksFrom(leaderOrAnyNode(context), context.members).map(({ from, to }) => ({ from: to, to: from })),
   },
   "one-way-out": {
     description: "One node hears all others, but they do not hear it. Half of the time it is the leader.",
-    links: (cut) => linksFrom(oneNode(cut), cut.members),
+    links: (context) => linksFrom(leaderOrAnyNode(context), context.members),
   },
   "quorum-loss": {
     description: "All nodes reach only one random follower. With five nodes, only this follower reaches a majority.",
@@ -151,11 +166,11 @@ export function shapeLinks(
   leader: NodeName | null,
   random: Random,
 ): readonly DirectedLink[] {
-  const entry = shapeNamed(shape);
-  const cut = { members, leader, random };
-  if ("links" in entry) return entry.links(cut);
+  const definition = shapeNamed(shape);
+  const context = { members, leader, random };
+  if ("links" in definition) return definition.links(context);
   if (leader === null) throw new Error(`${shape} needs a leader`);
-  return entry.fromLeader(leader, cut);
+  return definition.fromLeader(leader, context);
 }
 
 /** Parses the links of a custom partition, without duplicates. Throws on the first bad name. */

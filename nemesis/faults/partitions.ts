@@ -1,4 +1,14 @@
-// Links that are cut, in a shape and a mode. Byte counts and refused connections confirm it.
+// The fault `partition` cuts links between nodes. It finds the classic bugs of replication: two leaders at once, stale
+// reads from a deposed one, and acknowledged writes that are lost when the sides meet again.
+//
+// A link is one direction between two nodes, written "n1>n2", and runs through a proxy. The `shape` says which links
+// are cut (`partition-shapes.ts`), and the `mode` what happens to their bytes:
+//
+//   reset   connections end, and new ones are refused   confirmed by a refused test connection
+//   drop    bytes are discarded                         confirmed when bytes go in, and none come out
+//   stall   bytes are held, and arrive after the heal   confirmed in the same way
+//
+// The heal is confirmed when each link delivers bytes again.
 import * as v from "valibot";
 import { linkName, nodeNamePattern, partOf, type CutMode, type DirectedLink } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
@@ -24,12 +34,12 @@ export const cutModes = Object.keys(modes) as readonly CutMode[];
 export const cutInGroup = (shape: PartitionShape, mode: CutMode, group = 0) =>
   ({ shape, mode, group, scope: "group" }) as const;
 
-const noLink = ({ input }: v.BaseIssue<unknown>): string =>
+const notALink = ({ input }: v.BaseIssue<unknown>): string =>
   `${JSON.stringify(input)} is not a directed link: expected two different nodes as in "n1>n2"`;
 const directedLink = v.pipe(
-  v.string(noLink),
-  v.regex(new RegExp(`^${nodeNamePattern}>${nodeNamePattern}$`), noLink),
-  v.check((link) => new Set(link.split(">")).size === 2, noLink),
+  v.string(notALink),
+  v.regex(new RegExp(`^${nodeNamePattern}>${nodeNamePattern}$`), notALink),
+  v.check((link) => new Set(link.split(">")).size === 2, notALink),
 );
 
 export const directedLinks = v.pipe(
@@ -37,16 +47,17 @@ export const directedLinks = v.pipe(
   v.description("Directed links: n1>n2 is what n1 sends to n2."),
 );
 
-const common = { kind: v.literal("partition"), ...timed };
+const sharedFields = { kind: v.literal("partition"), ...timed };
 const shaped = object({
-  ...common,
+  ...sharedFields,
   shape: oneOf(partitionShapes),
   mode: oneOf(cutModes),
   group,
+  // With "all", the shape is applied to all nodes of the cluster, and not only to the members of the group.
   scope: oneOf(["group", "all"]),
 });
 const custom = object({
-  ...common,
+  ...sharedFields,
   shape: v.literal("custom"),
   mode: oneOf(cutModes),
   links: directedLinks,
@@ -62,6 +73,7 @@ function planShaped(fault: ShapedPartition, view: ClusterView, random: Random): 
   if (group.type === "void") return group;
   const leader = resolveLeader(group.value, view);
   if (needsLeader(fault.shape) && leader.type === "void") return leader;
+
   const members = fault.scope === "all" ? view.nodes : group.value.members;
   const links = shapeLinks(fault.shape, members, leader.type === "found" ? leader.value : null, random);
   return planCut(links, fault.mode, view);
@@ -75,9 +87,12 @@ export const partition: FaultDefinition<Partition> = {
     "`drop` and `stall`: bytes went into each cut link for a while, and none came out; `reset`: the old connections of each cut link ended, and a new one was refused",
   confirmedOff: "each cut link delivers bytes again",
   tests: ["partitions"],
-  begins: ({ shape, mode }, targets) =>
-    `a partition (${shape === "custom" ? cutOf(targets) : shape.replaceAll("-", " ") + sidesOf(targets)}), ${modes[mode].description}`,
-  ends: ({ mode }) => `The partition ends${mode === "stall" ? ": what it held back arrives now, late" : ""}`,
+  begins({ shape, mode }, targets) {
+    const cut = shape === "custom" ? describeCustomCut(targets) : describeShapedCut(shape, targets);
+    return `a partition (${cut}), ${modes[mode].description}`;
+  },
+  ends: ({ mode }) =>
+    mode === "stall" ? "The partition ends: what it held back arrives now, late" : "The partition ends",
   layer: "links",
   needs: ["cut-reset", "cut-drop", "cut-stall"],
   needsOf: ({ mode }) => [`cut-${mode}`],
@@ -89,8 +104,9 @@ export const partition: FaultDefinition<Partition> = {
   draw: ({ group, shape, mode }) => ({ shape: shape(), mode: mode(), group, scope: "group" }),
 };
 
+/** Plans the cut of these links. */
 export function planCut(wanted: readonly DirectedLink[], mode: CutMode, view: ClusterView): PlannedFault {
-  // An earlier step may have cut some of these links already.
+  // An earlier step of the same sequence may have cut some of these links already.
   const links = view.isForStep === true ? wanted.filter((link) => !view.busyLinks.has(linkName(link))) : wanted;
   return planLinkFault(links, view, {
     begin: (cluster) => partOf(cluster, "links").cut(links, mode),
@@ -103,69 +119,107 @@ export function planCut(wanted: readonly DirectedLink[], mode: CutMode, view: Cl
   });
 }
 
-/** Names the sides of a cut in both directions, and else its links. */
-function cutOf(targets: readonly string[]): string {
-  const isMutual = targets.every((link) => targets.includes(link.split(">").toReversed().join(">")));
-  const sides = isMutual ? sidesOf(targets).slice(": ".length) : "";
-  return sides || (targets.length > 12 ? `${targets.length} links` : targets.join(", ").replaceAll(">", " → "));
+/** More links than this are only counted in a description. */
+const maxListedLinks = 12;
+
+/** For example "isolate one: n1 | n2, n3". */
+function describeShapedCut(shape: PartitionShape, targets: readonly string[]): string {
+  const name = shape.replaceAll("-", " ");
+  const sides = describeSides(targets);
+  return sides === null ? name : `${name}: ${sides}`;
 }
 
-/** `: n1, n5 | n2, n3, n4` if the cut has two sides; else nothing. */
-function sidesOf(targets: readonly string[]): string {
+/** Names the two sides if all links are cut in both directions, and otherwise lists the links. */
+function describeCustomCut(targets: readonly string[]): string {
+  const reversed = (link: string): string => link.split(">").toReversed().join(">");
+  const isMutual = targets.every((link) => targets.includes(reversed(link)));
+  const sides = isMutual ? describeSides(targets) : null;
+  if (sides !== null) return sides;
+
+  return targets.length > maxListedLinks ? `${targets.length} links` : targets.join(", ").replaceAll(">", " → ");
+}
+
+/** For example "n1, n5 | n2, n3, n4". Returns null if the cut links do not form two sides. */
+function describeSides(targets: readonly string[]): string | null {
   const links = targets.map((target) => target.split(">"));
-  const [first = ""] = links[0] ?? [];
-  const cutFrom = (node = ""): ReadonlySet<string> =>
-    new Set(links.flatMap(([from = "", to = ""]) => (from === node ? [to] : to === node ? [from] : [])));
-  const other = cutFrom(first);
-  const own = cutFrom([...other][0]);
-  const whole = [...own].every((node) => [...other].every((peer) => cutFrom(node).has(peer)));
-  if (first === "" || !whole || [...own].some((node) => other.has(node))) return "";
-  return `: ${[own, other].map((side) => [...side].toSorted().join(", ")).join(" | ")}`;
+  const [firstNode = ""] = links[0] ?? [];
+  if (firstNode === "") return null;
+
+  /** The nodes from which this one is cut off, in either direction. */
+  function cutOffFrom(node = ""): readonly string[] {
+    const peers = new Set<string>();
+    for (const [from = "", to = ""] of links) {
+      if (from === node) peers.add(to);
+      else if (to === node) peers.add(from);
+    }
+    return [...peers];
+  }
+
+  const right = cutOffFrom(firstNode);
+  const left = cutOffFrom(right[0]);
+  const isComplete = left.every((node) => right.every((peer) => cutOffFrom(node).includes(peer)));
+  const sidesOverlap = left.some((node) => right.includes(node));
+  if (!isComplete || sidesOverlap) return null;
+
+  return `${left.toSorted().join(", ")} | ${right.toSorted().join(", ")}`;
 }
 
-/**
- * Drop and stall: for at least `observationMs` bytes went into each cut link, and none came out.
- */
+/** Confirms a cut by `drop` or `stall`: for at least `observationMs`, bytes went into each link, and none came out. */
 function confirmSilenced(links: readonly DirectedLink[], before: Sample, observationMs: number): Confirmation {
-  const quiet = new Map<string, LinkReading>();
+  /** For each link, the reading since which it has delivered nothing. */
+  const quietSince = new Map<string, LinkReading>();
+  /** The links that some byte has entered and left since the cut. */
   const leaking = new Set<string>();
+
   return confirmLinks(links, (name, sample, link) => {
-    const is = readLink(sample, link);
-    if (is === null) return seenOnLink(false, noted("unseen"));
-    const start = quiet.get(name) ?? is;
-    if (hasCarried(start, is) && start.isExact && is.isExact) leaking.add(name);
+    const current = readLink(sample, link);
+    if (current === null) return seenOnLink(false, noted("unseen"));
+
+    const start = quietSince.get(name) ?? current;
+    if (hasCarried(start, current) && start.isExact && current.isExact) leaking.add(name);
     const isRefuted = leaking.has(name);
-    if (start === is || start.delivered !== is.delivered) {
-      quiet.set(name, is);
-      return seenOnLink(false, { offered_bytes: 0, delivered_bytes: is.delivered - start.delivered }, { isRefuted });
+
+    // The quiet time begins with the first reading, and anew whenever bytes that were under way arrive.
+    const delivered = current.delivered - start.delivered;
+    if (start === current || delivered !== 0) {
+      quietSince.set(name, current);
+      return seenOnLink(false, { offered_bytes: 0, delivered_bytes: delivered }, { isRefuted });
     }
-    const quietMs = Math.max(0, is.startedMs - start.endedMs);
-    // Count the backlog since before the cut: a proxy that stops reading accepts bytes only once.
-    const was = readLink(before, link) ?? is;
-    const piledUp = is.offered - is.delivered - (was.offered - was.delivered);
-    const offered = Math.max(is.offered - start.offered, piledUp);
+
+    // The backlog since before the cut counts too, because a proxy that stops reading accepts bytes only once.
+    const beforeCut = readLink(before, link) ?? current;
+    const backlogGrowth = current.offered - current.delivered - (beforeCut.offered - beforeCut.delivered);
+    const offered = Math.max(current.offered - start.offered, backlogGrowth);
+
+    const quietMs = Math.max(0, current.startedMs - start.endedMs);
     const confirmed = !isRefuted && offered > 0 && quietMs >= observationMs;
     const extra = { quiet_ms: Math.round(quietMs) };
     return seenOnLink(confirmed, { offered_bytes: offered, delivered_bytes: 0, extra }, { isRefuted });
   });
 }
 
-/** Reset: the old connections ended, and a new attempt by the cut node was refused. */
+/** Confirms a cut by `reset`: the old connections of each link have ended, and a new one was refused. */
 function confirmReset(links: readonly DirectedLink[], before: Sample): Confirmation {
   const refused = new Set<string>();
-  const ended = new Set<string>();
+  const withoutConnections = new Set<string>();
+
   const confirmation = confirmLinks(links, (name, sample) => {
     const open = sample.links.get(name)?.openConnections ?? null;
-    if (open === 0) ended.add(name);
-    else ended.delete(name);
+    if (open === 0) withoutConnections.add(name);
+    else withoutConnections.delete(name);
+
     const attempt = sample.attempts.get(name);
     if (attempt === "refused") refused.add(name);
+
     const extra = {
       open_connections: [before.links.get(name)?.openConnections ?? null, open],
       attempt: refused.has(name) ? "refused" : (attempt ?? "not tried"),
     };
     return seenOnLink(open === 0 && refused.has(name), { refused: refused.has(name), extra });
   });
-  const isDue = (name: string): boolean => ended.has(name) && !refused.has(name);
-  return { ...confirmation, probes: () => ({ links: true, attempts: links.filter((link) => isDue(linkName(link))) }) };
+
+  // An attempt is costly, so it is made only once the old connections have ended, and only until one is refused.
+  const needsAttempt = (link: DirectedLink): boolean =>
+    withoutConnections.has(linkName(link)) && !refused.has(linkName(link));
+  return { ...confirmation, probes: () => ({ links: true, attempts: links.filter(needsAttempt) }) };
 }

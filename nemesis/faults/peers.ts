@@ -1,5 +1,13 @@
-// A group hides what one member has lost. A fault with `behind_ms` kills the others around its
-// injection, so that the group must rely on the target node.
+// Kills the other members of a group around a power cut or a crash point, for faults with `behind_ms`.
+//
+// Replication hides what one member has lost, because the others repair it. To show the loss, the group must be made to
+// rely on the target alone. With three nodes:
+//
+//   behind       x killed                                 | starts |
+//   target       --- acknowledges writes ---x the fault   | starts | the two elect a leader |
+//   up to date   --- acknowledges writes -----x killed                                      | starts
+//
+// Of the two nodes that return first, only the target has had the last writes. If it has lost them, so has the group.
 import { allOrFirstError, type Random } from "../../common/index.js";
 import { type Cluster, type NodeName } from "../../cluster/index.js";
 import type { NodeControl } from "./node-control.js";
@@ -7,23 +15,27 @@ import { majoritySize, tiersOf, type ClusterView } from "./view.js";
 
 /** The other members of the target nodes' groups. */
 export interface Peers {
-  /** They are killed before the injection, and so miss what comes last. */
+  /** A minority that is killed before the fault, and so misses the last writes. */
   readonly behind: readonly NodeName[];
-  /** They know all of it. They are killed after the injection, and return last. */
+  /** The rest, which has all writes. These nodes are killed after the fault, and return last. */
   readonly upToDate: readonly NodeName[];
-  /** Whether each group has a majority without these. In a group of even size, it has not. */
+  /** Whether each group has a majority without the nodes that are up to date. A group of even size may have none. */
   readonly canElect: boolean;
 }
 
-/** Splits the other members of the nodes' groups and tiers. Each serves on without those `behind`. */
+/**
+ * Splits the other members of the targets' groups. Each group can serve on without those `behind`, and its leader is
+ * not among them. If a group has tiers, only the targets' own tiers count.
+ */
 export function peersOf(targeted: readonly NodeName[], view: ClusterView, random: Random): Peers {
   const tiers = view.groups.flatMap((layout) => tiersOf(layout, view.services));
   const groups = tiers.filter(({ members }) => members.some((node) => targeted.includes(node)));
-  const lagging = groups.flatMap(({ group, members }) =>
-    random
-      .shuffle(members.filter((node) => !targeted.includes(node) && node !== view.leaders.get(group)))
-      .slice(0, members.length - majoritySize(members.length)),
-  );
+  const lagging = groups.flatMap(({ group, members }) => {
+    const candidates = members.filter((node) => !targeted.includes(node) && node !== view.leaders.get(group));
+    const minoritySize = members.length - majoritySize(members.length);
+    return random.shuffle(candidates).slice(0, minoritySize);
+  });
+
   const others = view.nodes.filter(
     (node) => !targeted.includes(node) && groups.some(({ members }) => members.includes(node)),
   );
@@ -37,7 +49,7 @@ export function peersOf(targeted: readonly NodeName[], view: ClusterView, random
 export const killAll = (cluster: Cluster, nodes: readonly NodeName[]) =>
   allOrFirstError(nodes.map((node) => cluster.processes.kill(node)));
 
-/** Starts all nodes again. An up-to-date node that took part in the election would repair the loss. */
+/** Starts all nodes again, those that are up to date only after an election. In it, they would repair the loss. */
 export async function startUpToDateLast(
   control: NodeControl,
   targeted: readonly NodeName[],

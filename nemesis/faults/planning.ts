@@ -1,4 +1,9 @@
-// Plans a fault's action in the cluster's current state, or gives the reason why it cannot. Pure.
+// Helpers for the `plan` of a kind of fault (`definition.ts`).
+//
+// To plan a fault is to decide, when it is due, whether it can be injected at its targets in the cluster's current
+// state (`view.ts`). The result is either an action, or "void" with the reason why not. A fault is void if it would
+// show nothing, as on a node that is down, or if no system has to survive it, as with damage to a majority of the
+// disks. This file is pure: it has no I/O and no clock.
 import type { NoTarget } from "./targets.js";
 import { linkName, type DirectedLink, type NodeName } from "../../cluster/index.js";
 import type { Action, FaultAction } from "./actions.js";
@@ -14,24 +19,33 @@ export interface Planned {
 }
 export type PlannedFault = Planned | NoTarget;
 
-/** Plans a fault on running processes. The fault is skipped if a target is down. */
+/** Plans a fault on running processes. The fault is void while a target is down. */
 export function planProcessFault(nodes: readonly NodeName[], view: ClusterView, action: Action): PlannedFault {
   if (nodes.length === 0) return { type: "void", reason: "the target names no node", transient: false };
+
   const down = nodes.filter((node) => view.processes.get(node) !== "running");
-  const states = down.map((node) => `${node} is ${view.processes.get(node) ?? "unknown"}`);
-  if (down.length > 0) return { type: "void", reason: `${states.join(", ")}: not running`, transient: true };
+  if (down.length > 0) {
+    const states = down.map((node) => `${node} is ${view.processes.get(node) ?? "unknown"}`);
+    return { type: "void", reason: `${states.join(", ")}: not running`, transient: true };
+  }
+
   return { type: "planned", targets: nodes, action: { ...action, nodes } };
 }
 
-/** Counts planned actions as done. Otherwise two faults that are due at once could each take a minority. */
+/**
+ * The view as it will be when these planned actions have taken effect on disks and members. Without this, two faults
+ * that are due at once could each take a minority.
+ */
 export function withClaims(view: ClusterView, actions: readonly FaultAction[]): ClusterView {
   const lost = new Set(view.lost);
   const changing = new Map(view.changing);
-  for (const action of actions)
-    for (const node of "nodes" in action ? action.nodes : []) {
+  for (const action of actions) {
+    if (!("nodes" in action)) continue;
+    for (const node of action.nodes) {
       if (action.harmsDisks === true) lost.add(node);
       if (action.changes !== undefined) changing.set(node, action.changes);
     }
+  }
   return { ...view, lost, changing };
 }
 
@@ -41,27 +55,33 @@ export function whyDisksMustBeSpared(
   view: Pick<ClusterView, "groups" | "services" | "lost" | "changing">,
 ): string | null {
   const { lost = new Set(), changing = new Map() } = view;
-  const groups = view.groups.flatMap((layout) => tiersOf(layout, view.services));
-  const moving = nodes.find((node) => changing.has(node));
-  if (moving !== undefined) return `${moving} joins or leaves its group`;
+  const changingNode = nodes.find((node) => changing.has(node));
+  if (changingNode !== undefined) return `${changingNode} joins or leaves its group`;
+
   const harmed = new Set([...lost, ...nodes]);
-  const targeted = groups.filter(({ members }) => nodes.some((node) => members.includes(node)));
-  return targeted.map((layout) => whyNoMajority(layout, changing, harmed)).find((why) => why !== null) ?? null;
+  const tiers = view.groups.flatMap((layout) => tiersOf(layout, view.services));
+  const affectedTiers = tiers.filter(({ members }) => nodes.some((node) => members.includes(node)));
+  const reasons = affectedTiers.map((tier) => whyNoMajority(tier, changing, harmed));
+  return reasons.find((reason) => reason !== null) ?? null;
 }
 
 /**
- * Plans a link fault. It is skipped if a link has another fault, or is idle because an end is down.
+ * Plans a fault on links. It is void while a link has another fault, or is idle because a node at its end is down. A
+ * step of a sequence may act on idle links, since another step may have stopped that node.
  */
 export function planLinkFault(links: readonly DirectedLink[], view: ClusterView, action: Action): PlannedFault {
   if (links.length === 0) return { type: "void", reason: "the fault touches no link", transient: false };
+
   const ends = new Set(links.flatMap((link) => [link.from, link.to]));
   const down = [...ends].filter((node) => view.processes.get(node) !== "running");
   if (down.length > 0 && view.isForStep !== true)
     return { type: "void", reason: `${down.join(", ")}: not running, so the links are idle`, transient: true };
+
   const targets = links.map(linkName);
   const busy = targets.filter((name) => view.busyLinks.has(name));
   if (busy.length > 0)
     return { type: "void", reason: `${busy.join(", ")}: another fault is on there`, transient: true };
+
   return { type: "planned", targets, action: { ...action, links } };
 }
 
@@ -73,26 +93,30 @@ export const planOnNodes =
   <F>(actionOf: (nodes: readonly NodeName[], fault: F) => Action) =>
   (fault: F, nodes: readonly NodeName[], view: ClusterView): PlannedFault => {
     const plan = planProcessFault(nodes, view, actionOf(nodes, fault));
-    const reason = plan.type === "planned" && plan.action.harmsDisks === true ? whyDisksMustBeSpared(nodes, view) : null;
-    return reason === null ? plan : { type: "void", reason, transient: (view.changing?.size ?? 0) > 0 };
+    if (plan.type === "void" || plan.action.harmsDisks !== true) return plan;
+
+    const reason = whyDisksMustBeSpared(nodes, view);
+    if (reason === null) return plan;
+    // Damage stays, but a membership change is undone, so only then can waiting help.
+    return { type: "void", reason, transient: (view.changing?.size ?? 0) > 0 };
   };
 
-/** Builds the `plan` of a kind that targets links of its target. */
+/** Builds the `plan` of a kind that acts on links. `linksOf` chooses them for each target node, within its group. */
 export const planOnLinks =
   <F>(
     linksOf: (node: NodeName, members: readonly NodeName[]) => readonly DirectedLink[],
     actionOf: (links: readonly DirectedLink[], fault: F, nodes: readonly NodeName[]) => Action,
   ) =>
   (fault: F, nodes: readonly NodeName[], view: ClusterView): PlannedFault => {
-    const links = uniqueLinks(
-      nodes.flatMap((node) => linksOf(node, view.groups.find((group) => group.members.includes(node))?.members ?? [])),
-    );
+    const membersWith = (node: NodeName) => view.groups.find(({ members }) => members.includes(node))?.members ?? [];
+    const links = uniqueLinks(nodes.flatMap((node) => linksOf(node, membersWith(node))));
     return planLinkFault(links, view, actionOf(links, fault, nodes));
   };
 
 /** The links between a node and its group's other members, both ways. */
 export const linksAround = (node: NodeName, members: readonly NodeName[]): readonly DirectedLink[] =>
   linksBetween([node], members);
-/** What a node sends to its group's other members. */
+
+/** The links from a node to its group's other members. */
 export const linksFrom = (from: NodeName, members: readonly NodeName[]): readonly DirectedLink[] =>
   members.filter((to) => to !== from).map((to) => ({ from, to }));

@@ -1,14 +1,23 @@
-// Cuts the power of nodes: they lose what they have not synced. A marker file confirms it.
+// The faults `power-cut` and `unsynced-names` make a node lose what it has not synced to its disk.
+//
+// After a kill, the operating system still writes out all that the process has handed to it, so a missing fsync goes
+// unnoticed. A power cut kills the node and also drops that data. It finds systems that acknowledge a write before it
+// is durable. `unsynced-names` also takes back new file names whose folder was not synced.
+//
+// The cut is confirmed by a marker: a file that is written just before it and not synced, and that must have lost its
+// content afterwards. With `behind_ms`, the other members are killed around the cut, so that they cannot hide the loss
+// (`peers.ts`).
 import { allOrFirstError, type Random } from "../../common/index.js";
 import { partOf, unsyncedFates, type CutResult, type NodeName, type PowerCut } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planProcessFault } from "./planning.js";
 import { confirmAll, confirmGathered, confirmNodes, seenAtNode } from "./confirmation.js";
-import { defineKind } from "./definition.js";
+import { defineKind, listTargets } from "./definition.js";
 import { flag, oneOf, optional, whole } from "./fields.js";
 import { endsWithRestart, confirmRestarted, confirmStopped } from "./processes.js";
 import { killAll, startUpToDateLast, peersOf, type Peers } from "./peers.js";
 
+/** The field `unsynced`, which a crash point with a power cut has too. */
 export const unsynced = optional(
   oneOf(unsyncedFates),
   "What the power cut does to [data that is not synced](durability.md#what-a-cut-leaves). Default: `drop`.",
@@ -36,22 +45,20 @@ export const powerCut = defineKind("power-cut", {
     "the old process has exited, and a file that was written and not synced has lost its content (with `flush`: has kept it)",
   title: ({ flush }) => (flush === true ? "power-cut (control)" : "power-cut"),
   begins: ({ behind_ms, flush }, targets) => {
-    const what = flush === true ? "Power cut after a flush" : "Power cut";
-    return `${what}${behind_ms === undefined ? ":" : ", and kills around it:"} ${targets.slice(0, 4).join(", ")}`;
+    const event = flush === true ? "Power cut after a flush" : "Power cut";
+    const kills = behind_ms === undefined ? "" : ", and kills around it";
+    return `${event}${kills}: ${listTargets(targets)}`;
   },
   countsAs: ({ flush }) => [flush === true ? "kill" : "power-cut"],
   tests: ["recovery-from-disk", "missing-fsyncs", "torn-writes"],
   needs: ["power-cut"],
   excludes,
-  plan: (
-    { behind_ms: behindMs = 0, hang_ms: hangMs = 0, flush = false, unsynced: fate = "drop" },
-    cut,
-    view,
-    random,
-  ) => {
-    const peers = peersOf(behindMs === 0 ? [] : cut, view, random);
-    const action = cutPower(cut, peers, behindMs, { hangMs, flush, unsynced: fate, seed: seedOfCut(random) });
-    return planProcessFault([...cut, ...peers.behind, ...peers.upToDate], view, action);
+  plan(fault, targeted, view, random) {
+    const { behind_ms: behindMs = 0, hang_ms: hangMs = 0, flush = false } = fault;
+    const peers = peersOf(behindMs === 0 ? [] : targeted, view, random);
+    const cut = { hangMs, flush, unsynced: fault.unsynced ?? "drop", seed: seedOfCut(random) };
+    const nodes = [...targeted, ...peers.behind, ...peers.upToDate];
+    return planProcessFault(nodes, view, cutPower(targeted, peers, behindMs, cut));
   },
   beginsAfterMs: ({ behind_ms = 0, hang_ms = 0 }) => behind_ms + hang_ms,
 });
@@ -69,39 +76,45 @@ export const unsyncedNames = defineKind("unsynced-names", {
   description:
     "A power cut after which new names vanish or go back, unless their folder was synced. POSIX allows that, and ext4 mostly hides it. See [unsynced names](durability.md#unsynced-names).",
   confirmedOn: "the old process has exited, and a file that was written and not synced has lost its content",
-  begins: (_, targets) => `Power cut that undoes unsynced names: ${targets.slice(0, 4).join(", ")}`,
+  begins: (_, targets) => `Power cut that undoes unsynced names: ${listTargets(targets)}`,
   countsAs: () => ["unsynced-names", "power-cut"],
   tests: ["unsynced-names"],
   needs: ["power-cut"],
   excludes,
-  plan: ({ watch_ms: watchNamesMs = defaultWatchMs }, cut, view, random) =>
-    planProcessFault(cut, view, cutPower(cut, peersOf([], view, random), 0, { hangMs: 0, flush: false, watchNamesMs })),
+  plan({ watch_ms: watchNamesMs = defaultWatchMs }, targeted, view, random) {
+    const noPeers = peersOf([], view, random);
+    return planProcessFault(targeted, view, cutPower(targeted, noPeers, 0, { hangMs: 0, flush: false, watchNamesMs }));
+  },
   beginsAfterMs: ({ watch_ms: watchMs = defaultWatchMs }) => watchMs,
 });
 
-/** A fork leaves the other draws of the fault as they are. */
+/**
+ * The seed for what a cut leaves of the unsynced data. It comes from a fork, and so changes no other draw of the fault.
+ */
 export const seedOfCut = (random: Random): number => random.fork("cut").integer(0, 2 ** 30);
 
-// The steps wait for each other and not for a clock, so they suit fast and slow systems alike.
-function cutPower(cut: readonly NodeName[], peers: Peers, behindMs: number, how: PowerCut): Action {
+function cutPower(targeted: readonly NodeName[], peers: Peers, behindMs: number, options: PowerCut): Action {
   const { behind, upToDate } = peers;
-  const nodes = [...cut, ...behind, ...upToDate];
+  const nodes = [...targeted, ...behind, ...upToDate];
   /** What each disk showed after the cut. */
   const results = new Map<NodeName, CutResult>();
+
   return {
     async begin(cluster, control) {
       await killAll(cluster, behind);
       if (behindMs > 0) await control.wait(behindMs);
-      await allOrFirstError(cut.map(async (node) => results.set(node, await partOf(cluster, "power").cut(node, how))));
+      await allOrFirstError(
+        targeted.map(async (node) => results.set(node, await partOf(cluster, "power").cut(node, options))),
+      );
       await killAll(cluster, upToDate);
     },
-    end: (_, control) => startUpToDateLast(control, cut, peers),
+    end: (_, control) => startUpToDateLast(control, targeted, peers),
     startsNodes: true,
     hasSteps: true,
     confirmOn: ({ last }) => {
-      const disks = confirmNodes(cut, {}, (node) => {
+      const disks = confirmNodes(targeted, {}, (node) => {
         const { marker = null, files = [] } = results.get(node) ?? {};
-        return seenAtNode(marker === (how.flush ? "kept" : "lost"), { files, extra: { marker } });
+        return seenAtNode(marker === (options.flush ? "kept" : "lost"), { files, extra: { marker } });
       });
       const extra = { killed_before: behind, killed_after: upToDate };
       const peersKilled = confirmGathered(() => ({ confirmed: true, evidence: { extra } }));

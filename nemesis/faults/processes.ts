@@ -1,33 +1,40 @@
-// Faults that end, restart or pause processes. The operating system or the engine confirms them. A
-// process is known by its pid and its incarnation.
+// Faults that stop, restart or pause a node's process, and the confirmations that other faults share with them.
+//
+// - `kill` stands for a crash, and `terminate` for an orderly shutdown. Both find state that a node needs after its
+//   restart, but has kept only in memory. `restart` brings the node back at once, before the others may have noticed.
+// - `pause` stands for a long garbage collection or a suspended machine. The node goes on as if no time had passed, so
+//   the fault finds leaders that trust a lease or a role that they have lost meanwhile.
+//
+// The operating system or the container engine confirms these faults. Each start of a node has its own `incarnation`,
+// by which a new process is told from the old one.
 import * as v from "valibot";
 import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
 import { confirmNodes, seenAtNode, type Confirmation, type Observation } from "./confirmation.js";
-import { defineKind, type Draw } from "./definition.js";
+import { defineKind, listTargets, type Draw } from "./definition.js";
 import { oneOf, type Target } from "./fields.js";
 import type { NodeEvidence } from "../../history/index.js";
 
 /** SIGKILL, or the system's own stop signal. */
-const ways = ["kill", "terminate"] as const;
-type Way = (typeof ways)[number];
+const stopModes = ["kill", "terminate"] as const;
+type StopMode = (typeof stopModes)[number];
 
 /** Shared by faults that end with a restart. */
 export const endsWithRestart = {
   confirmedOff: "a new process runs, and the node reports that it is ready",
-  ends: (_: unknown, targets: readonly string[]) => `Started again: ${targets.slice(0, 4).join(", ")}`,
+  ends: (_: unknown, targets: readonly string[]) => `Started again: ${listTargets(targets)}`,
 } as const;
 
-const stopping = {
+const sharedByStops = {
   ...endsWithRestart,
   confirmedOn: "the old process has exited, and no child process is left",
   tests: ["recovery-from-disk"],
 } as const;
 
-/** Shared by faults that may last or flap. */
-const lasting = {
+/** Shared by the faults that take a node out for as long as they last. */
+const sharedByOutages = {
   canFlap: true,
   unseatsLeader: ({ target }: { readonly target: Target }) => target.by === "leader",
   draw: ({ target }: Draw) => ({ target: target() }),
@@ -35,22 +42,22 @@ const lasting = {
 
 export const processFaults = [
   defineKind("kill", {
-    ...stopping,
-    ...lasting,
+    ...sharedByStops,
+    ...sharedByOutages,
     description: "Kills the target with SIGKILL. Afterwards it starts again on the same disk.",
     needs: ["kill"],
     plan: planOnNodes((nodes) => stop(nodes, "kill")),
   }),
   defineKind("terminate", {
-    ...stopping,
-    ...lasting,
+    ...sharedByStops,
+    ...sharedByOutages,
     description: "Stops the target with the system's own stop signal. Afterwards it starts again on the same disk.",
     needs: ["terminate"],
     plan: planOnNodes((nodes) => stop(nodes, "terminate")),
   }),
   defineKind("restart", {
-    fields: { how: v.pipe(oneOf(ways), v.description("SIGKILL, or the system's own stop signal.")) },
-    ...stopping,
+    fields: { how: v.pipe(oneOf(stopModes), v.description("SIGKILL, or the system's own stop signal.")) },
+    ...sharedByStops,
     description: "Stops the target (`how`: `kill` or `terminate`) and starts it again at once, on the same disk.",
     confirmedOn: "the old process exited before the start, and a new one runs",
     needs: ["kill", "terminate"],
@@ -62,14 +69,14 @@ export const processFaults = [
       confirmOn: ({ last }) => confirmNewProcess(nodes, last),
       confirmOff: ({ last }) => confirmRestarted(nodes, last),
     })),
-    draw: ({ target, random }) => ({ target: target(), how: random.pick(ways) }),
+    draw: ({ target, random }) => ({ target: target(), how: random.pick(stopModes) }),
   }),
   defineKind("pause", {
-    ...lasting,
+    ...sharedByOutages,
     description: "Pauses the target with SIGSTOP, or with the freezer of the container engine.",
     confirmedOn: "all processes of the node are stopped, and their CPU time does not grow",
     confirmedOff: "no process of the node is stopped, and the node reports that it is ready",
-    ends: (_, targets) => `Resumed: ${targets.slice(0, 4).join(", ")}`,
+    ends: (_, targets) => `Resumed: ${listTargets(targets)}`,
     tests: ["paused-leaders"],
     needs: ["pause"],
     plan: planOnNodes((nodes) => ({
@@ -81,9 +88,10 @@ export const processFaults = [
   }),
 ] as const;
 
-export const stop = (nodes: readonly NodeName[], how: Way): Action => ({
-  begin: (_, control) => Promise.all(nodes.map((node) => control.stop(node, how))),
-  beginsSlowly: how === "terminate",
+/** The action that stops the nodes, and starts them again at its end. */
+export const stop = (nodes: readonly NodeName[], stopMode: StopMode): Action => ({
+  begin: (_, control) => Promise.all(nodes.map((node) => control.stop(node, stopMode))),
+  beginsSlowly: stopMode === "terminate",
   end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.start(node))),
   startsNodes: true,
   confirmOn: ({ last }) => confirmStopped(nodes, last),
@@ -91,35 +99,35 @@ export const stop = (nodes: readonly NodeName[], how: Way): Action => ({
 });
 
 /**
- * Confirms that the old process is gone. `renewed` also accepts a new container that has not run
- * yet, which is how some disks are emptied.
+ * Confirms that the process that ran before the fault is gone. `allowsNewContainer` also accepts a new container that
+ * has not run yet, which is how some disks are emptied.
  */
-export const confirmStopped = (nodes: readonly NodeName[], before: Sample, renewed = false): Confirmation =>
+export const confirmStopped = (nodes: readonly NodeName[], before: Sample, allowsNewContainer = false): Confirmation =>
   confirmNodes(nodes, { processes: nodes }, (node, sample) => {
-    const was = before.processes.get(node);
-    const is = sample.processes.get(node);
-    const gone = is?.state === "exited" || (renewed && is?.state === "never-started");
+    const earlier = before.processes.get(node);
+    const current = sample.processes.get(node);
+    const isGone = current?.state === "exited" || (allowsNewContainer && current?.state === "never-started");
     const extra = {
-      pid: was?.pid ?? null,
-      incarnation: was?.incarnation ?? null,
-      exit_code: is?.exitCode ?? null,
-      exit_signal: is?.exitSignal ?? null,
+      pid: earlier?.pid ?? null,
+      incarnation: earlier?.incarnation ?? null,
+      exit_code: current?.exitCode ?? null,
+      exit_signal: current?.exitSignal ?? null,
     };
-    return seenAtNode(was?.state === "running" && gone, { state: is?.state ?? "unseen", extra });
+    return seenAtNode(earlier?.state === "running" && isGone, { state: current?.state ?? "unseen", extra });
   });
 
-/** A new process runs. Whether it is ready is checked when the fault ends. */
+/** Confirms that a new process runs in place of the one before the fault. The node need not be ready. */
 export const confirmNewProcess = (nodes: readonly NodeName[], before: Sample): Confirmation =>
   confirmNodes(nodes, { processes: nodes }, (node, sample) => {
-    const was = before.processes.get(node);
-    const is = sample.processes.get(node);
-    const ran = was?.state === "running" && was.incarnation !== null;
+    const earlier = before.processes.get(node);
+    const current = sample.processes.get(node);
+    const wasRunning = earlier?.state === "running" && earlier.incarnation !== null;
     const extra = {
-      pid: [was?.pid ?? null, is?.pid ?? null],
-      incarnation: [was?.incarnation ?? null, is?.incarnation ?? null],
+      pid: [earlier?.pid ?? null, current?.pid ?? null],
+      incarnation: [earlier?.incarnation ?? null, current?.incarnation ?? null],
     };
-    return seenAtNode(ran && is?.state === "running" && isNewProcess(node, before, sample), {
-      state: is?.state ?? "unseen",
+    return seenAtNode(wasRunning && current?.state === "running" && isNewProcess(node, before, sample), {
+      state: current?.state ?? "unseen",
       extra,
     });
   });
@@ -133,66 +141,77 @@ export function isNewProcess(node: NodeName, before: Sample, sample: Sample): bo
 /** A node with damaged files need not get ready, so its start is watched only for this long. */
 const damagedStartMs = 5_000;
 
-/** A new process runs and reports that it is ready. On damaged files, it may also end or wait. `more` adds evidence. */
+/**
+ * Confirms that a new process runs and reports that it is ready. A node with damaged files may also exit, or not get
+ * ready in time. `moreEvidence` adds fields to the evidence of each node.
+ */
 export function confirmRestarted(
   nodes: readonly NodeName[],
   before: Sample,
-  more?: (node: NodeName, isReady: boolean) => NodeEvidence,
+  moreEvidence?: (node: NodeName, isReady: boolean) => NodeEvidence,
 ): Confirmation {
-  let sinceMs: number | undefined;
+  let firstSampleMs: number | undefined;
   return confirmNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
-    sinceMs ??= sample.startedMs;
-    const is = sample.processes.get(node);
+    firstSampleMs ??= sample.startedMs;
+    const current = sample.processes.get(node);
     const ready = sample.ready.get(node) ?? false;
     const extra = {
-      pid: is?.pid ?? null,
-      incarnation: is?.incarnation ?? null,
+      pid: current?.pid ?? null,
+      incarnation: current?.incarnation ?? null,
       ready,
     };
-    const hasFailedToStart = is?.state === "exited" || sample.endedMs - sinceMs >= damagedStartMs;
-    const isOver = (is?.state === "running" && ready) || (hasFailedToStart && sample.corrupt?.includes(node) === true);
-    return seenAtNode(isOver && isNewProcess(node, before, sample), {
-      state: is?.state ?? "unseen",
-      ...more?.(node, ready),
+
+    const isUp = current?.state === "running" && ready;
+    const hasFailedToStart = current?.state === "exited" || sample.endedMs - firstSampleMs >= damagedStartMs;
+    const mayFailToStart = sample.corrupt?.includes(node) === true;
+    const isStartOver = isUp || (hasFailedToStart && mayFailToStart);
+    return seenAtNode(isStartOver && isNewProcess(node, before, sample), {
+      state: current?.state ?? "unseen",
+      ...moreEvidence?.(node, ready),
       extra,
     });
   });
 }
 
-/** A cluster starts a node that may exit again sooner than this. */
+/** A node that is down for this long stays down. If a node is allowed to exit, the cluster restarts it sooner. */
 const downForGoodMs = 3_000;
 
 /** Like `confirmRestarted`, but it does not wait for a new process that has ended and stays down. */
 export function confirmRecovered(nodes: readonly NodeName[], before: Sample): Confirmation {
   const confirmation = confirmRestarted(nodes, before);
   let downSinceMs = Infinity;
+
   function evaluate(sample: Sample): Observation {
     const isDown = nodes.some((node) => sample.processes.get(node)?.state === "exited");
     downSinceMs = isDown ? Math.min(downSinceMs, sample.endedMs) : Infinity;
     return { ...confirmation.evaluate(sample), isFinal: sample.startedMs - downSinceMs >= downForGoodMs };
   }
+
   return { ...confirmation, evaluate };
 }
 
-/** The system reports a stopped process, whose CPU time does not grow for a while. */
+/** Confirms that each process is reported as stopped, and that its CPU time has not grown for `observationMs`. */
 function confirmPaused(nodes: readonly NodeName[], observationMs: number): Confirmation {
-  const idle = new Map<NodeName, { readonly cpuTimeMs: number; readonly sinceMs: number }>();
+  /** The CPU time of each paused node, and since when it has had this value. */
+  const cpuTimes = new Map<NodeName, { readonly cpuTimeMs: number; readonly sinceMs: number }>();
   return confirmNodes(nodes, { processes: nodes }, (node, sample) => {
     const { state = "unseen", cpuTimeMs = null } = sample.processes.get(node) ?? {};
     if (state !== "paused" || cpuTimeMs === null) {
-      idle.delete(node);
+      cpuTimes.delete(node);
       return seenAtNode(false, { state, extra: { cpu_time_ms: cpuTimeMs } });
     }
-    const since = idle.get(node);
-    const isIdle = since?.cpuTimeMs === cpuTimeMs;
-    if (!isIdle) idle.set(node, { cpuTimeMs, sinceMs: sample.endedMs });
-    const unchangedMs = isIdle ? Math.max(0, sample.startedMs - since.sinceMs) : 0;
+
+    const lastChange = cpuTimes.get(node);
+    const isIdle = lastChange?.cpuTimeMs === cpuTimeMs;
+    if (!isIdle) cpuTimes.set(node, { cpuTimeMs, sinceMs: sample.endedMs });
+
+    const unchangedMs = isIdle ? Math.max(0, sample.startedMs - lastChange.sinceMs) : 0;
     const extra = { cpu_time_ms: cpuTimeMs, unchanged_ms: Math.round(unchangedMs) };
     return seenAtNode(unchangedMs >= observationMs, { state, extra });
   });
 }
 
-/** The process is no longer stopped, and reports that it is ready. Its CPU time need not grow: an idle node uses none. */
+/** Confirms that each process runs again and is ready. Its CPU time need not grow, because an idle node uses none. */
 const confirmResumed = (nodes: readonly NodeName[], beforeHeal: Sample): Confirmation =>
   confirmNodes(nodes, { processes: nodes, ready: nodes }, (node, sample) => {
     const state = sample.processes.get(node)?.state ?? "unseen";

@@ -1,7 +1,7 @@
 // Tests which CPU readings confirm the start and end of a quota.
 import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
-import { confirmCpuFree, confirmCpuHeld } from "./resources.js";
+import { confirmCpuUnthrottled, confirmCpuThrottled } from "./resources.js";
 import type { Confirmation } from "./confirmation.js";
 import type { Sample } from "./observe.js";
 
@@ -30,8 +30,8 @@ function sample(atMs: number, cpuTimeMs: number, throttledMs: number | null, inc
 }
 const last = (confirmation: Confirmation, samples: readonly Sample[]): boolean =>
   samples.map((one) => confirmation.evaluate(one).confirmed).at(-1) ?? expect.fail("no sample");
-const held = (...samples: readonly Sample[]): boolean => last(confirmCpuHeld([n1], 0.1), samples);
-const free = (...samples: readonly Sample[]): boolean => last(confirmCpuFree([n1], sample(0, 0, 0)), samples);
+const held = (...samples: readonly Sample[]): boolean => last(confirmCpuThrottled([n1], 0.1), samples);
+const free = (...samples: readonly Sample[]): boolean => last(confirmCpuUnthrottled([n1], sample(0, 0, 0)), samples);
 
 test("a quota is confirmed when throttled time grows and usage stays within it", () => {
   expect(held(sample(0, 500, 0), sample(400, 540, 300))).toBe(true);

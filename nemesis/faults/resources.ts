@@ -1,4 +1,8 @@
-// Limits a node's memory or CPU time. The kernel's exit reason and CPU counters confirm it.
+// Faults that limit a node's memory or CPU time, as a container's limits do.
+//
+// - `memory-limit` lets the kernel kill the process for lack of memory. The kernel's reason for the exit confirms it.
+// - `cpu-quota` starves the process, so that it runs in short bursts. It finds bugs around a node that is too slow to
+//   do its work, but not dead. The kernel's counters of used and throttled time confirm it.
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Sample } from "./observe.js";
@@ -50,8 +54,8 @@ export const resourceFaults = [
     plan: planOnNodes((nodes, { cores }) => ({
       begin: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").limitCpu(node, cores))),
       end: (cluster) => Promise.all(nodes.map((node) => partOf(cluster, "resources").limitCpu(node, null))),
-      confirmOn: () => confirmCpuHeld(nodes, cores),
-      confirmOff: ({ last }) => confirmCpuFree(nodes, last),
+      confirmOn: () => confirmCpuThrottled(nodes, cores),
+      confirmOff: ({ last }) => confirmCpuUnthrottled(nodes, last),
     })),
     draw: ({ target }) => ({ target: target(singleNodeRoles), cores: 0.01 }),
   }),
@@ -73,68 +77,89 @@ function confirmOutOfMemory(nodes: readonly NodeName[], before: Sample): Confirm
   };
 }
 
-/** Over how long CPU time is measured: several periods of the kernel's quota, each 100 ms long. */
-const stretchMs = 400;
-/** Tolerance above the quota: one period's share, and the rounding of /proc's ticks. */
-const edgeMs = 100;
-const tickMs = 20;
+/** Over how long CPU time is measured: several periods of the kernel's quota. */
+const windowMs = 400;
+/** The period of the quota. A measurement may include the share of one period more than its length implies. */
+const quotaPeriodMs = 100;
+/** Allows for the rounding of the CPU times in /proc. */
+const roundingMs = 20;
 
-type Reading = NonNullable<ReturnType<typeof readingOf>>;
-
-function readingOf(sample: Sample, node: NodeName) {
-  const is = sample.processes.get(node);
-  if (is?.state !== "running" || is.cpuTimeMs === null || is.throttledMs == null) return null;
-  return { startedMs: sample.startedMs, endedMs: sample.endedMs, cpuTimeMs: is.cpuTimeMs, throttledMs: is.throttledMs };
+/** The CPU counters of a node, and when they were read. */
+interface CpuReading {
+  readonly startedMs: number;
+  readonly endedMs: number;
+  readonly cpuTimeMs: number;
+  /** For how long the kernel has held the processes back because of their quota. */
+  readonly throttledMs: number;
 }
 
-/** Compares each node's readings with its first one. After "anew" the next reading is the first. */
+/** Returns null if the node does not run, or if its counters are unknown. */
+function readCpu(sample: Sample, node: NodeName): CpuReading | null {
+  const process = sample.processes.get(node);
+  if (process?.state !== "running") return null;
+
+  const { cpuTimeMs, throttledMs } = process;
+  if (cpuTimeMs === null || throttledMs == null) return null;
+  return { startedMs: sample.startedMs, endedMs: sample.endedMs, cpuTimeMs, throttledMs };
+}
+
+/**
+ * Lets `compare` judge each node's current reading against its first one. If it answers "start-over", the current
+ * reading becomes the first. The nodes in `ready` are also asked whether they are ready.
+ */
 function confirmCpu(
   nodes: readonly NodeName[],
   ready: readonly NodeName[],
-  evaluate: (node: NodeName, was: Reading, is: Reading, sample: Sample) => ObservedNode | "anew",
+  compare: (node: NodeName, first: CpuReading, current: CpuReading, sample: Sample) => ObservedNode | "start-over",
 ): Confirmation {
-  const first = new Map<NodeName, Reading>();
-  const seeNode = (node: NodeName, sample: Sample): ObservedNode => {
-    const is = readingOf(sample, node);
-    if (is === null) {
-      first.delete(node);
+  const firstReadings = new Map<NodeName, CpuReading>();
+
+  const observeNode = (node: NodeName, sample: Sample): ObservedNode => {
+    const current = readCpu(sample, node);
+    if (current === null) {
+      firstReadings.delete(node);
       return seenAtNode(false, { state: sample.processes.get(node)?.state ?? "unseen" });
     }
-    const was = first.get(node);
-    const observation = was === undefined ? "anew" : evaluate(node, was, is, sample);
-    if (observation !== "anew") return observation;
-    first.set(node, is);
+
+    const first = firstReadings.get(node);
+    const observation = first === undefined ? "start-over" : compare(node, first, current, sample);
+    if (observation !== "start-over") return observation;
+
+    firstReadings.set(node, current);
     return seenAtNode(false, noted("not measured yet"));
   };
-  return confirmNodes(nodes, { processes: nodes, ready }, stayConfirmed(seeNode));
+  return confirmNodes(nodes, { processes: nodes, ready }, stayConfirmed(observeNode));
 }
 
-const used = (was: Reading, is: Reading): { readonly [name: string]: JsonValue } => ({
-  cpu_time_ms: Math.round(is.cpuTimeMs - was.cpuTimeMs),
-  throttled_ms: Math.round(is.throttledMs - was.throttledMs),
-  over_ms: Math.round(is.endedMs - was.startedMs),
+const usageBetween = (first: CpuReading, current: CpuReading): { readonly [name: string]: JsonValue } => ({
+  cpu_time_ms: Math.round(current.cpuTimeMs - first.cpuTimeMs),
+  throttled_ms: Math.round(current.throttledMs - first.throttledMs),
+  over_ms: Math.round(current.endedMs - first.startedMs),
 });
 
+const spansWindow = (first: CpuReading, current: CpuReading): boolean => current.startedMs - first.endedMs >= windowMs;
+
 /** Confirms that each node was throttled and stayed within the quota for a while. */
-export function confirmCpuHeld(nodes: readonly NodeName[], cores: number): Confirmation {
-  return confirmCpu(nodes, [], (_node, was, is) => {
-    const longestMs = is.endedMs - was.startedMs;
-    const usedMs = is.cpuTimeMs - was.cpuTimeMs;
-    // Restart the measurement: this time may have been used before the quota applied.
-    if (usedMs > cores * (longestMs + edgeMs) + tickMs) return "anew";
-    const heldMs = is.throttledMs - was.throttledMs;
-    const confirmed = is.startedMs - was.endedMs >= stretchMs && heldMs > 0;
-    return seenAtNode(confirmed, { extra: { ...used(was, is), quota_cores: cores } });
+export function confirmCpuThrottled(nodes: readonly NodeName[], cores: number): Confirmation {
+  return confirmCpu(nodes, [], (_node, first, current) => {
+    const elapsedAtMostMs = current.endedMs - first.startedMs;
+    const allowedMs = cores * (elapsedAtMostMs + quotaPeriodMs) + roundingMs;
+    // An excess may have been used before the quota applied.
+    if (current.cpuTimeMs - first.cpuTimeMs > allowedMs) return "start-over";
+
+    const confirmed = spansWindow(first, current) && current.throttledMs > first.throttledMs;
+    return seenAtNode(confirmed, { extra: { ...usageBetween(first, current), quota_cores: cores } });
   });
 }
 
 /** Confirms that the same process is ready and used CPU time for a while without throttling. */
-export function confirmCpuFree(nodes: readonly NodeName[], before: Sample): Confirmation {
-  return confirmCpu(nodes, nodes, (node, was, is, sample) => {
-    if (is.throttledMs > was.throttledMs) return "anew";
-    const same = sample.processes.get(node)?.incarnation === before.processes.get(node)?.incarnation;
+export function confirmCpuUnthrottled(nodes: readonly NodeName[], before: Sample): Confirmation {
+  return confirmCpu(nodes, nodes, (node, first, current, sample) => {
+    if (current.throttledMs > first.throttledMs) return "start-over";
+
+    const isSameProcess = sample.processes.get(node)?.incarnation === before.processes.get(node)?.incarnation;
     const ready = sample.ready.get(node) ?? false;
-    const confirmed = same && ready && is.startedMs - was.endedMs >= stretchMs && is.cpuTimeMs > was.cpuTimeMs;
-    return seenAtNode(confirmed, { extra: { ...used(was, is), ready, same_process: same } });
+    const confirmed = isSameProcess && ready && spansWindow(first, current) && current.cpuTimeMs > first.cpuTimeMs;
+    return seenAtNode(confirmed, { extra: { ...usageBetween(first, current), ready, same_process: isSameProcess } });
   });
 }

@@ -1,23 +1,28 @@
-// Roles name the members of a group in a sequence of faults. Role 1 is the leader when the sequence
-// begins; the others are drawn. A role means the same node for the whole series.
+// Roles let a series of faults name the same nodes again and again, without knowing in advance who will lead.
+//
+// A plan may write "role-1-of-0" wherever it could name a node. Role 1 is the leader of group 0 when the first fault of
+// the series begins, and the other members get the roles 2, 3 and so on at random. A role then means the same node for
+// the whole series, even if the leader changes. This file also has the other helpers for the names in a fault.
 import type { GroupLayout, NodeName } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import type { Fault } from "./index.js";
 
 export interface Role {
   readonly group: number;
-  /** From 1, the leader. */
+  /** The number of the role within its group. The leader has 1. */
   readonly place: number;
 }
 
-/** Maps each role to its node. */
+/** Maps the name of each role to its node. */
 export type RoleAssignment = ReadonlyMap<string, NodeName>;
 
 export const roleName = ({ group, place }: Role): string => `role-${place}-of-${group}`;
 
-/** Parses a role; null for the name of a node. */
+const rolePattern = /^role-([1-9]\d*)-of-(\d+)$/;
+
+/** Parses the name of a role. Returns null for any other name, such as that of a node. */
 export function roleOf(name: string): Role | null {
-  const [, place, group] = /^role-([1-9]\d*)-of-(\d+)$/.exec(name) ?? [];
+  const [, place, group] = rolePattern.exec(name) ?? [];
   return place === undefined || group === undefined ? null : { group: Number(group), place: Number(place) };
 }
 
@@ -38,42 +43,62 @@ export function namesOf(fault: Fault): readonly string[] {
 /** The group whose roles a fault names, or null where it names none. */
 export const groupOfRoles = (fault: Fault): number | null => namesOf(fault).map(roleOf).find(Boolean)?.group ?? null;
 
+/** Gives the leader role 1, and the other members the further roles at random. */
 export function assignRoles({ group, members }: GroupLayout, leader: NodeName, random: Random): RoleAssignment {
   const others = random.shuffle(members.filter((member) => member !== leader));
   return new Map([leader, ...others].map((node, index) => [roleName({ group, place: index + 1 }), node]));
 }
 
-/** The fault on renamed nodes, without those that get no name. Empty if it has no target left. */
+/**
+ * Renames the nodes that a fault names. A node for which `nameOf` gives undefined is left out, and so are its links.
+ * Returns a list with the new fault, or an empty list if no target is left.
+ */
 export function renamed(fault: Fault, nameOf: (name: string) => string | undefined): readonly Fault[] {
   if ("links" in fault) {
     const links = fault.links.map((link) => link.split(">").map(nameOf)).filter((ends) => !ends.includes(undefined));
     return links.length === 0 ? [] : [{ ...fault, links: links.map((ends) => ends.join(">")) }];
   }
   if (!("target" in fault) || fault.target.by !== "name") return [fault];
-  const nodes = fault.target.nodes.flatMap((node) => nameOf(node) ?? []);
+
+  const nodes = fault.target.nodes.map((node) => nameOf(node)).filter((node) => node !== undefined);
   return nodes.length === 0 ? [] : [{ ...fault, target: { by: "name", nodes } }];
 }
 
-/** No plan knows which nodes are jobs. Another node gets a fault that would only hit one that has finished. */
+/**
+ * Takes finished jobs out of a fault's targets. A job is a node that exits when its work is done, and no plan knows
+ * which nodes those are. If no target would be left, the first node that is no job takes the place of the first job.
+ */
 export function avoidFinishedJobs(fault: Fault, nodes: readonly NodeName[], jobs: readonly string[]): Fault {
-  const job = namesOf(fault).find((one) => jobs.includes(one));
-  const other = nodes.find((one) => !jobs.includes(one));
+  const job = namesOf(fault).find((name) => jobs.includes(name));
   if (job === undefined) return fault;
-  const keep = (name: string) => (jobs.includes(name) ? undefined : name);
-  const move = (name: string) => (name === job ? other : name === other ? undefined : keep(name));
-  return renamed(fault, keep)[0] ?? renamed(fault, move)[0] ?? fault;
+
+  const dropJobs = (name: string) => (jobs.includes(name) ? undefined : name);
+  const [withoutJobs] = renamed(fault, dropJobs);
+  if (withoutJobs !== undefined) return withoutJobs;
+
+  const substitute = nodes.find((node) => !jobs.includes(node));
+  const [withSubstitute] = renamed(fault, (name) => {
+    if (name === job) return substitute;
+    // A link between the job and its substitute would lead from a node to itself.
+    return name === substitute ? undefined : dropJobs(name);
+  });
+  return withSubstitute ?? fault;
 }
 
-/** Replaces the roles in a fault with nodes. */
-export const withRolesResolved = (fault: Fault, cast: RoleAssignment): Fault => renamed(fault, (name) => cast.get(name) ?? name)[0] ?? fault;
+/** Replaces the roles in a fault with their nodes. */
+export const withRolesResolved = (fault: Fault, roles: RoleAssignment): Fault =>
+  renamed(fault, (name) => roles.get(name) ?? name)[0] ?? fault;
 
 /** The groups that a fault may disturb, before its targets are resolved. */
 export function groupsDisturbed(fault: Fault, groups: readonly GroupLayout[]): ReadonlySet<number> | "all" {
+  // Only a partition in a named shape has a `scope`.
   if ("scope" in fault) return fault.scope === "all" || fault.group === "random" ? "all" : new Set([fault.group]);
+
   if ("target" in fault && fault.target.by !== "name") {
     const { target } = fault;
     return "group" in target && target.group !== "random" ? new Set([target.group]) : "all";
   }
+
   const names = namesOf(fault);
   return new Set(groups.filter((group) => names.some((name) => isMember(name, group))).map(({ group }) => group));
 }

@@ -1,10 +1,15 @@
-// Shared by faults that shape traffic: their action, and the link readings that confirm them.
+// What the faults that shape traffic share: their calls, and the readings of links that confirm them.
+//
+// To shape a link is to let its proxy delay, throttle or cut short what passes. The proxy counts the bytes that were
+// offered to each link and those that it has delivered. No single reading shows a fault, so confirmations keep a series
+// of readings (`LinkReadings`), and compare them.
 import { linkName, partOf, type DirectedLink, type LinkShape } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 
 type Shaping = Pick<Action, "begin" | "end" | "probesBeforeTimes">;
 
+/** The part of an action that gives these links a shape, and takes it away again. */
 export const shaping = (links: readonly DirectedLink[], shape: LinkShape): Shaping => ({
   begin: (cluster) => partOf(cluster, "links").shape(links, shape),
   end: (cluster) => partOf(cluster, "links").heal(links),
@@ -12,27 +17,42 @@ export const shaping = (links: readonly DirectedLink[], shape: LinkShape): Shapi
   probesBeforeTimes: 3,
 });
 
-export type LinkReading = Readonly<NonNullable<ReturnType<typeof readLink>>>;
+/** The counts of one direction of a link. They were read at some moment between `startedMs` and `endedMs`. */
+export interface LinkReading {
+  readonly startedMs: number;
+  readonly endedMs: number;
+  /** The bytes that have entered the link so far. */
+  readonly offered: number;
+  /** The bytes that have left it. */
+  readonly delivered: number;
+  /** The offered bytes that can still arrive. The other missing ones ended with their connection. */
+  readonly waiting: number;
+  /** The bytes of both directions that ended with their connection. Null if nothing counts them. */
+  readonly lostBothWays: number | null;
+  /** False if some of the bytes may belong to another link. */
+  readonly isExact: boolean;
+  /** The open connections between the two nodes. Whichever node has dialled one, it carries bytes of this link. */
+  readonly open: number;
+  /** The connections between the two nodes that were accepted so far. */
+  readonly accepted: number;
+}
 
-/** The counts of one link as they were between two moments. */
-export function readLink(sample: Sample, link: DirectedLink) {
-  const seen = sample.links.get(linkName(link));
-  if (seen === undefined) return null;
-  const back = sample.links.get(linkName({ from: link.to, to: link.from }));
+/** Returns null if the sample lacks the link. */
+export function readLink(sample: Sample, link: DirectedLink): LinkReading | null {
+  const forward = sample.links.get(linkName(link));
+  if (forward === undefined) return null;
+
+  const reverse = sample.links.get(linkName({ from: link.to, to: link.from }));
   return {
-    startedMs: seen.read?.startedMs ?? sample.startedMs,
-    endedMs: seen.read?.endedMs ?? sample.endedMs,
-    offered: seen.offeredBytes,
-    delivered: seen.deliveredBytes,
-    /** Offered bytes that can still arrive. The other missing ones ended with their connection. */
-    waiting: seen.waitingBytes ?? seen.offeredBytes - seen.deliveredBytes - (seen.lostBytes ?? 0),
-    /** Bytes of both directions that ended with their connection. Null if nothing counts them. */
-    lostBothWays: seen.lostBytes === undefined ? null : seen.lostBytes + (back?.lostBytes ?? 0),
-    /** False if some bytes may belong to another link. */
-    isExact: seen.certainty !== "conservation-bound",
-    /** Connections opened by either node. All of them carry the link's bytes. */
-    open: seen.openConnections + (back?.openConnections ?? 0),
-    accepted: seen.acceptedConnections + (back?.acceptedConnections ?? 0),
+    startedMs: forward.read?.startedMs ?? sample.startedMs,
+    endedMs: forward.read?.endedMs ?? sample.endedMs,
+    offered: forward.offeredBytes,
+    delivered: forward.deliveredBytes,
+    waiting: forward.waitingBytes ?? forward.offeredBytes - forward.deliveredBytes - (forward.lostBytes ?? 0),
+    lostBothWays: forward.lostBytes === undefined ? null : forward.lostBytes + (reverse?.lostBytes ?? 0),
+    isExact: forward.certainty !== "conservation-bound",
+    open: forward.openConnections + (reverse?.openConnections ?? 0),
+    accepted: forward.acceptedConnections + (reverse?.acceptedConnections ?? 0),
   };
 }
 
@@ -42,12 +62,14 @@ export const hasCarried = (early: LinkReading, late: LinkReading): boolean =>
 
 /** The bytes that waited all the time before the fault, and so not because of it. */
 export function waitingBefore(before: readonly Sample[], link: DirectedLink): number {
-  const readings = before.flatMap((sample) => readLink(sample, link)?.waiting ?? []);
-  return readings.length === 0 ? 0 : Math.min(...readings);
+  const readings = before.map((sample) => readLink(sample, link)).filter((reading) => reading !== null);
+  return readings.length === 0 ? 0 : Math.min(...readings.map(({ waiting }) => waiting));
 }
 
-/** At one reading per 25 ms, the recent ones span 3 s. The older ones prove a latency of several elections. */
-const maxReadings = { recent: 120, older: 30 } as const;
+/** This many of the latest readings are all kept. At one reading per 25 ms, they span 3 s. */
+const maxRecentReadings = 120;
+/** This many older readings are kept too, so that a latency of several elections can be proved. */
+const maxOlderReadings = 30;
 
 /** The latest readings of each link, and some that are spread evenly over the time before. */
 export class LinkReadings {
@@ -59,20 +81,30 @@ export class LinkReadings {
     this.#byLink.set(linkName(link), readings);
     const reading = readLink(sample, link);
     if (reading !== null) readings.push(reading);
-    if (readings.length <= maxReadings.recent + maxReadings.older) return readings;
+    if (readings.length <= maxRecentReadings + maxOlderReadings) return readings;
+
+    // Drop the older reading whose two neighbours are closest in time, since that leaves the smallest gap.
     const gapsMs = readings
-      .slice(0, maxReadings.older)
-      .map(({ endedMs }, at) => (readings[at + 2]?.endedMs ?? Infinity) - endedMs);
+      .slice(0, maxOlderReadings)
+      .map(({ endedMs }, index) => (readings[index + 2]?.endedMs ?? Infinity) - endedMs);
     readings.splice(1 + gapsMs.indexOf(Math.min(...gapsMs)), 1);
     return readings;
   }
 }
 
-/** The fewest recent readings that span `windowMs`; null if there are too few. */
-export function latestWindow(windowMs: number, readings: readonly LinkReading[]) {
+/** Consecutive readings of one link. */
+interface ReadingWindow {
+  readonly first: LinkReading;
+  readonly last: LinkReading;
+  /** All readings from `first` to `last`. */
+  readonly all: readonly LinkReading[];
+}
+
+/** The fewest of the latest readings that span at least `windowMs`. Returns null if all together span less. */
+export function latestWindow(windowMs: number, readings: readonly LinkReading[]): ReadingWindow | null {
   const last = readings.at(-1);
-  const first = readings.findLast(({ endedMs }) => last !== undefined && last.startedMs - endedMs >= windowMs);
-  return first === undefined || last === undefined
-    ? null
-    : { first, last, all: readings.slice(readings.indexOf(first)) };
+  if (last === undefined) return null;
+
+  const first = readings.findLast(({ endedMs }) => last.startedMs - endedMs >= windowMs);
+  return first === undefined ? null : { first, last, all: readings.slice(readings.indexOf(first)) };
 }

@@ -1,5 +1,10 @@
-// Ends a link's connections repeatedly, each after a few bytes or none. Many new connections with
-// few bytes confirm it, because no other fault causes both.
+// Faults that end the connections between nodes again and again, as a faulty firewall or load balancer does.
+//
+// `limit-data` ends each connection after a few bytes, often in the middle of a message. `reset` ends it before it has
+// delivered anything. Both find bugs in the code that reconnects and resends: messages that are lost, repeated, or
+// pieced together wrongly.
+//
+// Many new connections with few bytes each confirm these faults, because no other fault causes both.
 import type { DirectedLink, LinkShape } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
@@ -9,7 +14,7 @@ import { defineKind } from "./definition.js";
 import { whole } from "./fields.js";
 import { readLink, shaping, type LinkReading } from "./shaping.js";
 
-/** A proxy is blocked for that long when the fault is healed. */
+/** The longest `after_ms`. When the fault is healed, the proxy is blocked for as long as that. */
 const longestResetMs = 1_000;
 
 export const shortConnectionFaults = [
@@ -23,7 +28,7 @@ export const shortConnectionFaults = [
     layer: "links",
     needs: ["shape-limit-data"],
     title: ({ limit_bytes }) => `${limit_bytes} B a connection`,
-    plan: planOnLinks(linksAround, (links, { limit_bytes: limitBytes }) => shorten(links, { limitBytes })),
+    plan: planOnLinks(linksAround, (links, { limit_bytes: limitBytes }) => shortenConnections(links, { limitBytes })),
     // The leader's connections end repeatedly, some in the middle of a message.
     draw: ({ target, between }) => ({ target: target(["leader"]), limit_bytes: between(1_500, 300) }),
   }),
@@ -35,16 +40,16 @@ export const shortConnectionFaults = [
     confirmedOff: "the connections stay open, and each link delivers bytes",
     layer: "links",
     needs: ["shape-reset"],
-    plan: planOnLinks(linksAround, (links, { after_ms }) => shorten(links, { resetAfterMs: after_ms })),
+    plan: planOnLinks(linksAround, (links, { after_ms }) => shortenConnections(links, { resetAfterMs: after_ms })),
     draw: ({ target, between }) => ({ target: target(["leader"]), after_ms: between(200, 50) }),
   }),
 ] as const;
 
-/** A connection without a limit of bytes may carry none. */
-const shorten = (links: readonly DirectedLink[], shape: LinkShape): Action => ({
+/** A shape without `limitBytes` is that of `reset`, whose connections deliver 0 bytes. */
+const shortenConnections = (links: readonly DirectedLink[], shape: LinkShape): Action => ({
   ...shaping(links, shape),
-  confirmOn: () => confirmChurning(links, shape.limitBytes ?? 0),
-  confirmOff: () => confirmSettled(links, shape.limitBytes ?? 0),
+  confirmOn: () => confirmConnectionsKeepEnding(links, shape.limitBytes ?? 0),
+  confirmOff: () => confirmConnectionsLast(links, shape.limitBytes ?? 0),
 });
 
 /** This many new connections between two nodes show that connections keep ending. */
@@ -53,28 +58,33 @@ const minConnections = 2;
 const settledMs = 300;
 
 /**
- * Whether a fault can have ended connections. Some systems open one for each request, but that
- * loses no bytes.
+ * Whether connections may have lost bytes between two readings, as they do when a fault ends them. Some systems open a
+ * connection for each request, but that loses no bytes.
  */
-const mayHaveLost = (was: LinkReading, is: LinkReading): boolean =>
-  is.lostBothWays === null || is.lostBothWays !== was.lostBothWays;
+const mayHaveLost = (earlier: LinkReading, later: LinkReading): boolean =>
+  later.lostBothWays === null || later.lostBothWays !== earlier.lostBothWays;
 
 /** Confirms that connections keep being opened, and that they deliver at most `limitBytes` each. */
-export function confirmChurning(links: readonly DirectedLink[], limitBytes: number): Confirmation {
-  const first = new Map<string, LinkReading>();
+export function confirmConnectionsKeepEnding(links: readonly DirectedLink[], limitBytes: number): Confirmation {
+  const firstReadings = new Map<string, LinkReading>();
+  /** How often each link has delivered more than the limit allows. Only a second time refutes the fault. */
   const excesses = new Map<string, number>();
+
   return confirmLinks(links, (name, sample, link) => {
-    const is = readLink(sample, link);
-    if (is === null) return seenOnLink(false, noted("unseen"));
-    const was = first.get(name) ?? is;
-    const delivered = is.delivered - was.delivered;
-    const accepted = is.accepted - was.accepted;
-    const allowed = limitBytes * (was.open + accepted);
+    const current = readLink(sample, link);
+    if (current === null) return seenOnLink(false, noted("unseen"));
+
+    const first = firstReadings.get(name) ?? current;
+    const delivered = current.delivered - first.delivered;
+    const accepted = current.accepted - first.accepted;
+    const allowed = limitBytes * (first.open + accepted);
+
     // If too much came out, some of it may have been under way when the fault began.
-    if (was === is || delivered > allowed) first.set(name, is);
+    if (first === current || delivered > allowed) firstReadings.set(name, current);
     if (delivered > allowed) excesses.set(name, (excesses.get(name) ?? 0) + 1);
+
     const extra = { accepted_connections: accepted, allowed_bytes: allowed };
-    const confirmed = accepted >= minConnections && delivered <= allowed && mayHaveLost(was, is);
+    const confirmed = accepted >= minConnections && delivered <= allowed && mayHaveLost(first, current);
     return seenOnLink(
       confirmed,
       { delivered_bytes: delivered, extra },
@@ -86,25 +96,28 @@ export function confirmChurning(links: readonly DirectedLink[], limitBytes: numb
   });
 }
 
-/** Confirms that no connection was opened for a while, and the open ones exceeded the limit. */
-export function confirmSettled(links: readonly DirectedLink[], limitBytes: number): Confirmation {
-  const first = new Map<string, LinkReading>();
-  const evaluate = stayConfirmed((name: string, sample: Sample, link: DirectedLink) => {
-    const is = readLink(sample, link);
-    if (is === null) return seenOnLink(false, noted("unseen"));
-    const was = first.get(name);
-    if (was?.accepted !== is.accepted) {
-      first.set(name, is);
+/** Confirms that no connection was opened for a while, and that the open ones have delivered more than the limit. */
+export function confirmConnectionsLast(links: readonly DirectedLink[], limitBytes: number): Confirmation {
+  const firstReadings = new Map<string, LinkReading>();
+
+  const observeLink = stayConfirmed((name: string, sample: Sample, link: DirectedLink) => {
+    const current = readLink(sample, link);
+    if (current === null) return seenOnLink(false, noted("unseen"));
+
+    const first = firstReadings.get(name);
+    if (first?.accepted !== current.accepted) {
+      firstReadings.set(name, current);
       return seenOnLink(false, noted("connections are still being made"), {
-        isTooLittle: was !== undefined && !mayHaveLost(was, is),
+        isTooLittle: first !== undefined && !mayHaveLost(first, current),
       });
     }
-    const overMs = is.startedMs - was.endedMs;
-    const delivered = is.delivered - was.delivered;
-    const confirmed = overMs >= settledMs && delivered > limitBytes * was.open;
-    const isTooLittle = is.open >= was.open || !mayHaveLost(was, is);
-    const extra = { same_connections: was.open, over_ms: Math.round(overMs) };
+
+    const overMs = current.startedMs - first.endedMs;
+    const delivered = current.delivered - first.delivered;
+    const confirmed = overMs >= settledMs && delivered > limitBytes * first.open;
+    const isTooLittle = current.open >= first.open || !mayHaveLost(first, current);
+    const extra = { same_connections: first.open, over_ms: Math.round(overMs) };
     return seenOnLink(confirmed, { delivered_bytes: delivered, extra }, { isTooLittle });
   });
-  return confirmLinks(links, evaluate);
+  return confirmLinks(links, observeLink);
 }

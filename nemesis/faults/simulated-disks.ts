@@ -1,4 +1,8 @@
-// Faults that only a simulated disk can have. A hunt's triggers inject them, and real clusters refuse them.
+// Faults that only a simulated disk can have: an fsync that fails, a disk that is full, and fsyncs that hang.
+//
+// Such faults find nodes that acknowledge a write although it has not become durable. The triggers of a simulated hunt
+// (`../triggers.ts`) inject them, and real clusters refuse them. The simulated disk itself tells whether it has the
+// fault.
 import { partOf, type DiskFault, type Disks, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { defineKind } from "./definition.js";
@@ -28,8 +32,11 @@ export const simulatedDiskFaults = [
 ] as const;
 
 function setFault(nodes: readonly NodeName[], kind: DiskFault): Action {
+  /** The disks are known once the fault has begun. */
   let disks: Disks | undefined;
-  const watch = (wanted: DiskFault | null) =>
+
+  /** With null, confirms that the disk has no fault, and that the node runs. */
+  const confirmDiskHas = (wanted: DiskFault | null) =>
     confirmNodes(nodes, { processes: nodes }, (node, sample) => {
       const fault = disks?.faultOf?.(node) ?? null;
       const state = sample.processes.get(node)?.state ?? "unseen";
@@ -38,6 +45,7 @@ function setFault(nodes: readonly NodeName[], kind: DiskFault): Action {
         extra: { disk: fault },
       });
     });
+
   return {
     async begin(cluster) {
       disks = partOf(cluster, "disks");
@@ -47,7 +55,7 @@ function setFault(nodes: readonly NodeName[], kind: DiskFault): Action {
       for (const node of nodes) disks?.setFault?.(node, null);
     },
     startsNodes: true,
-    confirmOn: () => watch(kind),
-    confirmOff: () => watch(null),
+    confirmOn: () => confirmDiskHas(kind),
+    confirmOff: () => confirmDiskHas(null),
   };
 }

@@ -1,9 +1,17 @@
-// Delays the close of connections. Healthy nodes rarely close one. So Minos opens and closes a test
-// connection on each link, from the dialling node's side, and checks that it lingers.
+// The fault `slow-close` delays the end of connections, so that a node that is gone still looks connected. It finds
+// systems that take an open connection as proof that a peer is alive.
+//
+// Healthy nodes rarely close a connection, so their traffic cannot confirm the fault. Minos opens and closes a test
+// connection on each link, from the dialling node's side, and checks whether the proxy still holds it. Such a test
+// takes at least three samples:
+//
+//   1. count the closed connections that the proxy holds
+//   2. open and close a test connection
+//   3. count again, until half the delay has passed
 import { linkName, type DirectedLink } from "../../cluster/index.js";
 import type { Sample } from "./observe.js";
 import { linksAround, planOnLinks } from "./planning.js";
-import { notYet, observationOfLinks, seenOnLink, type Confirmation } from "./confirmation.js";
+import { notYet, observationOfLinks, seenOnLink, type Confirmation, type Observation } from "./confirmation.js";
 import { defineKind, singleNodeRoles } from "./definition.js";
 import { whole } from "./fields.js";
 import { shaping } from "./shaping.js";
@@ -32,69 +40,87 @@ export const slowClose = defineKind("slow-close", {
   draw: ({ target, between }) => ({ target: target(singleNodeRoles), delay_ms: between(1_000, 2_000) }),
 });
 
-type Answer = "yes" | "no" | "wait";
-/** Bounds on the time since the test connection was closed. */
-interface SinceMs {
-  readonly min: number;
-  readonly max: number;
+/** What the count of one link shows. After "failed", the test starts over with a new connection. */
+type Outcome = "confirmed" | "failed" | "wait";
+
+/** The time since the test connection was closed. Samples take time, so only these bounds are known. */
+interface TimeSinceClose {
+  readonly atLeastMs: number;
+  readonly atMostMs: number;
 }
 
+/** The closed connections that the proxy of the link still holds. */
 const heldOn = (sample: Sample, link: DirectedLink): number => sample.links.get(linkName(link))?.heldConnections ?? 0;
 
 /**
- * Opens and closes a connection on each link, and samples until `decide` says yes for all. Starts
- * at `notBeforeMs`, and starts over after a no. `lingering` counts closed connections that the
- * proxy still holds.
+ * Tests a connection on each link, not before `notBeforeMs`, and samples until `decide` confirms all links. `lingering`
+ * is how many more closed connections the proxy holds than before the test.
  */
-function confirmEnds(
+function confirmWithTestConnections(
   links: readonly DirectedLink[],
   notBeforeMs: number,
-  decide: (sinceMs: SinceMs, lingering: number) => Answer,
+  decide: (sinceClose: TimeSinceClose, lingering: number) => Outcome,
 ): Confirmation {
-  /** The sample from before the attempt, and the one that made it. */
-  let before: Sample | null = null;
-  let made: Sample | null = null;
-  const begin = (): void => void (before = made = null);
+  /** The sample with the counts from before the test. */
+  let baseline: Sample | null = null;
+  /** The sample in which the test connections were opened and closed. */
+  let attempt: Sample | null = null;
+
+  function startOver(): void {
+    baseline = null;
+    attempt = null;
+  }
+
+  function judge(sample: Sample, beforeTest: Sample, atClose: Sample): Observation {
+    const sinceClose = { atLeastMs: sample.startedMs - atClose.endedMs, atMostMs: sample.endedMs - atClose.startedMs };
+    const results = links.map((link) => {
+      const name = linkName(link);
+      const lingering = heldOn(sample, link) - heldOn(beforeTest, link);
+      const outcome = sample.links.has(name) ? decide(sinceClose, lingering) : "wait";
+      const extra = {
+        ended_connections_still_held: Math.max(0, lingering),
+        ended_at_least_ms_ago: Math.max(0, Math.round(sinceClose.atLeastMs)),
+      };
+      return { name, outcome, observation: seenOnLink(outcome === "confirmed", { extra }) };
+    });
+
+    if (results.some(({ outcome }) => outcome === "failed")) startOver();
+    return observationOfLinks(results.map(({ name, observation }) => [name, observation]));
+  }
+
   return {
-    probes: () => (before !== null && made === null ? { attempts: links } : { links: true }),
+    probes: () => (baseline !== null && attempt === null ? { attempts: links } : { links: true }),
     evaluate: (sample) => {
-      if (before === null) {
-        if (sample.startedMs >= notBeforeMs) before = sample;
+      if (baseline === null) {
+        if (sample.startedMs >= notBeforeMs) baseline = sample;
         return notYet({ missing: "no connection was made yet" });
       }
-      if (made === null) {
+
+      if (attempt === null) {
         const refused = links.map(linkName).filter((name) => sample.attempts.get(name) !== "accepted");
-        if (refused.length > 0) begin();
-        else made = sample;
+        if (refused.length > 0) startOver();
+        else attempt = sample;
         return notYet({ extra: { no_connection_could_be_made: refused } });
       }
-      const sinceMs = { min: sample.startedMs - made.endedMs, max: sample.endedMs - made.startedMs };
-      const seen = links.map((link) => {
-        const lingering = heldOn(sample, link) - (before === null ? 0 : heldOn(before, link));
-        const answer = sample.links.has(linkName(link)) ? decide(sinceMs, lingering) : "wait";
-        const extra = {
-          ended_connections_still_held: Math.max(0, lingering),
-          ended_at_least_ms_ago: Math.max(0, Math.round(sinceMs.min)),
-        };
-        return { name: linkName(link), answer, observation: seenOnLink(answer === "yes", { extra }) };
-      });
-      if (seen.some(({ answer }) => answer === "no")) begin();
-      return observationOfLinks(seen.map(({ name, observation }) => [name, observation]));
+
+      return judge(sample, baseline, attempt);
     },
   };
 }
 
-/** A connection that was ended is still there after half the delay. */
+/** Confirms that a closed connection is still held after half the delay. */
 const confirmEndsLate = (links: readonly DirectedLink[], delayMs: number): Confirmation =>
-  confirmEnds(links, Number.NEGATIVE_INFINITY, ({ min }, lingering) =>
-    min < delayMs / 2 ? "wait" : lingering > 0 ? "yes" : "no",
-  );
+  confirmWithTestConnections(links, Number.NEGATIVE_INFINITY, ({ atLeastMs }, lingering) => {
+    if (atLeastMs < delayMs / 2) return "wait";
+    return lingering > 0 ? "confirmed" : "failed";
+  });
 
 /**
- * A connection that was ended is gone before half the delay has passed. Until the delay has passed
- * after the heal, connections that the fault held back may still end and confuse the count.
+ * Confirms that a closed connection is gone before half the delay has passed. The test begins a whole delay after the
+ * heal. Until then, connections that the fault held back may still end and confuse the count.
  */
 const confirmEndsInTime = (links: readonly DirectedLink[], delayMs: number, beforeHeal: Sample): Confirmation =>
-  confirmEnds(links, beforeHeal.endedMs + delayMs, ({ max }, lingering) =>
-    max >= delayMs / 2 ? "no" : lingering <= 0 ? "yes" : "wait",
-  );
+  confirmWithTestConnections(links, beforeHeal.endedMs + delayMs, ({ atMostMs }, lingering) => {
+    if (atMostMs >= delayMs / 2) return "failed";
+    return lingering <= 0 ? "confirmed" : "wait";
+  });

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { linkName, nodeName, nodeNames, type LinkObservation } from "../../cluster/index.js";
 import { createRandom } from "../../common/index.js";
 import type { Action } from "./actions.js";
-import { delaying } from "./latency.js";
+import { delayLinks } from "./latency.js";
 import { planFault } from "../testing/schedule-limits.js";
 import type { Sample } from "./observe.js";
 import { confirmOnUsedLinks } from "./unused-links.js";
@@ -138,10 +138,10 @@ test("a link that always holds bytes but is read too rarely needs another link's
 });
 
 test("a delayed link that exceeds its byte limit is noticed, even if it falls silent afterwards", () => {
-  const limited = delaying({
+  const limited = delayLinks({
     shape: { latencyMs: 150, jitterMs: 0 },
     links,
-    also: { limitBytes: 100, links: links.slice(1) },
+    limited: { limitBytes: 100, links: links.slice(1) },
   });
   const delayed = messages({ everyMs: 10, delayMs: 150 });
   const burst: Traffic = (atMs) => ({

@@ -1,5 +1,9 @@
-// Some links carry no traffic, such as those between Raft followers, or too little to show a fault.
-// A fault is confirmed on the other links, and its evidence lists the unused ones.
+// Lets a fault of links be confirmed although some of its links carry no traffic.
+//
+// Byte counts prove a cut or a delay only where bytes flow. But the followers of Raft, for example, never talk to each
+// other, and some links carry too little to show a fault. If every link had to confirm, most partitions never would.
+// So a link that stays silent for a while counts as unused. The fault is confirmed on the other links, and its evidence
+// lists the unused ones.
 import { linkName, type DirectedLink } from "../../cluster/index.js";
 import type { FaultEvidence } from "../../history/index.js";
 import { readLink } from "./shaping.js";
@@ -9,47 +13,57 @@ import type { ObservedLink, Observation, Confirmation } from "./confirmation.js"
 export interface UnusedOptions {
   /** A link is unused if it was offered no byte for this long, or too few to show anything. */
   readonly unusedMs: number;
-  /** After a heal, an unused link must accept a connection and hold no bytes back. */
+  /**
+   * Whether a heal is confirmed, and not a start. An unused link must then accept a connection and hold no bytes back.
+   */
   readonly healed: boolean;
 }
 
-/** Confirms when each link is confirmed or unused. A start needs at least one confirmed link. */
+/** Wraps a confirmation of links, so that each link may be confirmed or unused. A start needs one confirmed link. */
 export function confirmOnUsedLinks(
   links: readonly DirectedLink[],
   confirmation: Confirmation,
   { unusedMs, healed }: UnusedOptions,
 ): Confirmation {
-  const quiet = new Map<string, { readonly offered: number; readonly sinceMs: number }>();
-  const taking = new Set<string>();
-  let undialled: readonly DirectedLink[] = [];
+  /** For each link, the bytes offered to it at the last sample, and since when it has had no traffic that counts. */
+  const silences = new Map<string, { readonly offered: number; readonly sinceMs: number }>();
+  /** The links that have accepted a test connection. */
+  const accepting = new Set<string>();
+  /** After a heal, the unused links that have yet to accept one. */
+  let untested: readonly DirectedLink[] = [];
 
+  /** Takes note of the link's latest reading, and returns whether the link counts as unused now. */
   function isUnused(link: DirectedLink, sample: Sample, observation: ObservedLink | undefined): boolean {
-    const is = readLink(sample, link);
-    const was = quiet.get(linkName(link));
-    if (is === null || observation === undefined) return false;
-    const isQuiet = was !== undefined && (was.offered === is.offered || observation.isTooLittle === true);
-    const sinceMs = isQuiet ? was.sinceMs : sample.endedMs;
-    quiet.set(linkName(link), { offered: is.offered, sinceMs });
-    if (observation.confirmed || observation.isRefuted === true || (healed && is.waiting > 0)) return false;
-    return sample.startedMs - sinceMs >= unusedMs;
+    const reading = readLink(sample, link);
+    if (reading === null || observation === undefined) return false;
+
+    const silence = silences.get(linkName(link));
+    const isStillSilent =
+      silence !== undefined && (silence.offered === reading.offered || observation.isTooLittle === true);
+    const sinceMs = isStillSilent ? silence.sinceMs : sample.endedMs;
+    silences.set(linkName(link), { offered: reading.offered, sinceMs });
+
+    const hasShownSomething = observation.confirmed || observation.isRefuted === true;
+    const stillHoldsBytes = healed && reading.waiting > 0;
+    return !hasShownSomething && !stillHoldsBytes && sample.startedMs - sinceMs >= unusedMs;
   }
 
   return {
     probes: () => {
       const probes = confirmation.probes();
-      return { ...probes, links: links.length > 0, attempts: [...(probes.attempts ?? []), ...undialled] };
+      return { ...probes, links: links.length > 0, attempts: [...(probes.attempts ?? []), ...untested] };
     },
     evaluate: (sample): Observation => {
-      for (const [name, attempt] of sample.attempts) if (attempt === "accepted") taking.add(name);
+      for (const [name, attempt] of sample.attempts) if (attempt === "accepted") accepting.add(name);
+
       const { evidence, byLink } = confirmation.evaluate(sample);
-      const unused = links.filter((link) => isUnused(link, sample, byLink?.get(linkName(link))));
-      const shown = links.filter((link) => byLink?.get(linkName(link))?.confirmed);
-      undialled = healed ? unused.filter((link) => !taking.has(linkName(link))) : [];
-      const isProved = healed ? undialled.length === 0 : shown.length > 0;
-      return {
-        confirmed: isProved && shown.length + unused.length === links.length,
-        evidence: withUnused(evidence, unused.map(linkName)),
-      };
+      const unusedLinks = links.filter((link) => isUnused(link, sample, byLink?.get(linkName(link))));
+      const confirmedLinks = links.filter((link) => byLink?.get(linkName(link))?.confirmed);
+      untested = healed ? unusedLinks.filter((link) => !accepting.has(linkName(link))) : [];
+
+      const isEachAccountedFor = confirmedLinks.length + unusedLinks.length === links.length;
+      const isProved = healed ? untested.length === 0 : confirmedLinks.length > 0;
+      return { confirmed: isProved && isEachAccountedFor, evidence: withUnused(evidence, unusedLinks.map(linkName)) };
     },
   };
 }

@@ -1,4 +1,10 @@
-// Replaces nodes with another version. The running node confirms its version.
+// The fault `upgrade-node` replaces a node with another version, as one step of a rolling upgrade does.
+//
+//   stop the target in order -> the fault lasts -> start the new version on the same disk
+//
+// The fault finds versions that misread the files of an older one, or that misunderstand each other while both run. The
+// start is confirmed when the old process has exited. The end is confirmed when the new one is ready and names its
+// version.
 import { allOrFirstError, messageOf } from "../../common/index.js";
 import { partOf, type NodeName, type Versions } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
@@ -22,56 +28,63 @@ export const upgradeNode = defineKind("upgrade-node", {
   needsOfSystem: "`upgradeTo` and `runningVersion`",
   problems: ({ to }, { upgradeTo = [] }) =>
     upgradeTo.includes(to) ? [] : [`${to} is not among the steps of --upgrade-to (${upgradeTo.join(", ") || "none"})`],
-  plan: planOnNodes((nodes, { to }) => replace(nodes, to)),
+  plan: planOnNodes((nodes, { to }) => replaceVersion(nodes, to)),
 });
 
 export const hasUpgrade = (faults: readonly { readonly kind: string }[]): boolean =>
   faults.some(({ kind }) => kind === upgradeNode.kind);
 
-const neverSeen = confirmGathered(() => ({ ...notYet(), isFinal: true }));
+const neverConfirmed = confirmGathered(() => ({ ...notYet(), isFinal: true }));
 
-function replace(nodes: readonly NodeName[], to: string): Action {
-  /** Null unless the nodes were told to stop. */
+function replaceVersion(nodes: readonly NodeName[], to: string): Action {
+  /** The cluster's control of versions. It stays null if the upgrade was refused, so that `end` replaces nothing. */
   let versions: Versions | null = null;
+
   return {
     async begin(cluster, control) {
-      const part = partOf(cluster, "versions");
+      const clusterVersions = partOf(cluster, "versions");
       // No system has to survive a mix of versions that skips a step.
-      const [why] = nodes.flatMap((node) => part.whyNotNext(node, to) ?? []);
-      if (why !== undefined) throw new Error(why);
-      versions = part;
+      for (const node of nodes) {
+        const obstacle = clusterVersions.whyNotNext(node, to) ?? null;
+        if (obstacle !== null) throw new Error(obstacle);
+      }
+
+      versions = clusterVersions;
       await allOrFirstError(nodes.map((node) => control.stop(node, "terminate")));
     },
     end: () => allOrFirstError(nodes.map(async (node) => versions?.replace(node, to))),
     beginsSlowly: true,
     hasSteps: true,
     startsNodes: true,
-    confirmOn: ({ last }) => (versions === null ? neverSeen : confirmStopped(nodes, last)),
+    confirmOn: ({ last }) => (versions === null ? neverConfirmed : confirmStopped(nodes, last)),
     confirmOff({ last }) {
-      const part = versions;
-      return part === null ? neverSeen : after(confirmRecovered(nodes, last), () => seeVersions(part, nodes, to));
+      const clusterVersions = versions;
+      if (clusterVersions === null) return neverConfirmed;
+      return confirmThenProbe(confirmRecovered(nodes, last), () => observeVersions(clusterVersions, nodes, to));
     },
   };
 }
 
-/** Runs a further probe while `first` confirms. */
-function after(first: Confirmation, probe: () => Promise<Observation>): Confirmation {
+/** Confirms when `first` does, and then `probe` too. The probe runs only after a sample that has confirmed `first`. */
+function confirmThenProbe(first: Confirmation, probe: () => Promise<Observation>): Confirmation {
   let observation = notYet();
   return {
-    probes: () => ({ ...first.probes(), ...(observation.confirmed ? { own: probe } : {}) }),
+    probes: () => (observation.confirmed ? { ...first.probes(), custom: probe } : first.probes()),
     evaluate(sample) {
       observation = first.evaluate(sample);
-      return observation.confirmed ? (sample.own ?? notYet(observation.evidence)) : observation;
+      if (!observation.confirmed) return observation;
+      return sample.custom ?? notYet(observation.evidence);
     },
   };
 }
 
-async function seeVersions(versions: Versions, nodes: readonly NodeName[], to: string): Promise<Observation> {
+/** Confirms that the nodes run the version `to` and, if they were the last, that the system has completed the step. */
+async function observeVersions(versions: Versions, nodes: readonly NodeName[], to: string): Promise<Observation> {
   try {
-    const seen = await allOrFirstError(nodes.map(async (node) => [node, await versions.observe(node)] as const));
-    const extra = { versions: Object.fromEntries(seen) };
+    const running = await allOrFirstError(nodes.map(async (node) => [node, await versions.observe(node)] as const));
+    const extra = { versions: Object.fromEntries(running) };
     const evidence = { extra };
-    if (seen.some(([, version]) => version !== to)) return { confirmed: false, evidence, isFinal: true };
+    if (running.some(([, version]) => version !== to)) return { confirmed: false, evidence, isFinal: true };
     return (await versions.complete())
       ? { confirmed: true, evidence }
       : notYet({ extra: { ...extra, step: "not complete" } });

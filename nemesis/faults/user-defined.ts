@@ -1,5 +1,9 @@
-// A user's own kind of fault. It becomes a definition like the built-in ones, and so gets the same
-// parser, draws, executor and report.
+// Lets a user define a kind of fault, with `defineFault`.
+//
+// The user writes one function, `start`, which injects the fault and returns three more: `seenOn`, `heal` and
+// `seenOff`. This file wraps them in a definition (`definition.ts`) and an action (`actions.ts`) like those of the
+// built-in kinds. So the fault gets the same parser, random draws, executors and report. A user's code may throw, hang
+// or return anything, so each call has a time limit, and its result is checked.
 import * as v from "valibot";
 import type { Cluster, NodeName } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
@@ -11,7 +15,9 @@ import { noted, notYet, type Confirmation, type Observation } from "./confirmati
 import { defineKind, timed, type FaultDefinition } from "./definition.js";
 import { groupTargetNames, listOf, object, oneOf, read, whole } from "./fields.js";
 
-/** Only `true` confirms. The history keeps the evidence, and the report shows it. */
+/**
+ * What `seenOn` and `seenOff` answer. Only `true` confirms. The history keeps the evidence, and the report shows it.
+ */
 type Sighting = boolean | { readonly confirmed: boolean; readonly evidence: JsonValue };
 
 /** A fault that has started. Minos calls `seenOn` and `seenOff` again and again, until they confirm. */
@@ -27,11 +33,14 @@ export interface Active {
 /** A range of whole numbers with both ends, or a list of strings. The seed draws one value. */
 type Field = { readonly min: number; readonly max: number } | readonly string[];
 type Fields = Readonly<Record<string, Field>>;
+/** The values that one fault has for these fields. */
 type ValuesOf<F extends Fields> = { readonly [N in keyof F]: F[N] extends readonly (infer Choice)[] ? Choice : number };
 
+/** What `defineFault` takes. */
 export interface OwnFault<F extends Fields> {
-  /** Its name in `--nemesis`, plans and reports: lower-case letters, digits and "-". */
+  /** The kind's name in `--nemesis`, plans and reports: lower-case letters, digits and "-". */
   readonly kind: string;
+  /** The parameters of such a fault, by name. The seed draws a value for each. */
   readonly fields?: F;
   /** Whom a drawn fault targets in its group (docs/faults.md). Default: one member. */
   readonly target?: (typeof groupTargetNames)[number];
@@ -39,25 +48,26 @@ export interface OwnFault<F extends Fields> {
   start(cluster: Cluster, targets: readonly NodeName[], fields: ValuesOf<F>): Active | Promise<Active>;
 }
 
-const reserved = ["kind", "target", "links", "scope", "shape", "composition", "weight", ...Object.keys(timed)];
-const fieldName = v.pipe(v.string(), v.notValues(reserved, "Minos uses this name; choose another"));
+/** A user's field must not have a name that Minos gives a meaning in faults. */
+const reservedNames = ["kind", "target", "links", "scope", "shape", "composition", "weight", ...Object.keys(timed)];
+const fieldName = v.pipe(v.string(), v.notValues(reservedNames, "Minos uses this name; choose another"));
 const range = v.pipe(
   object({ min: whole(0), max: whole(0, 2 ** 32 - 1) }),
   v.check(({ min, max }) => min <= max, "min is above max"),
 );
 const choices = v.pipe(listOf(v.string(), 100), v.nonEmpty("expected at least one string"));
-const aFunction = v.function("expected a function");
-const ownSchema = object({
+const functionSchema = v.function("expected a function");
+const definitionSchema = object({
   kind: v.pipe(
     v.string("expected a name"),
     v.regex(/^[a-z][a-z0-9-]*$/, 'expected lower-case letters, digits and "-"'),
   ),
   fields: v.optional(v.record(fieldName, v.union([range, choices], "expected { min, max }, or a list of strings"))),
   target: v.optional(oneOf(groupTargetNames)),
-  start: aFunction,
+  start: functionSchema,
 });
 const activeSchema = v.object(
-  { seenOn: aFunction, heal: aFunction, seenOff: aFunction },
+  { seenOn: functionSchema, heal: functionSchema, seenOff: functionSchema },
   "expected { seenOn, heal, seenOff }",
 );
 
@@ -65,75 +75,116 @@ const activeSchema = v.object(
  * Defines a kind of fault, for `faults(…)`, `schedule(…)` or a system's `faults`. The verdict is
  * unknown unless each such fault is seen on, healed and seen off. `start`, `heal` and each of the two
  * confirmations have ten seconds. Throws an Error that names a wrong part of the definition.
+ *
+ * @example
+ * ```ts
+ * import { defineFault, faults } from "minos-suite";
+ *
+ * const freeze = defineFault({
+ *   kind: "freeze",
+ *   target: "leader",
+ *   async start(cluster, [node]) {
+ *     const state = async () => (await cluster.processes.observe(node)).state;
+ *     await cluster.processes.pause(node);
+ *     return {
+ *       seenOn: async () => (await state()) === "paused",
+ *       heal: () => cluster.processes.resume(node),
+ *       seenOff: async () => (await state()) === "running",
+ *     };
+ *   },
+ * });
+ * const nemesis = faults("kill", freeze);
+ * ```
  */
-export function defineFault<const F extends Fields>(own: OwnFault<F>): FaultDefinition {
-  const { kind, fields = {}, target: by } = read(ownSchema, own, "defineFault(…)");
-  const mapped = <T>(of: (field: Field, name: string) => T): Record<string, T> =>
-    Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, of(field, name)]));
-  const schemas: object = mapped((field) => ("min" in field ? whole(field.min, field.max) : oneOf(field)));
-  // The schema has checked the values against the fields.
-  const valuesOf = (fault: JsonValue) => mapped((_, name) => fieldOf(fault, name) as string | number);
+export function defineFault<const F extends Fields>(definition: OwnFault<F>): FaultDefinition {
+  const { kind, fields = {}, target: by } = read(definitionSchema, definition, "defineFault(…)");
+
+  const mapFields = <T>(convert: (field: Field, name: string) => T): Record<string, T> =>
+    Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, convert(field, name)]));
+  const schemas: object = mapFields((field) => ("min" in field ? whole(field.min, field.max) : oneOf(field)));
+  // The casts of these values are safe, because the schemas have checked them against the fields.
+  const valuesOf = (fault: JsonValue) => mapFields((_, name) => fieldOf(fault, name) as string | number);
+
   return defineKind(kind, {
     fields: { ...schemas },
     description: "A fault of your own.",
     confirmedOn: "`seenOn` says so",
     confirmedOff: "`seenOff` says so",
-    title: (fault) => [kind, ...Object.entries(valuesOf(fault)).map((pair) => pair.join(" "))].join(", "),
+    title(fault) {
+      const values = Object.entries(valuesOf(fault)).map(([name, value]) => `${name} ${value}`);
+      return [kind, ...values].join(", ");
+    },
     needs: [],
-    plan: planOnNodes((nodes, fault) => ownAction((cluster) => own.start(cluster, nodes, valuesOf(fault) as never))),
+    plan: planOnNodes((nodes, fault) =>
+      userAction((cluster) => definition.start(cluster, nodes, valuesOf(fault) as never)),
+    ),
     draw: ({ group, members, random, between }) => ({
       target: by === undefined ? { by: "name", nodes: [random.pick(members)] } : { by, group },
-      ...mapped((field) => ("min" in field ? between(field.min, field.max) : random.pick(field))),
+      ...mapFields((field) => ("min" in field ? between(field.min, field.max) : random.pick(field))),
     }),
   });
 }
 
-function ownAction(start: (cluster: Cluster) => Active | Promise<Active>): Action {
+type ProbeName = "seenOn" | "seenOff";
+
+function userAction(start: (cluster: Cluster) => Active | Promise<Active>): Action {
+  /** The result of `start`. It is kept even if it comes after the time limit. */
   let started: Promise<Active> | undefined;
-  /** Null unless the latest call has succeeded. What is seen after a failed call confirms nothing. */
-  let called: { readonly active: Active; readonly control: NodeControl } | null = null;
-  async function probe(name: "seenOn" | "seenOff"): Promise<Observation> {
-    if (called === null) return { ...notYet(), isFinal: true };
-    const { active, control } = called;
-    const seen = control.callWithTimeout(name, async () => observationOf(name, await active[name]()));
-    return seen.catch((error: unknown) => notYet({ missing: messageOf(error) }));
+  /**
+   * Null unless the latest call of `start` or `heal` has succeeded. What is seen after a failed one confirms nothing.
+   */
+  let afterSuccess: { readonly active: Active; readonly control: NodeControl } | null = null;
+
+  async function probe(name: ProbeName): Promise<Observation> {
+    if (afterSuccess === null) return { ...notYet(), isFinal: true };
+
+    const { active, control } = afterSuccess;
+    const observation = control.callWithTimeout(name, async () => observationOf(name, await active[name]()));
+    return observation.catch((error: unknown) => notYet({ missing: messageOf(error) }));
   }
-  const watch = (name: Parameters<typeof probe>[0]): Confirmation => ({
-    probes: () => ({ own: () => probe(name) }),
-    evaluate: ({ own }) => own ?? notYet(),
+
+  const confirmWith = (name: ProbeName): Confirmation => ({
+    probes: () => ({ custom: () => probe(name) }),
+    evaluate: ({ custom }) => custom ?? notYet(),
   });
+
   return {
     async begin(cluster, control) {
-      const active = await control.callWithTimeout("start", () => (started = Promise.resolve(start(cluster))));
+      const active = await control.callWithTimeout("start", () => {
+        started = Promise.resolve(start(cluster));
+        return started;
+      });
       read(activeSchema, active, "the result of start");
-      called = { active, control };
+      afterSuccess = { active, control };
     },
     async end(_, control) {
-      called = null;
+      afterSuccess = null;
       const active = await control.callWithTimeout("heal", async () => {
         // A start that came too late must be healed all the same.
-        const given = await started?.catch(() => undefined);
-        if (typeof given?.heal !== "function") throw new Error("start gave nothing to heal");
-        await given.heal();
-        return given;
+        const result = await started?.catch(() => undefined);
+        if (typeof result?.heal !== "function") throw new Error("start gave nothing to heal");
+        await result.heal();
+        return result;
       });
-      called = { active, control };
+      afterSuccess = { active, control };
     },
-    // Its own limits name the call that hangs, so they must come first.
+    // This extends the executor's time limit, so that those above run out first. Only their errors name the hung call.
     hasSteps: true,
     outlastsFinalHeal: () => true,
-    confirmOn: () => watch("seenOn"),
-    confirmOff: () => watch("seenOff"),
+    confirmOn: () => confirmWith("seenOn"),
+    confirmOff: () => confirmWith("seenOff"),
   };
 }
 
-function observationOf(name: string, seen: Sighting | undefined): Observation {
-  if (seen === true) return { confirmed: true, evidence: noted(`${name} gave true`) };
-  if (seen === false) return notYet({ missing: `${name} gave false` });
-  if (typeof seen?.confirmed !== "boolean")
-    throw new Error(`expected true, false or { confirmed, evidence }, got ${JSON.stringify(seen)}`);
-  // The history must be able to hold it.
-  const asJson = JSON.parse(JSON.stringify(seen.evidence ?? null)) as JsonValue;
-  if (seen.confirmed) return { confirmed: true, evidence: { extra: { seen: asJson } } };
+/** Translates the answer of the user's function `name`. Throws if it has none of the allowed forms. */
+function observationOf(name: string, sighting: Sighting | undefined): Observation {
+  if (sighting === true) return { confirmed: true, evidence: noted(`${name} gave true`) };
+  if (sighting === false) return notYet({ missing: `${name} gave false` });
+  if (typeof sighting?.confirmed !== "boolean")
+    throw new Error(`expected true, false or { confirmed, evidence }, got ${JSON.stringify(sighting)}`);
+
+  // The history can hold only JSON.
+  const asJson = JSON.parse(JSON.stringify(sighting.evidence ?? null)) as JsonValue;
+  if (sighting.confirmed) return { confirmed: true, evidence: { extra: { seen: asJson } } };
   return notYet({ missing: typeof asJson === "string" ? asJson : JSON.stringify(asJson) });
 }

@@ -1,4 +1,5 @@
-// A snapshot of the cluster as seen from outside, for resolving targets.
+// The view is a snapshot of the cluster as seen from outside, against which a fault is planned when it is due. This
+// file also has the arithmetic of links and majorities that planning needs.
 import { groupBy } from "../../checker/index.js";
 import {
   linkName,
@@ -13,20 +14,22 @@ import {
 export interface ClusterView {
   readonly nodes: readonly NodeName[];
   readonly groups: readonly GroupLayout[];
+  /** The service that each node runs, if the system has several tiers. */
   readonly services?: System["services"];
   /** The leader that a group's members agree on; absent or null where they do not. */
   readonly leaders: ReadonlyMap<number, NodeName | null>;
   readonly processes: ReadonlyMap<NodeName, ProcessObservation["state"]>;
   /** Links ("n1>n2") that an active fault cuts or shapes. */
   readonly busyLinks: ReadonlySet<string>;
-  /** Nodes with damaged files, and those that have lost a disk and are not ready now. They may be refused for good. */
+  /** Nodes with damaged files, and those that have lost a disk and are not ready now. They may never serve again. */
   readonly lost?: ReadonlySet<NodeName>;
   /** Nodes that a fault adds, removes or replaces, until that is undone. */
   readonly changing?: ReadonlyMap<NodeName, Changing>;
-  /** The fault is a step, so it may meet others on its links and their ends. */
+  /** The fault to be planned is a step of a sequence, so other steps may have cut its links or stopped their nodes. */
   readonly isForStep?: boolean;
 }
 
+/** The membership change that a node undergoes. */
 export interface Changing {
   readonly how: "add" | "remove" | "replace";
   readonly group: number;
@@ -34,13 +37,14 @@ export interface Changing {
 
 export const majoritySize = (members: number): number => Math.floor(members / 2) + 1;
 
-/** Splits a group into its tiers. Only the members of one tier can stand in for each other. */
+/** Splits a group into its tiers: the members that run the same service. Only those can stand in for each other. */
 export const tiersOf = (layout: GroupLayout, services: System["services"]): readonly GroupLayout[] =>
   [...groupBy(layout.members, (node) => services?.[node]).values()].map((members) => ({ ...layout, members }));
 
-/** The problem of a fault that needs a group with a minority, if there is none. */
-export const problemsUnlessThreeMembers = ({ groups }: Pick<ClusterView, "groups">, why: string): readonly string[] =>
-  groups.some(({ members }) => members.length >= 3) ? [] : [`${why}, so use three nodes or more`];
+/** For the `problems` of a fault that needs a group with a minority. `reason` says why it does. */
+export function problemsUnlessThreeMembers({ groups }: Pick<ClusterView, "groups">, reason: string): readonly string[] {
+  return groups.some(({ members }) => members.length >= 3) ? [] : [`${reason}, so use three nodes or more`];
+}
 
 export const uniqueLinks = (links: readonly DirectedLink[]): readonly DirectedLink[] => [
   ...new Map(links.map((link) => [linkName(link), link])).values(),
@@ -53,8 +57,8 @@ export function linksAmong(nodes: readonly NodeName[]): readonly DirectedLink[] 
 
 /** Every link between a node of `left` and one of `right`, both ways, each once. */
 export function linksBetween(left: readonly NodeName[], right: readonly NodeName[]): readonly DirectedLink[] {
-  const forth = left.flatMap((from) => right.filter((to) => to !== from).map((to) => ({ from, to })));
-  return uniqueLinks(forth.flatMap((link) => [link, { from: link.to, to: link.from }]));
+  const forward = left.flatMap((from) => right.filter((to) => to !== from).map((to) => ({ from, to })));
+  return uniqueLinks(forward.flatMap((link) => [link, { from: link.to, to: link.from }]));
 }
 
 /** The leader that a majority of the group's members name in their latest status, or null. */
@@ -68,6 +72,7 @@ export function agreedLeader(
     const leader = status.groups.find((group) => group.group === layout.group)?.leader;
     if (leader !== null && leader !== undefined) votes.set(leader, (votes.get(leader) ?? 0) + 1);
   }
+
   for (const [leader, count] of votes) if (count * 2 > layout.members.length) return leader;
   return null;
 }
@@ -77,8 +82,8 @@ export const stayingIn = ({ members, spares = [] }: GroupLayout, changing: Reado
   members.filter((member) => !changing.has(member) && !spares.includes(member));
 
 /**
- * Why a group might lose its majority for good; null if it cannot.
- * A replaced node may be added under its old disk first, and that member never votes.
+ * Why a group might lose its majority for good if the disks of the `harmed` nodes are damaged. Null if it cannot.
+ * A replaced node counts as a member that never votes, because the group may add it under its old disk first.
  */
 export function whyNoMajority(
   layout: GroupLayout,
@@ -87,8 +92,11 @@ export function whyNoMajority(
 ): string | null {
   const { group } = layout;
   const staying = stayingIn(layout, changing);
-  const replaced = [...changing].flatMap(([node, one]) => (one.group === group && one.how === "replace" ? [node] : []));
-  const silent = [...staying.filter((member) => harmed.has(member)), ...replaced];
-  if (2 * silent.length < staying.length + replaced.length) return null;
-  return `${silent.join(", ")} would be harmed, which is not a minority of group ${group}`;
+  const replaced = [...changing]
+    .filter(([, change]) => change.group === group && change.how === "replace")
+    .map(([node]) => node);
+
+  const neverVoting = [...staying.filter((member) => harmed.has(member)), ...replaced];
+  if (2 * neverVoting.length < staying.length + replaced.length) return null;
+  return `${neverVoting.join(", ")} would be harmed, which is not a minority of group ${group}`;
 }

@@ -6,7 +6,7 @@ import { createRandom } from "../../common/index.js";
 import { type JsonValue } from "../../history/index.js";
 import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
 import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
-import { membersThatServe } from "../../nemesis/executors/simulated/play-scenes.js";
+import { membersThatServe } from "../../nemesis/executors/simulated/serving-watch.js";
 import { drawScenes } from "../../nemesis/generators/hunt/scenes.js";
 import { parseScenes, type Scene } from "../../nemesis/index.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";

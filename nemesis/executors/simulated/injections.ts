@@ -1,13 +1,17 @@
-// What a trigger or a scene does, as a fault. It is injected at once, whatever else is on.
+// Builds the faults that triggers and scenes inject into a simulated world.
+//
+// A trigger (`../../triggers.ts`) or a scene (`../../scenes.ts`) decides on the spot to kill a node or to cut links.
+// This file expresses that as an ordinary fault, so that the history records it like any other. Unlike a scheduled
+// fault, it is injected at once, whatever other faults are on.
 import { linkName, type CutMode, type DirectedLink, type GroupLayout, type NodeName } from "../../../cluster/index.js";
 import { createRandom } from "../../../common/index.js";
 import type { World } from "../../../cluster/simulation/index.js";
 import { builtInKinds, definitionOf, type Fault } from "../../faults/index.js";
 import type { ClusterView } from "../../faults/view.js";
-import type { Injection } from "../fault-host.js";
+import type { Injection, Moment } from "../fault-host.js";
 import type { Trigger } from "../../triggers.js";
 
-/** A view in which nothing stands in the way of a fault. */
+/** A view in which all nodes run and no link is busy, so that nothing keeps a fault from being planned. */
 export const unobstructedView = ({ names }: World, groups: readonly GroupLayout[] = []): ClusterView => ({
   nodes: names,
   groups,
@@ -16,13 +20,13 @@ export const unobstructedView = ({ names }: World, groups: readonly GroupLayout[
   busyLinks: new Set(),
 });
 
-/** Plans a built-in fault that names its targets, and so draws nothing. Null if it has none. */
+/** Plans a built-in fault that names its targets, and so draws no random number. Returns null if it has no target. */
 function planNamed(world: World, fault: Fault): Omit<Injection, "spec"> | null {
   const planned = definitionOf(fault, builtInKinds).plan(fault, unobstructedView(world), createRandom(0, "unused"));
   return planned.type === "planned" ? planned : null;
 }
 
-/** Cuts these links, in the name of `spec`. Null if there are none. */
+/** The injection that cuts these links, and that the history records as `spec`. Returns null if there are no links. */
 export function cutLinks(
   world: World,
   spec: Fault & { mode: CutMode },
@@ -34,18 +38,28 @@ export function cutLinks(
   return planned && { ...planned, spec };
 }
 
-/** Builds an injection at one node. `links` matters only for `cut`. */
+/** When an injection at a node happens, and what it needs if it is a cut. */
+interface InjectionContext extends Moment {
+  /** The node's group. */
+  readonly group: number;
+  /** The links to cut. */
+  readonly links: readonly DirectedLink[];
+}
+
+/** The injection that does to one node what a trigger, or a step of a scene, asks for. */
 export function injectionAt(
   world: World,
   node: NodeName,
-  { do: asked, mode }: Pick<Trigger, "do" | "mode">,
-  { nowMs, forMs, group, links }: { nowMs: number; forMs: number; group: number; links: readonly DirectedLink[] },
+  { do: requestedKind, mode }: Pick<Trigger, "do" | "mode">,
+  { nowMs, forMs, group, links }: InjectionContext,
 ): Injection | null {
-  // A simulated kill loses what was not synced.
-  const kind = asked === "power-cut" ? "kill" : asked;
+  // A simulated kill already loses what was not synced, so it serves as a power cut.
+  const kind = requestedKind === "power-cut" ? "kill" : requestedKind;
+  // `glitch` allows a fault to be very short.
   const timed = { at_ms: Math.round(nowMs), for_ms: forMs, glitch: true };
   if (kind === "cut")
     return cutLinks(world, { ...timed, kind: "partition", shape: "isolate-one", mode, group, scope: "group" }, links);
+
   const spec = { ...timed, kind, target: { by: "name", nodes: [node] } } as const;
   const planned = planNamed(world, spec);
   return planned && { ...planned, spec };

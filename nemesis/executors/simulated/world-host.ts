@@ -1,6 +1,10 @@
-// A simulated world as the host of overlapping faults. It adds scenes, and reads the effect of each fault at once.
+// Lets the executor of overlapping faults run in a simulated world (see `../fault-host.ts` for the interface).
+//
+// A world is the whole simulated cluster: its nodes, disks, network and clock. All of that is in this process, so the
+// host can watch each message for triggers, read the effect of each fault at once, and play scenes.
 import { diskFaults, linkName, type DirectedLink, type NodeName, type System } from "../../../cluster/index.js";
-import { ScenePlayer, ServingWatch } from "./play-scenes.js";
+import { ScenePlayer } from "./play-scenes.js";
+import { ServingWatch } from "./serving-watch.js";
 import { injectionAt } from "./injections.js";
 import { linksCutBy, newFile, type Notice, type Trigger } from "../../triggers.js";
 import type { World } from "../../../cluster/simulation/index.js";
@@ -19,10 +23,12 @@ import {
   type ObservedNode,
 } from "../../faults/confirmation.js";
 
-/** A world acts at once, so one node is back before the next one stops. */
+/**
+ * Restarts a node without waiting for its exit. A world acts at once, so one node is back before the next one stops.
+ */
 class WorldControl extends NodeControl {
-  override async restart(node: NodeName, how: "kill" | "terminate"): Promise<void> {
-    await Promise.all([this.stop(node, how), this.cluster.processes.start(node)]);
+  override async restart(node: NodeName, stopMode: "kill" | "terminate"): Promise<void> {
+    await Promise.all([this.stop(node, stopMode), this.cluster.processes.start(node)]);
   }
 }
 
@@ -45,12 +51,16 @@ export class WorldHost implements FaultHost {
     const { world } = this;
     const { nameOf } = world.options.system;
     if (notice === null) return world.watchMessages(null);
+
+    // A trigger may also wait for a new file. That is reported like a message that the node sends to itself.
     for (const { name, disk } of world.nodes)
       disk.onNewFile = () => notice("sent", name, name, (awaited) => (awaited === newFile ? newFile : null));
+
+    // Triggers wait for messages by name, so a system that does not name its messages has none to watch.
     if (nameOf === undefined) return;
-    world.watchMessages((what, from, to, messages) =>
-      notice(what, from.name, to.name, (on) =>
-        typeof on === "string" && messages.some((message) => nameOf(message) === on) ? on : null,
+    world.watchMessages((event, from, to, messages) =>
+      notice(event, from.name, to.name, (awaited) =>
+        typeof awaited === "string" && messages.some((message) => nameOf(message) === awaited) ? awaited : null,
       ),
     );
   }
@@ -60,10 +70,11 @@ export class WorldHost implements FaultHost {
     const { scenes } = schedule;
     const serving = new ServingWatch((key) => this.system.groupOfKey(key, groups()));
     if (scenes.length > 0) subscribe((event) => serving.feed(event));
-    const stage = { world: this.world, originNs: this.nowNs(), endMs: plan.time_limit_ms, groups, serving };
-    const player = new ScenePlayer({ ...stage, begin, random: random.fork("scenes") });
-    const played = await Promise.all(scenes.map((scene, at) => player.play(scene, at, signal)));
-    return played.filter((done) => !done).length;
+
+    const setting = { world: this.world, originNs: this.nowNs(), endMs: plan.time_limit_ms, groups, serving };
+    const player = new ScenePlayer({ ...setting, begin, random: random.fork("scenes") });
+    const played = await Promise.all(scenes.map((scene, index) => player.play(scene, index, signal)));
+    return played.filter((wasPlayed) => !wasPlayed).length;
   }
 
   takes(trigger: Trigger): boolean {
@@ -73,34 +84,38 @@ export class WorldHost implements FaultHost {
   injectionOf(trigger: Trigger, name: NodeName, moment: Moment): Injection | null {
     const { world } = this;
     const node = world.nodeNamed(name);
-    // A node that joins or leaves is a target too.
+    // A node that joins or leaves is a target too. It may be in no list of members, but it knows its group.
     const reported = node.node?.inspect()?.group;
-    const group = this.options.groups().find((one) => one.members.includes(name) || one.group === reported);
+    const group = this.options.groups().find((layout) => layout.members.includes(name) || layout.group === reported);
     if (group === undefined) return null;
+
     const links = linksCutBy(trigger, name, group.members);
+    const isSecondDiskFault = diskFaults.some((kind) => kind === trigger.do) && node.disk.troubled !== null;
     const hasFault =
       trigger.do === "cut"
         ? links.some((link) => world.link(link).cut !== null)
-        : node.state !== "running" || (diskFaults.some((how) => how === trigger.do) && node.disk.troubled !== null);
+        : node.state !== "running" || isSecondDiskFault;
     return hasFault ? null : injectionAt(world, name, trigger, { ...moment, group: group.group, links });
   }
 
   view(spec: Fault): ClusterView {
     const { world } = this;
     const { groups, leaderOf, askStatuses, kinds } = this.options;
+
     // Links of a dead node may be cut too, to test what it misses after its return.
-    const ofLinks = definitionOf(spec, kinds).layer === "links";
-    // Skip nodes that permanently refuse to serve, so that faults hit the others. But a change must
-    // count all members, to leave a majority of whole disks.
-    const there = (name: NodeName): boolean =>
-      ofLinks || isChangeOfMembers(spec) || world.nodeNamed(name).lost === null;
-    const layouts = groups().map((layout) => ({ ...layout, members: layout.members.filter(there) }));
+    const isLinkFault = definitionOf(spec, kinds).layer === "links";
+    // A node that refuses to serve for good (`lost`) is left out, so that faults hit the others. But a membership
+    // change must count all members, so that it leaves a majority with intact disks.
+    const isCandidate = (name: NodeName): boolean =>
+      isLinkFault || isChangeOfMembers(spec) || world.nodeNamed(name).lost === null;
+    const layouts = groups().map((layout) => ({ ...layout, members: layout.members.filter(isCandidate) }));
+
     askStatuses();
     return {
-      nodes: world.names.filter(there),
+      nodes: world.names.filter(isCandidate),
       groups: layouts,
       leaders: new Map(layouts.map(({ group }) => [group, leaderOf(group)])),
-      processes: new Map(world.nodes.map(({ name, state }) => [name, ofLinks ? "running" : state])),
+      processes: new Map(world.nodes.map(({ name, state }) => [name, isLinkFault ? "running" : state])),
       busyLinks: new Set(
         world.network.links
           .filter((link) => link.cut !== null || link.shape !== null)
@@ -111,23 +126,24 @@ export class WorldHost implements FaultHost {
 
   /** A clock takes one fault at a time, because the end of one would end the other too. */
   allows(spec: Fault, nodes: readonly NodeName[]): boolean {
-    const isOfClocks = definitionOf(spec, this.options.kinds).layer === "clocks";
-    return !isOfClocks || nodes.every((node) => this.world.nodeNamed(node).machine.trouble === null);
+    const isClockFault = definitionOf(spec, this.options.kinds).layer === "clocks";
+    return !isClockFault || nodes.every((node) => this.world.nodeNamed(node).machine.trouble === null);
   }
 
   /** A world carries out each call at once, so the state of the targets always confirms the fault. */
   observe({ action }: Injection): Observation {
-    if ("links" in action) return observationOfLinks(action.links.map((link) => [linkName(link), this.#seeLink(link)]));
-    return observationOfNodes(action.nodes.map((node) => [node, this.#seeNode(node)]));
+    if ("links" in action)
+      return observationOfLinks(action.links.map((link) => [linkName(link), this.#observeLink(link)]));
+    return observationOfNodes(action.nodes.map((node) => [node, this.#observeNode(node)]));
   }
 
-  #seeLink(link: DirectedLink): ObservedLink {
+  #observeLink(link: DirectedLink): ObservedLink {
     const { cut, shape } = this.world.link(link);
     const state = cut ?? (shape === null ? "whole" : "slow");
     return seenOnLink(true, { extra: { state } });
   }
 
-  #seeNode(node: NodeName): ObservedNode {
+  #observeNode(node: NodeName): ObservedNode {
     const { state, incarnation, disk, lost, machine } = this.world.nodeNamed(node);
     const troubles = Object.entries({ disk: disk.troubled, clock: machine.trouble?.how ?? null, refused: lost });
     const present = troubles.filter(([, trouble]) => trouble !== null);
@@ -135,8 +151,7 @@ export class WorldHost implements FaultHost {
   }
 
   async problemsAfterHeal(): Promise<readonly string[]> {
-    return this.world.nodes.flatMap(({ name, alive, lost }) =>
-      !alive && lost === null ? `${name} cannot be started` : [],
-    );
+    const downForNoReason = this.world.nodes.filter(({ alive, lost }) => !alive && lost === null);
+    return downForNoReason.map(({ name }) => `${name} cannot be started`);
   }
 }

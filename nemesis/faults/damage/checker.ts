@@ -1,11 +1,14 @@
-// Tells a verdict which files a run has damaged, and what the system promises then.
+// Adds a table of the damaged files to the verdict, with what the system's documentation promises for such a case.
+//
+// This checker never fails a run: the other checkers judge what the damage did. It tells the reader whether each node
+// started on its damaged file or refused it, and which of the system's files were never damaged.
 import type { Checker } from "../../../checker/index.js";
 import type { System } from "../../../cluster/index.js";
 import type { FaultEvent, FileDamage, HistoryEvent, NodeEvidence } from "../../../history/index.js";
 import { damageFile } from "../damage-file.js";
 import { matchesFile } from "./damager.js";
 
-/** Whether the event is this stage of a damage to files. */
+/** Whether the event is this stage of a `damage-file` fault. */
 export const isDamage = (
   event: HistoryEvent,
   stage: FaultEvent["stage"],
@@ -14,10 +17,15 @@ export const isDamage = (
 
 /** One damaged file, and what became of the node's next start. */
 interface DamagedFile {
+  /** The fault's number in the history. */
   readonly fault: number;
   readonly node: string;
   readonly path: string;
+  /** What was done to the file, such as "512 bytes zeroed at byte 1024". */
   readonly change: string;
+  /**
+   * "down before" means that the node did not start even before this damage, and "unseen" that no end was confirmed.
+   */
   readonly start: "ready" | "refused" | "down before" | "unseen";
 }
 
@@ -44,24 +52,28 @@ function nextStartAfter(damage: FileDamage, atEnd: NodeEvidence | undefined): Da
   return atEnd.refused_damage === true ? "refused" : "ready";
 }
 
-/** Undefined for a run without confirmed damage. The other checkers judge what the damage did. */
+/** Returns undefined for a run without confirmed damage. */
 export function damageChecker(
   { name, dataFiles = [], damagePromise }: Pick<System, "name" | "dataFiles" | "damagePromise">,
   events: readonly HistoryEvent[],
 ): Checker | undefined {
   const damages = damagesIn(events);
   if (damages.length === 0) return undefined;
-  const count = (wanted: string): number => damages.filter(({ start }) => start === wanted).length;
+
+  const count = (outcome: DamagedFile["start"]): number => damages.filter(({ start }) => start === outcome).length;
   const nodes = [...new Set(damages.map(({ node }) => node))].toSorted().join(", ");
   const message = `Damaged files on ${nodes}: ${damages.length}; the node started on ${count("ready")} and refused ${count("refused")}.`;
-  const undamaged = dataFiles.filter((pattern) => !damages.some(({ path }) => matchesFile(pattern, path)));
+
   const warnings = [
     damagePromise === undefined
       ? `files were damaged, and the description of ${name} does not say what it promises then (damagePromise)`
       : `files were damaged. The documentation says: ${damagePromise.message} (${damagePromise.source})`,
-    ...(undamaged.length === 0 ? [] : [`no damage reached ${undamaged.join(", ")}`]),
-    ...(count("down before") === 0 ? [] : [`${count("down before")} of the damages met a node that no longer started`]),
   ];
+  const undamaged = dataFiles.filter((pattern) => !damages.some(({ path }) => matchesFile(pattern, path)));
+  if (undamaged.length > 0) warnings.push(`no damage reached ${undamaged.join(", ")}`);
+  const downBefore = count("down before");
+  if (downBefore > 0) warnings.push(`${downBefore} of the damages met a node that no longer started`);
+
   const table = {
     title: message,
     columns: ["fault", "file", "damage", "next start"],

@@ -1,5 +1,10 @@
-// Chooses and damages files of stopped nodes, and remembers the last damage of each.
-// The ways follow Ganesan et al., "Redundancy Does Not Imply Fault Tolerance" (FAST 2017), and Jepsen.
+// Chooses a file of a stopped node and damages it, for the fault `damage-file`.
+//
+// Minos does not know the format of a file, so it damages random places that hold data. A `Damager` lives as long as
+// the run. It counts what it has tried, so that all sorts of files get all modes of damage, and it remembers the last
+// damage of each node, so that it can undo that.
+//
+// The modes follow Ganesan et al., "Redundancy Does Not Imply Fault Tolerance" (FAST 2017), and Jepsen.
 import { ClusterError, partOf, type Cluster, type DamagedFile, type NodeName } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import type { DamageMode } from "../damage-file.js";
@@ -9,120 +14,167 @@ export interface Damage {
   /** The pattern that named the file. */
   readonly pattern: string;
   readonly path: string;
+  /** What was done to the file, such as "512 bytes zeroed at byte 1024". */
   readonly change: string;
 }
 
-/** `*` matches any text. `#` matches a number or a random word, as in the name of a crash point. */
-export const matchesFile = (pattern: string, path: string): boolean =>
-  new RegExp(`^${regexSourceOfGlob(pattern).replaceAll("#", String.raw`[\w#]+`)}$`).test(path);
+/** In a pattern, `*` matches any text. `#` matches a number or a random word, as in the name of a crash point. */
+export function matchesFile(pattern: string, path: string): boolean {
+  const source = regexSourceOfGlob(pattern).replaceAll("#", String.raw`[\w#]+`);
+  return new RegExp(`^${source}$`).test(path);
+}
 
-/** `bytes` is the most that `zero` and `swap` take at one place. `flip` changes `bits` bits, by default one. */
-type Way = Readonly<{ how: DamageMode; bytes: number; bits?: number }>;
+interface DamageOptions {
+  readonly how: DamageMode;
+  /** The size of the largest piece that `zero` and `swap` change. */
+  readonly bytes: number;
+  /** How many bits `flip` changes. Default: 1. */
+  readonly bits?: number;
+}
 
 export class Damager {
+  /** How often each pattern was damaged: in all, and in each mode. */
   readonly #tries = new Map<string, number>();
-  readonly #last = new Map<NodeName, DamagedFile>();
+  readonly #lastDamage = new Map<NodeName, DamagedFile>();
 
   constructor(private readonly cluster: Pick<Cluster, "disks">) {}
 
   /**
-   * Damages one file. Patterns take turns, so that many files of one sort do not hide a single one.
-   * Each gets each way before any is repeated. Rejects with ClusterError if none has data, or if the damage is not read back.
+   * Damages one file that matches one of the patterns. Patterns take turns, so that many files of one sort do not hide
+   * a single one of another, and each pattern gets a mode before any gets it again. Rejects with ClusterError if no
+   * such file has data, or if the damage is not read back.
    */
-  async damage(node: NodeName, patterns: readonly string[], way: Way, random: Random): Promise<Damage> {
+  async damage(node: NodeName, patterns: readonly string[], options: DamageOptions, random: Random): Promise<Damage> {
     const disks = partOf(this.cluster, "disks");
-    const read = await disks.read(node, (path) => patterns.some((pattern) => matchesFile(pattern, path)));
-    const files = random.shuffle(read.toSorted((one, other) => (one.path < other.path ? -1 : 1)));
-    const triesOf = (pattern: string): number => this.#tries.get(pattern) ?? 0;
-    const inWay = (pattern: string): string => `${way.how} ${way.bits}: ${pattern}`;
-    const byTries = (one: string, other: string): number =>
-      triesOf(inWay(one)) - triesOf(inWay(other)) || triesOf(one) - triesOf(other);
-    for (const pattern of random.shuffle(patterns).toSorted(byTries))
+    const matching = await disks.read(node, (path) => patterns.some((pattern) => matchesFile(pattern, path)));
+    // The files are sorted first, so that the seed alone decides their order.
+    const files = random.shuffle(matching.toSorted((one, other) => (one.path < other.path ? -1 : 1)));
+
+    const triesOf = (key: string): number => this.#tries.get(key) ?? 0;
+    const keyWithMode = (pattern: string): string => `${options.how} ${options.bits}: ${pattern}`;
+    const leastTriedFirst = (one: string, other: string): number =>
+      triesOf(keyWithMode(one)) - triesOf(keyWithMode(other)) || triesOf(one) - triesOf(other);
+
+    for (const pattern of random.shuffle(patterns).toSorted(leastTriedFirst)) {
       for (const { path, bytes: before, access } of files) {
-        const piece = matchesFile(pattern, path) ? damagePiece(before, way, random) : null;
+        const piece = matchesFile(pattern, path) ? damagePiece(before, options, random) : null;
         if (piece === null) continue;
+
         const file = { path, before, after: piece.after, access };
         await disks.overwrite(node, file);
-        if (!(await this.#holds(node, file))) throw new ClusterError(`${path} could not be damaged`);
-        for (const key of [pattern, inWay(pattern)]) this.#tries.set(key, triesOf(key) + 1);
-        this.#last.set(node, file);
+        if (!(await this.#hasDamage(node, file))) throw new ClusterError(`${path} could not be damaged`);
+
+        for (const key of [pattern, keyWithMode(pattern)]) this.#tries.set(key, triesOf(key) + 1);
+        this.#lastDamage.set(node, file);
         return { pattern, path, change: piece.description };
       }
-    throw new ClusterError(
-      `no file of ${node} with data matches ${patterns.join(", ") || "a crash point so far"}; name another, or damage it later`,
-    );
+    }
+
+    const wanted = patterns.join(", ") || "a crash point so far";
+    throw new ClusterError(`no file of ${node} with data matches ${wanted}; name another, or damage it later`);
   }
 
-  /** Takes the last damage back, unless the node has changed that file since. So the node forgets no write. */
+  /** Takes the node's last damage back. If the node has changed that file since, it stays, so that no write is lost. */
   async undo(node: NodeName): Promise<void> {
     const disks = partOf(this.cluster, "disks");
-    const last = this.#last.get(node);
+    const last = this.#lastDamage.get(node);
     if (last === undefined) return;
-    this.#last.delete(node);
-    if (await this.#holds(node, last)) await disks.overwrite(node, { ...last, before: last.after, after: last.before });
+
+    this.#lastDamage.delete(node);
+    if (await this.#hasDamage(node, last))
+      await disks.overwrite(node, { ...last, before: last.after, after: last.before });
   }
 
-  async #holds(node: NodeName, { path, after }: DamagedFile): Promise<boolean> {
-    const [file] = await partOf(this.cluster, "disks").read(node, (one) => one === path);
+  /** Whether the file on the node's disk is exactly as the damage has left it. */
+  async #hasDamage(node: NodeName, { path, after }: DamagedFile): Promise<boolean> {
+    const [file] = await partOf(this.cluster, "disks").read(node, (candidate) => candidate === path);
     return after === null ? file === undefined : file?.bytes.equals(after) === true;
   }
 }
 
-interface Piece {
-  /** The whole file with the damage. Null: it is removed. */
+interface DamagedContent {
+  /** The whole file with the damage, or null if the file is to be removed. */
   readonly after: Buffer | null;
   /** What has changed, such as "512 bytes zeroed at byte 1024". */
   readonly description: string;
 }
 
-const page = Buffer.alloc(4096);
-/** Two pieces may be equal, or a piece may hold only zeros. */
+const pageBytes = 4096;
+const emptyPage = Buffer.alloc(pageBytes);
+/**
+ * How often pieces are drawn. A draw fails if it changes nothing: two pieces may be equal, or one may hold only zeros.
+ */
 const maxDraws = 64;
 
-/** The starts of the pages with data. Logs reserve megabytes of zeros, where damage would test nothing. */
+/** The offsets of the pages that hold data. Logs reserve megabytes of zeros, where damage would test nothing. */
 function usedPages(file: Buffer): readonly number[] {
   const used: number[] = [];
-  for (let at = 0; at < file.length; at += page.length) {
-    const length = Math.min(page.length, file.length - at);
-    if (file.compare(page, 0, length, at, at + length) !== 0) used.push(at);
+  for (let offset = 0; offset < file.length; offset += pageBytes) {
+    const length = Math.min(pageBytes, file.length - offset);
+    if (file.compare(emptyPage, 0, length, offset, offset + length) !== 0) used.push(offset);
   }
   return used;
 }
 
-/** Damages a file without knowledge of its format. Null if the file has too little data. */
-export function damagePiece(file: Buffer, { how, bytes: pieceBytes, bits = 1 }: Way, random: Random): Piece | null {
+/** Damages a copy of a file without knowledge of its format. Returns null if the file has too little data. */
+export function damagePiece(file: Buffer, options: DamageOptions, random: Random): DamagedContent | null {
+  const { how, bytes: maxPieceBytes, bits = 1 } = options;
   const pages = usedPages(file);
   const lastPage = pages.at(-1);
   if (lastPage === undefined) return null;
   if (how === "remove") return { after: null, description: `removed with its ${file.length} bytes` };
-  const lastIn = (start: number): number => start + file.subarray(start, start + page.length).findLastIndex(Boolean);
-  const size = Math.min(pieceBytes, Math.ceil((lastIn(lastPage) + 1) / 3));
-  const place = (): number => {
-    const start = random.pick(pages);
-    return random.integer(start, lastIn(start));
+
+  /** The offset of the last byte of a page that is not zero. */
+  const lastDataByte = (page: number): number => page + file.subarray(page, page + pageBytes).findLastIndex(Boolean);
+  const drawOffset = (): number => {
+    const page = random.pick(pages);
+    return random.integer(page, lastDataByte(page));
   };
+
   if (how === "truncate") {
-    const at = place();
-    return { after: file.subarray(0, at), description: `cut from ${file.length} to ${at} bytes` };
+    const length = drawOffset();
+    return { after: file.subarray(0, length), description: `cut from ${file.length} to ${length} bytes` };
   }
-  const after = Buffer.from(file);
   if (how === "flip") {
-    const flips = new Map(Array.from({ length: bits }, () => [place(), random.integer(0, 7)]));
-    for (const [at, bit] of flips) after.writeUInt8(file.readUInt8(at) ^ (1 << bit), at);
-    const [first] = [...flips].map(([at, bit]) => `bit ${bit} of byte ${at}`);
-    return { after, description: `${first}${flips.size > 1 ? ` and ${flips.size - 1} more` : ""} flipped` };
+    const bitByOffset = new Map(Array.from({ length: bits }, () => [drawOffset(), random.integer(0, 7)]));
+    return flipBits(file, bitByOffset);
   }
-  const aligned = (): number => size * Math.floor(place() / size);
+
+  // A piece is at most a third of the data, so that even a small file has several.
+  const pieceBytes = Math.min(maxPieceBytes, Math.ceil((lastDataByte(lastPage) + 1) / 3));
+  return replacePiece(file, how, pieceBytes, () => pieceBytes * Math.floor(drawOffset() / pieceBytes));
+}
+
+function flipBits(file: Buffer, bitByOffset: ReadonlyMap<number, number>): DamagedContent {
+  const after = Buffer.from(file);
+  for (const [offset, bit] of bitByOffset) after.writeUInt8(file.readUInt8(offset) ^ (1 << bit), offset);
+
+  const [first] = [...bitByOffset].map(([offset, bit]) => `bit ${bit} of byte ${offset}`);
+  const more = bitByOffset.size > 1 ? ` and ${bitByOffset.size - 1} more` : "";
+  return { after, description: `${first}${more} flipped` };
+}
+
+/** Zeroes a piece, or swaps it with another. Returns null if no drawn piece would change the file. */
+function replacePiece(
+  file: Buffer,
+  mode: "zero" | "swap",
+  pieceBytes: number,
+  drawPieceOffset: () => number,
+): DamagedContent | null {
   for (let draw = 0; draw < maxDraws; draw += 1) {
-    const at = aligned();
-    const otherAt = aligned();
-    const piece = file.subarray(at, at + size);
-    const other = how === "zero" ? Buffer.alloc(piece.length) : file.subarray(otherAt, otherAt + size);
-    if (piece.length !== other.length || piece.equals(other)) continue;
-    other.copy(after, at);
-    if (how === "zero") return { after, description: `${piece.length} bytes zeroed at byte ${at}` };
-    piece.copy(after, otherAt);
-    return { after, description: `${size} bytes swapped between bytes ${at} and ${otherAt}` };
+    const offset = drawPieceOffset();
+    const otherOffset = drawPieceOffset();
+    const piece = file.subarray(offset, offset + pieceBytes);
+    const replacement =
+      mode === "zero" ? Buffer.alloc(piece.length) : file.subarray(otherOffset, otherOffset + pieceBytes);
+    if (piece.length !== replacement.length || piece.equals(replacement)) continue;
+
+    const after = Buffer.from(file);
+    replacement.copy(after, offset);
+    if (mode === "zero") return { after, description: `${piece.length} bytes zeroed at byte ${offset}` };
+
+    piece.copy(after, otherOffset);
+    return { after, description: `${pieceBytes} bytes swapped between bytes ${offset} and ${otherOffset}` };
   }
   return null;
 }

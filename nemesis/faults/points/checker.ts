@@ -1,4 +1,7 @@
-// Tells a verdict at which points a run has injected faults.
+// Adds a table of the crash points to the verdict: where the nodes were seen, and how many faults each point got.
+//
+// A `crash-point` fault whose point does not come is still confirmed, as a plain kill. So a run could pass without ever
+// having tested a crash point. This checker makes the verdict of such a run unknown.
 import type { Checker, Result } from "../../../checker/index.js";
 import { isLogPoint, type KnownPoint, type PointCoverage } from "./coverage.js";
 import type { FaultEvidence } from "../../../history/index.js";
@@ -6,58 +9,78 @@ import type { FaultEvidence } from "../../../history/index.js";
 const injectionsAt = (points: readonly KnownPoint[]): number =>
   points.reduce((sum, { injections }) => sum + injections, 0);
 
-function describePoints(points: readonly KnownPoint[], what: string): string {
+/** For example "3 faults were injected at 2 of 9 observed crash points". */
+function describePoints(points: readonly KnownPoint[], noun: string): string {
   const injections = injectionsAt(points);
-  const injected = points.filter((one) => one.injections > 0).length;
-  return `${injections} ${injections === 1 ? "fault was" : "faults were"} injected at ${injected} of ${points.length} observed ${what}`;
+  const faultsWere = injections === 1 ? "1 fault was" : `${injections} faults were`;
+  const triedPoints = points.filter((point) => point.injections > 0).length;
+  return `${faultsWere} injected at ${triedPoints} of ${points.length} observed ${noun}`;
 }
 
 export interface PointsChecker extends Checker {
   /** The points of files that a node was seen to reach, and at which no fault was injected. */
   untriedPoints(): readonly string[];
+  /** All points that a node was seen to reach, also those of log lines. */
   observedPoints(): readonly string[];
 }
 
-/** For a run that targets crash points. Without a fault at one, the run is unknown. */
-export const pointsChecker = (coverage: Pick<PointCoverage, "points" | "selections">): PointsChecker => ({
+type Coverage = Pick<PointCoverage, "points" | "selections">;
+
+/** The checker of a run that has `crash-point` faults. */
+export const pointsChecker = (coverage: Coverage): PointsChecker => ({
   name: "crash-points",
   untriedPoints: () =>
-    coverage.points.flatMap(({ point, injections }) => (injections === 0 && !isLogPoint(point) ? point : [])),
+    coverage.points.filter(({ point, injections }) => injections === 0 && !isLogPoint(point)).map(({ point }) => point),
   observedPoints: () => coverage.points.map(({ point }) => point),
-  check(): Result {
-    const points = coverage.points.toSorted((one, other) => other.injections - one.injections);
-    const files = points.filter(({ point }) => !isLogPoint(point));
-    const lines = points.filter(({ point }) => isLogPoint(point));
-    const message = `${describePoints(files, "crash points")}${injectionsAt(lines) === 0 ? "" : `, and ${describePoints(lines, "log lines")}`}.`;
-    const table = {
-      title: `Crash points: ${message}`,
-      columns: ["point", "seen during", "faults"],
-      rows: [...files, ...lines].map(({ point, visits, injections }) => [
-        point,
-        [...visits.keys()].join(", "),
-        injections,
-      ]),
-    };
-    const unreached = [...coverage.selections].flatMap(([label, { hasHit }]) => (hasHit ? [] : label));
-    const plain =
-      "no node reached the crash point that these faults waited for, so they became plain kills or power cuts";
-    const warnings = unreached.length === 0 ? [] : [`${plain}: ${unreached.join("; ")}`];
-    const required = [...coverage.selections.values()].some(({ isAtFile }) => isAtFile) ? files : lines;
-    if (injectionsAt(required) > 0) return { valid: true, message, warnings, table };
-    const reason = {
-      code: "vacuous",
-      cause: "fault-unconfirmed",
-      message: `no fault was injected at a crash point; ${files.length} points of files were seen`,
-      advice:
-        coverage.selections.size === 0
-          ? "the load ended before the first fault: raise --time-limit"
-          : files.length === 0
-            ? "let the nodes keep their files in their data directory; an interceptor cannot see mmap or io_uring (docs/deep.md#crash-points)"
-            : "name a point that the report lists, or leave `point` out",
-    } as const;
-    return { valid: "unknown", unknown: [reason], table };
-  },
+  check: () => checkCoverage(coverage),
 });
+
+function checkCoverage({ points, selections }: Coverage): Result {
+  const mostTriedFirst = points.toSorted((one, other) => other.injections - one.injections);
+  const filePoints = mostTriedFirst.filter(({ point }) => !isLogPoint(point));
+  const logPoints = mostTriedFirst.filter(({ point }) => isLogPoint(point));
+
+  const aboutLogs = injectionsAt(logPoints) === 0 ? "" : `, and ${describePoints(logPoints, "log lines")}`;
+  const message = `${describePoints(filePoints, "crash points")}${aboutLogs}.`;
+  const table = {
+    title: `Crash points: ${message}`,
+    columns: ["point", "seen during", "faults"],
+    rows: [...filePoints, ...logPoints].map(({ point, visits, injections }) => [
+      point,
+      [...visits.keys()].join(", "),
+      injections,
+    ]),
+  };
+
+  // If any fault aimed at a file, a fault at a log line is not enough.
+  const hasAimedAtFiles = [...selections.values()].some(({ isAtFile }) => isAtFile);
+  if (injectionsAt(hasAimedAtFiles ? filePoints : logPoints) > 0)
+    return { valid: true, message, warnings: warningsOfMisses(selections), table };
+
+  const reason = {
+    code: "vacuous",
+    cause: "fault-unconfirmed",
+    message: `no fault was injected at a crash point; ${filePoints.length} points of files were seen`,
+    advice: adviceWithoutInjection(selections.size > 0, filePoints.length > 0),
+  } as const;
+  return { valid: "unknown", unknown: [reason], table };
+}
+
+/** Warns of the sorts of fault of which none has met its point. */
+function warningsOfMisses(selections: Coverage["selections"]): readonly string[] {
+  const labels = [...selections].filter(([, { hasHit }]) => !hasHit).map(([label]) => label);
+  if (labels.length === 0) return [];
+
+  const problem =
+    "no node reached the crash point that these faults waited for, so they became plain kills or power cuts";
+  return [`${problem}: ${labels.join("; ")}`];
+}
+
+function adviceWithoutInjection(hadFaults: boolean, hasSeenFiles: boolean): string {
+  if (!hadFaults) return "the load ended before the first fault: raise --time-limit";
+  if (hasSeenFiles) return "name a point that the report lists, or leave `point` out";
+  return "let the nodes keep their files in their data directory; an interceptor cannot see mmap or io_uring (docs/deep.md#crash-points)";
+}
 
 /** The evidence of a fault that is skipped because it would wait for a crash point in vain. */
 export const noCrashPointEvidence: FaultEvidence = {

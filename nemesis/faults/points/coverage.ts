@@ -1,4 +1,14 @@
-// Learns the crash points of a system while it runs, and chooses the least tried one.
+// Learns the crash points of a system while it runs, and chooses where and how the next `crash-point` fault strikes.
+//
+// Minos knows no point in advance. Each node's interceptor reports the calls that it sees, such as "sync wal/#.log". A
+// run has time for only a few faults, so each should try something new. Three terms matter for that:
+//
+// - The occasion is what the node is doing: serving, starting, or performing an admin action. Some points come on only
+//   one occasion, and a fault that waits for them on another waits in vain. Such a wait is called a miss.
+// - The failure mode is what happens at the point (`failure-modes.ts`). A point is due for a mode until it has had it.
+// - A tier is the set of nodes that run the same service. Points are learned for each tier, since its files differ.
+//
+// This file knows the current run. `memory.ts` adds what earlier runs have tried.
 import type { Cluster, NodeName, Point, System } from "../../../cluster/index.js";
 import type { Fault } from "../index.js";
 import { getOrCreate } from "../../../checker/index.js";
@@ -18,63 +28,98 @@ export interface KnownPoint {
   injections: number;
 }
 
-/** A point that came less often while nodes served is not worth a wait. */
+/** A point that came less often than this while nodes served is not worth a wait. */
 const minVisits = 3;
-/** A wait in vain counts as so many tries. */
+/** When the least tried point is chosen, a miss counts as this many tries. */
 const triesPerMiss = 3;
-/** A point that was awaited in vain so much more often than it came is no longer due for each way. */
+/** A point is no longer due once its misses exceed its injections by this many. */
 const maxMisses = 2;
 
+/** Whether the point is the writing of a log line, and not the change of a file. */
 export const isLogPoint = (point: Point): boolean => point.startsWith("log ");
-const isDefault = ({ visits }: KnownPoint): boolean => (visits.get("serving") ?? 0) >= minVisits;
+const isFrequent = ({ visits }: KnownPoint): boolean => (visits.get("serving") ?? 0) >= minVisits;
 const isOnlyOfAdminActions = ({ visits }: KnownPoint): boolean => !visits.has("serving") && !visits.has("start");
+/** The name of a point without its call: "wal/#.log" for "sync wal/#.log". */
 const fileOf = (point: Point): string => point.slice(point.indexOf(" ") + 1);
+const missKey = (occasion: Occasion, point: Point): string => `${occasion}, ${point}`;
+
+/** The characters that have a meaning in a regular expression, except `*`. */
+const specialCharacters = /[\\^$.+?()[\]{}|]/g;
 
 /** The regular expression of a pattern in which `*` matches any text. */
 export const regexSourceOfGlob = (pattern: string): string =>
-  pattern.replaceAll(/[\\^$.+?()[\]{}|]/g, String.raw`\$&`).replaceAll("*", ".*");
+  pattern.replaceAll(specialCharacters, String.raw`\$&`).replaceAll("*", ".*");
 
-export const matches = (point: Point, pattern: string | undefined): boolean =>
+/** Whether a point matches a pattern. Without a pattern, all points of files match, and no log line does. */
+export const matchesPoint = (point: Point, pattern: string | undefined): boolean =>
   pattern === undefined ? !isLogPoint(point) : new RegExp(`^${regexSourceOfGlob(pattern)}$`).test(point);
 
-function add<Key>(counts: Map<Key, number>, key: Key): void {
+function increment<Key>(counts: Map<Key, number>, key: Key): void {
   counts.set(key, (counts.get(key) ?? 0) + 1);
 }
 
+/** How the faults that selected their points alike have fared. */
+interface Selection {
+  /** Whether they aimed at a file, and not at a log line. */
+  readonly isAtFile: boolean;
+  /** Whether any of them has met its point. */
+  readonly hasHit: boolean;
+}
+
+/** Whether a fault with `how: any` may take this mode. The mode must fit the fault's power cut and its kind of call. */
+function allowsMode(fault: Omit<PointSpec, "how">, mode: PointSpec): boolean {
+  if (mode.power_cut === true && fault.power_cut !== true) return false;
+  if (mode.point === undefined || fault.point === undefined) return true;
+
+  // The point of a mode is a call and `*`, such as "sync *".
+  const call = mode.point.slice(0, -1);
+  return fault.point.startsWith(call);
+}
+
 export class PointCoverage {
-  /** The ways in which faults have selected their points, by their labels. */
-  readonly selections = new Map<string, { readonly isAtFile: boolean; readonly hasHit: boolean }>();
+  /**
+   * The selections by their labels, such as `"hang" at a change of a file`. The verdict warns of those without a hit.
+   */
+  readonly selections = new Map<string, Selection>();
   readonly #points = new Map<Point, KnownPoint>();
-  /** A node without an entry serves. */
+  /** The current occasion of each node. A node without an entry serves. */
   readonly #occasions = new Map<NodeName, Occasion>();
-  /** The points of each occasion, in the order in which they first came there. */
-  readonly #watched = new Map<Occasion, Set<KnownPoint>>([["serving", new Set()]]);
-  /** The tiers of which a start was watched. */
-  readonly #restarted = new Set<string | undefined>();
+  /** The points of each occasion that has occurred, in the order in which they first came there. */
+  readonly #pointsByOccasion = new Map<Occasion, Set<KnownPoint>>([["serving", new Set()]]);
+  /** The tiers in which a node has started since this object began to listen. */
+  readonly #restartedTiers = new Set<string | undefined>();
+  /** How often each failure mode was chosen, and each point and file for a given mode and occasion. */
   readonly #tries = new Map<string, number>();
+  /** How often each point was awaited in vain, by `missKey`. */
   readonly #misses = new Map<string, number>();
 
   constructor(
     cluster: Pick<Cluster, "interceptors" | "onEvent">,
     readonly memory: PointMemory,
+    /** The tier of each node. It is empty for a system without tiers. */
     readonly tiers: NonNullable<System["services"]> = {},
   ) {
     if (cluster.interceptors === undefined) return;
+
     cluster.onEvent((event) => {
       if (event.type !== "started") return;
       this.enter(event.node, "start");
-      this.#restarted.add(tiers[event.node]);
+      this.#restartedTiers.add(tiers[event.node]);
     });
     cluster.interceptors.listen(({ type, node, point }) => {
-      if (type !== "seen") return;
-      const known = this.#known(point);
-      const occasion = this.#occasions.get(node) ?? "serving";
-      add(known.visits, occasion);
-      known.tiers.add(tiers[node]);
-      memory.note(point, occasion);
-      if (node in tiers) memory.note(point, `tier ${tiers[node]}`);
-      this.#watched.get(occasion)?.add(known);
+      if (type === "seen") this.#noteVisit(node, point);
     });
+  }
+
+  #noteVisit(node: NodeName, point: Point): void {
+    const known = this.#known(point);
+    const occasion = this.#occasions.get(node) ?? "serving";
+    increment(known.visits, occasion);
+    known.tiers.add(this.tiers[node]);
+    this.#pointsByOccasion.get(occasion)?.add(known);
+
+    this.memory.note(point, occasion);
+    if (node in this.tiers) this.memory.note(point, `tier ${this.tiers[node]}`);
   }
 
   /** All points so far, in the order in which they first came. */
@@ -82,9 +127,9 @@ export class PointCoverage {
     return [...this.#points.values()];
   }
 
-  /** The files of the points so far that match, as their names have them. */
+  /** The files of the points so far that match the pattern. As in the names of points, `#` stands for a number. */
   filesAt(pattern: string): readonly string[] {
-    const points = [...this.#points.keys()].filter((point) => !isLogPoint(point) && matches(point, pattern));
+    const points = [...this.#points.keys()].filter((point) => !isLogPoint(point) && matchesPoint(point, pattern));
     return [...new Set(points.map(fileOf))];
   }
 
@@ -92,113 +137,176 @@ export class PointCoverage {
     return getOrCreate(this.#points, point, () => ({ point, visits: new Map(), tiers: new Set(), injections: 0 }));
   }
 
-  /** The node's points belong to this occasion from now on. */
+  /** Notes that the node enters an occasion. The points that it reaches from now on belong to that. */
   enter(node: NodeName, occasion: Occasion): void {
     this.#occasions.set(node, occasion);
-    if (!this.hasWatched(occasion)) this.#watched.set(occasion, new Set());
+    if (!this.hasWatched(occasion)) this.#pointsByOccasion.set(occasion, new Set());
   }
 
-  /** No node says when it has caught up, so an occasion lasts until the next fault. */
+  /**
+   * Ends all starts and admin actions. No node says when it has caught up, so an occasion lasts until the next fault.
+   */
   markAllServing(): void {
     this.#occasions.clear();
   }
 
+  /** Whether the occasion has occurred in this run, so that its points had the chance to show. */
   hasWatched(occasion: Occasion): boolean {
-    return this.#watched.has(occasion);
+    return this.#pointsByOccasion.has(occasion);
   }
 
-  /** Whether neither this run nor an earlier one has injected the fault's way at the point. */
-  #isDue(spec: PointSpec, point: Point): boolean {
-    const misses = this.#misses.get(`${occasionOf(spec)}, ${point}`) ?? 0;
-    return !this.memory.hasTried(spec, point) && misses < this.#known(point).injections + maxMisses;
-  }
-
-  /** Gives the fault a way that some point has not had yet. Among those, cuts come first if it allows them. */
-  chooseFailureMode(given: Omit<PointSpec, "how">, tier?: string): PointSpec {
-    const offers = failureModes
-      .filter(({ power_cut: cutsPower }) => cutsPower !== true || given.power_cut === true)
-      .filter(({ point }) => point === undefined || (given.point?.startsWith(point.slice(0, -1)) ?? true))
-      .map((way) => {
-        const spec = { ...given, power_cut: false, ...way, ...(given.point !== undefined && { point: given.point }) };
-        const points = this.#comeOn(occasionOf(spec), spec.point, tier);
-        const isDue = points.some((point) => this.#isDue(spec, point));
-        // The first reason that holds is the rank. A node that writes only through mmap has no point, and still gets cuts.
-        const cuts = spec.power_cut;
-        const isOpen = way.point === undefined;
-        const rank = [isDue && cuts, isDue, points.length > 0, isOpen && cuts, isOpen, true].indexOf(true);
-        return { spec, rank, turns: (this.#tries.get(failureModeName(spec)) ?? 0) + this.memory.earlierRunsWith(spec) };
-      });
-    const { spec } = offers.reduce((best, one) => ((one.rank - best.rank || one.turns - best.turns) < 0 ? one : best));
-    add(this.#tries, failureModeName(spec));
-    return spec;
+  #missesOf(point: Point, occasion: Occasion): number {
+    return this.#misses.get(missKey(occasion, point)) ?? 0;
   }
 
   /**
-   * Chooses a point for a node of this tier, and counts the try. Null if none fits. Each point gets the fault's way before
-   * any gets it again. Files take turns, and so do the calls of one file. A busy file gets more, because it holds the data.
+   * Whether the point still needs the fault's mode: no run has tried that there, and the point is not missed too often.
+   */
+  #isDue(spec: PointSpec, point: Point): boolean {
+    const misses = this.#missesOf(point, occasionOf(spec));
+    return !this.memory.hasTried(spec, point) && misses < this.#known(point).injections + maxMisses;
+  }
+
+  /** Completes a fault that has `how: any` with the mode of the best rank, and among those with the least used one. */
+  chooseFailureMode(fault: Omit<PointSpec, "how">, tier?: string): PointSpec {
+    const options = failureModes
+      .filter((mode) => allowsMode(fault, mode))
+      .map((mode) => {
+        // The fault's own point is more precise than that of the mode.
+        const ownPoint = fault.point === undefined ? {} : { point: fault.point };
+        const spec = { ...fault, power_cut: false, ...mode, ...ownPoint };
+        const uses = (this.#tries.get(failureModeName(spec)) ?? 0) + this.memory.earlierRunsWith(spec);
+        return { spec, rank: this.#rankOf(mode, spec, tier), uses };
+      });
+
+    const { spec } = options.reduce((best, option) => {
+      const isBetter = option.rank === best.rank ? option.uses < best.uses : option.rank < best.rank;
+      return isBetter ? option : best;
+    });
+    increment(this.#tries, failureModeName(spec));
+    return spec;
+  }
+
+  /** How promising a mode is, from 0 for the best. `spec` is the fault with that mode. */
+  #rankOf(mode: PointSpec, spec: PointSpec, tier: string | undefined): number {
+    const cutsPower = spec.power_cut === true;
+    const points = this.#candidates(occasionOf(spec), spec.point, tier);
+    if (points.some((point) => this.#isDue(spec, point))) return cutsPower ? 0 : 1;
+    if (points.length > 0) return 2;
+
+    // A node that writes only through mmap has no point. It should still get power cuts, by a mode that needs no call.
+    if (mode.point === undefined) return cutsPower ? 3 : 4;
+    return 5;
+  }
+
+  /**
+   * Chooses a point for a node of this tier, and counts the try. Returns null if no point fits. Points that are due for
+   * the fault's mode come first. Beyond that, files take turns, and so do the calls of one file. A busy file gets more
+   * turns, because it holds the data.
    */
   choose(spec: PointSpec, tier?: string): Point | null {
     const occasion = occasionOf(spec);
-    // A sequence with the whole group is slow and rare, so it keeps to the files that hold the data.
-    const isSequence = spec.behind_ms !== undefined;
-    // Errors and cuts lose data, so they begin at the busiest call. A kill begins where no fault has been.
-    const losesData = !isSequence && occasion === "serving" && (isCallError(spec.how) || spec.power_cut === true);
-    const prefersFresh = !isSequence && !occasion.startsWith("operation");
-    const dueOf = (point: Point): number =>
-      isSequence || !this.#isDue(spec, point) ? 0 : losesData ? (this.#known(point).visits.get(occasion) ?? 1) : 1;
-    const keyOf = (name: string): string => `${occasion}, ${failureModeName(spec)}, ${isSequence}, ${name}`;
-    const triesOf = (name: string): number => this.#tries.get(keyOf(name)) ?? 0;
-    const missesOf = (point: Point): number => triesPerMiss * (this.#misses.get(`${occasion}, ${point}`) ?? 0);
-    const use = new Map<string, number>();
-    for (const { point, visits } of this.#points.values())
-      use.set(fileOf(point), (use.get(fileOf(point)) ?? 0) + (visits.get("serving") ?? 0));
-    const injectionsOf = (point: Point): number => (prefersFresh ? this.#known(point).injections : 0);
-    // The points of an admin action take their turns in the order of its steps.
-    const weightOf = (point: Point): number =>
-      occasion.startsWith("operation") && !isDefault(this.#known(point))
-        ? 1
-        : Math.log10(10 + (use.get(fileOf(point)) ?? 0));
-    const wearOf = (point: Point): number =>
-      (1 + triesOf(fileOf(point)) + injectionsOf(point) + missesOf(point)) / weightOf(point);
+    const isAdminAction = occasion.startsWith("operation");
+    // A fault that also kills the rest of the group is slow and rare, so it keeps to the files that hold the data.
+    const killsPeers = spec.behind_ms !== undefined;
+    const losesData = isCallError(spec.how) || spec.power_cut === true;
+
+    const tryKey = (pointOrFile: string): string =>
+      `${occasion}, ${failureModeName(spec)}, ${killsPeers}, ${pointOrFile}`;
+    const triesOf = (pointOrFile: string): number => this.#tries.get(tryKey(pointOrFile)) ?? 0;
+
+    /** 0 unless the point is due. Errors and power cuts begin at the busiest call, since that has most to lose. */
+    const urgencyOf = (point: Point): number => {
+      if (killsPeers || !this.#isDue(spec, point)) return 0;
+      if (losesData && occasion === "serving") return this.#known(point).visits.get(occasion) ?? 1;
+      return 1;
+    };
+
+    /** How large a share of the faults the point's file deserves. */
+    const visitsByFile = this.#servingVisitsByFile();
+    const weightOf = (point: Point): number => {
+      // The points of an admin action weigh the same, and so take their turns in the order of its steps.
+      if (isAdminAction && !isFrequent(this.#known(point))) return 1;
+      return Math.log10(10 + (visitsByFile.get(fileOf(point)) ?? 0));
+    };
+
+    /** How much the point and its file have been tried already, for their weight. */
+    const usageOf = (point: Point): number => {
+      const injections = killsPeers || isAdminAction ? 0 : this.#known(point).injections;
+      const misses = triesPerMiss * this.#missesOf(point, occasion);
+      return (1 + triesOf(fileOf(point)) + injections + misses) / weightOf(point);
+    };
+
+    // The second sort decides. It is stable, so the first one breaks its ties.
     const { earlierRunsAt } = this.memory;
-    const [chosen] = this.#comeOn(occasion, spec.point, tier)
+    const [chosen] = this.#candidates(occasion, spec.point, tier)
       .toSorted((one, other) => triesOf(one) - triesOf(other) || earlierRunsAt(one) - earlierRunsAt(other))
-      .toSorted((one, other) => dueOf(other) - dueOf(one) || wearOf(one) - wearOf(other));
+      .toSorted((one, other) => urgencyOf(other) - urgencyOf(one) || usageOf(one) - usageOf(other));
     if (chosen === undefined) return null;
-    for (const name of [chosen, fileOf(chosen)]) add(this.#tries, keyOf(name));
+
+    increment(this.#tries, tryKey(chosen));
+    increment(this.#tries, tryKey(fileOf(chosen)));
     return chosen;
   }
 
-  /** Whether a droppable fault would wait at a tier that changes no file on that occasion, such as a gateway. */
+  /** How often the points of each file were reported while nodes served. */
+  #servingVisitsByFile(): ReadonlyMap<string, number> {
+    const visitsByFile = new Map<string, number>();
+    for (const { point, visits } of this.#points.values()) {
+      const file = fileOf(point);
+      visitsByFile.set(file, (visitsByFile.get(file) ?? 0) + (visits.get("serving") ?? 0));
+    }
+    return visitsByFile;
+  }
+
+  /**
+   * Whether a fault should be skipped because its target's tier changes no file on that occasion, as with a gateway.
+   * That concerns only a droppable `crash-point` fault at a named node, which would be nothing but a plain kill.
+   */
   hasNoCrashPoint(fault: Fault): boolean {
     if (fault.kind !== "crash-point" || fault.droppable !== true || fault.target.by !== "name") return false;
+    if ("power_cut" in fault || "operation" in fault || "point" in fault) return false;
+
     const tier = this.tiers[fault.target.nodes[0] ?? ""];
-    if (tier === undefined || ["power_cut", "operation", "point"].some((field) => field in fault)) return false;
-    if ("starting" in fault && !this.#restarted.has(tier)) return false;
-    return this.#comeOn("starting" in fault ? "start" : "serving", undefined, tier).length === 0;
+    if (tier === undefined) return false;
+
+    // The points of a start are unknown until one has been watched.
+    const isAtStart = "starting" in fault;
+    if (isAtStart && !this.#restartedTiers.has(tier)) return false;
+    return this.#candidates(isAtStart ? "start" : "serving", undefined, tier).length === 0;
   }
 
-  #comeOn(occasion: Occasion, pattern: string | undefined, tier: string | undefined): readonly Point[] {
-    const on = (when: Occasion): readonly KnownPoint[] =>
-      [...(this.#watched.get(when) ?? [])].filter(({ point, tiers }) => tiers.has(tier) && matches(point, pattern));
-    // The load goes on during an admin action, so only the other points are surely the action's own.
-    const own = on(occasion).filter((one) => occasion === "start" || isOnlyOfAdminActions(one));
-    // A tier may get no writes until it has started, so its first start waits for any write.
-    if (tier !== undefined && occasion === "start") return own.map(({ point }) => point);
-    return (own.length === 0 ? on("serving").filter(isDefault) : own).map(({ point }) => point);
+  /**
+   * The matching points that are worth a wait on this occasion: its own, or else those that are frequent in serving.
+   */
+  #candidates(occasion: Occasion, pattern: string | undefined, tier: string | undefined): readonly Point[] {
+    const matchingOn = (when: Occasion): readonly KnownPoint[] => {
+      const points = [...(this.#pointsByOccasion.get(when) ?? [])];
+      return points.filter(({ point, tiers }) => tiers.has(tier) && matchesPoint(point, pattern));
+    };
+
+    // The load goes on during an admin action, so only points that come at no other time are surely the action's own.
+    const ofOccasion = matchingOn(occasion).filter((known) => occasion === "start" || isOnlyOfAdminActions(known));
+    // A tier may get no writes until it has started. Its first start gets no candidate, and so waits for any write.
+    const isStartOfTier = tier !== undefined && occasion === "start";
+    const candidates = ofOccasion.length > 0 || isStartOfTier ? ofOccasion : matchingOn("serving").filter(isFrequent);
+    return candidates.map(({ point }) => point);
   }
 
+  /** Counts that a fault has waited for the point in vain. */
   missed(point: Point, occasion: Occasion): void {
-    add(this.#misses, `${occasion}, ${point}`);
+    increment(this.#misses, missKey(occasion, point));
   }
 
-  /** Counts an injection. Null: it met no point. */
+  /** Counts a fault that was injected. `point` is null if the node came to no point. */
   injected(spec: PointSpec, point: Point | null): void {
     const { how, point: pattern } = spec;
-    const label = `"${how}" at ${typeof pattern === "string" ? `a point that matches "${pattern}"` : "a change of a file"}`;
+    const wanted = typeof pattern === "string" ? `a point that matches "${pattern}"` : "a change of a file";
+    const label = `"${how}" at ${wanted}`;
     const hasHit = point !== null || this.selections.get(label)?.hasHit === true;
     this.selections.set(label, { isAtFile: !isLogPoint(pattern ?? ""), hasHit });
     if (point === null) return;
+
     this.#known(point).injections += 1;
     this.memory.noteFault(spec, point);
   }

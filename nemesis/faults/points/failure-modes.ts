@@ -1,32 +1,40 @@
-// The ways in which a crash point can fail. A fault with `how: any` takes the one that its points have had least.
+// The failure modes of a crash point. A mode says what happens to the call (`how`), whether a kill or a power cut
+// follows, and how long the node lives on after an error. `../crash-point.ts` describes these fields.
+//
+// A fault with `how: any` takes a mode that its points have not had yet (`coverage.ts`).
 import type { PointSpec } from "./wait-at-point.js";
 
-const write = { point: "write *" } as const;
-const sync = { point: "sync *", power_cut: true } as const;
-/** Soon after an error, no later write has repaired the loss. Much later, the node has built a snapshot on it. */
-const soon = { live_ms: 20 } as const;
-const late = { live_ms: 1_000 } as const;
+const atWrite = { point: "write *" } as const;
+const cutAtSync = { point: "sync *", power_cut: true } as const;
+/** Soon after an error, no later write has repaired the loss. */
+const dieSoon = { live_ms: 20 } as const;
+/** Long after an error, the node has built on the loss, for example with a snapshot. */
+const dieLate = { live_ms: 1_000 } as const;
 
-/** A slow system gets only through the first ones, so those differ most. */
+/** The modes are tried in this order. A slow system gets only through the first ones, so those differ most. */
 export const failureModes: readonly [PointSpec, ...PointSpec[]] = [
   { how: "hang" },
   // Writes and reads go on while the sync waits, so a client may see what the cut then takes.
-  { how: "hold", ...sync },
-  { how: "EIO", ...soon },
-  { how: "hang", ...sync, unsynced: "zero" },
+  { how: "hold", ...cutAtSync },
+  { how: "EIO", ...dieSoon },
+  { how: "hang", ...cutAtSync, unsynced: "zero" },
   { how: "release" },
-  { how: "EIO", ...sync, ...soon },
+  { how: "EIO", ...cutAtSync, ...dieSoon },
   { how: "hold" },
   { how: "hang", power_cut: true },
-  { how: "short", ...write, ...soon },
-  { how: "hold", ...sync, unsynced: "tear" },
-  { how: "ENOSPC", ...soon },
-  { how: "EIO", ...sync },
-  { how: "short-ENOSPC", ...write, ...soon },
-  { how: "EIO", ...sync, ...late },
-  { how: "EIO", ...late },
+  { how: "short", ...atWrite, ...dieSoon },
+  { how: "hold", ...cutAtSync, unsynced: "tear" },
+  { how: "ENOSPC", ...dieSoon },
+  { how: "EIO", ...cutAtSync },
+  { how: "short-ENOSPC", ...atWrite, ...dieSoon },
+  { how: "EIO", ...cutAtSync, ...dieLate },
+  { how: "EIO", ...dieLate },
 ];
 
-/** The name under which a run and its memory count the tries of a way. */
-export const failureModeName = ({ how, live_ms: liveMs, power_cut: cutsPower, unsynced = "drop" }: PointSpec): string =>
-  [how, liveMs ?? [], cutsPower === true ? unsynced : []].flat().join(" ");
+/** The name under which runs count the tries of a mode, such as "EIO 20 drop". Files of memory keep these names. */
+export function failureModeName({ how, live_ms: liveMs, power_cut: cutsPower, unsynced = "drop" }: PointSpec): string {
+  const parts: (string | number)[] = [how];
+  if (liveMs !== undefined) parts.push(liveMs);
+  if (cutsPower === true) parts.push(unsynced);
+  return parts.join(" ");
+}

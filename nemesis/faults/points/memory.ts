@@ -1,23 +1,49 @@
 // Leads the faults of a run to the crash points at which neither it nor an earlier run has injected one.
+//
+// A rare point, such as the rename of a snapshot, may show in one run after its last fault. So runs pass on what they
+// have seen and tried, as a set of strings that are called states (`coverage.ts` explains the terms):
+//
+//   "start: rename snap/#.tmp"           a node reached this point on this occasion
+//   "tier storage: rename snap/#.tmp"    a node of this tier reached it
+//   "fault: rename snap/#.tmp"           a fault was injected there
+//   "EIO 20"                             a fault had this failure mode
+//   "EIO 20, start: rename snap/#.tmp"   a fault had this mode, on this occasion, at this point
+//   "missed start: rename snap/#.tmp"    a fault waited for the point in vain (these are kept in `misses`)
+//
+// A later run gets these strings, each with the number of runs that had it.
 import { needsLeader, type Cluster, type Point } from "../../../cluster/index.js";
-import { isLogPoint, matches, type Occasion } from "./coverage.js";
+import { isLogPoint, matchesPoint, type Occasion } from "./coverage.js";
 import { isCallError, isExactPoint, occasionOf, type PointSpec } from "./wait-at-point.js";
 import { failureModeName } from "./failure-modes.js";
 
-/** So many runs wait in vain for a point, each only once. The thresholds of one run may never lead to it. */
+/**
+ * After this many runs have waited for a point in vain, it is given up. The settings of one run may never lead to it.
+ */
 const maxMisses = 10;
-/** After each of its first two misses, a point gets this much more time. */
+/** With each of its first `maxExtraSteps` misses, the wait for a point gets this much longer. */
 const extraStepMs = 2_000;
+const maxExtraSteps = 2;
+
+/** The points for which a fault should wait first, because no run has injected one there. */
+export interface AwaitedPoints {
+  readonly untried: readonly Point[];
+  /** The entries to add to `PointMemory.misses` if none of the points comes. */
+  readonly misses: readonly string[];
+  /** How much longer to wait, because earlier runs have missed all of these points. */
+  readonly extraMs: number;
+}
+
 /** An occasion promises most if it has many untried points that have seldom been missed. */
-const chanceOf = ({ untried, extraMs }: ReturnType<PointMemory["awaited"]>) => untried.length / (extraMs + extraStepMs);
+const promiseOf = ({ untried, extraMs }: AwaitedPoints): number => untried.length / (extraMs + extraStepMs);
 
 /** Whether a state of a run says that it has injected a fault at a point. */
 export const isFaultAtPoint = (state: string): boolean => state.startsWith("fault: ");
 
+/** The state which says that the fault's mode was injected at the point, on the fault's occasion. */
 const tryOf = (spec: PointSpec, point: Point): string => `${failureModeName(spec)}, ${occasionOf(spec)}: ${point}`;
 
 export class PointMemory {
-  /** The points that this run has seen on each occasion, and those that have had its faults, with their ways. */
+  /** The states of this run. */
   readonly states = new Set<string>();
   /** An entry for each untried point and occasion that this run has awaited in vain. */
   readonly misses: string[] = [];
@@ -25,64 +51,85 @@ export class PointMemory {
   /** `earlier` counts the states and misses of earlier runs. Without it, this only takes notes. */
   constructor(private readonly earlier?: ReadonlyMap<string, number>) {}
 
-  note(point: Point, what: Occasion | `tier ${string}`): void {
-    // The kinds of log lines are read from the logs, since a run may have no interceptor.
-    if (!isLogPoint(point)) this.states.add(`${what}: ${point}`);
+  /** Notes that a node has reached a point, on an occasion or in a tier. */
+  note(point: Point, context: Occasion | `tier ${string}`): void {
+    // Log lines are left out. A hunt reads those from the logs, since a run may have no interceptor.
+    if (!isLogPoint(point)) this.states.add(`${context}: ${point}`);
   }
 
   noteFault(spec: PointSpec, point: Point): void {
     this.states.add(`fault: ${point}`).add(failureModeName(spec)).add(tryOf(spec, point));
   }
 
-  /** Whether this run or an earlier one has injected a fault of this way at the point, on this occasion. */
+  /** Whether this run or an earlier one has injected the fault's mode at the point, on the fault's occasion. */
   readonly hasTried = (spec: PointSpec, point: Point): boolean =>
     this.states.has(tryOf(spec, point)) || this.earlier?.has(tryOf(spec, point)) === true;
 
-  /** How many earlier runs have injected a fault of this way. */
+  /** How many earlier runs have injected a fault with this one's failure mode. */
   readonly earlierRunsWith = (spec: PointSpec): number => this.earlier?.get(failureModeName(spec)) ?? 0;
 
   /** How many earlier runs have injected a fault at the point. */
   readonly earlierRunsAt = (point: Point): number => this.earlier?.get(`fault: ${point}`) ?? 0;
 
-  /** The untried points that are worth a wait on the fault's occasion, their entries of a miss, and the extra time. */
-  awaited(spec: PointSpec, tier?: string) {
+  /** The untried points that are worth a wait on the fault's occasion, at a node of this tier. */
+  awaited(spec: PointSpec, tier?: string): AwaitedPoints {
     const { earlier } = this;
     const prefix = `${occasionOf(spec)}: `;
-    // A sequence with the whole group keeps to the files that hold the data, unless it is about a catch-up.
-    const isFixed = isExactPoint(spec.point) || (spec.behind_ms !== undefined && spec.starting !== true);
-    const known = new Set(earlier === undefined || isFixed ? [] : [...this.states, ...earlier.keys()]);
-    const missOf = (point: Point): string => `missed ${prefix}${point}`;
-    const missesOf = (point: Point): number => earlier?.get(missOf(point)) ?? 0;
-    // A catch-up can outlast its start, and the load goes on during an admin action. So points also come by chance.
-    const isElsewhere = (point: Point): boolean =>
-      spec.operation === undefined
-        ? known.has(`start: ${point}`) && spec.starting !== true && !this.states.has(prefix + point)
-        : known.has(`start: ${point}`) || known.has(`serving: ${point}`);
-    const untried = [...known]
-      .flatMap((state) => (state.startsWith(prefix) ? state.slice(prefix.length) : []))
-      .filter((point) => matches(point, spec.point) && !known.has(`fault: ${point}`) && !isElsewhere(point))
-      .filter((point) => tier === undefined || known.has(`tier ${tier}: ${point}`))
-      .filter((point) => !this.misses.includes(missOf(point)) && missesOf(point) < maxMisses);
-    return { untried, misses: untried.map(missOf), extraMs: Math.min(2, ...untried.map(missesOf)) * extraStepMs };
+
+    // A fault that also kills the rest of the group keeps to the files that hold the data, unless it is about a start.
+    const keepsToDataFiles = spec.behind_ms !== undefined && spec.starting !== true;
+    const maySteer = earlier !== undefined && !isExactPoint(spec.point) && !keepsToDataFiles;
+    const states = new Set(maySteer ? [...this.states, ...earlier.keys()] : []);
+
+    const missEntryOf = (point: Point): string => `missed ${prefix}${point}`;
+    const earlierMissesOf = (point: Point): number => earlier?.get(missEntryOf(point)) ?? 0;
+    const isGivenUp = (point: Point): boolean =>
+      this.misses.includes(missEntryOf(point)) || earlierMissesOf(point) >= maxMisses;
+
+    // A point may have come on this occasion only by chance: the load goes on during an admin action, and a node may
+    // still be catching up after its start when it counts as serving.
+    const belongsToOtherOccasion = (point: Point): boolean => {
+      const comesAtStart = states.has(`start: ${point}`);
+      if (spec.operation !== undefined) return comesAtStart || states.has(`serving: ${point}`);
+      return comesAtStart && spec.starting !== true && !this.states.has(prefix + point);
+    };
+
+    const untried = [...states]
+      .filter((state) => state.startsWith(prefix))
+      .map((state) => state.slice(prefix.length))
+      .filter((point) => matchesPoint(point, spec.point) && !states.has(`fault: ${point}`))
+      .filter((point) => tier === undefined || states.has(`tier ${tier}: ${point}`))
+      .filter((point) => !belongsToOtherOccasion(point) && !isGivenUp(point));
+    const extraSteps = Math.min(maxExtraSteps, ...untried.map(earlierMissesOf));
+    return { untried, misses: untried.map(missEntryOf), extraMs: extraSteps * extraStepMs };
   }
 
   /**
-   * The fault with the fields that lead it to an untried point. A plain kill may move to the occasion on which one
-   * came: serving, a start, or any member's admin action. If a start did not reach it, the node first falls behind.
+   * Returns the fault with the fields that lead it to an untried point, or unchanged if there is none. A plain kill may
+   * move to the occasion that promises most: serving, a start, or an admin action that needs no leader.
    */
   steer(spec: PointSpec, { adminActions }: Cluster, node = "", tier?: string): PointSpec {
-    const actions = adminActions?.offered.filter(
-      ({ on, nodes }) => !needsLeader[on] && (nodes?.includes(node) ?? true),
-    );
-    const isPlain = !isCallError(spec.how) && spec.power_cut !== true && spec.behind_ms === undefined;
-    const moves = isPlain ? [{}, { starting: true }, ...(actions ?? []).map(({ name }) => ({ operation: name }))] : [];
-    const [best] = [spec, ...moves.map((move) => ({ ...spec, starting: undefined, operation: undefined, ...move }))]
-      .map((moved) => ({ moved, ...this.awaited(moved, tier) }))
+    const variants = [spec];
+    const isPlainKill = !isCallError(spec.how) && spec.power_cut !== true && spec.behind_ms === undefined;
+    if (isPlainKill) {
+      const whileServing = { ...spec, starting: undefined, operation: undefined };
+      variants.push(whileServing, { ...whileServing, starting: true });
+      for (const { name, on, nodes } of adminActions?.offered ?? []) {
+        const isAccepted = !needsLeader[on] && (nodes?.includes(node) ?? true);
+        if (isAccepted) variants.push({ ...whileServing, operation: name });
+      }
+    }
+
+    const [best] = variants
+      .map((variant) => ({ variant, ...this.awaited(variant, tier) }))
       .filter(({ untried }) => untried.length > 0)
-      .toSorted((one, other) => chanceOf(other) - chanceOf(one));
+      .toSorted((one, other) => promiseOf(other) - promiseOf(one));
     if (best === undefined) return spec;
-    const { moved, extraMs } = best;
+
+    // If earlier starts have missed the points, the node first stays down, so that it has more to catch up on.
+    const { variant, extraMs } = best;
+    const absence = variant.starting === true && extraMs > 0 ? { absent_ms: extraMs } : {};
     // A rare point may come only once, so no call may pass.
-    return { ...moved, ...(moved.starting === true && extraMs > 0 && { absent_ms: extraMs }), skip: 0 };
+    return { ...variant, ...absence, skip: 0 };
   }
 }

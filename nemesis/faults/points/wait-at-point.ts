@@ -1,9 +1,20 @@
-// Waits for one node at a crash point, and brings it to the moment of the injection.
+// Waits until one node reaches a crash point, and brings it to the moment of the kill or power cut.
+//
+// The node's interceptor is armed with an order: the point to wait for, and what to do there. Once it reports that it
+// holds such a call, the fault's `how` decides what follows:
+//
+//   hang      this call and all later changes of files wait for `heldMs`                       -> crash
+//   hold      only the calls at this point wait for `heldMs`, so other files run ahead         -> crash
+//   release   as with hold; then the call goes on, for at most `release_ms`                    -> crash
+//   an error  the call fails; with `live_ms`, the node lives on until it is at the point again -> crash
+//
+// If the point does not come in time, the node crashes wherever it is.
 import { callErrors, partOf, type FailedBytes } from "../../../cluster/index.js";
 import type { CallError, Cluster, InterceptorOrder, NodeName, Point, PowerCut } from "../../../cluster/index.js";
 import type { NodeControl } from "../node-control.js";
 import type { Occasion } from "./coverage.js";
 
+/** The fields of a `crash-point` fault whose failure mode is settled. `../crash-point.ts` describes each. */
 export interface PointSpec {
   readonly point?: string;
   readonly skip?: number;
@@ -18,35 +29,48 @@ export interface PointSpec {
   readonly unsynced?: PowerCut["unsynced"];
 }
 
-/** The node's other threads run ahead for this long. */
+/** How long a call is held. Meanwhile, the node's other threads run ahead. */
 export const heldMs = 200;
 export const defaultReleaseMs = 40;
-/** How long to wait for a point that a plan names, and for one that Minos has chosen. */
-const timeoutMs = { named: 5_000, chosen: 700 } as const;
-/** So many requests for the admin action queue up behind a held call. */
-const queued = 3;
-/** If the admin action does not wait for a held call, the node is held at another point, up to this many. */
+/** How long to wait for a point that the plan names. */
+const namedPointTimeoutMs = 5_000;
+/** How long to wait for a point that Minos has chosen. */
+const chosenPointTimeoutMs = 700;
+/** With `release`, this many further requests for the admin action queue up behind the held call. */
+const queuedRequests = 3;
+/** If those requests do not wait for the held call, another point is tried, up to this many in all. */
 const maxReleases = 3;
+/** The pause between two requests for the admin action. */
 const adminActionGapMs = 50;
 const exitPollMs = 50;
 
+/** Whether this names one point, and is not a pattern or left out. */
 export const isExactPoint = (point: string | undefined): point is Point => point?.includes("*") === false;
 export const isCallError = (how: string): how is CallError => callErrors.some((error) => error === how);
+/** Whether the error is a write that stores only a part of its bytes. */
 export const isShortWrite = (how: string): boolean => how === "short" || how === "short-ENOSPC";
-export const occasionOf = ({ starting, operation }: PointSpec): Occasion =>
-  starting === true ? "start" : operation === undefined ? "serving" : `operation ${operation}`;
 
-/** Before an error, all changes of files wait, so that the interceptor knows what the call leaves out. */
-function orderOf({ how, skip = 0 }: PointSpec): Pick<InterceptorOrder, "act" | "skip"> {
-  if (isShortWrite(how)) return { act: "hang-write", skip };
-  return { act: how === "hold" || how === "release" ? "hold" : "hang", skip };
+/** What the node is doing when the fault strikes. */
+export function occasionOf({ starting, operation }: PointSpec): Occasion {
+  if (starting === true) return "start";
+  return operation === undefined ? "serving" : `operation ${operation}`;
 }
 
+/** What the interceptor is to do at the point. */
+function orderOf({ how, skip = 0 }: PointSpec): Pick<InterceptorOrder, "act" | "skip"> {
+  if (how === "hold" || how === "release") return { act: "hold", skip };
+  // Before an error too, all changes of files wait, so that the interceptor knows what the failed call leaves out.
+  return { act: isShortWrite(how) ? "hang-write" : "hang", skip };
+}
+
+/** One fault's wait for one node. */
 export class PointWait {
-  /** What the error has kept from the node's files. */
+  /** The bytes that are missing from the node's files because the call was made to fail. */
   files: readonly FailedBytes[] = [];
-  readonly #over = new AbortController();
-  #isStopped: boolean;
+  /** Aborts after the crash, and so gives up on the admin actions under way. */
+  readonly #finished = new AbortController();
+  /** With `starting`, the node is down until the interceptor has its first order. */
+  #needsStart: boolean;
 
   constructor(
     private readonly cluster: Cluster,
@@ -54,50 +78,66 @@ export class PointWait {
     private readonly node: NodeName,
     private readonly spec: PointSpec,
   ) {
-    this.#isStopped = spec.starting === true;
+    this.#needsStart = spec.starting === true;
   }
 
   /**
-   * Calls `inject` at the point, and returns that point. Null: the node did not come, and got the fault
-   * elsewhere. With `starting`, the node must be stopped.
+   * Calls `inject` when the node is at the point, and returns that point. If the node does not come to one, `inject` is
+   * called all the same, and the result is null. With `starting`, the node must be stopped.
    */
   async injectAtPoint(inject: () => Promise<unknown>): Promise<Point | null> {
     try {
-      const point = await (this.spec.how === "release" ? this.#holdAndRelease() : this.#hold());
+      const point = await (this.spec.how === "release" ? this.#holdAndRelease() : this.#holdOrFail());
       await inject();
       this.control.points.injected(this.spec, point);
       return point;
     } finally {
-      this.#over.abort();
+      this.#finished.abort();
       // After an error, the node may live on, and must not wait for ever.
       await partOf(this.cluster, "interceptors").release(this.node);
     }
   }
 
-  async #reach(): Promise<Point | null> {
+  /** Waits until the node is held at a point, and returns that. It falls back from the best points to any write. */
+  async #reachPoint(): Promise<Point | null> {
     const { point: pattern, skip = 0, starting: isStart = false } = this.spec;
     const { points } = this.control;
     const occasion = occasionOf(this.spec);
-    const isNew = !points.hasWatched(occasion);
+    const isNewOccasion = !points.hasWatched(occasion);
     points.enter(this.node, occasion);
-    if (isExactPoint(pattern)) return this.#waitAt(pattern, timeoutMs.named);
-    if (isNew) await this.control.withTimeout(timeoutMs.named, () => this.#operate());
-    const anywhere = pattern ?? "write *";
+    if (isExactPoint(pattern)) return this.#waitAt(pattern, namedPointTimeoutMs);
+
+    // The points of an admin action are unknown until it has run once.
+    if (isNewOccasion) await this.control.withTimeout(namedPointTimeoutMs, () => this.#performAdminAction());
+    const anyPoint = pattern ?? "write *";
     const tier = points.tiers[this.node];
+
+    // First come the points that no run has tried. The fault takes whichever of them the node reaches first.
     const { untried, misses, extraMs } = points.memory.awaited(this.spec, tier);
-    if (untried[0] !== undefined) {
-      const first = await this.#waitAt(untried[0], timeoutMs.chosen + (isStart ? 0 : extraMs), untried.slice(1));
-      if (first !== null) return first;
+    const [firstUntried, ...otherUntried] = untried;
+    if (firstUntried !== undefined) {
+      // With `starting`, the extra time has been spent already, while the node was down.
+      const waitMs = chosenPointTimeoutMs + (isStart ? 0 : extraMs);
+      const reachedUntried = await this.#waitAt(firstUntried, waitMs, otherUntried);
+      if (reachedUntried !== null) return reachedUntried;
+
       points.memory.misses.push(...misses);
-      if (isStart) return this.#waitAt(anywhere, timeoutMs.chosen);
+      // The start is over, so its other points will not come any more.
+      if (isStart) return this.#waitAt(anyPoint, chosenPointTimeoutMs);
     }
-    const chosen = points.choose(this.spec, tier) ?? anywhere;
-    const reached = await this.#waitAt(chosen, (1 + Math.min(skip, 2)) * timeoutMs.chosen);
-    if (reached !== null || chosen === anywhere) return reached;
+
+    // Next comes the least tried point of this run. Calls that are to be skipped need more time.
+    const chosen = points.choose(this.spec, tier) ?? anyPoint;
+    const reached = await this.#waitAt(chosen, (1 + Math.min(skip, 2)) * chosenPointTimeoutMs);
+    if (reached !== null || chosen === anyPoint) return reached;
+
     points.missed(chosen, occasion);
-    return isStart ? null : this.#waitAt(anywhere, timeoutMs.chosen);
+    return isStart ? null : this.#waitAt(anyPoint, chosenPointTimeoutMs);
   }
 
+  /**
+   * Arms the interceptor for `point` and `others`. Returns the point at which it holds a call within `forMs`, or null.
+   */
   async #waitAt(
     point: Point,
     forMs: number,
@@ -112,15 +152,17 @@ export class PointWait {
         if (event.type === "reached" && event.node === node) resolve(event.point);
       });
     });
+
     try {
       await interceptors.arm(node, { point, others, ...order });
-      if (this.#isStopped) {
-        this.#isStopped = false;
+      if (this.#needsStart) {
+        this.#needsStart = false;
         await cluster.processes.start(node);
         await control.waitUntilJoined(node, reached);
       }
+
       return await control.withTimeout(forMs, (done) => {
-        void this.#keepOperating(done);
+        void this.#repeatAdminAction(done);
         return reached;
       });
     } finally {
@@ -128,19 +170,23 @@ export class PointWait {
     }
   }
 
-  async #hold(): Promise<Point | null> {
+  /** Holds the call at a point, or makes it fail. Resolves when it is time for the crash. */
+  async #holdOrFail(): Promise<Point | null> {
     const { how } = this.spec;
-    const point = await this.#reach();
+    const point = await this.#reachPoint();
     if (point === null) return null;
-    if (!isCallError(how) || (await this.#livesThrough(how, point))) await this.control.wait(heldMs);
+
+    const isAlive = !isCallError(how) || (await this.#failCall(how, point));
+    if (isAlive) await this.control.wait(heldMs);
     return point;
   }
 
-  /** Fails the call, and lets the node go on until it would repair the damage. False if it has ended by then. */
-  async #livesThrough(error: CallError, point: Point): Promise<boolean> {
+  /** Fails the held call, and lets the node go on until it would repair the damage. Returns false if it has exited. */
+  async #failCall(error: CallError, point: Point): Promise<boolean> {
     const { control, node } = this;
     const { live_ms: liveMs, power_cut: cutsPower = false } = this.spec;
     const interceptors = partOf(this.cluster, "interceptors");
+
     // Only a power cut asks for durability, so only then may a failed sync lose data.
     this.files = await interceptors.fail(node, error, cutsPower);
     if (liveMs === undefined) {
@@ -148,44 +194,55 @@ export class PointWait {
       if (cutsPower) await interceptors.arm(node, { point: "sync *", skip: 0, act: "hold" });
       return true;
     }
-    if (await control.pollUntil(() => control.hasExited(node), liveMs, Math.min(liveMs, exitPollMs))) return false;
-    // The next snapshot would replace a broken one, and the next records would hide a lost one.
-    await this.#waitAt(point, timeoutMs.chosen, [], { act: "hang", skip: 0 });
+
+    const hasExited = await control.pollUntil(() => control.hasExited(node), liveMs, Math.min(liveMs, exitPollMs));
+    if (hasExited) return false;
+
+    // The node is stopped at the same point again, before a new snapshot replaces a broken one, or further records hide
+    // a lost one.
+    await this.#waitAt(point, chosenPointTimeoutMs, [], { act: "hang", skip: 0 });
     return true;
   }
 
-  /** Threads queue up behind the held call, and then run in an unusual order. */
+  /** Holds a call and lets it go on. Threads queue up behind it meanwhile, and then run in an unusual order. */
   async #holdAndRelease(triesLeft = maxReleases): Promise<Point | null> {
     const { control } = this;
     const { operation, release_ms: releaseMs = defaultReleaseMs } = this.spec;
-    const point = await this.#reach();
+    const point = await this.#reachPoint();
     if (point === null) return null;
-    const answered = (): Promise<unknown> => Promise.all(Array.from({ length: queued }, () => this.#operate()));
-    const queue = operation === undefined ? new Promise<never>(() => undefined) : answered();
-    const hasQueued = (await control.withTimeout(heldMs, () => queue)) === null;
+
+    // Without an admin action nothing is requested, and each wait below takes its full time.
+    const allAnswered =
+      operation === undefined
+        ? new Promise<never>(() => undefined)
+        : Promise.all(Array.from({ length: queuedRequests }, () => this.#performAdminAction()));
+    const hasQueued = (await control.withTimeout(heldMs, () => allAnswered)) === null;
     await partOf(this.cluster, "interceptors").release(this.node);
     if (!hasQueued && triesLeft > 1 && !isExactPoint(this.spec.point)) {
       control.points.missed(point, occasionOf(this.spec));
       return this.#holdAndRelease(triesLeft - 1);
     }
-    // Later work may repair what that order has left on the disk.
-    await control.withTimeout(releaseMs, () => queue);
+
+    // The crash must come soon, because later work may repair what that order has left on the disk.
+    await control.withTimeout(releaseMs, () => allAnswered);
     return point;
   }
 
-  async #keepOperating(done: AbortSignal): Promise<void> {
+  async #repeatAdminAction(done: AbortSignal): Promise<void> {
     while (this.spec.operation !== undefined && !done.aborted) {
-      await this.#operate();
+      await this.#performAdminAction();
       await this.control.wait(adminActionGapMs);
     }
   }
 
-  /** The fault is meant to break the admin action off, so its error says nothing. */
-  async #operate(): Promise<void> {
+  /**
+   * Asks for the fault's admin action, if it has one. An error is expected, since the fault is meant to break it off.
+   */
+  async #performAdminAction(): Promise<void> {
     const { operation } = this.spec;
     if (operation === undefined) return;
     await partOf(this.cluster, "adminActions")
-      .perform(operation, this.node, this.#over.signal)
+      .perform(operation, this.node, this.#finished.signal)
       .catch(() => undefined);
   }
 }
