@@ -8,14 +8,14 @@ import { checkFailedButSeen } from "./checkers/failed-but-seen.js";
 import { checkIsolation } from "./checkers/isolation.js";
 import { checkMonotonicReads } from "./checkers/monotonic.js";
 import { attemptsOf, leaderChanges, startOfPhase } from "./common/events.js";
-import { composed, resultsOf, type Checker } from "./common/checker.js";
+import { composeResults, resultsOf, type Checker } from "./common/checker.js";
 import { isWeaker } from "./common/consistency.js";
 import { isolationLevels, type IsolationLevel } from "./common/isolation.js";
 import type { Recorded } from "./common/judge-input.js";
 import { keysIn } from "./common/keys.js";
 import { anyValue, emptyList, isEnqueue, listOfElements, withModel, type ModelOption } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
-import { copyOf, sequencesOf, withSequences } from "./common/packed-run.js";
+import { copyOfRun, sequencesOf, withSequences } from "./common/packed-run.js";
 import { canonical, getOrCreate } from "./common/values.js";
 import type { CheckerResult, KeyResult, Result, Violation } from "./common/verdict.js";
 import { GrowingHistory } from "./linearizability/growing-history.js";
@@ -27,7 +27,8 @@ import { checkWeaker, withModelsThatHold } from "./consistency/check-weaker.js";
 /**
  * Checks that each key behaves like one copy of the model, in an order that respects real time.
  * `model` is a built-in model's name, such as "cas-register", "counter" or "set", or comes from
- * `defineModel`. Throws an Error for any other. If the run's `consistency` is weaker, a register must satisfy only that.
+ * `defineModel`. Throws an Error for any other. If the run's `consistency` is weaker, a register must satisfy only
+ * that.
  *
  * @example
  * ```ts
@@ -71,12 +72,15 @@ export function linearizable(model: string | AnyModel): Checker {
         check: (copy) => searchAndMeasure(copy, resolvedModel),
       };
       const searchResults = resultsOf(searchChecker, run);
-      return composed([...searchResults, ...findFailedButSeen(run, resolvedModel, searchResults)]);
+      return composeResults([...searchResults, ...findFailedButSeen(run, resolvedModel, searchResults)]);
     },
   });
 }
 
-/** A valid result gains measures of how much the history could have shown. A violation gains the weaker models that hold. */
+/**
+ * A valid result gains measures of how much the history could have shown. A violation gains the weaker models that
+ * hold.
+ */
 function searchAndMeasure(run: Recorded, model: AnyModel): CheckerResult {
   const result = search(run, model);
   if (result.valid !== true) return withModelsThatHold(result, withSequences(run), model);
@@ -161,7 +165,7 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
     throw new Error(`model "${model}" is not one of ${transactionModels.join(", ")}`);
 
   const name = "isolation";
-  const atLevel = (run: Recorded): Recorded => (level === "planned" ? run : copyOf(run, { consistency: level }));
+  const atLevel = (run: Recorded): Recorded => (level === "planned" ? run : copyOfRun(run, { consistency: level }));
   const check = (run: Recorded): Result => checkIsolation(atLevel(run), model);
 
   return withModel(model, {
@@ -178,7 +182,7 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
       const mustShowAllAppends = model === "list-append" && run.isUnsettled !== true;
       const isIsolated = results.every(({ valid }) => valid === true);
       const durabilityResults = mustShowAllAppends && isIsolated ? resultsOf(durability, run) : [];
-      return composed([...results, ...durabilityResults]);
+      return composeResults([...results, ...durabilityResults]);
     },
   });
 }

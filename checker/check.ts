@@ -17,7 +17,7 @@ import {
 import type { BudgetLimits } from "./common/budget.js";
 import type { WeakerModel } from "./common/consistency.js";
 import { Deadline } from "./common/deadline.js";
-import { promiseIn } from "./common/events.js";
+import { promisedConsistencyIn } from "./common/events.js";
 import type { DefinedModel, FunctionTable } from "./models/define-model.js";
 import type { EngineName } from "./engines/engine.js";
 import {
@@ -83,7 +83,8 @@ export interface CheckOptions {
 const sliceMs = 20;
 
 /**
- * Checks whether a history is linearizable, or satisfies the weaker `consistency` of the options. The result's `valid` is:
+ * Checks whether a history is linearizable, or satisfies the weaker `consistency` of the options. The result's `valid`
+ * is:
  * - true, with a linearization of each key. If the search of a set, a counter or a queue does not
  *   end, `proved` names the weaker property that holds;
  * - false, with the operations that contradict each other;
@@ -209,7 +210,7 @@ function* checkOneReading(
   const clock = isDocument(history) ? history.reading.clock : "times";
   const input = { operations, events, others: events, initial, budget, clock };
 
-  const { consistency = promiseIn(events) ?? "linearizable" } = options;
+  const { consistency = promisedConsistencyIn(events) ?? "linearizable" } = options;
   if (consistency !== "linearizable") {
     const result = deadline.during(() => checkWeaker(input, model, consistency));
     return byClock({ ...result, keys: [] }, operations, clock);

@@ -56,7 +56,9 @@ export function downgrade(result: CheckerResult, cause: Cause, excuse: string): 
   return { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, ...reasons] };
 }
 
-/** A node that did not come back after a restart often explains a missed time bound, so the first violation names it. */
+/**
+ * A node that did not come back after a restart often explains a missed time bound, so the first violation names it.
+ */
 function withNodesThatStayedDown(result: CheckerResult, run: PackedRun): CheckerResult {
   const [first, ...rest] = result.violations;
   if (first === undefined) return result;

@@ -8,7 +8,7 @@
 //
 // A file may hold anything, so the readers here check each field that they use.
 import { digestOf, type JsonValue, type Operation, type Sequence } from "../history/index.js";
-import { completed } from "./common/complete-result.js";
+import { completeResult } from "./common/complete-result.js";
 import type { Observed } from "./common/judge-input.js";
 import { arrayOrEmpty, fieldOf, firstOfEach, stringIn } from "./common/values.js";
 import { resultOf, type CheckerResult, type Result, type Verdict, type Violation } from "./common/verdict.js";
@@ -87,13 +87,13 @@ export function resultsIn(findings: JsonValue, operations: Sequence<Operation>):
 
 function readResult(stored: JsonValue, operations: Sequence<Operation>): CheckerResult {
   const storedViolations = fieldOf(stored, "violations");
-  // The cast is safe, because `completed` checks every field of a result.
+  // The cast is safe, because `completeResult` checks every field of a result.
   const unchecked = {
     valid: fieldOf(stored, "valid"),
     violations: storedViolations,
     unknown: fieldOf(stored, "unknown"),
   } as unknown as Result;
-  const result = completed(stringIn(stored, "checker") ?? "recorded", unchecked, operations);
+  const result = completeResult(stringIn(stored, "checker") ?? "recorded", unchecked, operations);
 
   const violations = result.violations.map((violation, index) => ({
     ...violation,

@@ -166,7 +166,9 @@ function describeMissingFields(fields: Fields, outcome: string, extras: readonly
   return `${quoteNames(missing)} ${verb} missing${found}`;
 }
 
-/** Describes an unknown field that contradicts the outcome, or that seems to hold the input or the output. Else null. */
+/**
+ * Describes an unknown field that contradicts the outcome, or that seems to hold the input or the output. Else null.
+ */
 function describeMisleadingField(fields: Fields, outcome: string, extras: readonly ExtraField[]): string | null {
   if (outcome === "fail") return unclearDequeue(fields, knownFields);
 

@@ -2,7 +2,7 @@
 import { unknownReason } from "./common/causes.js";
 import { startOfPhase } from "./common/events.js";
 import type { PackedRun } from "./common/packed-run.js";
-import { reasonWith, type UnknownReason } from "./common/verdict.js";
+import { reasonWithEvidence, type UnknownReason } from "./common/verdict.js";
 
 /** Whether the history has the `end` event, which a run writes after its last phase. */
 export const reachedEnd = ({ history }: PackedRun): boolean => startOfPhase(history.others, "end") !== null;
@@ -20,9 +20,9 @@ export function interruptionsOf(run: PackedRun): readonly UnknownReason[] {
   for (const event of run.history.others) {
     if (event.type !== "runner") continue;
     if (event.what === "interrupted" && interrupted === null)
-      reasons.push(reasonWith("cut-short", "the run was cut short", event.detail));
+      reasons.push(reasonWithEvidence("cut-short", "the run was cut short", event.detail));
     if (event.what === "proxy-died")
-      reasons.push(reasonWith("test-failed", "the proxy died in mid-run", JSON.stringify(event.detail)));
+      reasons.push(reasonWithEvidence("test-failed", "the proxy died in mid-run", JSON.stringify(event.detail)));
   }
 
   // A runner that was killed could not record why.

@@ -15,14 +15,14 @@ import { messageOf } from "../common/index.js";
 import { History, MalformedHistory, nodeEvents, type HistoryEvent } from "../history/index.js";
 import { assertionChecker, assertionsIn } from "./checkers/assertions.js";
 import { checkCrashes } from "./checkers/crash.js";
-import { endsUnsettled, notSettled } from "./checkers/not-settled.js";
+import { endsUnsettled, whyNotSettled } from "./checkers/not-settled.js";
 import { checkStats } from "./checkers/stats.js";
 import type { DecidedLogs } from "./checkers/decided-logs.js";
 import { causesFirst } from "./common/causes.js";
-import { all, endingBy, resultsOf, type Checker } from "./common/checker.js";
+import { all, withDeadline, resultsOf, type Checker } from "./common/checker.js";
 import { Deadline } from "./common/deadline.js";
 import { countErrors } from "./common/errors.js";
-import { promiseIn } from "./common/events.js";
+import { promisedConsistencyIn } from "./common/events.js";
 import { faultSpans } from "./common/faults.js";
 import type { Observed } from "./common/judge-input.js";
 import { finishedRun, type PackedRun } from "./common/packed-run.js";
@@ -47,12 +47,12 @@ import { withRecorded } from "./findings.js";
 import { interruptionsOf } from "./interruptions.js";
 import { nothingAnswered } from "./observation/observation.js";
 import { decidedLogsOf, replicaCheckers } from "./replica-checkers.js";
-import { brokenClient, diagnosed, hasAnswer } from "./strength/diagnosis.js";
+import { brokenClient, diagnose, hasAnswer } from "./strength/diagnosis.js";
 import { answersOfDownNodes } from "./strength/down-nodes.js";
 import { functionsWithoutEffect } from "./strength/effects.js";
 import type { Measure } from "./strength/measure.js";
-import { measureStrength, weaknesses } from "./strength/test-strength.js";
-import { vacuities } from "./strength/vacuity.js";
+import { measureStrength, missedRequirements } from "./strength/test-strength.js";
+import { findVacuity } from "./strength/vacuity.js";
 import { limitationsOfHistories, summarise, warningsOf } from "./verdict-text.js";
 
 export interface JudgeInput extends Omit<Observed, "events">, Pick<Verdict, "notTested" | "tested"> {
@@ -88,7 +88,7 @@ export function judge(input: JudgeInput): Verdict {
     return notJudged({ code, message: messageOf(error) }, observed);
   }
 
-  const consistency = observed.consistency ?? promiseIn(history.others);
+  const consistency = observed.consistency ?? promisedConsistencyIn(history.others);
   const facts = withoutRefusingNodes({ ...observed, consistency, history, faults: faultSpans(history.others) });
   const logs = decidedLogsOf(facts);
   const run: PackedRun = { ...facts, logs, isUnsettled: endsUnsettled(history) };
@@ -108,7 +108,7 @@ export function judge(input: JudgeInput): Verdict {
   const checkStrength = (): Result => {
     strength = [...measureStrength(run), ...safetyResults.flatMap(({ measures = [] }) => measures)];
     // A run that ended early misses most requirements. The verdict names the cause of its end instead.
-    return resultOfReasons(endedEarly ? [] : weaknesses(strength, run));
+    return resultOfReasons(endedEarly ? [] : missedRequirements(strength, run));
   };
   const strengthResults = runChecker({ name: "strength", check: checkStrength });
   // Beside a violation or an early end, it does not matter which functions had no effect.
@@ -130,7 +130,7 @@ export function judge(input: JudgeInput): Verdict {
     rank < maxViolationsWithCircumstances ? withCircumstances(violation, history) : violation,
   );
   const reasons = withoutDuplicates(results.flatMap((result) => result.unknown));
-  const unknown = isRun ? diagnosed(reasons, run) : causesFirst(reasons);
+  const unknown = isRun ? diagnose(reasons, run) : causesFirst(reasons);
 
   return {
     version: verdictVersion,
@@ -176,11 +176,11 @@ function withMandatoryCheckers(
 ): Checker {
   const { history } = run;
 
-  const checkers = [endingBy(deadline, workloadChecker)];
+  const checkers = [withDeadline(deadline, workloadChecker)];
   checkers.push({ name: "crash", check: () => checkCrashes(history.others) });
   if (assertionsIn(history.others).length > 0) checkers.push(assertionChecker);
   if (run.mode === "run") checkers.push(...replicaCheckers(run, logs));
-  for (const checker of furtherCheckers) if (checker !== undefined) checkers.push(endingBy(deadline, checker));
+  for (const checker of furtherCheckers) if (checker !== undefined) checkers.push(withDeadline(deadline, checker));
   checkers.push({ name: "stats", check: () => checkStats(history) });
 
   return all(...checkers);
@@ -214,7 +214,7 @@ function checkVacuity(run: PackedRun, clientProblem: UnknownReason | null, requi
     answeredWhileDown,
     ...(ineffective?.unknown ?? []),
     ...whyIncomplete(run),
-    notSettled(history),
+    whyNotSettled(history),
   ].filter((reason) => reason !== null);
 
   return withWarnings(resultOfReasons(reasons), ineffective?.warnings ?? []);
@@ -227,7 +227,7 @@ function whyIncomplete(run: PackedRun): readonly UnknownReason[] {
   if (run.mode === "history" || interruptions.length > 0) return interruptions;
   if (run.endedByViolation === true)
     return [{ code: "interrupted", message: "the load was ended when a violation was seen" }];
-  return vacuities(run);
+  return findVacuity(run);
 }
 
 /** The result of a check that cannot find violations: unknown if it has a reason, and otherwise valid. */

@@ -5,7 +5,7 @@
 // work, such as a check, cannot see an AbortSignal, and has `endedBySignals` instead.
 import { setMaxListeners } from "node:events";
 import { setImmediate } from "node:timers/promises";
-import { stoppable } from "../checker/index.js";
+import { runStoppable } from "../checker/index.js";
 import { removeFoldersIfKilled } from "../cluster/index.js";
 import type { Terminal } from "./terminal.js";
 
@@ -83,7 +83,7 @@ export async function endedBySignals<T>(work: () => T): Promise<T> {
 
   try {
     const wasJustAborted = current?.signal.aborted !== wasAborted;
-    const outcome = wasJustAborted ? null : stoppable(() => ({ result: work() }), { breakOnSigint: true });
+    const outcome = wasJustAborted ? null : runStoppable(() => ({ result: work() }), { breakOnSigint: true });
     if (outcome !== null) return outcome.result;
     interruptAll();
     throw new Interrupted();

@@ -1,7 +1,7 @@
 // Tests the closing lines of a run, for each verdict.
 import { createColors } from "picocolors";
 import { expect, test } from "vitest";
-import { unknownReason, reasonWith, type FaultSpan, type Verdict, type Violation } from "../checker/index.js";
+import { unknownReason, reasonWithEvidence, type FaultSpan, type Verdict, type Violation } from "../checker/index.js";
 import { endOfRun, type EndOfRun } from "./run-end.js";
 import { measureRun } from "../checker/index.js";
 
@@ -74,7 +74,11 @@ test("a valid run names the services on which something was not tested", () => {
 });
 
 test("an unknown run says what that means, why, and what to do next", () => {
-  const evidence = reasonWith("fault-unconfirmed", "fault 0 (latency) was never confirmed", '{"n1":{"bytes":0}}');
+  const evidence = reasonWithEvidence(
+    "fault-unconfirmed",
+    "fault 0 (latency) was never confirmed",
+    '{"n1":{"bytes":0}}',
+  );
   const weak = unknownReason("too-short", "too few operations");
   const errors = [{ outcome: "info", reason: "closed connection", count: 2300 } as const];
   const lines = said({ valid: "unknown", unknown: [evidence, evidence, weak], errors });

@@ -19,7 +19,9 @@ export function digestOf(operations: Iterable<Operation>): string {
   return digest.end();
 }
 
-/** Each value begins with a header of four bytes: one of these tags in the low three bits, and its length above them. */
+/**
+ * Each value begins with a header of four bytes: one of these tags in the low three bits, and its length above them.
+ */
 const tag = { null: 0, false: 1, true: 2, number: 3, text: 4, list: 5, object: 6 } as const;
 const bufferBytes = 2 ** 16;
 

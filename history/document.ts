@@ -145,7 +145,9 @@ export interface HistoryDocument {
   readonly reading: Reading;
   /** The events and operations, without an object for each. */
   readonly packed: History;
-  /** `events` and `operations` are unpacked at their first use, and take much memory. Spreading a document unpacks both. */
+  /**
+   * `events` and `operations` are unpacked at their first use, and take much memory. Spreading a document unpacks both.
+   */
   readonly events: readonly HistoryEvent[];
   readonly operations: readonly Operation[];
   readonly torn: TornLine | null;

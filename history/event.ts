@@ -34,7 +34,10 @@ export interface HeaderEvent {
   readonly run: string;
   /** Content hash of the system build under test. */
   readonly build: string | null;
-  /** The number of client threads. As in Jepsen, a thread whose process ends with `info` goes on as process + concurrency. */
+  /**
+   * The number of client threads. As in Jepsen, a thread whose process ends with `info` goes on as process +
+   * concurrency.
+   */
   readonly concurrency: number;
   /** When the run began, by the wall clock. */
   readonly startedAt: string;
@@ -116,7 +119,10 @@ export interface FaultEvent {
   readonly kind: string;
   /** The fault as planned. */
   readonly spec: FaultSpec;
-  /** The nodes that the fault hit, or the directions of links, written "n1>n2". A role such as "leader" is resolved here. */
+  /**
+   * The nodes that the fault hit, or the directions of links, written "n1>n2". A role such as "leader" is resolved
+   * here.
+   */
   readonly targets: readonly string[];
   /** What was observed at the target. */
   readonly evidence: FaultEvidence;

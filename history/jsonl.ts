@@ -25,8 +25,10 @@ export function formatEvent(event: HistoryEvent): string {
   return `${JSON.stringify(event)}\n`;
 }
 
-/** To a queue's model, a dequeue that "failed" because the queue was empty has succeeded. Other events stay as they are. */
-export function asMeant<Event extends HistoryEvent>(event: Event, model: string): Event {
+/**
+ * To a queue's model, a dequeue that "failed" because the queue was empty has succeeded. Other events stay as they are.
+ */
+export function normaliseEmptyDequeue<Event extends HistoryEvent>(event: Event, model: string): Event {
   const isEmpty = event.type === "fail" && foundQueueEmpty(model, event.type, event);
   return isEmpty ? { ...event, type: "ok", output: null } : event;
 }
@@ -89,7 +91,7 @@ function parseEvents(source: Source, count: number, model: string): readonly His
   const events: HistoryEvent[] = [];
   for (const { bytes } of partsOf(source)) {
     for (const text of bytes.toString().split("\n"))
-      if (text !== "" && events.length < count) events.push(asMeant(JSON.parse(text), model));
+      if (text !== "" && events.length < count) events.push(normaliseEmptyDequeue(JSON.parse(text), model));
   }
   return events;
 }
@@ -100,7 +102,10 @@ class Reader {
   torn: TornLine | null = null;
   /** Collects the fields that no checker judges. Null once a phase event shows that Minos itself wrote the file. */
   unjudged: Unjudged | null;
-  /** The error for the first call or completion without a partner. Reading goes on, because a malformed line outranks it. */
+  /**
+   * The error for the first call or completion without a partner. Reading goes on, because a malformed line outranks
+   * it.
+   */
   pairingError: MalformedHistory | null = null;
   /** The number of the last line that was read. */
   line = 0;
@@ -123,7 +128,10 @@ class Reader {
     }
   }
 
-  /** Returns where the next line begins. Null if the line fits no pattern, or has a problem that the slow way must report. */
+  /**
+   * Returns where the next line begins. Null if the line fits no pattern, or has a problem that the slow way must
+   * report.
+   */
   #readByPattern(bytes: Buffer, start: number): number | null {
     for (const pattern of this.#patterns) {
       const fields = pattern.read(bytes, this.#view, start);
@@ -166,7 +174,9 @@ class Reader {
     return newline === -1 ? bytes.length : newline + 1;
   }
 
-  /** Keeps the pattern of a valid event, unless that does not even match its own line, for example because of spacing. */
+  /**
+   * Keeps the pattern of a valid event, unless that does not even match its own line, for example because of spacing.
+   */
   #learnPattern(event: Timed, bytes: Buffer, start: number): void {
     if (this.#patterns.length >= maxPatterns) return;
     const pattern = LinePattern.of({ ...event });
@@ -175,7 +185,7 @@ class Reader {
 
   /** `mayHaveExtras` is false if the event is known to have no fields that Minos does not know. */
   #append(recorded: Timed, mayHaveExtras: boolean): void {
-    const event = asMeant(recorded, this.options.model ?? this.header?.model ?? "");
+    const event = normaliseEmptyDequeue(recorded, this.options.model ?? this.header?.model ?? "");
     const fields = event as unknown as Fields;
     this.#lastNs = event.time;
 

@@ -1,9 +1,9 @@
 // The fast path of the reader of `history.jsonl`.
 //
 // Most lines have the same fields, in the same order and with the same types, as an earlier line that was validated.
-// A `LinePattern` holds the shape of such a line. It matches the names of the fields byte by byte, and parses only their
-// values. That is several times as fast as JSON.parse and the checks that must follow it. A line that differs in any way
-// just does not match, and takes the slow path, so this file never reports an error.
+// A `LinePattern` holds the shape of such a line. It matches the names of the fields byte by byte, and parses only
+// their values. That is several times as fast as JSON.parse and the checks that must follow it. A line that differs in
+// any way just does not match, and takes the slow path, so this file never reports an error.
 import { inexactJson } from "./json-exact.js";
 import { knownEventFields, type Fields } from "./meaning/records.js";
 import { outcomes } from "./operation.js";

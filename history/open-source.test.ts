@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
-import { openSource, unpacked } from "./open-source.js";
+import { openSource, gunzipIfPacked } from "./open-source.js";
 import { readHistory } from "./read-history.js";
 import { readTransactions } from "./read-transactions.js";
 import { bytesOf, memorySource, partsOf } from "./source.js";
@@ -21,7 +21,7 @@ test("both readers unpack a history", () => {
 test("all members of a gzip file are unpacked, however large, and its padding is not", () => {
   const members = [Buffer.alloc(2 ** 20, "a"), randomBytes(300_000), Buffer.alloc(0), Buffer.alloc(3e6, "bc")];
   const packed = Buffer.concat([...members.map((one) => gzipSync(one)), Buffer.alloc(9)]);
-  expect(bytesOf(unpacked(memorySource(packed))).equals(Buffer.concat(members))).toBe(true);
+  expect(bytesOf(gunzipIfPacked(memorySource(packed))).equals(Buffer.concat(members))).toBe(true);
 });
 
 test("a long pipe can be read at any place, and tells how many bytes have come", () => {
@@ -45,7 +45,7 @@ test("the parts of a source end with whole lines, also with long ones", () => {
 
 test("zeros between two members are damage, and not the end of the history", () => {
   const packed = Buffer.concat([history("write", "1"), Buffer.alloc(2 ** 21), history("read", "2")]);
-  expect(() => unpacked(memorySource(packed))).toThrow("data follows its padding");
+  expect(() => gunzipIfPacked(memorySource(packed))).toThrow("data follows its padding");
 });
 
 test("a packed file that was cut is malformed, and not a shorter history", () => {

@@ -18,9 +18,9 @@ const blockBytes = 2 ** 20;
 export function openSource(path: string, onRead?: OnRead): Source {
   const status = path === "-" ? undefined : statSync(path, { throwIfNoEntry: false });
   if (status?.isFile() === true && status.size > blockBytes)
-    return unpacked(fileSource(openSync(path, "r"), status.size, onRead), onRead);
+    return gunzipIfPacked(fileSource(openSync(path, "r"), status.size, onRead), onRead);
   const source = withStream(path === "-" ? "/dev/stdin" : path, (fill) => storeStream(fill, onRead, onRead));
-  return unpacked(source, onRead);
+  return gunzipIfPacked(source, onRead);
 }
 
 /**
@@ -62,7 +62,9 @@ function storeStream(fill: Fill, onRead?: OnRead, onStored?: OnRead): Source {
   return fileSource(descriptor, size, onRead);
 }
 
-/** Node.js documents no synchronous way to unpack piece by piece. These are the members that its own `gunzipSync` uses. */
+/**
+ * Node.js documents no synchronous way to unpack piece by piece. These are the members that its own `gunzipSync` uses.
+ */
 interface ZlibInternals {
   readonly _handle: { writeSync(flush: number, ...inputAndOutput: readonly (Buffer | number)[]): void };
   /** After a write: how many bytes of the output buffer, and how many of the input, are unused. */
@@ -76,7 +78,7 @@ const damagedGzip = (problem: string) =>
 const gzipMagic = "1f8b08";
 
 /** Unpacks a source that is a gzip file, and returns any other as it is. Throws as `openSource` does. */
-export function unpacked(source: Source, onRead?: OnRead): Source {
+export function gunzipIfPacked(source: Source, onRead?: OnRead): Source {
   if (bytesOf(source, 0, 3).toString("hex") !== gzipMagic) return source;
 
   // Errors are read from `errored`. Without a listener, the event would end the process.

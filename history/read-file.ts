@@ -212,7 +212,9 @@ function exceededLimit(share: number): { readonly maxBytes: number; readonly opt
   return { maxBytes, option: `NODE_OPTIONS=--max-old-space-size=${2 * Math.ceil(limitBytes / mebibyte)}` };
 }
 
-/** The limit that the user has set with `--max-old-space-size`, or Infinity. V8 tells only the sum of both generations. */
+/**
+ * The limit that the user has set with `--max-old-space-size`, or Infinity. V8 tells only the sum of both generations.
+ */
 export function maxOldBytes(): number {
   const flags = `${process.env["NODE_OPTIONS"]} ${process.execArgv.join(" ")}`;
   // The last flag wins, and its words may be joined by hyphens or by underscores.

@@ -5,7 +5,7 @@ import { isHistoryText, isJepsenLog } from "./jepsen/columns.js";
 import { readJepsen } from "./jepsen/read-jepsen.js";
 import { readJsonLines } from "./jsonl.js";
 import { MalformedHistory, orMalformed, ownHistoryHint } from "./malformed.js";
-import { unpacked } from "./open-source.js";
+import { gunzipIfPacked } from "./open-source.js";
 import { isPorcupine, readPorcupine } from "./porcupine/read-porcupine.js";
 import { bytesOf, memorySource, partsOf, type Source } from "./source.js";
 import { assertOptionsUsed } from "./unused-options.js";
@@ -31,7 +31,7 @@ export function readHistory(
 ): HistoryDocument | MalformedHistory {
   return orMalformed(() => {
     const bytes = typeof from === "string" ? Buffer.from(escapeLoneSurrogates(from)) : from;
-    const file = "read" in bytes ? bytes : unpacked(memorySource(bytes));
+    const file = "read" in bytes ? bytes : gunzipIfPacked(memorySource(bytes));
     assertUtf8(file);
     const source = withoutByteOrderMark(file);
 

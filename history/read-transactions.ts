@@ -7,7 +7,7 @@ import type { ReadOptions, TransactionDocument, TransactionsRead } from "./docum
 import { parseEdn } from "./edn/parse.js";
 import { ednToJson } from "./edn/values.js";
 import { MalformedHistory, orMalformed } from "./malformed.js";
-import { openSource, unpacked } from "./open-source.js";
+import { openSource, gunzipIfPacked } from "./open-source.js";
 import { meaningsByName, plainName } from "./meaning/fields.js";
 import { InputTooLarge, maxBytesOf } from "./read-file.js";
 import { detectFormat } from "./read-history.js";
@@ -21,7 +21,9 @@ import { assertOptionsUsed } from "./unused-options.js";
 
 /** The format is detected from this many bytes at the start of a file. */
 const headBytes = 1 << 16;
-/** Captures the name of a field whose value begins like a list of steps, as in `:value [[:r` or `"txn": [["append",`. */
+/**
+ * Captures the name of a field whose value begins like a list of steps, as in `:value [[:r` or `"txn": [["append",`.
+ */
 const fieldWithSteps = /[":/]([\w-]{1,40})"?[\s:,]*[[(]\s*[[(]\s*[":]+(?:r|w|append)[\s",]/g;
 const ednCommentLine = /^;.*/gm;
 /** A file of Plume begins like `r(1,`, and one of AWDIT like `r 1 2`. */
@@ -57,7 +59,8 @@ export function readTransactions(
   onRead?: (share: number) => void,
 ): TransactionDocument | MalformedHistory | null {
   return orMalformed(() => {
-    if (typeof from !== "string") return readSource("read" in from ? from : unpacked(memorySource(from)), options);
+    if (typeof from !== "string")
+      return readSource("read" in from ? from : gunzipIfPacked(memorySource(from)), options);
 
     const onBytes = (bytes: number, size: number | null): void => onRead?.(bytes / (size ?? Infinity));
     if (!statSync(from).isDirectory()) return readSource(openSource(from, onBytes), options);
@@ -140,7 +143,9 @@ function readSessions(
   return sessions.finish();
 }
 
-/** Reads the file of the option `transactionOrder`, which holds a map like `{3 100, 5 101}` or `{"3": 100, "5": 101}`. */
+/**
+ * Reads the file of the option `transactionOrder`, which holds a map like `{3 100, 5 101}` or `{"3": 100, "5": 101}`.
+ */
 function ranksIn(path: string): ReadonlyMap<number, Version> {
   try {
     const source = openSource(path);

@@ -1,4 +1,5 @@
-// The only writer of a run's history. The recorder stamps each event from one monotonic clock, and appends it to the file.
+// The only writer of a run's history. The recorder stamps each event from one monotonic clock, and appends it to the
+// file.
 //
 // A verdict is only sound if each recorded interval contains the real one. So a call is stamped before its request is
 // sent, and a completion after its reply has arrived. A stalled runner or a coarse or frozen clock can then only make
@@ -13,7 +14,7 @@ import { masked, maskedValue } from "./secrets.js";
 import type { CompleteEvent, HeaderEvent, HistoryEvent, InvokeEvent } from "./event.js";
 import type { JsonValue, TimeNs } from "./operation.js";
 import { canonical } from "./canonical.js";
-import { asMeant, formatEvent } from "./jsonl.js";
+import { normaliseEmptyDequeue, formatEvent } from "./jsonl.js";
 import { notJsonIn, notJsonMessage } from "./meaning/json.js";
 import type { AppendSink } from "./sink.js";
 import { History, type Mutable } from "./table/history.js";
@@ -48,8 +49,8 @@ export interface RecorderOptions {
   /** No more than this many events are taken; the next throws. Default `maxEvents`. */
   readonly maxEvents?: number;
   /**
-   * Lets calls wait for a later write too, for at most 10 ms while events keep coming. That saves a system call for each
-   * operation.
+   * Lets calls wait for a later write too, for at most 10 ms while events keep coming. That saves a system call for
+   * each operation.
    * The file of a killed runner then lacks its last calls, but is still a true beginning of the history.
    */
   readonly isBatched?: boolean;
@@ -81,7 +82,10 @@ function requireJson(name: string, key: unknown, value: unknown): void {
   if (found !== null) throw new RecorderMisuse(notJsonMessage(`the operation ${name}`, found));
 }
 
-/** Masks the secrets in an error, unless that would destroy one of the prefixes of broken-contract.ts, on which verdicts depend. */
+/**
+ * Masks the secrets in an error, unless that would destroy one of the prefixes of broken-contract.ts, on which verdicts
+ * depend.
+ */
 function maskedError(error: string): string {
   const text = masked(error);
   return text === error || brokenContractIn(text) === brokenContractIn(error) ? text : error;
@@ -233,7 +237,7 @@ export class Recorder {
     else if (this.#sink !== null) this.#write(formatEvent(event));
 
     if (event.type !== "header") this.#lastNs = event.time;
-    this.history.append(asMeant(event, this.#model));
+    this.history.append(normaliseEmptyDequeue(event, this.#model));
     for (const listener of this.#listeners) listener(event);
   }
 }

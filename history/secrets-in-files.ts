@@ -1,15 +1,26 @@
 // Finds the secrets in configuration files and in source code, so that a user can share the files of a failed run.
 //
-// The shared files must still work. So a secret is not replaced by stars, but by a *stand-in* of the same form, which is
-// the same in every file. `hideInFile` registers the secrets of a file with secrets.ts, and `withStandIns` replaces them.
+// The shared files must still work. So a secret is not replaced by stars, but by a *stand-in* of the same form, which
+// is the same in every file. `hideInFile` registers the secrets of a file with secrets.ts, and `withStandIns` replaces
+// them.
 // The patterns are heuristics, built from the named pieces below.
-import { commonWord, hidden, hiddenLongestFirst, hide, isPlainValue, readable, secretWord } from "./secrets.js";
+import {
+  commonWord,
+  hiddenSecrets,
+  hiddenLongestFirst,
+  hide,
+  isPlainValue,
+  readableValues,
+  secretWord,
+} from "./secrets.js";
 
 /** A name that announces a secret, such as `db.password`, `ERLANG_COOKIE` or `token_2`. */
 const secretName = String.raw`(?<![\w.-])[\w.-]{0,48}?(?:${secretWord}|[_-]pw|cookie|encrypt)(?:ord|d|s)?(?:key|[_-]?\d+|[_-](?:sha|hash|base)\w*)?`;
 /** Captures a value without quotes. It ends at a space, a quote, a tag, `&&` or the next parameter of a URL. */
 const bareValue = String.raw`(?!-)([^\s"'<&](?:[^\s"'<&]|&(?!&|[\w;-]+=))*?)(?=[,;}\]]*(?:[\s"'<]|$)|&&|&[\w;-]+=)`;
-/** Like `bareValue`, but no further word may follow on the line. Otherwise "password: see the manual" would be a secret. */
+/**
+ * Like `bareValue`, but no further word may follow on the line. Otherwise "password: see the manual" would be a secret.
+ */
 const bareValueAtLineEnd = String.raw`${bareValue}(?=[,;}\]"'<]|[ \t]*(?:[#\\\r-]|$))`;
 /** Captures the content of a string literal, after its opening quote. */
 const stringContent = String.raw`(?![\s+,)])([^"'\n]+)`;
@@ -83,12 +94,15 @@ const hexKey = /^([a-z]{0,2}?)([\da-f-]{16,})$/i;
 /** Captures an empty prefix, and a key in Base64. */
 const base64Key = /^()([\da-z+/]{20,}=*)$/i;
 
-/** What replaces a hidden value. A key in hexadecimal or Base64 keeps its length and its prefix, so that it still parses. */
+/**
+ * What replaces a hidden value. A key in hexadecimal or Base64 keeps its length and its prefix, so that it still
+ * parses.
+ */
 export function standInOf(value: string): string {
-  if (commonWord.test(value) || readable.has(value) || structuredValue.test(value)) return value;
+  if (commonWord.test(value) || readableValues.has(value) || structuredValue.test(value)) return value;
 
   // The number keeps different secrets different.
-  const number = String([...hidden.keys()].indexOf(value) + 1);
+  const number = String([...hiddenSecrets.keys()].indexOf(value) + 1);
   const [, prefix = "", key] = hexKey.exec(value) ?? base64Key.exec(value) ?? [];
   if (key === undefined) return `Masked_${number}`;
 

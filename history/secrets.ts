@@ -14,11 +14,15 @@ const secretName = new RegExp(secretWord, "i");
 /** Whether a name such as `DB_PASS` announces a secret. Other names may hold one too. */
 export const isSecretName = (name: string): boolean => secretName.test(name);
 
-/** Whether a value is a switch, a short duration, or a number that is too short for a PIN. No such value is a secret. */
+/**
+ * Whether a value is a switch, a short duration, or a number that is too short for a PIN. No such value is a secret.
+ */
 export const isPlainValue = (value: string): boolean =>
   /^(?:true|false|yes|no|on|off|enabled|disabled|none|null|auto|\d{1,3}(?:m?s|m|h)?)$/i.test(value);
 
-/** Matches the placeholder of a secret that a rerun needs, such as `masked-1a2b3c4d`. Any other secret becomes `***`. */
+/**
+ * Matches the placeholder of a secret that a rerun needs, such as `masked-1a2b3c4d`. Any other secret becomes `***`.
+ */
 export const placeholder = /masked-[\da-f]{8}/g;
 
 /** Captures a credential: the rest of a quoted string, or else one word. */
@@ -46,15 +50,15 @@ interface HiddenValue {
 }
 
 /** The values that `hide` has registered. */
-export const hidden = new Map<string, HiddenValue>();
+export const hiddenSecrets = new Map<string, HiddenValue>();
 /** The values that `keepReadable` has registered. */
-export const readable = new Set<string>();
+export const readableValues = new Set<string>();
 /** Matches every hidden value. Null if it must be built again, because a value was added. */
 let anyHiddenValue: RegExp | null = null;
 
 /** One secret may contain another, so the longer one must be replaced first. */
 export const hiddenLongestFirst = (): readonly (readonly [value: string, entry: HiddenValue])[] =>
-  [...hidden].sort(([left], [right]) => right.length - left.length);
+  [...hiddenSecrets].sort(([left], [right]) => right.length - left.length);
 
 /** Escapes the ASCII punctuation of a text for a regular expression. */
 const escapeRegExp = (text: string): string =>
@@ -87,7 +91,7 @@ function spellingsOf(value: string): readonly string[] {
  */
 export function hide(value: string, before: string, shown = "***"): void {
   const name = before.replaceAll(/^\W+|\W+$/g, "");
-  const entry = hidden.get(value) ?? { patterns: new Set(), name, shown };
+  const entry = hiddenSecrets.get(value) ?? { patterns: new Set(), name, shown };
 
   const prefix = escapeRegExp(before.replace(/['"\s]+$/, ""));
   if (prefix !== "") entry.patterns.add(String.raw`(?<=${prefix}['"\\\s]{0,8})${escapeRegExp(value)}(?![A-Za-z0-9])`);
@@ -103,12 +107,12 @@ export function hide(value: string, before: string, shown = "***"): void {
   }
 
   if (entry.shown === "***") entry.shown = shown;
-  hidden.set(value, entry);
+  hiddenSecrets.set(value, entry);
   anyHiddenValue = null;
 }
 
 /** Registers a value that is no secret, whatever its name, such as one that a system lists among its choices. */
-export const keepReadable = (value: string): void => void readable.add(value);
+export const keepReadable = (value: string): void => void readableValues.add(value);
 
 /** At least eight characters, and neither a path, a number nor "disabled". */
 const plausibleSecret = /^(?!\/|\d+$|disabled$).{8}/s;
@@ -119,16 +123,18 @@ export function hideEnvironment(environment: Readonly<Record<string, string | un
     if (isSecretName(name) && plausibleSecret.test(value)) hide(value, `${name}=`);
 }
 
-export const hiddenValues = (): readonly string[] => [...hidden.keys()];
+export const hiddenValues = (): readonly string[] => [...hiddenSecrets.keys()];
 
 /** A value that is already masked, a variable such as `$PASS`, a `<placeholder>`, or a number. */
 const harmlessValue = /^(?:masked-|[$*<]|[\d.]+\W*$)/;
 
-/** Whether a value that has the form of a credential is most likely none. A value that `hide` knows is masked anyway. */
+/**
+ * Whether a value that has the form of a credential is most likely none. A value that `hide` knows is masked anyway.
+ */
 function staysReadable(before: string, value: string): boolean {
   // A short token is the fencing token of a lock, and a short key is the key of some data.
   const isShortTokenOrKey = /^(?:token|[_-]key)/.test(before) && value.length < 12;
-  return isShortTokenOrKey || harmlessValue.test(value) || isPlainValue(value) || readable.has(value);
+  return isShortTokenOrKey || harmlessValue.test(value) || isPlainValue(value) || readableValues.has(value);
 }
 
 /** Placeholders are matched too, and first, so that no secret is found inside of one. */
@@ -143,7 +149,7 @@ export function masked(text: string, keepsLength = false): string {
 
   anyHiddenValue ??= buildPatternOfHidden();
   let result = text.replaceAll(anyHiddenValue, (value) =>
-    value.startsWith("masked-") ? value : maskOf(value, hidden.get(value)?.shown),
+    value.startsWith("masked-") ? value : maskOf(value, hiddenSecrets.get(value)?.shown),
   );
 
   for (const form of credentialForms) {

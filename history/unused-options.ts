@@ -9,7 +9,10 @@ type Reader = HistoryFormat | "transactions" | "sessions";
 const jepsenFormats = ["edn", "json", "jepsen-txt", "jepsen-log"] as const;
 const jepsenAndPorcupine = "the files of Jepsen and Porcupine";
 
-/** The readers that use each option, and how a message names their files. Every reader uses the options that are not listed. */
+/**
+ * The readers that use each option, and how a message names their files. Every reader uses the options that are not
+ * listed.
+ */
 const readersOfOption: Record<
   Exclude<keyof ReadOptions, "format" | "model" | "initial">,
   readonly [readers: readonly Reader[], description: string]

@@ -29,7 +29,9 @@ export function checkAgreement(decisions: readonly NodeDecisions[], statuses: re
   return agreement.result();
 }
 
-/** The incremental form of `checkAgreement`. A run feeds it each status, so that it can end as soon as replicas diverge. */
+/**
+ * The incremental form of `checkAgreement`. A run feeds it each status, so that it can end as soon as replicas diverge.
+ */
 export class Agreement {
   /** By group and then by index, the first hash that was reported. */
   readonly #observations = new Map<number, Map<number, Observation>>();

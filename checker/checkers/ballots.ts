@@ -39,7 +39,9 @@ export function checkBallots(statuses: readonly StatusSample[]): CheckerResult {
   return resultOf("ballots", rules.violations, { samples, reigns: rules.ballotsWithLeader });
 }
 
-/** The number with which a ballot such as "7" or "7.n2" begins. NaN if it has none, so that it compares with nothing. */
+/**
+ * The number with which a ballot such as "7" or "7.n2" begins. NaN if it has none, so that it compares with nothing.
+ */
 const roundOf = (ballot: string): number => Number(/^\d+/.exec(ballot)?.[0]);
 
 class BallotRules {

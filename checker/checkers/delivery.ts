@@ -11,7 +11,7 @@
 // taken one message.
 import { unknownReason } from "../common/causes.js";
 import { find, filter, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
-import { keysIn, selected } from "../common/keys.js";
+import { keysIn, selectOperations } from "../common/keys.js";
 import { firstRefused } from "../common/shapes.js";
 import { show } from "../common/values.js";
 import {
@@ -146,7 +146,10 @@ function findLoss(
   const [firstLost] = undelivered;
   if (firstLost === undefined) return findUndeliveredInitialMessage(messages);
 
-  const indeterminate = selected(operations, (name, outcome) => name === "dequeue" && outcome === "info").length;
+  const indeterminate = selectOperations(
+    operations,
+    (name, outcome) => name === "dequeue" && outcome === "info",
+  ).length;
   if (undelivered.length <= indeterminate) {
     const message = `may have given messages to indeterminate dequeues (${indeterminate}); ${undeliveredNote}`;
     return unknownReason("unknown-outcomes", message);

@@ -1,15 +1,15 @@
 // Checks that the final reads of a list-append workload show every acknowledged append.
 //
 // Isolation levels without real time allow a lost append, because they can order its transaction after all reads. So
-// the isolation checker alone would pass a database that forgets commits. For the same reason a final read may come from
-// an old snapshot, and a missing append proves a loss only if that read is known to be recent:
+// the isolation checker alone would pass a database that forgets commits. For the same reason a final read may come
+// from an old snapshot, and a missing append proves a loss only if that read is known to be recent:
 //
 // - No final read shows the append, but one shows an append that began after it was acknowledged. That read went
 //   through the node that acknowledged it, or through the leader. This is a lost write.
 // - No final read shows the append, and there is no such read. The reads may be stale, so the result is unknown.
 // - Only some nodes lack the append. No read tells a loss from a replica's lag, so this is unknown too.
 import { itemAt, toArray, type JsonValue, type Operation, type TimeNs } from "../../history/index.js";
-import { placesByKey, stepsIn } from "../common/access.js";
+import { indicesByKey, stepsIn } from "../common/access.js";
 import { isCalledIn } from "../common/events.js";
 import type { Recorded } from "../common/judge-input.js";
 import type { Sequences } from "../common/packed-run.js";
@@ -44,7 +44,7 @@ export function checkDurability({ events, operations, onlyLeaderServes = false }
 
   const violations: Violation[] = [];
   const unknown: UnknownReason[] = [];
-  for (const [key, indices] of placesByKey(committed)) {
+  for (const [key, indices] of indicesByKey(committed)) {
     const transactionsOnKey = indices.map((index) => itemAt(committed, index));
     const reads = transactionsOnKey.filter(isFinalRead);
     // The check for vacuity reports missing final reads.

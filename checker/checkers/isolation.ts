@@ -35,7 +35,10 @@ export function checkIsolation(run: Recorded, model: TransactionModel, isPrefix 
   }
 }
 
-/** Judges transactions, and leaves the order that proves a level out of the result, because it is as long as the history. */
+/**
+ * Judges transactions, and leaves the order that proves a level out of the result, because it is as long as the
+ * history.
+ */
 export function isolationResult(history: TransactionHistory, options: TransactionOptions): CheckerResult {
   const result = judgeTransactions(history, options);
   const { order: _order, class: worstClass, ...kept } = result;

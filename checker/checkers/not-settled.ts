@@ -13,7 +13,7 @@ export function endsUnsettled({ others }: History): boolean {
 }
 
 /** Why the system had not settled, or null if the run saw no such problem. */
-export function notSettled(history: History): UnknownReason | null {
+export function whyNotSettled(history: History): UnknownReason | null {
   const [event] = runnerEvents(history.others, "not-settled");
   if (event === undefined) return null;
 

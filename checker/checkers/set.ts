@@ -5,7 +5,7 @@
 // - phantom: shown although no add of it had begun.
 import { findLast, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
-import { answered, keysIn } from "../common/keys.js";
+import { successfulOperations, keysIn } from "../common/keys.js";
 import { addsOrShowsElement, unknownUnlessWritten } from "../common/model-traits.js";
 import { show } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../common/verdict.js";
@@ -51,7 +51,7 @@ export function checkSet(operations: Sequence<Operation>, initial: JsonValue): C
     );
   }
 
-  const hasRead = answered(operations, "get", "contains").length > 0;
+  const hasRead = successfulOperations(operations, "get", "contains").length > 0;
   const noReadReason = unknownReason("no-observation", "no read was answered, so no answer could show a lost element");
   const unknown = hasRead || violations.length > 0 ? [] : [noReadReason];
   return unknownUnlessWritten(resultOf("set", violations, counts, unknown), operations, initial, addsOrShowsElement);

@@ -100,7 +100,7 @@ export function touchedKeys(history: History): OperationsByKey {
     key: history.keys[history.keyNumber(index)] ?? null,
     input: history.input(index),
   });
-  const keys = placesByKey(lazySequence(history.length, requestAt)).map(([key, indices]) => ({
+  const keys = indicesByKey(lazySequence(history.length, requestAt)).map(([key, indices]) => ({
     key,
     operations: new SequenceView(history, Int32Array.from(indices)),
   }));
@@ -111,7 +111,7 @@ export function touchedKeys(history: History): OperationsByKey {
 type KeyWithIndices = readonly [key: JsonValue, indices: number[]];
 
 /** For each key, the indices of the requests that touch it. The keys are in the order of their first use. */
-export function placesByKey(requests: Sequence<Request>): KeyWithIndices[] {
+export function indicesByKey(requests: Sequence<Request>): KeyWithIndices[] {
   const entries: KeyWithIndices[] = [];
   const indicesOfKey = new ByValue<number[]>();
   for (let index = 0; index < requests.length; index++) {

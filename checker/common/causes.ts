@@ -9,7 +9,8 @@ type CauseRow = readonly [code: UnknownReason["code"], meaning: string, advice: 
 
 /**
  * The order of the rows matters. A cause stands above everything that can follow from it, and a verdict lists its
- * reasons in this order. Most requirements grow with the time limit, so a longer run helps only where the advice says so.
+ * reasons in this order. Most requirements grow with the time limit, so a longer run helps only where the advice says
+ * so.
  */
 export const causes = {
   "test-failed": [

@@ -5,12 +5,12 @@
 import { messageOf } from "../../common/index.js";
 import { OutOfMemory } from "../../history/index.js";
 import { CertificateMismatch } from "./certificate.js";
-import { completed } from "./complete-result.js";
+import { completeResult } from "./complete-result.js";
 import type { Deadline } from "./deadline.js";
 import type { IsolationLevel } from "./isolation.js";
 import type { Recorded } from "./judge-input.js";
 import type { ModelTraits } from "./model-traits.js";
-import { copyOf, sequencesOf } from "./packed-run.js";
+import { copyOfRun, sequencesOf } from "./packed-run.js";
 import { composeValidity, resultOf, type CheckerResult, type Result } from "./verdict.js";
 
 /** Judges whether a run kept one guarantee, such as linearizability. */
@@ -70,7 +70,7 @@ export function all(...checkers: readonly Checker[]): Checker {
 
   const liveCheckers = checkers.filter((checker) => checker.checkPrefix !== undefined);
   const checkPrefix = (run: Recorded): Result =>
-    composed(liveCheckers.flatMap((checker) => resultsOf(checker, run, "checkPrefix")));
+    composeResults(liveCheckers.flatMap((checker) => resultsOf(checker, run, "checkPrefix")));
 
   const questions = checkers.map(({ question }) => question).filter((question) => question != null);
   const combined: Checker = {
@@ -78,7 +78,7 @@ export function all(...checkers: readonly Checker[]): Checker {
     question: questions.join(", and "),
     functions: commonFunctions,
     ...(level === undefined ? {} : { level }),
-    check: (run) => composed(checkers.flatMap((checker) => resultsOf(checker, run))),
+    check: (run) => composeResults(checkers.flatMap((checker) => resultsOf(checker, run))),
     ...(liveCheckers.length === 0 ? {} : { checkPrefix }),
   };
   partsOfCombined.set(combined, checkers);
@@ -92,14 +92,14 @@ const partsOfCombined = new WeakMap<Checker, readonly Checker[]>();
  * Wraps a checker so that it is stopped, with an unknown result, if it does not end by the deadline.
  * The parts of a combined checker are stopped one by one, so the results of the other parts stand.
  */
-export function endingBy(deadline: Deadline, checker: Checker): Checker {
+export function withDeadline(deadline: Deadline, checker: Checker): Checker {
   const parts = partsOfCombined.get(checker);
-  if (parts !== undefined) return all(...parts.map((part) => endingBy(deadline, part)));
+  if (parts !== undefined) return all(...parts.map((part) => withDeadline(deadline, part)));
 
   const { name } = checker;
   const check = (run: Recorded): Result => {
     const results = deadline.enforced(() => resultsOf(checker, run));
-    return composed(results ?? [resultOf(name, [], undefined, [deadline.missedBy(`the ${name} checker`)])]);
+    return composeResults(results ?? [resultOf(name, [], undefined, [deadline.missedBy(`the ${name} checker`)])]);
   };
   return { name, check };
 }
@@ -115,7 +115,7 @@ export function assertChecker(value: unknown, subject: string): void {
 }
 
 /** Combines several results into one, which keeps them as its `parts`. */
-export function composed(parts: readonly CheckerResult[]): Result {
+export function composeResults(parts: readonly CheckerResult[]): Result {
   return {
     valid: composeValidity(parts.map(({ valid }) => valid)),
     violations: parts.flatMap(({ violations }) => violations),
@@ -137,7 +137,7 @@ export function resultsOf(
   try {
     // A live checker recognises its run by the identity of the list of operations, so it must not get a copy.
     const result = method === "check" ? checkWhole(checker, run) : checker.checkPrefix?.(run);
-    return isComposed(result) ? result.parts : [completed(checker.name, result, sequencesOf(run).operations)];
+    return isComposed(result) ? result.parts : [completeResult(checker.name, result, sequencesOf(run).operations)];
   } catch (error) {
     if (error instanceof CertificateMismatch) throw error;
     const isOutOfMemory = error instanceof OutOfMemory;
@@ -154,7 +154,7 @@ export function resultsOf(
  */
 function checkWhole(checker: Checker, run: Recorded): Result {
   try {
-    return checker.check(copyOf(run));
+    return checker.check(copyOfRun(run));
   } catch (error) {
     if (!(error instanceof TypeError && Object.isFrozen(run.events))) throw error;
     const { operations, events, faults } = run;
@@ -168,7 +168,7 @@ function checkWhole(checker: Checker, run: Recorded): Result {
  */
 function isComposed(result: Result | undefined): result is Result & Required<Pick<Result, "parts">> {
   if (!Array.isArray(result?.parts)) return false;
-  const recomposed = composed(result.parts);
+  const recomposed = composeResults(result.parts);
   const hasSameCount = (list: "violations" | "unknown"): boolean => result[list]?.length === recomposed[list]?.length;
   return result.valid === recomposed.valid && hasSameCount("violations") && hasSameCount("unknown");
 }

@@ -14,7 +14,7 @@ import {
 } from "./verdict.js";
 
 /** Turns what a checker returned into the form that a verdict lists. A result that makes no sense becomes unknown. */
-export function completed(
+export function completeResult(
   checker: string,
   result: Result | CheckerResult | undefined,
   operations: Sequence<Operation>,

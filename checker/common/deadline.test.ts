@@ -11,7 +11,7 @@ import { verifyCore } from "../verifier/verifier-core.js";
 import { registerSpecification } from "../verifier/verifier.js";
 import { Budget } from "./budget.js";
 import { all, type Checker } from "./checker.js";
-import { Deadline, stoppable, timeLeftMs } from "./deadline.js";
+import { Deadline, runStoppable, timeLeftMs } from "./deadline.js";
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -102,7 +102,7 @@ test("a checker that never ends is stopped, and the results of the others stand"
   };
   // The real wait would take seconds.
   const enforced = vi.spyOn(Deadline.prototype, "enforced");
-  enforced.mockImplementationOnce((work) => stoppable(work, { timeout: 50 }));
+  enforced.mockImplementationOnce((work) => runStoppable(work, { timeout: 50 }));
   const checker = all(endless, linearizable("cas-register"));
   const verdict = judge({
     mode: "history",

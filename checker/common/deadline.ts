@@ -8,7 +8,9 @@ import { createContext, Script, type Context } from "node:vm";
 export const defaultTimeMs = 60_000;
 /** A violation that is found at the last moment still gets this long for its explanation. */
 const explanationGraceMs = 1_000;
-/** Passes that take linear time poll no budget. They are stopped only this long, plus a tenth of the limit, after it. */
+/**
+ * Passes that take linear time poll no budget. They are stopped only this long, plus a tenth of the limit, after it.
+ */
 const hardStopGraceMs = 3_000;
 /** A longer time-out does not fit the timers of Node.js. */
 const maxTimeoutMs = 2 ** 31 - 1;
@@ -48,7 +50,7 @@ export class Deadline {
     const { timeMs = Infinity } = this;
     const leftMs = Math.max(0, this.#endsAtMs - performance.now());
     const timeout = Math.ceil(leftMs + hardStopGraceMs + timeMs / 10);
-    return this.during(() => (timeout <= maxTimeoutMs ? stoppable(work, { timeout }) : work()));
+    return this.during(() => (timeout <= maxTimeoutMs ? runStoppable(work, { timeout }) : work()));
   }
 
   /** The reason for an unknown result after `enforced` has returned null. */
@@ -65,7 +67,7 @@ let trampoline: { readonly script: Script; readonly context: Context } | undefin
  * Calls the synchronous `work`, and returns null if Node.js has stopped it: after `timeout` milliseconds, or on
  * SIGINT. No `catch` or `finally` inside of `work` runs then.
  */
-export function stoppable<Result>(work: () => Result, when: { timeout: number } | { breakOnSigint: true }) {
+export function runStoppable<Result>(work: () => Result, when: { timeout: number } | { breakOnSigint: true }) {
   trampoline ??= { script: new Script("work()"), context: createContext() };
   const { script, context } = trampoline;
   const stopCode = "timeout" in when ? "ERR_SCRIPT_EXECUTION_TIMEOUT" : "ERR_SCRIPT_EXECUTION_INTERRUPTED";

@@ -1,4 +1,5 @@
-// Counts failed and indeterminate operations by their error. The commonest error often explains why a run shows too little.
+// Counts failed and indeterminate operations by their error. The commonest error often explains why a run shows too
+// little.
 import { ReasonTally, filter, type CountedReason, type History, type Operation } from "../../history/index.js";
 
 export interface ErrorCount extends CountedReason {
@@ -29,7 +30,9 @@ export function commonestError(operations: Iterable<Operation>): CommonestError 
   return commonest && { ...commonest, description: `${commonest.count} ended with "${commonest.reason}"` };
 }
 
-/** A clause to append to a message, such as `; 8100 ended with "stream not found"`. Empty if no operation has an error. */
+/**
+ * A clause to append to a message, such as `; 8100 ended with "stream not found"`. Empty if no operation has an error.
+ */
 export function withCommonestError(operations: Iterable<Operation>): string {
   const error = commonestError(filter(operations, (operation) => operation.error !== null));
   return error === null ? "" : `; ${error.description}`;

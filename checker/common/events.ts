@@ -24,7 +24,7 @@ export function dueNs(history: History, index: number): TimeNs {
 }
 
 /** The consistency model that a run's header names. */
-export function promiseIn([header]: readonly HistoryEvent[]): string | undefined {
+export function promisedConsistencyIn([header]: readonly HistoryEvent[]): string | undefined {
   return header?.type === "header" ? header.consistency : undefined;
 }
 

@@ -18,9 +18,14 @@ export interface FaultSpan {
   readonly targets: readonly string[];
   /** Faults with the same series, such as the cuts of a flapping link, count as one disturbance. */
   readonly series: string | null;
-  /** The fault is a step of a sequence of overlapping faults. A step keeps to its times, even without a target or traffic. */
+  /**
+   * The fault is a step of a sequence of overlapping faults. A step keeps to its times, even without a target or
+   * traffic.
+   */
   readonly isStep?: true;
-  /** This and the next three are the moments in the picture above. Each is null if the fault never reached that stage. */
+  /**
+   * This and the next three are the moments in the picture above. Each is null if the fault never reached that stage.
+   */
   readonly requested: TimeNs | null;
   readonly confirmedOn: TimeNs | null;
   readonly healRequested: TimeNs | null;
@@ -149,7 +154,9 @@ export function toleratedMisses(faults: readonly FaultSpan[]): readonly FaultSpa
 const isCertainlyOver = ({ requested, confirmedOff }: FaultSpan): boolean =>
   requested === null || confirmedOff !== null;
 
-/** The steps of a sequence often leave each other no target or no traffic, so it is enough that a third show an effect. */
+/**
+ * The steps of a sequence often leave each other no target or no traffic, so it is enough that a third show an effect.
+ */
 function toleratedStepMisses(steps: readonly FaultSpan[]): readonly FaultSpan[] {
   const missed = steps.filter(({ confirmedOn }) => confirmedOn === null);
   const hasEnoughHits = 3 * missed.length <= 2 * steps.length;

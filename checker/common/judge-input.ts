@@ -91,7 +91,9 @@ export interface Observed {
   readonly expectedFaults?: number;
   /** In a run, the nodes that get clients. Each must answer the final reads. Empty if `clientsRoute` is set. */
   readonly nodes?: readonly string[];
-  /** In a run, whether the clients choose their nodes. Operations then name none, and one final read of a key is enough. */
+  /**
+   * In a run, whether the clients choose their nodes. Operations then name none, and one final read of a key is enough.
+   */
   readonly clientsRoute?: boolean;
   /** In a run whose clients choose their nodes, all nodes that they may reach. */
   readonly routesTo?: readonly string[];

@@ -27,7 +27,7 @@ export function keysIn(
 }
 
 /** The operations whose function and outcome pass a test. For a packed history, this makes no operation objects. */
-export function selected(operations: Sequence<Operation>, holds: (name: string, outcome: Outcome) => boolean) {
+export function selectOperations(operations: Sequence<Operation>, holds: (name: string, outcome: Outcome) => boolean) {
   const { all, places } = operations instanceof SequenceView ? operations : { all: operations, places: null };
   if (!(all instanceof History))
     return pickWhere(operations, (operation) => holds(operation.function, operation.outcome));
@@ -38,8 +38,10 @@ export function selected(operations: Sequence<Operation>, holds: (name: string, 
 }
 
 /** The operations of these functions whose outcome is `ok`. */
-export const answered = (operations: Sequence<Operation>, ...names: readonly string[]): Sequence<Operation> =>
-  selected(operations, (name, outcome) => outcome === "ok" && names.includes(name));
+export const successfulOperations = (
+  operations: Sequence<Operation>,
+  ...names: readonly string[]
+): Sequence<Operation> => selectOperations(operations, (name, outcome) => outcome === "ok" && names.includes(name));
 
 /** Splits operations by key, or by a model's partition. The parts are in order of first call. */
 export function splitByKey(
@@ -134,7 +136,10 @@ function firstRepeatedIndex(operations: readonly Operation[]): number {
   return -1;
 }
 
-/** The array of `Clients` grows by at most this many entries at once, so that a huge process number cannot fill the memory. */
+/**
+ * The array of `Clients` grows by at most this many entries at once, so that a huge process number cannot fill the
+ * memory.
+ */
 const maxProcessGap = 1024;
 
 /** Checks that each process is sequential and stops after an indeterminate operation. */

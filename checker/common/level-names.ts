@@ -15,7 +15,8 @@ const synonyms: Readonly<Partial<Record<IsolationLevel, readonly string[]>>> = {
 
 /**
  * The levels that Minos does not have: each row gives the nearest ones that it has, and then the names. Minos only
- * suggests those. To use a weaker level silently could pass a violation, and a stronger one could accuse a correct system.
+ * suggests those. To use a weaker level silently could pass a violation, and a stronger one could accuse a correct
+ * system.
  */
 const unsupportedLevels: readonly (readonly [nearest: readonly IsolationLevel[], ...names: string[]])[] = [
   [["read-committed", "repeatable-read"], "cursor-stability", "pl-cs"],
@@ -47,7 +48,9 @@ export function isolationLevelNamed(name: string): IsolationLevel | null {
 export const consistencyNamed = (name: string): Consistency | null =>
   consistencyModels.find((model) => model === name) ?? isolationLevelNamed(name);
 
-/** The error message for a name that is not among `known`. The message suggests the nearest levels, or else lists all. */
+/**
+ * The error message for a name that is not among `known`. The message suggests the nearest levels, or else lists all.
+ */
 export function whyNoLevel(name: string, known: readonly string[] = isolationLevels): string {
   const [nearest] = unsupportedLevels.find(([, ...names]) => names.includes(normalise(name))) ?? [];
   const kind = known === isolationLevels ? "isolation level" : "consistency model";

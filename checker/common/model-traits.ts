@@ -57,7 +57,7 @@ export function problemOfInitial(model: string, values: InitialValues | undefine
 }
 
 /** The reason why a history without an effective write is unknown. */
-export const unacknowledged: UnknownReason = {
+export const noWriteReason: UnknownReason = {
   code: "nothing-to-judge",
   message: "no write that changes anything was acknowledged, so none could be lost",
   advice: "find out why no write succeeded, and let the test go on until some do",
@@ -72,7 +72,7 @@ export function unknownUnlessWritten<Judged extends Result>(
 ): Judged {
   if (result.valid !== true) return result;
   const hasWrite = some(operations, (operation) => operation.outcome === "ok" && provesWrite(operation, initial));
-  return hasWrite ? result : { ...result, valid: "unknown", unknown: [unacknowledged] };
+  return hasWrite ? result : { ...result, valid: "unknown", unknown: [noWriteReason] };
 }
 
 /**

@@ -94,8 +94,10 @@ export function finishedRun({ history, ...circumstances }: PackedRun): Recorded 
   return recorded;
 }
 
-/** Copies a run, with an array of operations of its own. Use this in place of a spread, which would unpack the history. */
-export function copyOf(run: Recorded, changes: Partial<PackedRun> = {}): Recorded {
+/**
+ * Copies a run, with an array of operations of its own. Use this in place of a spread, which would unpack the history.
+ */
+export function copyOfRun(run: Recorded, changes: Partial<PackedRun> = {}): Recorded {
   const history = changes.history ?? historyBehind.get(run);
   if (history === undefined) return { ...run, ...changes, operations: [...run.operations] };
   return finishedRun({ ...circumstancesOf(run), ...changes, history });

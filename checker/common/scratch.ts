@@ -8,7 +8,10 @@ const minChunkBytes = 2 ** 16;
 export class Scratch {
   #chunk = new ArrayBuffer(0);
   #usedBytes = 0;
-  /** The bytes lent since the last `clear`, in all chunks. A new chunk is at least this large, so that one suffices next time. */
+  /**
+   * The bytes lent since the last `clear`, in all chunks. A new chunk is at least this large, so that one suffices next
+   * time.
+   */
   #lentBytes = 0;
 
   /** Like all arrays from this class, the result is not zeroed. */

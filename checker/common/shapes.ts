@@ -33,7 +33,7 @@ export const anyShape: Rule = () => null;
 /** A rule for a write that may answer `false`, because its model knows that this means "it did not happen". */
 export const yesOrNo: Rule = (operation) => (operation.output === false ? null : refusedAnswer(operation));
 
-export const isSome = (value: JsonValue): boolean => value !== null;
+export const isNotNull = (value: JsonValue): boolean => value !== null;
 
 /** Joins one rule for each function into a single rule, which refuses all other functions. */
 export function validating(rules: Readonly<Record<string, Rule>>): Rule & { readonly functions: readonly string[] } {

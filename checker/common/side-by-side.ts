@@ -1,4 +1,5 @@
-// The data for a picture that shows two or more sequences that disagree, such as two polls of a log, one below the other.
+// The data for a picture that shows two or more sequences that disagree, such as two polls of a log, one below the
+// other.
 
 export interface Cell {
   /** The item's position in a few letters, such as "offset 7". */

@@ -105,7 +105,9 @@ export interface Violation {
   readonly writes?: readonly number[];
   /** The operation whose broken connection may have caused the violation. */
   readonly brokenConnection?: number;
-  /** A title that is shown in place of the class, such as "lost write" for a stale read after a crash took the write. */
+  /**
+   * A title that is shown in place of the class, such as "lost write" for a stale read after a crash took the write.
+   */
   readonly name?: string;
   /** linearizability only: the operation whose answer is wrong. */
   readonly culprit?: number;
@@ -187,7 +189,7 @@ export interface UnknownReason {
 }
 
 /** Builds a reason that ends with recorded evidence, which is text or JSON. */
-export function reasonWith(cause: Cause, message: string, evidence: string): UnknownReason {
+export function reasonWithEvidence(cause: Cause, message: string, evidence: string): UnknownReason {
   const reason = unknownReason(cause, `${message}: ${evidence}`);
   return evidence.startsWith("{") ? { ...reason, brief: message } : reason;
 }
@@ -201,7 +203,10 @@ export interface KeyResult {
   /** The engine that judged the key. */
   readonly engine: string;
   readonly durationMs: number;
-  /** For a valid key, its operations in an order that explains every answer, without indeterminate ones that took no effect. */
+  /**
+   * For a valid key, its operations in an order that explains every answer, without indeterminate ones that took no
+   * effect.
+   */
   readonly linearization: readonly number[] | null;
   /** Why the key has no linearization. For a valid key without one, the weaker property that was proved. */
   readonly reason: string | null;
@@ -289,7 +294,10 @@ export const withWarnings = <Judged extends Result>(result: Judged, warnings: re
 
 /** Something that a run has not tested, whatever its verdict. */
 export interface NotTested {
-  /** A name that stays the same from release to release, such as `missing-fsyncs` (docs/verdict.md#what-a-run-has-tested). */
+  /**
+   * A name that stays the same from release to release, such as `missing-fsyncs`
+   * (docs/verdict.md#what-a-run-has-tested).
+   */
   readonly id: string;
   /** The entry in a few words. The terminal shows only the entries that have a topic. */
   readonly topic?: string | undefined;

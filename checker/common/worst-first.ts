@@ -1,8 +1,8 @@
 // Ranks violations, so that the worst one from any checker becomes the verdict's headline.
 //
 // One bug often causes many violations of several classes: a lost write also makes later reads look stale. The headline
-// should name the class that is nearest to the bug. So violations are sorted by the evidence from the system's own logs,
-// then by severity, then by how common their class is.
+// should name the class that is nearest to the bug. So violations are sorted by the evidence from the system's own
+// logs, then by severity, then by how common their class is.
 import type { Violation, ViolationClass } from "./verdict.js";
 
 /** Higher is worse. Damaged data is worst, then stale answers, crashes and unavailability. */
@@ -26,7 +26,9 @@ const severityOfClass: Readonly<Record<string, number>> = {
   unavailable: 0,
 };
 
-/** Other classes, such as anomalies of transactions, rank as damaged data, and keep the order that their checker gave. */
+/**
+ * Other classes, such as anomalies of transactions, rank as damaged data, and keep the order that their checker gave.
+ */
 function severityOf(name: ViolationClass): number {
   return (Object.hasOwn(severityOfClass, name) ? severityOfClass[name] : undefined) ?? 4;
 }

@@ -12,7 +12,7 @@
 // A "position" is an index into the list of operations that an engine was given.
 import { toArray, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import { BudgetExhausted, withinBudget, type Budget } from "../common/budget.js";
-import { selected } from "../common/keys.js";
+import { selectOperations } from "../common/keys.js";
 import type { AnyModel, Collection } from "../common/model.js";
 import type { Found } from "./direct/answer.js";
 import { judgeDirectly } from "./direct/index.js";
@@ -158,7 +158,7 @@ function judgeCollection(
     return { engine: "no-search", answer: { valid: false, stuck: null, found: direct.found } };
   if (requested !== null) throw new EngineDoesNotApply(`no-search proves only that ${direct.proved}`);
 
-  const unknown = selected(operations, (name, outcome) => outcome === "info" && name !== "get").length;
+  const unknown = selectOperations(operations, (name, outcome) => outcome === "info" && name !== "get").length;
   const max = budget.isChosen ? searchedInFull.operationsIfChosen : searchedInFull.operations;
   const isSmall = operations.length <= max || unknown <= searchedInFull.unknown;
   const allowed = isSmall ? budget : budget.part(shortSearch);

@@ -5,7 +5,7 @@
 // The definition is that of jepsen.tests.bank: https://jepsen-io.github.io/jepsen/jepsen.tests.bank.html
 import { fieldsIn, find, some, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
-import { answered, keysIn } from "../common/keys.js";
+import { successfulOperations, keysIn } from "../common/keys.js";
 import { sequencesOf } from "../common/packed-run.js";
 import type { ModelTraits } from "../common/model-traits.js";
 import { answers, shapedModel, takes, yesOrNo } from "../common/shapes.js";
@@ -87,7 +87,7 @@ function movesMoney({ input, output }: Operation): boolean {
 
 /** Judges one bank, and reports the first read with each class of mistake. The list is empty if it has no read. */
 function judgeBank(operations: Sequence<Operation>, { initial, clock }: Recorded, mayOverdraw: boolean) {
-  const reads = answered(operations, "balances", "get");
+  const reads = successfulOperations(operations, "balances", "get");
   const transfer = find(operations, (operation) => operation.function === "transfer" && operation.outcome !== "fail");
   const transferNs = transfer?.callNs ?? Infinity;
   const first = typicalRead(reads, transferNs);
@@ -115,7 +115,7 @@ function judgeBank(operations: Sequence<Operation>, { initial, clock }: Recorded
 
   // A valid result needs a total that is certain, and a read that could have shown a broken transfer.
   const isGuessed = opening.shownBy !== undefined && !some(reads, (read) => endNs(read) < transferNs);
-  const isAcknowledged = some(answered(operations, "transfer"), movesMoney);
+  const isAcknowledged = some(successfulOperations(operations, "transfer"), movesMoney);
   const mayShowTransfer = ({ function: name, input, output }: Operation): boolean =>
     name === "balances"
       ? balancesIn(output).some(([, balance]) => balance !== fieldOf(input, "opening"))

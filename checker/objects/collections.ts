@@ -6,8 +6,8 @@ import { History, emptyValueOf, type JsonValue } from "../../history/index.js";
 import { linearizable } from "../built-in.js";
 import { checkSet } from "../checkers/set.js";
 import { all, type Checker } from "../common/checker.js";
-import { copyOf, sequencesOf } from "../common/packed-run.js";
-import { answers, isSome, shapedModel, takes } from "../common/shapes.js";
+import { copyOfRun, sequencesOf } from "../common/packed-run.js";
+import { answers, isNotNull, shapedModel, takes } from "../common/shapes.js";
 
 /** Builds a checker for linearizability and the `further` checks. `rules` give the shape of each function. */
 function nativeModel(
@@ -30,7 +30,7 @@ function nativeModel(
     if (!(operations instanceof History))
       return checker.check({ ...run, initial: null, logs: null, operations: run.operations.map(inModel) });
     const history = operations.mapped((event) => ("function" in event ? inModel(event) : event));
-    return checker.check(copyOf(run, { initial: null, logs: null, history }));
+    return checker.check(copyOfRun(run, { initial: null, logs: null, history }));
   };
 
   const question = `whether the answers are linearizable for the model \`${model}\``;
@@ -43,7 +43,7 @@ const everyElement: Checker = { name: "set", check: (run) => checkSet(sequencesO
 export const nativeSet = nativeModel(
   "set",
   {
-    "set-add": takes(isSome, "an element"),
+    "set-add": takes(isNotNull, "an element"),
     "set-get": answers((output) => Array.isArray(output ?? []), "the list of elements"),
   },
   everyElement,

@@ -11,7 +11,7 @@
 // Source: https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
 import { some, toArray, type Operation, type Sequence } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
-import { answered, keysIn, selected } from "../common/keys.js";
+import { successfulOperations, keysIn, selectOperations } from "../common/keys.js";
 import { sequencesOf } from "../common/packed-run.js";
 import { answers, shapedModel, takes, yesOrNo } from "../common/shapes.js";
 import { groupBy, numberIn } from "../common/values.js";
@@ -100,7 +100,7 @@ function fencingViolation([newer, old]: readonly [TokenUse, TokenUse], clock?: C
 function endedEarly(operations: Sequence<Operation>, renewals: readonly TokenUse[], clock?: Clock): Violation[] {
   const endsLease = (token: number, { function: called, input, output }: Operation): boolean =>
     called === "lease-renew" ? output === false && numberIn(input, "token") === token : Number(output ?? token) > token;
-  const changes = toArray(answered(operations, "lease-acquire", "lease-renew"))
+  const changes = toArray(successfulOperations(operations, "lease-acquire", "lease-renew"))
     .filter(({ output }) => (output ?? true) !== true)
     .sort((one, other) => endNs(one) - endNs(other));
 
@@ -124,7 +124,7 @@ const isAccepted = ({ operation }: TokenUse): boolean => operation.output === tr
 
 /** Judges one lock. From `steadyUntilNs` on, a clock may be wrong, so any lease may end at any time. */
 function judgeLock(operations: Sequence<Operation>, steadyUntilNs: number, clock?: Clock) {
-  const released = selected(operations, (called, outcome) => called === "lease-release" && outcome !== "fail");
+  const released = selectOperations(operations, (called, outcome) => called === "lease-release" && outcome !== "fail");
   const releases = groupBy(released, ({ input }) => input);
   // A release that was over before the call belongs to an earlier holder of the same token.
   const releasedNs = ({ token, operation }: Omit<TokenUse, "untilNs">): number =>
@@ -136,19 +136,19 @@ function judgeLock(operations: Sequence<Operation>, steadyUntilNs: number, clock
     return { operation, token, untilNs: Math.max(callNs, Math.min(releasedNs({ token, operation }), expiresNs)) };
   };
 
-  const attempts = toArray(answered(operations, "lease-acquire"));
+  const attempts = toArray(successfulOperations(operations, "lease-acquire"));
   const grants = attempts
     .filter(({ output }) => output !== null)
     .map((operation) => leaseOf(operation, Number(operation.output)))
     .sort((one, other) => one.token - other.token);
-  const renewals = toArray(answered(operations, "lease-renew"))
+  const renewals = toArray(successfulOperations(operations, "lease-renew"))
     .filter(({ output }) => output === true)
     .map((operation) => leaseOf(operation, numberIn(operation.input, "token") ?? 0))
     // After a clock fault, a lease may even end and come back.
     .filter(({ operation, untilNs }) => untilNs > operation.callNs);
   const neighbours = grants.slice(1).map((next, index) => [grants[index] ?? next, next] as const);
 
-  const writes = toArray(answered(operations, "fenced-write")).map((operation): TokenUse => ({
+  const writes = toArray(successfulOperations(operations, "fenced-write")).map((operation): TokenUse => ({
     operation,
     token: Number(operation.input),
     untilNs: operation.callNs,
@@ -226,7 +226,7 @@ function check(run: Recorded): CheckerResult {
   const locks = keysIn(operations).map((key) => judgeLock(key.operations, steadyUntilNs, run.clock));
 
   const isContested = some(
-    answered(operations, "lease-acquire"),
+    successfulOperations(operations, "lease-acquire"),
     (attempt) => attempt.output === null && endNs(attempt) < steadyUntilNs,
   );
 

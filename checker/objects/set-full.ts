@@ -11,7 +11,7 @@ import type { Recorded } from "../common/judge-input.js";
 import { keysIn } from "../common/keys.js";
 import { sequencesOf } from "../common/packed-run.js";
 import { addsOrShowsElement, listOfElements } from "../common/model-traits.js";
-import { answers, isSome, shapedModel, takes } from "../common/shapes.js";
+import { answers, isNotNull, shapedModel, takes } from "../common/shapes.js";
 import { resultOf, type CheckerResult, type Violation } from "../common/verdict.js";
 import type { Found } from "../engines/direct/answer.js";
 import { missed, trackElements, type Element } from "../engines/direct/set-elements.js";
@@ -97,5 +97,5 @@ function check(run: Recorded): CheckerResult {
 
 export const setFull = shapedModel(
   { name, check, traits: { initial: listOfElements, options: ["writeAnswer"], provesWrite: addsOrShowsElement } },
-  { add: takes(isSome, "an element"), get: answers(Array.isArray, "the list of elements") },
+  { add: takes(isNotNull, "an element"), get: answers(Array.isArray, "the list of elements") },
 );

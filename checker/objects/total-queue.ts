@@ -6,10 +6,10 @@
 import { itemAt, findLast, type Operation, type Sequence } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import type { Recorded } from "../common/judge-input.js";
-import { answered, keysIn, selected } from "../common/keys.js";
+import { successfulOperations, keysIn, selectOperations } from "../common/keys.js";
 import { sequencesOf } from "../common/packed-run.js";
 import { emptyList, isEnqueue } from "../common/model-traits.js";
-import { anyShape, isSome, shapedModel, takes } from "../common/shapes.js";
+import { anyShape, isNotNull, shapedModel, takes } from "../common/shapes.js";
 import { show } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
 import { MentionsByValue } from "../engines/direct/mentions-by-value.js";
@@ -79,7 +79,7 @@ function unexpectedMessage(dequeue: Operation, clock?: Clock): Violation {
 function emptiedNs(operations: Sequence<Operation>): number {
   const last = findLast(operations, (operation) => !isEnqueue(operation))?.index;
   const isEnd = ({ input, output, index }: Operation): boolean => output === null && (input !== null || index === last);
-  return findLast(answered(operations, "dequeue"), isEnd)?.callNs ?? -Infinity;
+  return findLast(successfulOperations(operations, "dequeue"), isEnd)?.callNs ?? -Infinity;
 }
 
 function check(run: Recorded): CheckerResult {
@@ -103,7 +103,10 @@ function check(run: Recorded): CheckerResult {
 
     const lost = countMissing(missing);
     counts.lost += lost;
-    const unknownDequeues = selected(ofKey, (called, outcome) => called === "dequeue" && outcome === "info").length;
+    const unknownDequeues = selectOperations(
+      ofKey,
+      (called, outcome) => called === "dequeue" && outcome === "info",
+    ).length;
     const explanation = `messages that Jepsen counts as lost (${lost}) may have gone to indeterminate dequeues (${unknownDequeues})`;
 
     const emptyNs = emptiedNs(ofKey);
@@ -123,5 +126,5 @@ function check(run: Recorded): CheckerResult {
 
 export const totalQueue = shapedModel(
   { name, check, traits: { initial: emptyList, options: ["writeAnswer"], provesWrite: isEnqueue } },
-  { enqueue: takes(isSome, "a message"), dequeue: anyShape },
+  { enqueue: takes(isNotNull, "a message"), dequeue: anyShape },
 );

@@ -2,9 +2,9 @@
 // value and is compared by its text, so 7 and "7" are the same id. Ids need not come in any order.
 import { itemAt } from "../../history/index.js";
 import type { Recorded } from "../common/judge-input.js";
-import { answered, keysIn } from "../common/keys.js";
+import { successfulOperations, keysIn } from "../common/keys.js";
 import { sequencesOf } from "../common/packed-run.js";
-import { answers, isSome, shapedModel } from "../common/shapes.js";
+import { answers, isNotNull, shapedModel } from "../common/shapes.js";
 import { canonical, getOrCreate } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../common/verdict.js";
 import { nodeOf } from "../explain/moments.js";
@@ -14,7 +14,7 @@ const name = "unique-ids";
 
 function check(run: Recorded): CheckerResult {
   const keys = keysIn(sequencesOf(run).operations)
-    .map(({ operations }) => answered(operations, "generate"))
+    .map(({ operations }) => successfulOperations(operations, "generate"))
     .filter(({ length }) => length > 0)
     .sort((one, other) => itemAt(one, 0).index - itemAt(other, 0).index);
   const idCount = keys.reduce((sum, { length }) => sum + length, 0);
@@ -48,5 +48,5 @@ function check(run: Recorded): CheckerResult {
 
 export const uniqueIds = shapedModel(
   { name, question: "whether a key gave an id twice", check },
-  { generate: answers((id) => isSome(id) && id !== false, "an id") },
+  { generate: answers((id) => isNotNull(id) && id !== false, "an id") },
 );

@@ -5,7 +5,7 @@
 // so its verdict is "unknown".
 import { some, toArray, filter, type JsonValue, type Operation, type Sequence } from "../../history/index.js";
 import type { KeySequence } from "../common/keys.js";
-import { unacknowledged } from "../common/model-traits.js";
+import { noWriteReason } from "../common/model-traits.js";
 import type { AnyModel, Model } from "../common/model.js";
 import { show } from "../common/values.js";
 import { withWarnings, type CheckerResult, type UnknownReason } from "../common/verdict.js";
@@ -36,7 +36,7 @@ export function unknownUnlessObserved<Judged extends CheckerResult>(
   const isRead = evidence.some((ofKey) => ofKey.isRead);
 
   if (isRead && !evidence.some(({ isProved }) => isProved))
-    return unobserved(result, some(operations, isAcknowledgedPut) ? onlyInitial(initial) : unacknowledged);
+    return unobserved(result, some(operations, isAcknowledgedPut) ? onlyInitial(initial) : noWriteReason);
   if (!isRead || (unread.length === written.length && model.open((opened) => beginsEmpty(opened, initial))))
     return unobserved(result, describeMissingObservation(operations, isRead, model));
 

@@ -7,7 +7,7 @@ import { measureCorruptions } from "./corruptions.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { resolveModel } from "../models/index.js";
 import type { MeasureId } from "./measure.js";
-import { weaknesses } from "./test-strength.js";
+import { missedRequirements } from "./test-strength.js";
 import { describeMeasure } from "./measure.js";
 import { bruteForce } from "../testing/brute-force.js";
 import { cas, get, mismatch, operation, operations, put } from "../testing/builders.js";
@@ -67,7 +67,7 @@ describe("corruptions", () => {
     const measure = (more: Partial<Parameters<typeof measureCorruptions>[0]>) =>
       measureCorruptions({ ...runOf(history), ...more }, casRegister, keys);
     const weak = (exposingReadShare: number) =>
-      weaknesses(measure({ requirements: { exposing_read_share: exposingReadShare } }));
+      missedRequirements(measure({ requirements: { exposing_read_share: exposingReadShare } }));
     expect(weak(1)).toEqual([]);
     expect(weak(1.01)).toMatchObject([{ code: "weak", message: expect.stringContaining("below the minimum of 1.01") }]);
   });
@@ -86,7 +86,7 @@ describe("corruptions", () => {
           requirements: { exposing_reads_near_faults: exposingReadsNearFaults },
         });
         const reported = measures.find(({ id }) => id === "exposing_reads_near_faults");
-        return [reported?.value, reported?.sample?.judged, weaknesses(measures).length];
+        return [reported?.value, reported?.sample?.judged, missedRequirements(measures).length];
       };
     };
     // Reads take from 2 to 3, from 6 to 7, …: those from 10, 14 and 18 on are near, and the one

@@ -35,7 +35,9 @@ interface CorruptionInput extends Pick<
 }
 
 const defaultCorruptionCount = 1000;
-/** A larger key takes seconds to prepare. Unless it can be cut into pieces, it is skipped if no requirement needs it. */
+/**
+ * A larger key takes seconds to prepare. Unless it can be cut into pieces, it is skipped if no requirement needs it.
+ */
 const maxOperationsOfWholeKey = 200_000;
 /** The unit of work is one operation that is judged again. This much takes about half a second without a search. */
 const workForReads = 600_000;
@@ -312,7 +314,10 @@ function readsNear(parts: readonly Part[], windows: readonly FaultWindow[]): rea
   return reads;
 }
 
-/** Unpacks the earliest parts near faults, until they hold all the reads that may be tried. Also counts their operations. */
+/**
+ * Unpacks the earliest parts near faults, until they hold all the reads that may be tried. Also counts their
+ * operations.
+ */
 function firstReadsNear(planned: readonly PlannedPart[], windows: readonly FaultWindow[], run: CorruptionInput) {
   const wanted = maxTriesFor(run.requirements?.exposing_reads_near_faults ?? 0);
   const reads: NearRead[] = [];

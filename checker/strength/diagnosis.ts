@@ -90,14 +90,16 @@ export function starvedBefore(timeNs: number | null, run: PackedRun): string | n
 export const hasAnswer = (history: History): boolean =>
   history.where((index) => history.outcome(index) === "ok").next().done !== true;
 
-/** Clients word their time-outs freely. "no answer" and "no reply" are Minos' own words (history/broken-contract.ts). */
+/**
+ * Clients word their time-outs freely. "no answer" and "no reply" are Minos' own words (history/broken-contract.ts).
+ */
 const timeoutPattern = /time[ds]?[ _-]?out|deadline|no answer|no reply/i;
 
 /**
  * Adds the causes behind the reasons of a run, and sorts them so that the deepest comes first. Only that one gets
  * advice, because the others may vanish with it.
  */
-export function diagnosed(reasons: readonly UnknownReason[], run: PackedRun): readonly UnknownReason[] {
+export function diagnose(reasons: readonly UnknownReason[], run: PackedRun): readonly UnknownReason[] {
   return causesFirst([...reasons, ...causesBehind(reasons, run)]).map((reason, rank) => ({
     ...reason,
     cause: causeOf(reason),
@@ -157,7 +159,10 @@ function diagnoseErrors(history: History, code: Code): UnknownReason | null {
   return unknownReason(cause, message, hasAnswer(history) ? code : "nothing-to-judge");
 }
 
-/** An operation is also indeterminate if its client throws or hangs. This blames the client if that is the commonest case. */
+/**
+ * An operation is also indeterminate if its client throws or hangs. This blames the client if that is the commonest
+ * case.
+ */
 function diagnoseIndeterminate(history: History): UnknownReason | null {
   const error = commonestError(history.where((index) => history.outcome(index) === "info"));
   return error !== null && brokenContractIn(error.reason) !== null ? blamingClient(error, history) : null;
@@ -165,7 +170,7 @@ function diagnoseIndeterminate(history: History): UnknownReason | null {
 
 /** Says who was too slow, if more operations were dropped than sent. */
 function diagnoseDroppedOperations(history: History, code: Code): UnknownReason | null {
-  const dropped = droppedIn(history);
+  const dropped = droppedOperationsIn(history);
   if (dropped <= history.length) return null;
 
   const runnerWasLimit = runnerAsLimit(history);
@@ -175,7 +180,7 @@ function diagnoseDroppedOperations(history: History, code: Code): UnknownReason 
 }
 
 /** The number of operations that were due and never sent, because no client was free. */
-export function droppedIn({ others }: History): number {
+export function droppedOperationsIn({ others }: History): number {
   const [dropped] = runnerEvents(others, "dropped-arrivals");
   return dropped?.detail.count ?? 0;
 }
@@ -185,7 +190,7 @@ const saturatedShare = 0.9;
 
 /** Says that Minos, and not the system, kept the load below its rate. Null if that is not so. */
 export function runnerAsLimit(history: History): string | null {
-  const dropped = droppedIn(history);
+  const dropped = droppedOperationsIn(history);
   const { busy } = runnerLag(history.others);
   if (busy === null || busy < saturatedShare || dropped === 0) return null;
   const sent = `it sent ${history.length} of ${dropped + history.length} operations`;

@@ -21,7 +21,9 @@ type Interval = readonly [fromNs: TimeNs, untilNs: TimeNs];
 
 const downStates: readonly NodeEvidence["state"][] = ["exited", "never-started", "paused"];
 
-/** This goes by the state that a fault's confirmation saw, and not by its kind, so it covers any fault that stops nodes. */
+/**
+ * This goes by the state that a fault's confirmation saw, and not by its kind, so it covers any fault that stops nodes.
+ */
 const showsDown = (evidence: FaultEvidence, node: string): boolean =>
   downStates.includes(evidence.nodes?.[node]?.state);
 
@@ -112,8 +114,10 @@ function* callsWhileDown(
 }
 
 /**
- * Whether the run could have noticed that its clients talk to something else. That needs a call to a node that was down.
- * With several `nodes`, some operation must also have succeeded while a node was down, or all clients might dial the same.
+ * Whether the run could have noticed that its clients talk to something else. That needs a call to a node that was
+ * down.
+ * With several `nodes`, some operation must also have succeeded while a node was down, or all clients might dial the
+ * same.
  */
 export function showsWhomClientsReach(
   history: History,

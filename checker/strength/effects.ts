@@ -1,7 +1,7 @@
 // Requires that each function of a workload had an effect at least once.
 //
-// A system whose delete always answers "not found", or whose cas always fails, may break no model, but that function was
-// not tested. A workload can say what counts as an effect of each function. By default, any success does.
+// A system whose delete always answers "not found", or whose cas always fails, may break no model, but that function
+// was not tested. A workload can say what counts as an effect of each function. By default, any success does.
 import { plural } from "../../common/index.js";
 import { some, type History, type Operation, type Sequence } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
@@ -9,7 +9,9 @@ import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
 import type { UnknownReason } from "../common/verdict.js";
 
-/** What shows that a function works. The callbacks get an operation, and all operations of the run in order of `index`. */
+/**
+ * What shows that a function works. The callbacks get an operation, and all operations of the run in order of `index`.
+ */
 export interface Effect {
   /** The effect in the past tense, such as "deleted an entry". It completes the message "no delete-entry …". */
   readonly did: string;

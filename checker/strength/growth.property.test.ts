@@ -10,7 +10,7 @@ import { casRegister } from "../models/index.js";
 import { operation } from "../testing/builders.js";
 import { wholeRun } from "../testing/run-events.js";
 import { measureCorruptions } from "./corruptions.js";
-import { measureOptional, weaknesses } from "./test-strength.js";
+import { measureOptional, missedRequirements } from "./test-strength.js";
 import { historyOf } from "../testing/events-of.js";
 
 const valueOf = (strength: readonly Measure[], id: string): number =>
@@ -31,7 +31,7 @@ test("the count of exposing reads near faults never falls, however long one key'
     const requirements = { exposing_reads_near_faults: 50 };
     const run = { operations, initial: null, faults, nearFaultNs: 0, requirements, corruptions: { count: 1 } };
     const strength = measureCorruptions(run, casRegister, checkLinearizability(operations, casRegister, run).keys);
-    expect([weaknesses(strength), valueOf(strength, "exposing_read_share")]).toEqual([[], 1]);
+    expect([missedRequirements(strength), valueOf(strength, "exposing_read_share")]).toEqual([[], 1]);
     return valueOf(strength, "exposing_reads_near_faults");
   });
   expect(counts).toEqual([60, 60, 180, ...(isNightly ? [300] : [])]);
@@ -48,7 +48,8 @@ test("one fault that met no load makes a short run weak, but not a run with ten 
     }) as unknown as readonly FaultSpan[];
     const operations = faults.slice(0, good).map((_, at) => operation(at, "get", null, null, 100 * at, 100 * at + 5));
     const requirements = { in_flight_at_fault: 1, called_during_fault: 1, cut_links_proved: 1 };
-    return weaknesses(measureOptional({ requirements, history: historyOf(operations), faults, nodes: [] })).length;
+    return missedRequirements(measureOptional({ requirements, history: historyOf(operations), faults, nodes: [] }))
+      .length;
   };
   expect([weaknessesWith(3), weaknessesWith(10)]).toEqual([3, 0]);
 });

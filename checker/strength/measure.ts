@@ -77,7 +77,9 @@ export interface Sample {
   readonly of: number;
   /** The copies whose search ran out of budget. */
   readonly undecided: number;
-  /** In a long run, the sample covers only pieces of the history: `operations` out of the `of` that could be damaged. */
+  /**
+   * In a long run, the sample covers only pieces of the history: `operations` out of the `of` that could be damaged.
+   */
   readonly within?: { readonly operations: number; readonly of: number };
   /** The seed of a random sample. Absent if the earliest reads were taken. */
   readonly seed?: number;

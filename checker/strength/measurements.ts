@@ -9,7 +9,7 @@ import { affectedNodes, disturbances, isProved, hitOnlyUnusedLinks, type FaultSp
 import type { WorkloadSetup } from "../common/judge-input.js";
 import { hasKey, keysRead, keysWritten, touchedKeys } from "../common/access.js";
 import { quantile } from "../common/quantile.js";
-import { droppedIn } from "./diagnosis.js";
+import { droppedOperationsIn } from "./diagnosis.js";
 import { sweepOverlaps } from "./overlaps.js";
 import { getOrCreate, arrayOrEmpty, roundedRatio } from "../common/values.js";
 
@@ -22,7 +22,7 @@ export interface MeasuredRun {
 }
 
 /** The number of operations that were in flight at a time. */
-export const openAt = (history: History, timeNs: number): number => history.openBetween(timeNs, timeNs);
+export const inFlightAt = (history: History, timeNs: number): number => history.openBetween(timeNs, timeNs);
 
 /** The number of operations that succeeded through a node. */
 export const servedBy = (history: History, node: string): number =>
@@ -45,7 +45,7 @@ export function completedShare({ history, faults }: MeasuredRun): number {
   const fromNs = history.callNs(0);
   const durationNs = history.endNs - fromNs;
   const clients = history.others.find((event) => event.type === "header")?.concurrency ?? Infinity;
-  const offeredPerNs = (history.length + droppedIn(history)) / durationNs;
+  const offeredPerNs = (history.length + droppedOperationsIn(history)) / durationNs;
   // By Little's law, each client completes at most one operation per median latency.
   const possiblePerNs = Math.min(offeredPerNs, clients / (quantile(latenciesNs, 0.5) ?? 0));
 
@@ -77,7 +77,7 @@ function confirmedDisturbances(faults: readonly FaultSpan[]): readonly (readonly
  */
 export function fewestInFlight({ history, faults }: MeasuredRun): number {
   const startsNs = confirmedDisturbances(faults).map((disturbance) => Math.min(...disturbance.map(startOf)));
-  return minOfBest(startsNs.map((startNs) => openAt(history, startNs)));
+  return minOfBest(startsNs.map((startNs) => inFlightAt(history, startNs)));
 }
 
 /** The number of leader changes that put operations at risk. */
@@ -86,9 +86,9 @@ export function leaderChangesUnderLoad({ history, faults }: MeasuredRun): number
   // A system may refuse all clients during an election. The operations at risk are then those
   // that were in flight when the fault hit the old leader.
   const forcedUnderLoad = faults
-    .filter((fault) => openAt(history, startOf(fault)) > 0)
+    .filter((fault) => inFlightAt(history, startOf(fault)) > 0)
     .map((fault) => changes.find((change) => deposes(fault, change)));
-  return changes.filter((change) => openAt(history, change.time) > 0 || forcedUnderLoad.includes(change)).length;
+  return changes.filter((change) => inFlightAt(history, change.time) > 0 || forcedUnderLoad.includes(change)).length;
 }
 
 /** The number of faults during which one of their targets lost the lead. */
@@ -167,7 +167,10 @@ export function fewestReadsAfter({ faults, history, setup }: MeasuredRun): numbe
 /** An operation that found no connection takes no time, and competes with nothing. */
 const wasSent = (history: History, index: number): boolean => history.attempts(index) !== 0;
 
-/** The mean number of operations on its key that an operation overlaps, including itself. Keys without any overlap do not count. */
+/**
+ * The mean number of operations on its key that an operation overlaps, including itself. Keys without any overlap do
+ * not count.
+ */
 export function meanConcurrency({ history }: MeasuredRun): number {
   const byKey = new Map<number, { overlaps: number; answered: number }>();
   const zero = () => ({ overlaps: 0, answered: 0 });

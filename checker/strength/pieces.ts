@@ -5,7 +5,7 @@
 // had at that point, so the piece is linearizable by itself.
 import type { JsonValue, Operation, Sequence } from "../../history/index.js";
 import { isRefusedCas, valueWritten } from "../common/access.js";
-import { byCall, selected } from "../common/keys.js";
+import { byCall, selectOperations } from "../common/keys.js";
 import { finderIn } from "../explain/describe-claims.js";
 
 export interface Piece<List extends Sequence<Operation> = readonly Operation[]> {
@@ -88,7 +88,7 @@ const changesRegister = (operation: Operation): boolean =>
 function unusedWritesOf({ operations, linearization }: Piece<Sequence<Operation>>): readonly Operation[] {
   if (linearization.length === operations.length) return [];
 
-  const writes = selected(operations, (name, outcome) => outcome === "info" && name !== "get");
+  const writes = selectOperations(operations, (name, outcome) => outcome === "info" && name !== "get");
   const unused = new Map([...writes].map((write) => [write.index, write]));
   for (const index of linearization) unused.delete(index);
   return [...unused.values()];

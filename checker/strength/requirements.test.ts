@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { History, operationsOf, type HistoryEvent, type LinkEvidence } from "../../history/index.js";
 import { faultSpans } from "../common/faults.js";
 import { optionalRequirements, type RequirementName } from "./requirements.js";
-import { measureOptional, weaknesses } from "./test-strength.js";
+import { measureOptional, missedRequirements } from "./test-strength.js";
 
 type Run = Parameters<typeof measureOptional>[0];
 const measureRequirements = (
@@ -109,9 +109,9 @@ const limits: readonly (readonly [RequirementName, number])[] = [["max_runner_la
 test.each(figures)("%s is %d: a minimum there holds, one above makes the run weak", (name, value) => {
   const at = measureRequirements({ [name]: value }, {}, input);
   expect(at.map((one) => one.value)).toEqual([value]);
-  expect(weaknesses(at)).toEqual([]);
+  expect(missedRequirements(at)).toEqual([]);
   const above = measureRequirements({ [name]: value + 0.0001 }, {}, input);
-  expect(weaknesses(above)).toMatchObject([{ code: "weak" }]);
+  expect(missedRequirements(above)).toMatchObject([{ code: "weak" }]);
 });
 
 test.each([
@@ -155,15 +155,15 @@ test.each([
     ...(timed as { time: number }[]).toSorted((one, other) => one.time - other.time),
   ] as HistoryEvent[];
   const run = { history: History.of(all), faults: faultSpans(all), nodes: ["n1"] };
-  expect(weaknesses(measureRequirements({ completed_share: 0.25 }, {}, run))).toHaveLength(Number(isWeak));
+  expect(missedRequirements(measureRequirements({ completed_share: 0.25 }, {}, run))).toHaveLength(Number(isWeak));
 });
 
 test.each(limits)("%s is %d: a limit there holds, one below makes the run starved", (name, value) => {
   const at = measureRequirements({ [name]: value }, {}, input);
   expect(at).toMatchObject([{ value, bound: { kind: "at-most", value } }]);
-  expect(weaknesses(at)).toEqual([]);
+  expect(missedRequirements(at)).toEqual([]);
   const below = measureRequirements({ [name]: value - 0.0001 }, {}, input);
-  expect(weaknesses(below)).toMatchObject([{ code: "starved" }]);
+  expect(missedRequirements(below)).toMatchObject([{ code: "starved" }]);
 });
 
 test("every requirement is tried above, and one that is not set is not measured", () => {

@@ -56,7 +56,9 @@ export interface Requirement {
   readonly description: readonly [unit: string, name: string, meaning: string];
   /** Computes the measure. Null for those that corruptions.ts computes from damaged copies of the history. */
   readonly measure: ((run: measure.MeasuredRun) => number) | null;
-  /** The value for a plan that sets none. A function returns undefined if the requirement does not apply to the test. */
+  /**
+   * The value for a plan that sets none. A function returns undefined if the requirement does not apply to the test.
+   */
   readonly default: number | ((test: PlannedTest) => number | undefined);
   /** Why a run misses the requirement, unless diagnosis.ts finds a deeper cause. A function may add evidence. */
   readonly cause: Cause | ((run: measure.MeasuredRun) => measure.Diagnosis);

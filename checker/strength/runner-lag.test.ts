@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { HistoryEvent, RunnerDetails } from "../../history/index.js";
 import { measureRun, type MeasureId } from "./measure.js";
 import { runnerLag } from "./runner-lag.js";
-import { isStarved, runnerStrain, weaknesses } from "./test-strength.js";
+import { isStarved, runnerStrain, missedRequirements } from "./test-strength.js";
 import { runnerEvent } from "../testing/small-run.js";
 
 const lag = (detail: RunnerDetails["lag"]): HistoryEvent => runnerEvent(1, "lag", detail);
@@ -38,13 +38,13 @@ test("above a limit of the runner's a run is starved, and its sentence says how 
   expect(isStarved([measure("runner_lag_p99_ms", 4, 4), measure("runner_lag_ms", 9), held])).toBe(false);
   expect(isStarved([measure("info_share", 5, 4)])).toBe(false);
   expect(runnerStrain([measure("runner_lag_ms", 1, 4), measure("runner_lag_p99_ms", 0.1, 0.2), held])).toBe(0.5);
-  expect(weaknesses([late, held])).toMatchObject([
+  expect(missedRequirements([late, held])).toMatchObject([
     {
       code: "starved",
       message: "p99 of the runner's lag: 5 ms, above the limit of 4; its processor quota held it back for 70 ms",
     },
   ]);
-  expect(weaknesses([late])).toMatchObject([
+  expect(missedRequirements([late])).toMatchObject([
     { code: "starved", message: "p99 of the runner's lag: 5 ms, above the limit of 4" },
   ]);
 });

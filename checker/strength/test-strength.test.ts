@@ -6,7 +6,7 @@ import { faultSpans, type FaultSpan } from "../common/faults.js";
 import type { Requirements } from "./requirements.js";
 import { measureRun } from "./measure.js";
 import { OpenOperations } from "./measurements.js";
-import { measureStrength, weaknesses } from "./test-strength.js";
+import { measureStrength, missedRequirements } from "./test-strength.js";
 import { nodeEvent } from "../../history/testing/node-events.js";
 import { runnerEvent } from "../testing/small-run.js";
 
@@ -298,6 +298,8 @@ test.each([
   ["at-most", 5, []],
   ["at-most", undefined, []],
 ] as const)("a weakness is a figure strictly below its minimum or above its limit: %s %j", (kind, value, sentences) => {
-  const found = weaknesses([measureRun("completed_operations", 5, value === undefined ? null : { kind, value })]);
+  const found = missedRequirements([
+    measureRun("completed_operations", 5, value === undefined ? null : { kind, value }),
+  ]);
   expect(found).toMatchObject(sentences.map((message) => ({ code: "weak", message })));
 });

@@ -1,6 +1,6 @@
 // Measures *test strength*: how much a run could have shown. A history of ten operations, or one whose faults met no
-// load, passes any checker. So `measureStrength` takes the measures, and `weaknesses` turns each missed requirement
-// (requirements.ts) into a reason for an unknown verdict.
+// load, passes any checker. So `measureStrength` takes the measures, and `missedRequirements` turns each missed
+// requirement (requirements.ts) into a reason for an unknown verdict.
 import { History } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { leaderChanges } from "../common/events.js";
@@ -18,7 +18,7 @@ import {
   optionalRequirements,
   requiredRequirements,
 } from "./requirements.js";
-import { openAt, servedBy, type MeasuredRun } from "./measurements.js";
+import { inFlightAt, servedBy, type MeasuredRun } from "./measurements.js";
 import { sweepOverlaps } from "./overlaps.js";
 import { runnerLag } from "./runner-lag.js";
 
@@ -28,7 +28,9 @@ type StrengthInput = Pick<
 >;
 type RunWithRequirements = MeasuredRun & Pick<PackedRun, "requirements" | "waivedRequirements">;
 
-/** A recorded history gets only the measures of its operations. A run also gets those of faults, nodes and the runner. */
+/**
+ * A recorded history gets only the measures of its operations. A run also gets those of faults, nodes and the runner.
+ */
 export function measureStrength(input: StrengthInput): readonly Measure[] {
   const { history, mode, nodes = [] } = input;
   const run = { ...input, nodes };
@@ -56,7 +58,7 @@ function measuresOfRun(run: RunWithRequirements): readonly Measure[] {
   measures.push(measureRun("leader_changes", changes.length));
   // If the plan sets or waives this requirement, `measureOptional` measures it.
   if (boundOf("leader_changes_open", run) === null) {
-    const changesUnderLoad = changes.filter(({ time }) => openAt(history, time) > 0);
+    const changesUnderLoad = changes.filter(({ time }) => inFlightAt(history, time) > 0);
     measures.push(measureRun("leader_changes_open", changesUnderLoad.length));
   }
 
@@ -100,7 +102,7 @@ function measureFault(span: FaultSpan, history: History): readonly PartMeasure[]
   if (links.length > 0) measures.push({ ...measurePart({ fault }, "unused_links", links.length), links });
   if (confirmedOn === null) return measures;
 
-  add("in_flight", openAt(history, span.requested ?? confirmedOn));
+  add("in_flight", inFlightAt(history, span.requested ?? confirmedOn));
   add("overlapping", history.openBetween(confirmedOn, span.healRequested ?? span.confirmedOff ?? Infinity));
 
   const refusedLinks = cuts.filter(({ isRefused }) => isRefused).length;
@@ -112,7 +114,9 @@ function measureFault(span: FaultSpan, history: History): readonly PartMeasure[]
   return measures;
 }
 
-/** The share of operations that overlapped another on their key, and the most at once. Indeterminate ones do not count. */
+/**
+ * The share of operations that overlapped another on their key, and the most at once. Indeterminate ones do not count.
+ */
 function concurrencyByKey(history: History): { readonly concurrentShare: number; readonly maxConcurrent: number } {
   const isAnswered = (index: number): boolean => history.outcome(index) !== "info";
   let overlapped = 0;
@@ -130,7 +134,7 @@ function concurrencyByKey(history: History): { readonly concurrentShare: number;
 }
 
 /** One reason for an unknown verdict for each missed requirement: the run was too weak, or its runner too slow. */
-export function weaknesses(
+export function missedRequirements(
   strength: readonly Measure[],
   run: Pick<PackedRun, "history" | "faults" | "nodes"> = { history: new History(), faults: [] },
 ): readonly UnknownReason[] {

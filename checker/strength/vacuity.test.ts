@@ -4,14 +4,14 @@ import { History, type FaultEvidence, type HistoryEvent, type JsonValue } from "
 import { faultSpans } from "../common/faults.js";
 import { smallCas, smallGet as get, smallPut as put, smallRun, type SmallOperation } from "../testing/small-run.js";
 import { operation } from "../testing/builders.js";
-import { vacuities, type VacuityInput } from "./vacuity.js";
+import { findVacuity, type VacuityInput } from "./vacuity.js";
 import { historyOf } from "../testing/events-of.js";
 
 type Others = Parameters<typeof smallRun>[1];
 
 function gaps(list: readonly SmallOperation[], others: Others = [], more: Partial<VacuityInput> = {}): string[] {
   const events = smallRun(list, others);
-  const found = vacuities({
+  const found = findVacuity({
     history: History.of(events),
     faults: faultSpans(events),
     expectedFaults: 0,
@@ -192,7 +192,7 @@ describe("final reads", () => {
 test("only an acknowledged change counts as a write", () => {
   const isWrite = (name: string, output: JsonValue, outcome: "ok" | "info" = "ok"): boolean => {
     const one = operation(0, name, null, output, 0, 1, { outcome });
-    const found = vacuities({ history: historyOf([one]), faults: [], keys: [one.key], finalReads: false });
+    const found = findVacuity({ history: historyOf([one]), faults: [], keys: [one.key], finalReads: false });
     return !found.some(({ message }) => message.endsWith("no completed write"));
   };
   expect([isWrite("cas", { status: "ok" }), isWrite("put", null)]).toEqual([true, true]);

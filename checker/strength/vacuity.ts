@@ -12,13 +12,13 @@ import { toleratedMisses, cannotHaveEffect, type FaultSpan } from "../common/fau
 import type { PackedRun } from "../common/packed-run.js";
 import { contendedTransactions } from "./measurements.js";
 import { canonical, show } from "../common/values.js";
-import { reasonWith, type UnknownReason } from "../common/verdict.js";
+import { reasonWithEvidence, type UnknownReason } from "../common/verdict.js";
 import { isRefusedCas, keysOf, keysRead, keysWritten, type Request } from "../common/access.js";
 
 export type VacuityInput = Omit<PackedRun, "mode" | "initial">;
 
 /** One reason for an unknown verdict for each gap in the run. */
-export function vacuities(input: VacuityInput): readonly UnknownReason[] {
+export function findVacuity(input: VacuityInput): readonly UnknownReason[] {
   const gaps = [...faultGaps(input), ...keyGaps(input)];
   if (input.finalReads !== false) gaps.push(...finalReadGaps(input));
 
@@ -73,7 +73,7 @@ function gapOfFault(span: FaultSpan): UnknownReason | null {
 
 /** A reason whose message ends with what went wrong with the fault, if that was recorded. */
 function withTrouble(cause: Cause, message: string, { trouble }: FaultSpan): UnknownReason {
-  return trouble === null ? vacuous(cause, message) : reasonWith(cause, message, trouble.why);
+  return trouble === null ? vacuous(cause, message) : reasonWithEvidence(cause, message, trouble.why);
 }
 
 /** Requires a successful write and a successful read of each key. */
@@ -124,7 +124,9 @@ function coveredKeys({ history, setup }: VacuityInput) {
 
 const maxNamedReads = 3;
 
-/** Requires that every key was read through every node after the last heal. A user's workload lists its own requests. */
+/**
+ * Requires that every key was read through every node after the last heal. A user's workload lists its own requests.
+ */
 function finalReadGaps(input: VacuityInput): UnknownReason[] {
   const { history, nodes = [], keys = [], clientsRoute = false, onlyLeaderServes = false, setup } = input;
   // Where one read of a key is enough, all nodes go by the same name.

@@ -9,7 +9,7 @@
 import { outcomeCodes } from "../../history/index.js";
 import type { IsolationLevel } from "../common/isolation.js";
 import { canonical, show } from "../common/values.js";
-import { unacknowledged } from "../common/model-traits.js";
+import { noWriteReason } from "../common/model-traits.js";
 import type { UnknownReason } from "../common/verdict.js";
 import { lastValueOf, roles, type Facts } from "./common/facts.js";
 import { allowsDirtyReads } from "./common/levels.js";
@@ -48,7 +48,7 @@ export function whyUnusable(facts: Facts): UnknownReason | null {
   if ((hasRead && !noReadCouldShowWrite(facts)) || ordersTwoWriters(facts)) {
     // Without a flaw or a committed write, each read shows the initial value. All levels would then hold whatever the
     // system does, so the verdict is unknown.
-    return facts.flaws.length > 0 || hasCommittedWrite(facts) ? null : unacknowledged;
+    return facts.flaws.length > 0 || hasCommittedWrite(facts) ? null : noWriteReason;
   }
 
   const when = history.time === "none" ? "that another one writes" : "after a committed write to it has begun";

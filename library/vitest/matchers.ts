@@ -2,7 +2,7 @@
 // A checker has three answers, and a matcher only two. So an unknown result fails the test, with and without `.not`.
 import {
   checkInSlices,
-  completed,
+  completeResult,
   runToCompletion,
   formatExplanation,
   operationsIn,
@@ -98,7 +98,7 @@ function judgeWith(history: GivenHistory, checker: HistoryChecker): Judgement {
   // Any checker would accept a history without a successful operation, so such a history is unknown and not valid.
   if (!operations.some(({ outcome }) => outcome === "ok"))
     return unknownResult({ code: "nothing-to-judge", message: "the history holds no answered operation" });
-  return completed(checker.name, checker.check({ operations: [...operations] }), operations);
+  return completeResult(checker.name, checker.check({ operations: [...operations] }), operations);
 }
 
 const unknownResult = (reason: UnknownReason): Judgement => ({ valid: "unknown", violations: [], unknown: [reason] });

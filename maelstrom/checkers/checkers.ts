@@ -4,7 +4,7 @@
 import {
   addsOrShowsElement,
   all,
-  composed,
+  composeResults,
   objectModels,
   resultsOf,
   sequencesOf,
@@ -55,7 +55,7 @@ export function explained(checker: Checker): Checker {
         });
         return { ...result, violations };
       });
-      return composed(results);
+      return composeResults(results);
     },
   };
 }
@@ -114,6 +114,6 @@ export const recordedMistakes: Checker = {
   check(run) {
     const isOfProgram = messageCountsIn(sequencesOf(run).others) !== null;
     const results = resultsOf(isOfProgram ? all(protocol, writeCycles) : protocol, run);
-    return composed(results.filter(({ valid }) => valid !== true));
+    return composeResults(results.filter(({ valid }) => valid !== true));
   },
 };

@@ -2,7 +2,7 @@
 // to judge a history key by key.
 import { toArray, filter, type HistoryEvent, type Operation, type Sequence } from "../../history/index.js";
 import {
-  answered,
+  successfulOperations,
   endOf,
   groupBy,
   isCalledIn,
@@ -35,7 +35,7 @@ export interface ProgramRun extends Pick<Recorded, "faults" | "nodes"> {
 /** The most violations of one kind to report. One mistake repeats all through a run, and a few examples show it. */
 export const maxShown = 5;
 
-export { answered, endOf, nodeOf };
+export { successfulOperations, endOf, nodeOf };
 
 /**
  * Creates a violation that concerns no single key. `shape` is a short name for this kind of mistake, and becomes the
@@ -76,7 +76,7 @@ export const firstOfEachNode = (operations: readonly Operation[]): readonly Oper
 export function finalReadsOf(run: ProgramRun) {
   const { events, operations, nodes } = run;
   const writtenNs = lastWriteNs(operations);
-  const reads = toArray(answered(operations, "get")).filter(
+  const reads = toArray(successfulOperations(operations, "get")).filter(
     (read) => read.callNs >= writtenNs && isCalledIn(events, read, "final-read"),
   );
 

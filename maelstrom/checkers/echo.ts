@@ -1,10 +1,10 @@
 // The checker of the workload `echo`, in which each reply must repeat the text of its request.
 import { canonical, resultOf, show, type CheckerResult } from "../../checker/index.js";
 import { some, toArray } from "../../history/index.js";
-import { answered, endOf, keylessViolation, maxShown, nodeOf, type ProgramRun } from "./common.js";
+import { successfulOperations, endOf, keylessViolation, maxShown, nodeOf, type ProgramRun } from "./common.js";
 
 export function checkEcho({ operations }: ProgramRun): CheckerResult {
-  const echoes = toArray(answered(operations, "echo"));
+  const echoes = toArray(successfulOperations(operations, "echo"));
   const wrong = echoes.filter(({ input, output }) => canonical(input) !== canonical(output));
 
   const violations = wrong.slice(0, maxShown).map((echo) => {

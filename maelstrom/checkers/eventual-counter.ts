@@ -4,7 +4,7 @@
 import {
   checkCounter,
   resultOf,
-  selected,
+  selectOperations,
   show,
   type CheckerResult,
   type ViolationClass,
@@ -26,7 +26,7 @@ const sumOf = (adds: readonly Operation[]): number => adds.reduce((sum, add) => 
 
 /** Judges `add` of a whole number, and `get` of the total. */
 export function checkEventualCounter(run: ProgramRun): CheckerResult {
-  const adds = toArray(selected(run.operations, (name) => name === "add"));
+  const adds = toArray(selectOperations(run.operations, (name) => name === "add"));
   const acknowledged = adds.filter(({ outcome }) => outcome === "ok");
   const indeterminate = adds.filter(({ outcome }) => outcome === "info");
   const total = sumOf(acknowledged);

@@ -8,13 +8,13 @@ import {
   arrayOrEmpty,
   resultOf,
   seconds,
-  selected,
+  selectOperations,
   show,
   type CheckerResult,
   type Violation,
 } from "../../checker/index.js";
 import {
-  answered,
+  successfulOperations,
   boundByTimeIf,
   endOf,
   faultBetween,
@@ -56,10 +56,10 @@ const hasShape = ({ fingerprint }: Violation, shape: string): boolean => fingerp
 /** Judges `add` or `broadcast`, and `get`. The figure "stable latency" is defined as in Jepsen's set-full. */
 export function checkEventualSet(run: ProgramRun): CheckerResult {
   const { operations } = run;
-  const elements = elementsOf(selected(operations, (name) => name !== "get"));
+  const elements = elementsOf(selectOperations(operations, (name) => name !== "get"));
 
   const unexpected: Violation[] = [];
-  for (const read of answered(operations, "get")) {
+  for (const read of successfulOperations(operations, "get")) {
     const shown = identitiesIn(read);
     const readNs = read.returnNs ?? Infinity;
     for (const [identity, element] of elements) {
@@ -138,7 +138,7 @@ function lossIn(read: Operation, required: readonly Element[], run: ProgramRun):
 
   // The example that says most about the mistake is an element that the node had shown, or else one that it
   // acknowledged.
-  const readsOfNode = [...filter(answered(run.operations, "get"), ({ node }) => node === read.node)];
+  const readsOfNode = [...filter(successfulOperations(run.operations, "get"), ({ node }) => node === read.node)];
   const earlierRead = readsOfNode.find(
     (candidate) => (candidate.returnNs ?? Infinity) < read.callNs && missingValueIn(candidate) !== undefined,
   );
@@ -200,7 +200,7 @@ function diagnoseLoss(
   }
 
   const laterRead = findLast(
-    answered(operations, "get"),
+    successfulOperations(operations, "get"),
     (candidate) => candidate.node === read.node && candidate.callNs > read.callNs,
   );
   if (laterRead !== undefined && identitiesIn(laterRead).has(identityOf(example.add.input)))

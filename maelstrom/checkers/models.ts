@@ -1,13 +1,13 @@
 // Offers the checkers of Maelstrom's workloads to `minos check`, which judges a history from a file. A file may hold
 // any operations, so each model also says which form of inputs and answers it can judge.
-import { answers, anyShape, isSome, validating, takes } from "../../checker/index.js";
+import { answers, anyShape, isNotNull, validating, takes } from "../../checker/index.js";
 import type { FileModel } from "../../run/index.js";
 import { programCheckers } from "./checkers.js";
 
-const takesElement = takes(isSome, "an element");
+const takesElement = takes(isNotNull, "an element");
 
 export const programModels: readonly FileModel[] = [
-  { checker: programCheckers.echo, validate: validating({ echo: takes(isSome, "a text", anyShape) }) },
+  { checker: programCheckers.echo, validate: validating({ echo: takes(isNotNull, "a text", anyShape) }) },
   {
     checker: programCheckers.eventualSet,
     validate: validating({

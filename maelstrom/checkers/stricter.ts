@@ -4,8 +4,15 @@
 //
 // Source: Maelstrom at commit cb7f072, with Jepsen 0.3.7 and Elle.
 import { fieldOf, some, findLast, type Operation } from "../../history/index.js";
-import { isRefusedCas, arrayOrEmpty, selected, stepsIn, type Violation } from "../../checker/index.js";
-import { answered, finalReadsOf, operationsOf, pauseBefore, recoveryNs, type ProgramRun } from "./common.js";
+import { isRefusedCas, arrayOrEmpty, selectOperations, stepsIn, type Violation } from "../../checker/index.js";
+import {
+  successfulOperations,
+  finalReadsOf,
+  operationsOf,
+  pauseBefore,
+  recoveryNs,
+  type ProgramRun,
+} from "./common.js";
 import { overwrittenBy } from "./write-cycles.js";
 
 /** The run in which a violation was found. */
@@ -53,7 +60,7 @@ const convergence: Difference = (violation, shape, run) => {
 
   const sizeOf = ({ output }: Operation): number => new Set(arrayOrEmpty(output)).size;
   const largerReads = finalReadsOf(run).reads.filter((finalRead) => sizeOf(finalRead) > sizeOf(read));
-  const added = selected(run.operations, (name, outcome) => name !== "get" && outcome === "ok");
+  const added = selectOperations(run.operations, (name, outcome) => name !== "get" && outcome === "ok");
   const isComplete = ({ output }: Operation): boolean => {
     const shown = new Set(arrayOrEmpty(output));
     return !some(added, ({ input }) => !shown.has(input));
@@ -72,7 +79,7 @@ const offsetLog: Difference = (violation, shape, run) => {
   const offsetsIn = ({ output }: Operation) =>
     arrayOrEmpty(fieldOf(output, key) ?? []).map((pair) => Number(arrayOrEmpty(pair)[0]));
   const previous = findLast(
-    answered(run.operations, "poll"),
+    successfulOperations(run.operations, "poll"),
     (earlier) => earlier.index < poll.index && earlier.process === poll.process && offsetsIn(earlier).length > 0,
   );
   const continuesPrevious =

@@ -1,7 +1,7 @@
 // A system that only converges must give the right answer at the end. The files of other tools have no
 // phases, so this finds their final reads.
 import {
-  composed,
+  composeResults,
   resultsOf,
   lastWriteNs,
   recoveryNs,
@@ -21,7 +21,9 @@ const allowingDelay = (checker: Checker, why: string): Checker => ({
     const parts = resultsOf(checker, run);
     const reason = { ...unknownReason("final-reads-missing", `a last read lacks a write, but ${why}`), advice };
     const asUnknown = { valid: "unknown", violations: [], unknown: [reason] } as const;
-    return composed(parts.map((one) => (one.valid === false && one.isBoundByTime ? { ...one, ...asUnknown } : one)));
+    return composeResults(
+      parts.map((one) => (one.valid === false && one.isBoundByTime ? { ...one, ...asUnknown } : one)),
+    );
   },
 });
 

@@ -2,7 +2,7 @@
 import {
   circumstancesIn,
   keysOf,
-  promiseIn,
+  promisedConsistencyIn,
   resultsIn,
   show,
   testedInFindings,
@@ -35,7 +35,7 @@ export function inputOfRun(document: HistoryDocument, asked: Asked): OfRun {
   const circumstances = circumstancesIn(findings);
   const isSameQuestion =
     (asked.model ?? header.model) === header.model &&
-    [undefined, promiseIn([header]) ?? "linearizable"].includes(asked.consistency) &&
+    [undefined, promisedConsistencyIn([header]) ?? "linearizable"].includes(asked.consistency) &&
     canonical(document.initial) === canonical(header.initial);
   if (!isSameQuestion) return { others, ...circumstances };
   const recorded = resultsIn(findings, packed);

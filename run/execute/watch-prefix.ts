@@ -5,7 +5,7 @@ import {
   faultSpans,
   growingRun,
   resultsOf,
-  stoppable,
+  runStoppable,
   type Checker,
   type Recorded,
   type Violation,
@@ -97,7 +97,7 @@ export function watchPrefix(watch: PrefixWatch): () => void {
     const beganNs = clock.now();
     const cpuBegan = process.cpuUsage();
     try {
-      const results = stoppable(() => resultsOf(checker, prefix, "checkPrefix"), { timeout });
+      const results = runStoppable(() => resultsOf(checker, prefix, "checkPrefix"), { timeout });
       if (results === null) return `a check did not end within ${timeout / 1000} s, and was stopped`;
       const [violation] = results.flatMap(({ violations }) => violations);
       const failure = results.flatMap(({ unknown }) => unknown).find(({ code }) => code === "checker-threw");

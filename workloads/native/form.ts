@@ -1,7 +1,7 @@
 // Some workloads have two forms. The cas form builds its objects, such as sets, out of get, put and cas. The native
 // form calls a system's own functions for them, such as `set-add`. The option `form` chooses, and by default the
 // functions of the client decide.
-import { composed, resultOf, resultsOf, type Checker } from "../../checker/index.js";
+import { composeResults, resultOf, resultsOf, type Checker } from "../../checker/index.js";
 import { oneOf } from "../options.js";
 import type { Workload, WorkloadOptions } from "../workload.js";
 
@@ -42,7 +42,7 @@ export function withFormMessage(checker: Checker, message: string): Checker {
         );
         return { ...result, violations };
       });
-      return composed([...results, { ...resultOf("form", []), message }]);
+      return composeResults([...results, { ...resultOf("form", []), message }]);
     },
   };
 }

@@ -3,7 +3,7 @@
 // - phantom: a message was dequeued before any enqueue of it began.
 // - duplicated: a message was dequeued more often than it was enqueued.
 import { itemAt, lazySequence, type JsonValue, type Operation, type Sequence } from "../../../history/index.js";
-import { selected } from "../../common/keys.js";
+import { selectOperations } from "../../common/keys.js";
 import { canonical, arrayOrEmpty } from "../../common/values.js";
 import type { Claim } from "../../explain/claims.js";
 import { byCall, byEnd, maxShown, phantom, LazyStep, findingWithoutReason, type Found, type Step } from "./answer.js";
@@ -53,7 +53,7 @@ export function messagesOf(operations: Sequence<Operation>, initial: JsonValue):
 
 /** The values that came out too early or too often. `operations` are those of their key. */
 export function* wronglyTaken(messages: Iterable<Message>, operations: Sequence<Operation>): Generator<Found> {
-  const failed = [...selected(operations, (name, outcome) => name === "enqueue" && outcome === "fail")];
+  const failed = [...selectOperations(operations, (name, outcome) => name === "enqueue" && outcome === "fail")];
   const denied = new Map(failed.toReversed().map((enqueue) => [canonical(enqueue.input), enqueue]));
 
   for (const message of messages) {
