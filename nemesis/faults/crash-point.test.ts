@@ -49,7 +49,10 @@ async function play(list: readonly Record<string, JsonValue>[], world: World = {
   let killedMs = 0;
   const processes: Cluster["processes"] = {
     ...fake.processes,
-    kill: (node) => fake.processes.kill(node).then(() => void (killedMs = time.nowMs())),
+    kill: (node) =>
+      fake.processes.kill(node).then(() => {
+        killedMs = time.nowMs();
+      }),
     async start(node) {
       await fake.processes.start(node);
       for (const [point, downMs] of Object.entries(world.atStart ?? {}))

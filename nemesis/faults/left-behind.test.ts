@@ -10,7 +10,10 @@ test.each([
 ])("a node is left behind only if the others write, here from %d ms on", async (fromMs, isConfirmed) => {
   let writes = 0;
   const clients = {
-    writesThrough: (): number => (writes += time.nowMs() >= fromMs ? 1 : 0),
+    writesThrough: (): number => {
+      if (time.nowMs() >= fromMs) writes += 1;
+      return writes;
+    },
   } as unknown as ClientControl;
   const { nemesis, time, stages } = setUp(
     [{ kind: "left-behind", writes: 3, target: { by: "name", nodes: [n2] }, ...timed }],
