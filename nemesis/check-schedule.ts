@@ -1,6 +1,7 @@
-// The rules that every schedule must keep, whether a preset drew it or a user wrote it (docs/faults.md#rules-for-schedules).
-// A fault that cannot be injected, or a schedule under which no correct system could serve, would waste a run or accuse
-// the system wrongly. So Minos refuses such a plan before anything starts, and names all its problems at once.
+// The rules that every schedule must keep, whether a preset drew it or a user wrote it
+// (docs/faults.md#rules-for-schedules). A fault that cannot be injected, or a schedule under which no correct system
+// could serve, would waste a run or accuse the system wrongly. So Minos refuses such a plan before anything starts, and
+// names all its problems at once.
 import type { Capabilities, GroupLayout, NodeName, AdminActions, System } from "../cluster/index.js";
 import { definitionOf, needsOf, type Fault, type FaultKinds, type Target } from "./faults/index.js";
 import { isStep } from "./faults/definition.js";

@@ -5,7 +5,7 @@
 // section 2). Some node still reaches a majority, so the group must keep serving. There are three cases:
 // - `quorum-loss`: all nodes reach only one follower. The leader is alive, but has no majority.
 // - `constrained-election`: likewise, but the leader is cut off from all, and that follower has an outdated log.
-// - `chained`: the leader and one follower lose their link, and a node between them still hears both.
+// - `chained`: the nodes form a row with the leader at one end, and each reaches only its neighbours.
 //
 // A hand-over passes an outage from node to node. After a few new decisions, a leader or a follower is isolated, paused
 // or killed, and the previous target returns. Its variant `leads-twice` continues until the first leader leads again.

@@ -14,7 +14,8 @@ export interface Schedule {
    * When the faults begin.
    * - `timetable`: at their fixed times, with gaps between the faults of one group.
    * - `paced`: in the order of the list, each when the system has served again. Each has `paced: true`.
-   * - `overlapping`: at their times, even during other faults. Only the simulation and Maelstrom programs are that fast.
+   * - `overlapping`: at their times, even during other faults. Only the simulation and Maelstrom programs are that
+   *   fast.
    */
   readonly timing: (typeof timings)[number];
   readonly faults: readonly Fault[];

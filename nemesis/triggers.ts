@@ -93,7 +93,9 @@ export type Notice = (
   nameIfMatches: (awaited: Trigger["on"]) => string | null,
 ) => void;
 
-/** Returns a listener for messages, which calls `inject` whenever a trigger fires. The triggers' times count from now. */
+/**
+ * Returns a listener for messages, which calls `inject` whenever a trigger fires. The triggers' times count from now.
+ */
 export function watchTriggers(
   triggers: readonly Trigger[],
   nowNs: () => number,

@@ -1,4 +1,5 @@
-// The checkers by the model that a history's file or `--model` names.
+// Finds the checker for a recorded history. A run gets its checker from its workload, but a file has only a name: that
+// of its *model*, such as `cas-register` or `list-append`, which its header or `--model` gives.
 import { ownChecker, type FileModel } from "../run/index.js";
 import {
   all,
@@ -12,22 +13,19 @@ import {
 } from "../checker/index.js";
 import { transactionModels } from "../history/index.js";
 import { workloads } from "../workloads/index.js";
-import * as listed from "./extensions.js";
+import * as extensionExports from "./extensions.js";
 import type { Extension } from "./sources/source.js";
 
-export const extensions: readonly Extension[] = Object.values(listed);
+export const extensions: readonly Extension[] = Object.values(extensionExports);
 
-const withoutCode = {
-  code: "not-applicable",
-  message: "a checker of your own judged this run, and a history does not hold its code",
-  advice: "see the run's verdict.json, or repeat the run",
-} as const;
+/** The models of those workloads that can tell whether an operation from a file is one of theirs. */
+const modelsOfWorkloads: readonly FileModel[] = [...workloads.values()].flatMap(({ checker, problemOfOperation }) =>
+  problemOfOperation === undefined ? [] : [{ checker, validate: problemOfOperation }],
+);
 
-/** The models that promise neither linearizability nor an isolation level. */
+/** The models that promise neither linearizability nor an isolation level. Each has a checker of its own. */
 const fileModels: readonly FileModel[] = [
-  ...[...workloads.values()].flatMap(({ checker, problemOfOperation: validate }) =>
-    validate === undefined ? [] : { checker, validate },
-  ),
+  ...modelsOfWorkloads,
   { checker: monotonicReads, validate: validateMonotonicOperation },
   ...Object.values(objectModels),
   ...extensions.flatMap(({ models }) => models),
@@ -39,54 +37,77 @@ const checkers: readonly Checker[] = [
   ...fileModels.map(({ checker }) => checker),
 ];
 
-const own: Checker = {
+const userCodeIsMissing = {
+  code: "not-applicable",
+  message: "a checker of your own judged this run, and a history does not hold its code",
+  advice: "see the run's verdict.json, or repeat the run",
+} as const;
+
+/** Stands in for a checker that a user wrote. Its code is not in the file, so the result is always unknown. */
+const userCheckerStandIn: Checker = {
   name: ownChecker,
   model: ownChecker,
-  check: () => ({ valid: "unknown", unknown: [withoutCode] }),
+  check: () => ({ valid: "unknown", unknown: [userCodeIsMissing] }),
 };
 
-const withEvents = (checker: Checker): Checker =>
-  Object.assign(all(checker, ...extensions.map(({ ofEvents }) => ofEvents)), { model: checker.model });
+/** Adds the checks with which the extensions judge their own events in any history. */
+function withExtensionChecks(checker: Checker): Checker {
+  const combined = all(checker, ...extensions.map(({ ofEvents }) => ofEvents));
+  return Object.assign(combined, { model: checker.model });
+}
 
 /** The checker of a recorded history, or null if Minos does not know its model. */
 export function checkerOfModel(model: string): Checker | null {
-  const checker = [...checkers, own].find((one) => one.model === model);
-  return checker === undefined ? null : withEvents(checker);
+  const checker = [...checkers, userCheckerStandIn].find((candidate) => candidate.model === model);
+  return checker === undefined ? null : withExtensionChecks(checker);
 }
 
-/** What a model declares. Nothing, if Minos does not know it. */
+/** The options and the initial values that a model declares to take. Empty if Minos does not know the model. */
 export const traitsOf = (model: string): NonNullable<Checker["traits"]> =>
-  checkers.find((one) => one.model === model)?.traits ?? {};
+  checkers.find((checker) => checker.model === model)?.traits ?? {};
 
-/** Null for a model of linearizability or of transactions. */
+/** The model with this name, or null if it is unknown or one of linearizability or of transactions. */
 export const fileModelNamed = (model: string): FileModel | null =>
   fileModels.find(({ checker }) => checker.model === model) ?? null;
 
-/** The checker of the workload with this name, if its runs write histories of that model. */
+/** The checker of the workload with this name, if its runs write histories of that model. Otherwise null. */
 export function checkerOfWorkload(name: string, model: string): Checker | null {
   const workload = workloads.get(name);
-  const checker = [workload?.checker, workload?.native?.checker].find((one) => one?.model === model);
-  return checker === undefined ? null : withEvents(checker);
+  const checker = [workload?.checker, workload?.native?.checker].find((candidate) => candidate?.model === model);
+  return checker === undefined ? null : withExtensionChecks(checker);
 }
 
-const aliases: ReadonlyMap<string, string> = new Map(
-  extensions.flatMap((one) => Object.entries(one.modelsOfWorkloads)),
+/** The model of each workload of an extension, where the two names differ. */
+const modelAliases: ReadonlyMap<string, string> = new Map(
+  extensions.flatMap((extension) => Object.entries(extension.modelsOfWorkloads)),
 );
 
 /** The name of each model. The conformance suite applies its rules to all of them. */
 export const allModels: readonly string[] = [...new Set(checkers.flatMap(({ model }) => model ?? []))];
 
-/** What `--model` takes: each model, and each workload. */
-export const modelChoices: readonly string[] = [...new Set([...allModels, ...aliases.keys(), ...workloads.keys()])];
+/** What `--model` takes: the name of each model, and of each workload. */
+export const modelChoices: readonly string[] = [
+  ...new Set([...allModels, ...modelAliases.keys(), ...workloads.keys()]),
+];
 
 /** What `--function` takes beside the common spellings: each function of each model. */
 export const modelFunctions: readonly string[] = [
-  ...new Set([...checkers, ...fileModels.map(({ validate }) => validate)].flatMap(({ functions = [] }) => functions)),
+  ...new Set([
+    ...checkers.flatMap(({ functions = [] }) => functions),
+    ...fileModels.flatMap(({ validate }) => validate.functions ?? []),
+  ]),
 ];
 
-/** Translates the name of a workload whose checker is only a model. Any other name stays. */
+/**
+ * Translates a value of `--model`. The name of a workload becomes that of its model, if the workload checks nothing
+ * beyond the model. Any other name stays as it is.
+ */
 export function modelOfChoice(name: string): string {
-  const checker = workloads.get(name)?.checker;
-  const isPlain = checkerOfModel(name) === null && checkers.some((one) => one.name === checker?.name);
-  return aliases.get(name) ?? (isPlain ? checker?.model : undefined) ?? name;
+  const alias = modelAliases.get(name);
+  if (alias !== undefined) return alias;
+  if (checkerOfModel(name) !== null) return name;
+
+  const workloadChecker = workloads.get(name)?.checker;
+  const checksOnlyModel = checkers.some((checker) => checker.name === workloadChecker?.name);
+  return checksOnlyModel ? (workloadChecker?.model ?? name) : name;
 }

@@ -1,5 +1,6 @@
-// A stored plan or a replay file looks like data, and may come from anybody. So Minos checks it
-// like a plan file, and runs code that it names only if the user allows it (docs/security.md).
+// Guards against plans from other people. A stored plan or a replay file looks like data, but it may name a module, a
+// command or an image, and repeating it would run that code with the user's rights. So Minos validates such a file like
+// a plan file, and runs code that it names only with `--allow-code` (docs/security.md).
 import * as v from "valibot";
 import { parseFaults, readSchedule } from "../nemesis/index.js";
 import { parseSettings, settingsOption } from "../cluster/simulation/index.js";
@@ -20,19 +21,28 @@ import { planFileOf } from "./plan-file.js";
 import { sourceOf } from "./sources/index.js";
 import { isPath, type SystemChoice } from "./sources/source.js";
 
+/** A plan, or the fields of a plan file: anything whose options may name code. */
 type NamesCode = SystemChoice & Partial<Readonly<Record<OptionName, unknown>>>;
 
 /** The commands, files and images whose code a run of the plan starts. */
 export function codeOf(plan: NamesCode): readonly string[] {
   const { commands, paths } = sourceOf(plan);
-  const valuesOf = (when: RunOption["namesCode"]): readonly string[] =>
-    runOptions.flatMap(({ name, namesCode }) => (namesCode === when ? (plan[name] ?? []) : [])).map(String);
+  // Each row of the table of options says whether its value names code: always, or only if it is a path.
+  const valuesOfOptions = (namesCode: RunOption["namesCode"]): readonly string[] =>
+    runOptions
+      .filter((option) => option.namesCode === namesCode)
+      .flatMap(({ name }) => plan[name] ?? [])
+      .map(String);
+
   // A flag may choose another system than the file, so a patch counts whatever the system is.
-  const patches = [...valuesOf("if-path"), String(bugOf(String(plan.settings)))].filter(isPath);
-  return [...commands, ...Object.values(paths), ...valuesOf("always"), ...patches];
+  const bugSetting = String(bugOf(String(plan.settings)));
+  const patches = [...valuesOfOptions("if-path"), bugSetting].filter(isPath);
+  return [...commands, ...Object.values(paths), ...valuesOfOptions("always"), ...patches];
 }
 
-/** Throws UsageError if the plan from the file at `path` names a module, a patch, a command, an image or a compose file. */
+/**
+ * Throws UsageError if the plan from the file at `path` names a module, a patch, a command, an image or a compose file.
+ */
 export function assertNoCode(plan: NamesCode, path: string): void {
   const code = codeOf(plan);
   if (code.length > 0)
@@ -48,9 +58,10 @@ export const allowingCode = (command: string, plan: NamesCode): string =>
 
 /** Parses the content of a file. Throws UsageError naming the file and the field. */
 export function parseContent<T>(schema: v.GenericSchema<unknown, T>, value: unknown, path: string): T {
-  const read = v.safeParse(schema, value, { abortEarly: true });
-  if (read.success) return read.output;
-  const [issue] = read.issues;
+  const result = v.safeParse(schema, value, { abortEarly: true });
+  if (result.success) return result.output;
+
+  const [issue] = result.issues;
   throw new UsageError(`${path} is damaged: ${v.getDotPath(issue) ?? "its content"}: ${issue.message}`);
 }
 
@@ -59,9 +70,12 @@ export function checkedPlan(value: unknown, path: string): Plan {
   assertNotOutdated(value, path, planVersion);
   parseContent(planSchema, value, path);
   const plan = value as Plan;
+
   const { nemesis, workload } = plan;
-  // A hunt makes shorter runs and larger seeds than a plan file may ask for.
+  // Check the options as those of a plan file. A hunt makes shorter runs and larger seeds than such a file may ask
+  // for, so those two are replaced by values that pass.
   planFileOf({ ...plan, seed: 0, time_limit_ms: Math.max(plan.time_limit_ms, 1000), nemesis: nemesis.name }, path);
+
   return orUsageError(`${path} is damaged`, () => {
     readSchedule(nemesis);
     parseSettings(nemesis.options[settingsOption]);

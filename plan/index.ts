@@ -1,4 +1,6 @@
-// Turns flags and files into tests. Only this folder knows the names of systems, workloads and backends.
+// Turns the command line's flags and plan files into tests. Only this folder knows the names of systems, workloads and
+// backends; the folders below it get values. `prepare.ts` is the place to begin. `sources/` loads a system from
+// wherever it comes, and `recorded/` chooses the checker for a history that was read from a file.
 export {
   checkerOfModel,
   checkerOfWorkload,

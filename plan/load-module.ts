@@ -1,4 +1,5 @@
-// Loads a user's module. TypeScript is bundled with source maps into a temporary file.
+// Loads a user's module, such as the description of a system. JavaScript is imported as it is. TypeScript is first
+// bundled into a temporary file, with source maps so that errors point at the user's own lines.
 import { rmSync, statSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -9,31 +10,35 @@ import { actAs, ModuleError, wasThrownBy } from "../run/index.js";
 type Exports = Readonly<Record<string, unknown>>;
 
 /**
- * Loads the module at an absolute path; `asked` is the user's name for it. Rejects with ModuleError
- * if the module throws, else with UsageError.
+ * Loads the module at an absolute path, and returns its exports. `displayName` is how the user named it, for messages.
+ * Rejects with ModuleError if the module's own code throws, and else with UsageError.
  */
-export async function exportsOf(path: string, asked: string): Promise<Exports> {
+export async function exportsOf(path: string, displayName: string): Promise<Exports> {
   try {
     // Node.js would read a device or a pipe without any limit.
     if (statSync(path, { throwIfNoEntry: false })?.isFile() === false) throw new Error("it is not a regular file");
+    // `actAs` records that the module's code is running, so that its errors are not taken for bugs of Minos.
     return await actAs(path, () => load(path));
   } catch (error) {
     if (wasThrownBy(path, error)) throw new ModuleError(path, error);
-    throw new UsageError(`${asked} cannot be loaded: ${messageOf(error)}`);
+    throw new UsageError(`${displayName} cannot be loaded: ${messageOf(error)}`);
   }
 }
 
 async function load(path: string): Promise<Exports> {
-  if (!extname(path).endsWith("ts")) return (await import(pathToFileURL(path).href)) as Exports;
-  // Next to the source, so that its imports resolve. No thread may remove another's file.
-  const built = join(dirname(path), `.${basename(path)}-${process.pid}-${threadId}.mjs`);
+  const isTypeScript = extname(path).endsWith("ts");
+  if (!isTypeScript) return (await import(pathToFileURL(path).href)) as Exports;
+
+  // The bundle lies next to the source, so that its imports resolve. Its name is unique to this thread, so that no
+  // other thread removes it.
+  const bundlePath = join(dirname(path), `.${basename(path)}-${process.pid}-${threadId}.mjs`);
   const { build } = await import("esbuild");
   try {
     await build({
       // The default is the working folder of the time when esbuild was loaded, which may be gone.
       absWorkingDir: process.cwd(),
       entryPoints: [path],
-      outfile: built,
+      outfile: bundlePath,
       bundle: true,
       packages: "external",
       format: "esm",
@@ -41,8 +46,8 @@ async function load(path: string): Promise<Exports> {
       sourcemap: "inline",
     });
     process.setSourceMapsEnabled(true);
-    return (await import(pathToFileURL(built).href)) as Exports;
+    return (await import(pathToFileURL(bundlePath).href)) as Exports;
   } finally {
-    rmSync(built, { force: true });
+    rmSync(bundlePath, { force: true });
   }
 }

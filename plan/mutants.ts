@@ -1,5 +1,9 @@
-// A mutant is the store's setting `bug`. This file translates the other ways to name one, so
-// that campaigns and regressions see only a system with settings.
+// Builds of a system that are known to have a bug. Regressions use them to show that a test can still fail.
+//
+// A *known-bad build* is named in one of three ways: by the id of a *mutant* (the included store with a deliberate
+// bug), by the path of a patch for the store, or by the path of a module that describes a faulty system. The first two
+// become the store's setting `bug`, and the third replaces `system`. So all other code sees only a system with
+// settings.
 import { basename, dirname, join } from "node:path";
 import { UsageError } from "../common/index.js";
 import { type Plan } from "../run/index.js";
@@ -7,7 +11,7 @@ import { bugOf, isPatchFile, findMutant, withBug } from "../system/index.js";
 import { sourceOf } from "./sources/index.js";
 import { isModule, isPath, type SystemChoice } from "./sources/source.js";
 
-/** What chooses a build. */
+/** The fields of a plan that choose a build. */
 export type BuildChoice = Pick<Plan, "system" | "settings">;
 
 /** `--mutant BUG` is a spelling of `--set bug=BUG`. Throws UsageError for another system than the store. */
@@ -17,20 +21,25 @@ export function settingOfMutant(system: string, mutant: string): string {
 }
 
 /**
- * The same plan for a known-bad build, or for null without any mutant. `knownBad` is the id of a
+ * Returns the same plan for a known-bad build, or without any mutant if `knownBad` is null. `knownBad` is the id of a
  * mutant, or the path of a patch or of a module. Throws UsageError if the system takes no patch.
  */
 export function withKnownBad<Choice extends BuildChoice>(plan: Choice, knownBad: string | null): Choice {
   if (knownBad !== null && isModule(knownBad)) return { ...withKnownBad(plan, null), system: knownBad };
-  const kept = knownBadOf(plan) === null ? plan.settings : withBug(plan.settings, null);
-  const settings = [kept, knownBad === null ? "" : settingOfMutant(plan.system, knownBad)].filter(Boolean).join(",");
-  const { settings: _, ...rest } = plan;
-  return (settings === "" ? rest : { ...rest, settings }) as Choice;
+
+  const otherSettings = knownBadOf(plan) === null ? plan.settings : withBug(plan.settings, null);
+  const bugSetting = knownBad === null ? "" : settingOfMutant(plan.system, knownBad);
+  const settings = [otherSettings, bugSetting].filter(Boolean).join(",");
+
+  const { settings: _oldSettings, ...withoutSettings } = plan;
+  return (settings === "" ? withoutSettings : { ...withoutSettings, settings }) as Choice;
 }
 
-/** The options of `minos run` that choose a known-bad build; none for null. */
-export const flagsOfKnownBad = (knownBad: string | null): readonly string[] =>
-  knownBad === null ? [] : [isModule(knownBad) ? "--system" : "--mutant", knownBad];
+/** The options of `minos run` that choose a known-bad build. Without such a build there are none. */
+export function flagsOfKnownBad(knownBad: string | null): readonly string[] {
+  if (knownBad === null) return [];
+  return [isModule(knownBad) ? "--system" : "--mutant", knownBad];
+}
 
 /** The mutant or the patch that a plan names, or null. */
 export const knownBadOf = ({ system, settings }: BuildChoice): string | null =>
@@ -48,15 +57,22 @@ export function assertKnownMutant(plan: BuildChoice): void {
   if (bug !== null && !isPatchFile(bug)) findMutant(bug);
 }
 
-/** The first sentence about a mutant; null for a patch or a module. */
+/** Matches a text up to the first full stop or colon that a space follows, or that ends the text. */
+const firstSentencePattern = /^[^]*?[.:](?= |$)/;
+
+/** The first sentence of a mutant's description. Null for a patch or a module, which have no description. */
 export function descriptionOf(knownBad: string): string | null {
   const description = isPath(knownBad) ? undefined : findMutant(knownBad).description;
-  return description === undefined
-    ? null
-    : (/^[^]*?[.:](?= |$)/.exec(description)?.[0].replace(/:$/, ".") ?? description);
+  if (description === undefined) return null;
+
+  const firstSentence = firstSentencePattern.exec(description)?.[0];
+  return firstSentence?.replace(/:$/, ".") ?? description;
 }
 
-/** Names the system and its bug without absolute paths, which differ between machines. */
+/**
+ * Names the system of a plan and its bug, as in `store with BUG`. A path is cut down to its last folder and its file,
+ * because absolute paths differ between machines.
+ */
 export function subjectOf(plan: BuildChoice & SystemChoice): string {
   const system = sourceOf(plan).file ?? plan.system;
   const name = isPath(system) ? join(basename(dirname(system)), basename(system)) : system;

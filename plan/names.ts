@@ -1,4 +1,6 @@
-// Finds workloads, backends and nemeses by name: those that ship with Minos, and those that a system brings.
+// Finds workloads, backends and nemeses by name: those that ship with Minos, and those that a system brings as its
+// `parts`. An unknown name is a UsageError. Its message begins with `errorPrefix`, such as `--on: `, which tells the
+// user where the name came from.
 import { isWeaker } from "../checker/index.js";
 import type { Backend, System } from "../cluster/index.js";
 import { unknownName, UsageError } from "../common/index.js";
@@ -7,81 +9,108 @@ import { fittingWorkload, workloads, type Workload } from "../workloads/index.js
 import { familyNames, faults, kindsWith, presetNames, type Nemesis } from "../nemesis/index.js";
 import * as backends from "./backends.js";
 
-/** The options of the command line for all backends. Each takes those that it knows. */
+/** The options of the command line for all backends. Each backend takes those that it knows. */
 export interface ClusterSettings {
+  /** The value of `--toxiproxy`: the Toxiproxy server to use. */
   readonly toxiproxy?: string | null;
+  /** The value of `--base-image`: the image on which the nodes' containers are built. */
   readonly baseImage?: string | null;
 }
 
-/** Sorted, because Node.js and bundlers list the exports of a module in different orders. */
-const makers: readonly ((settings: ClusterSettings) => Backend)[] = Object.entries(backends)
+/**
+ * The functions that make the backends. They are sorted, because Node.js and bundlers list exports in different orders.
+ */
+const backendFactories: readonly ((settings: ClusterSettings) => Backend)[] = Object.entries(backends)
   .toSorted(([one], [other]) => (one < other ? -1 : 1))
-  .map(([, make]) => make);
+  .map(([, createBackend]) => createBackend);
 
-export const backendNames = makers.map((make) => make({}).name);
+export const backendNames = backendFactories.map((createBackend) => createBackend({}).name);
 
-function withOwn<T>(shipped: Iterable<T>, own: readonly T[] = [], system?: SystemWithParts): readonly T[] {
-  return system?.parts?.isClosed === true ? own : [...shipped, ...own];
+/** Adds a system's parts to those of Minos. A system whose parts are *closed* works only with its own. */
+function withSystemParts<T>(builtIn: Iterable<T>, ofSystem: readonly T[] = [], system?: SystemWithParts): readonly T[] {
+  return system?.parts?.isClosed === true ? ofSystem : [...builtIn, ...ofSystem];
 }
 
+/** The workloads that can be named for a system. */
 export const workloadsOf = (system?: SystemWithParts): readonly Workload[] =>
-  withOwn(workloads.values(), system?.parts?.workloads, system);
+  withSystemParts(workloads.values(), system?.parts?.workloads, system);
 
+/** The backends that can be named for a system. */
 export function backendsOf(system?: SystemWithParts, settings: ClusterSettings = {}): readonly Backend[] {
-  const shipped = makers.map((make) => make(settings));
-  return withOwn(shipped, system?.parts?.backends, system);
+  const builtIn = backendFactories.map((createBackend) => createBackend(settings));
+  return withSystemParts(builtIn, system?.parts?.backends, system);
 }
 
-function named<T extends { readonly name: string }>(what: string, name: string, known: readonly T[], place: string): T {
-  const names = known.map((one) => one.name);
-  const found = known[names.indexOf(name)];
-  if (found === undefined) throw unknownName(what, name, names, place);
-  return found;
+function findByName<T extends { readonly name: string }>(
+  noun: string,
+  name: string,
+  candidates: readonly T[],
+  errorPrefix: string,
+): T {
+  const found = candidates.find((candidate) => candidate.name === name);
+  if (found !== undefined) return found;
+
+  const knownNames = candidates.map((candidate) => candidate.name);
+  throw unknownName(noun, name, knownNames, errorPrefix);
 }
 
-/** A client command that names no workload gets one that fits its functions. A cas needs linearizability. */
+/** The workload of a run that names none: the system's default, or one that fits its client command, or `register`. */
 export function defaultWorkloadOf(system?: SystemWithParts, consistency = system?.defaults?.consistency): string {
   const fitting = system?.clientCommand === undefined ? undefined : fittingWorkload(workloadsOf(system), system)?.name;
   const name = system?.defaults?.workload ?? fitting ?? "register";
+
+  // `register` uses compare-and-set, which cannot be judged under a weaker promise than linearizability.
   return name === "register" && isWeaker(consistency) ? "read-write" : name;
 }
 
-/** Without a name, the system's default workload. Throws UsageError that begins with `place`. */
-export const workloadNamed = (name: string | undefined, system?: SystemWithParts, place = ""): Workload =>
-  named("workload", name ?? defaultWorkloadOf(system), workloadsOf(system), place);
+/** Finds a workload. Without a name, it returns the system's default workload. */
+export const workloadNamed = (name: string | undefined, system?: SystemWithParts, errorPrefix = ""): Workload =>
+  findByName("workload", name ?? defaultWorkloadOf(system), workloadsOf(system), errorPrefix);
 
-/** `auto` is the first backend that the system brings, else `local`. Throws UsageError that begins with `place`. */
-export function backendNamed(name: string, system?: SystemWithParts, settings?: ClusterSettings, place = ""): Backend {
-  const wanted = name === "auto" ? (system?.parts?.backends?.[0]?.name ?? "local") : name;
-  return named("backend", wanted, backendsOf(system, settings), place);
+/** Finds a backend. `auto` is the first backend that the system brings, or else `local`. */
+export function backendNamed(
+  name: string,
+  system?: SystemWithParts,
+  settings?: ClusterSettings,
+  errorPrefix = "",
+): Backend {
+  const automaticName = system?.parts?.backends?.[0]?.name ?? "local";
+  return findByName("backend", name === "auto" ? automaticName : name, backendsOf(system, settings), errorPrefix);
 }
 
 /** Whether the name is that of a backend of Minos with a virtual clock. */
 export const isVirtualBackend = (name: string | undefined): boolean =>
   backendsOf().some((backend) => backend.name === name && backend.isVirtual === true);
 
-/** One note for each killed run that left nodes behind. */
-export async function leftoverNotes(on: Backend): Promise<readonly string[]> {
+/** One note for the user about each killed run that left nodes behind on this backend. */
+export async function leftoverNotes(backend: Backend): Promise<readonly string[]> {
   // If the search fails, so does the boot, which gives the better error.
-  const runs = (await on.abandonedRuns?.().catch(() => [])) ?? [];
+  const runs = (await backend.abandonedRuns?.().catch(() => [])) ?? [];
   return runs.map((run) => `the killed run ${run} left nodes behind; \`minos clean\` removes them`);
 }
 
-/** Reads a preset, or comma-separated kinds of faults of Minos and of the system. Throws UsageError. */
-export function nemesisNamed(text: string, system?: System, place = "--nemesis: "): Nemesis {
-  if (presetNames.some((name) => name === text)) return faults(text);
-  const kinds = text.split(",");
-  const known = [...kindsWith(system?.faults).keys()];
-  const family =
-    kinds[0] === "explore" ? (kinds.slice(1).find((name) => !familyNames.includes(name)) ?? null) : undefined;
-  if (family === null) return faults(...kinds);
-  if (family !== undefined) throw unknownName("family of faults", family, familyNames, place);
-  const unknown = kinds.find((kind) => !known.includes(kind));
-  if (presetNames.some((name) => name === unknown))
+/**
+ * Reads the value of `--nemesis`. That is a preset (`standard`), `explore` with families of faults (`explore,churn`),
+ * or kinds of faults of Minos and of the system (`kill,partition`).
+ */
+export function nemesisNamed(text: string, system?: System, errorPrefix = "--nemesis: "): Nemesis {
+  if (presetNames.includes(text)) return faults(text);
+  const names = text.split(",");
+  const knownKinds = [...kindsWith(system?.faults).keys()];
+
+  if (names[0] === "explore") {
+    const unknownFamily = names.slice(1).find((name) => !familyNames.includes(name));
+    if (unknownFamily !== undefined) throw unknownName("family of faults", unknownFamily, familyNames, errorPrefix);
+    return faults(...names);
+  }
+
+  const unknownKind = names.find((name) => !knownKinds.includes(name));
+  if (unknownKind === undefined) return faults(...names);
+  if (presetNames.includes(unknownKind)) {
     throw new UsageError(
-      `${place}the preset ${unknown} cannot be combined`,
+      `${errorPrefix}the preset ${unknownKind} cannot be combined`,
       "give one preset, or several kinds of faults",
     );
-  if (unknown !== undefined) throw unknownName("preset or kind of fault", unknown, [...presetNames, ...known], place);
-  return faults(...kinds);
+  }
+  throw unknownName("preset or kind of fault", unknownKind, [...presetNames, ...knownKinds], errorPrefix);
 }

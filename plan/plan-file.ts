@@ -1,5 +1,5 @@
-// Plan files: YAML or JSON with any fields of a plan; a stored plan.json is one too. Unknown fields
-// are errors, because a misspelt one would silently take its default.
+// Reads plan files (docs/plans.md). A plan file is YAML or JSON with any of the fields of a plan, so the plan.json of a
+// stored run is one too. An unknown field is an error, because a misspelt one would silently take its default.
 import * as v from "valibot";
 import type { JsonValue } from "../history/index.js";
 import { parseFaults, type FaultKinds } from "../nemesis/index.js";
@@ -20,41 +20,50 @@ import type { PlanFile } from "./request.js";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const isFields = (value: unknown): boolean => typeof value === "object" && value !== null && !Array.isArray(value);
-const fields = v.custom<Fields>(isFields, ({ input }) => `expected fields, got ${JSON.stringify(input)}`);
-const only = <E extends v.ObjectEntries>(entries: E, unknown = "no plan has this field") =>
-  v.pipe(fields, v.strictObject(entries, unknown));
+const isObject = (value: unknown): boolean => typeof value === "object" && value !== null && !Array.isArray(value);
+const anyObject = v.custom<Fields>(isObject, ({ input }) => `expected fields, got ${JSON.stringify(input)}`);
 
-/** A stored plan writes null where nothing was chosen. */
-const option = (name: OptionName) => v.nullish(schemaOf(optionNamed(name)));
+/** The schema of an object that has no other fields than these. */
+const objectWithOnly = <E extends v.ObjectEntries>(entries: E, unknownFieldMessage = "no plan has this field") =>
+  v.pipe(anyObject, v.strictObject(entries, unknownFieldMessage));
 
-/** `workload: set` is short for `workload: { name: set }`. */
-const named = <E extends v.ObjectEntries>(name: OptionName, entries: E) =>
+/** The schema of an option of `minos run`. It allows null, which a stored plan writes where nothing was chosen. */
+const optionSchema = (name: OptionName) => v.nullish(schemaOf(optionNamed(name)));
+
+/**
+ * The schema of a workload or a nemesis: a name with options. `workload: set` is short for `workload: { name: set }`.
+ */
+const namedPartSchema = <E extends v.ObjectEntries>(name: OptionName, furtherEntries: E) =>
   v.nullish(
     v.pipe(
       v.unknown(),
-      v.transform((given) => (typeof given === "object" ? given : { name: given })),
-      only({ name: option(name), options: v.nullish(fields), ...entries }),
+      v.transform((value) => (typeof value === "object" ? value : { name: value })),
+      objectWithOnly({ name: optionSchema(name), options: v.nullish(anyObject), ...furtherEntries }),
     ),
   );
 
-const requirement = v.optional(v.pipe(v.number("expected a number"), v.minValue(0, "expected a number")));
+const requirementSchema = v.optional(v.pipe(v.number("expected a number"), v.minValue(0, "expected a number")));
 
-const planFile = only({
-  ...Object.fromEntries(runOptions.map(({ name }) => [name, option(name)])),
-  workload: named("workload", {}),
-  nemesis: named("nemesis", { faults: v.optional(v.unknown()) }),
+const planFileSchema = objectWithOnly({
+  ...Object.fromEntries(runOptions.map(({ name }) => [name, optionSchema(name)])),
+  workload: namedPartSchema("workload", {}),
+  nemesis: namedPartSchema("nemesis", { faults: v.optional(v.unknown()) }),
   faults: v.optional(v.unknown()),
   requirements: v.optional(
-    only(v.entriesFromList(requirementNames, requirement), "no such test-strength requirement"),
+    objectWithOnly(v.entriesFromList(requirementNames, requirementSchema), "no such test-strength requirement"),
     {},
   ),
-  checker: v.optional(only({ time_ms: option("checker_time_ms"), memory_mb: option("checker_memory_mb") }), {}),
-  // A stored plan has these for its readers. A rerun only checks that the version is not outdated.
+  checker: v.optional(
+    objectWithOnly({ time_ms: optionSchema("checker_time_ms"), memory_mb: optionSchema("checker_memory_mb") }),
+    {},
+  ),
+  // A stored plan has these fields for people to read. A rerun only checks that the version is not outdated.
   ...v.entriesFromList(["version", "build", "requirements_not_asked"], v.optional(v.unknown())),
 });
 
-/** Reads the fields of a plan file, and checks them. Throws UsageError naming the file and the field. */
+/**
+ * Validates a plan file, and returns its fields as they are written. Throws UsageError naming the file and the field.
+ */
 export function readPlanFields(path: string): Fields {
   const text = readText(path, `the plan ${path}`);
   const value = parseYaml(text, path);
@@ -62,43 +71,64 @@ export function readPlanFields(path: string): Fields {
   return value as Fields;
 }
 
+/** Reads a plan file. Throws UsageError naming the file and the field. */
 export const readPlanFile = (path: string): PlanFile => planFileOf(readPlanFields(path), path);
 
-/** Throws UsageError naming the file and the field. */
+/** Parses the text of a plan file. Throws UsageError naming the file and the field. */
 export const parsePlanFile = (text: string, path: string): PlanFile => planFileOf(parseYaml(text, path), path);
 
 /** Like `parsePlanFile`, for a value that is already parsed. */
 export function planFileOf(value: unknown, path: string): PlanFile {
   assertNotOutdated(value, path, planVersion);
-  const read = v.safeParse(planFile, value, { abortEarly: true });
-  if (!read.success) {
-    const [issue] = read.issues;
-    const field = v.getDotPath(issue);
-    const hint = issue.expected === "never" ? hintForField(field ?? "") : null;
-    throw new UsageError([path, field ?? [], issue.message].flat().join(": "), hint);
-  }
-  const { workload, nemesis, faults = nemesis?.faults, requirements, checker } = read.output;
-  const inside = { checker_time_ms: checker.time_ms, checker_memory_mb: checker.memory_mb };
-  const sources: readonly Fields[] = [inside, { ...read.output, workload: workload?.name, nemesis: nemesis?.name }];
-  const given = sources.flatMap((source) => runOptions.map(({ name }) => [name, source[name]] as const));
+  const result = v.safeParse(planFileSchema, value, { abortEarly: true });
+  if (!result.success) throw errorOfIssue(result.issues[0], path);
+  const { workload, nemesis, requirements, checker } = result.output;
+
+  // A stored plan nests some options, which the command line has side by side. If a file has both, the flat one wins.
+  const nestedOptions = { checker_time_ms: checker.time_ms, checker_memory_mb: checker.memory_mb };
+  const flatOptions = { ...result.output, workload: workload?.name, nemesis: nemesis?.name };
+  const options = { ...optionsIn(nestedOptions), ...optionsIn(flatOptions) };
+
+  // People write `faults` at the top, and a stored plan has them in its nemesis.
+  const { faults = nemesis?.faults } = result.output;
   return {
-    options: Object.fromEntries(given.filter(([, one]) => one != null)),
-    faults: faults === undefined ? null : faultsFrom(faults, `${path}: faults`),
+    options,
+    faults: faults === undefined ? null : validatedFaults(faults, `${path}: faults`),
     ...(nemesis?.options == null ? {} : { nemesisOptions: nemesis.options as Readonly<Record<string, JsonValue>> }),
     requirements: requirements as Partial<Requirements>,
     workloadOptions: (workload?.options ?? {}) as Readonly<Record<string, JsonValue>>,
   };
 }
 
-/** Users often leave out the unit of a field, or write the name of its option. */
-function hintForField(given: string): string {
-  const meant = runOptions.find(({ flag }) => flag === given.replaceAll("_", "-"));
+/** Those fields that are options of `minos run` and have a value. */
+function optionsIn(fields: Fields): PlanFile["options"] {
+  const entries = runOptions.map(({ name }) => [name, fields[name]] as const);
+  return Object.fromEntries(entries.filter(([, value]) => value != null));
+}
+
+function errorOfIssue(issue: v.BaseIssue<unknown>, path: string): UsageError {
+  const field = v.getDotPath(issue);
+  const location = field === null ? path : `${path}: ${field}`;
+  const isUnknownField = issue.expected === "never";
+  return new UsageError(`${location}: ${issue.message}`, isUnknownField ? hintForField(field ?? "") : null);
+}
+
+/** Suggests the field that was meant. Users often write the name of the flag, which lacks the field's unit. */
+function hintForField(field: string): string {
+  const meant = runOptions.find(({ flag }) => flag === field.replaceAll("_", "-"));
   return meant === undefined ? "see docs/plans.md" : `did you mean ${meant.name}? See docs/plans.md`;
 }
 
-/** Without `kinds`, any kind passes, because the system may bring it. Throws UsageError. */
-export function faultsFrom(given: unknown, what: string, kinds: FaultKinds | null = null): PlanFile["faults"] {
-  orUsageError(what, () => parseFaults(given as JsonValue, kinds));
+/**
+ * Validates a list of faults, and returns it unchanged. Without `kinds`, any kind passes, because the system may bring
+ * it. Throws a UsageError that begins with `errorPrefix`.
+ */
+export function validatedFaults(
+  value: unknown,
+  errorPrefix: string,
+  kinds: FaultKinds | null = null,
+): PlanFile["faults"] {
+  orUsageError(errorPrefix, () => parseFaults(value as JsonValue, kinds));
   // Compositions stay as they are written, so that later errors name the entries of the file.
-  return given as readonly JsonValue[];
+  return value as readonly JsonValue[];
 }

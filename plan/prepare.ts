@@ -1,4 +1,8 @@
-// Turns flags and plan files into a test, and a stored plan into a test that runs as it is.
+// Turns what a user asked for into a test that can run. There are two ways in:
+//
+// - A *request* is flags and perhaps a plan file, with many options left open. `testOf` turns its names into a system,
+//   a backend, a workload and a nemesis. `prepareRun` then also fills in the defaults and draws the faults.
+// - A stored plan has decided everything already. `storedTest` only finds the values for its names.
 import { isWeaker } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
 import { transactionFunction } from "../history/index.js";
@@ -19,7 +23,7 @@ import {
   type CompleteTest,
 } from "../run/index.js";
 import { withSyncedCopies } from "../run/synced-copies/index.js";
-import { formOf, hasTransactions } from "../workloads/index.js";
+import { formOf, hasTransactions, type Workload } from "../workloads/index.js";
 import { backendNamed, defaultWorkloadOf, workloadNamed, nemesisNamed, type ClusterSettings } from "./names.js";
 import { givenOptions, type PlanRequest } from "./request.js";
 import { provenanceOf } from "./rerun.js";
@@ -27,6 +31,7 @@ import { sourceOf } from "./sources/index.js";
 import { reportSubjectOf } from "./systems.js";
 
 export interface PreparedRun extends PreparedTest {
+  /** Where each value of the plan came from, such as a flag or a default. */
   readonly provenance: Provenance;
 }
 
@@ -41,73 +46,70 @@ export function storedTest(plan: Plan, system: System): PreparedTest {
   });
 }
 
-/** Throws UsageError or ClusterError. */
+/** Turns a request into a test with its complete plan. Throws UsageError or ClusterError. */
 export async function prepareRun(request: PlanRequest, settings: ClusterSettings = {}): Promise<PreparedRun> {
   const prepared = await prepare(await testOf(request, settings));
   return { ...prepared, subject: reportSubjectOf(prepared.plan), provenance: provenanceOf(request, prepared) };
 }
 
-/** Canaries and the tags of synced copies replace the values of registers, so they need the form by cas. */
-function workloadOf(request: PlanRequest, system: SystemWithParts) {
-  const given = givenOptions(request);
-  const named = workloadNamed(given.workload ?? defaultWorkloadOf(system, given.consistency), system);
-  const needsCas = named.native !== undefined && (given.canary !== undefined || given.synced_copies === "on");
-  const options = { ...(needsCas ? { form: "cas" } : {}), ...request.file?.workloadOptions };
-  return { workload: formOf(named, system, options), options };
-}
-
-/** The values that a request names. `prepare` fills in all defaults. A dry run asks no client. Throws UsageError. */
+/**
+ * Finds the values that a request names. Options that it leaves open stay undefined, for `prepare` to fill in. A dry
+ * run starts no client command. Throws UsageError.
+ */
 export async function testOf(
   request: PlanRequest,
   cluster: ClusterSettings = {},
   isDryRun = false,
 ): Promise<CompleteTest> {
-  const given = givenOptions(request);
-  const { canary, concurrency, nodes } = given;
-  const source = sourceOf(given);
-  source.assertNemesis?.(given.nemesis);
+  const options = givenOptions(request);
+  const { canary, nodes } = options;
+  const source = sourceOf(options);
+  source.assertNemesis?.(options.nemesis);
   const system = await source.load(isDryRun);
-  const { workload, options } = workloadOf(request, system);
-  const promised = given.consistency ?? system.defaults?.consistency;
-  const why = canary === undefined ? null : whyNotApplicable(canary, workload.functions, promised);
-  if (why !== null) throw new UsageError(`--canary ${canary}: ${why} in ${workload.name} on ${system.name}`);
-  const onViolation = given.on_violation ?? system.defaults?.on_violation ?? "end";
-  const threadsOf = (perNode: string): number => {
-    const threads = Number.parseInt(perNode, 10) * serverCountOf({ system, workload, nodes });
-    return Number(parseOption("concurrency", threads, `--concurrency ${perNode}`));
-  };
-  // One plan file may serve the workloads of a system with and without transactions.
-  const isOther = !hasTransactions(workload) && system.functions.includes(transactionFunction);
-  const isIdleLevel = isOther && promised !== "linearizable" && !isWeaker(promised);
+  const { workload, workloadOptions } = chooseWorkload(request, system);
+
+  // A canary falsifies some answers, to show that the test can fail. Not every canary suits every workload.
+  const promise = options.consistency ?? system.defaults?.consistency;
+  const canaryProblem = canary === undefined ? null : whyNotApplicable(canary, workload.functions, promise);
+  if (canaryProblem !== null)
+    throw new UsageError(`--canary ${canary}: ${canaryProblem} in ${workload.name} on ${system.name}`);
+  const onViolation = options.on_violation ?? system.defaults?.on_violation ?? "end";
+
+  // One plan file may serve the workloads of a system with and without transactions. Those without ignore its
+  // isolation level. A level that a flag names is never ignored.
+  const leavesTransactionsUnused = !hasTransactions(workload) && system.functions.includes(transactionFunction);
+  const ignoresLevelOfFile = leavesTransactionsUnused && promise !== "linearizable" && !isWeaker(promise);
+
   const test: CompleteTest = {
     system: canary === undefined ? system : withCanary(system, canary),
-    on: backendNamed(given.on ?? "auto", system, cluster, "--on: "),
+    on: backendNamed(options.on ?? "auto", system, cluster, "--on: "),
     workload,
-    nemesis: nemesisOf(request, system),
-    upgradeTo: given.upgrade_to,
-    seed: given.seed,
-    name: given.name,
+    nemesis: chooseNemesis(request, system),
+    upgradeTo: options.upgrade_to,
+    seed: options.seed,
+    name: options.name,
     nodes,
-    replication: given.replication,
-    thresholds: given.thresholds,
+    replication: options.replication,
+    thresholds: options.thresholds,
     load: {
-      timeLimitMs: given.time_limit_ms,
-      ratePerS: given.rate_per_s,
-      concurrency: typeof concurrency === "string" ? threadsOf(concurrency) : concurrency,
-      keys: given.keys,
-      operationTimeoutMs: given.operation_timeout_ms,
-      recoveryBoundMs: given.recovery_bound_ms,
-      options,
+      timeLimitMs: options.time_limit_ms,
+      ratePerS: options.rate_per_s,
+      concurrency: clientCountOf(options, system, workload),
+      keys: options.keys,
+      operationTimeoutMs: options.operation_timeout_ms,
+      recoveryBoundMs: options.recovery_bound_ms,
+      options: workloadOptions,
     },
-    consistency: isIdleLevel ? request.flags.consistency : given.consistency,
-    convergence: given.convergence,
+    consistency: ignoresLevelOfFile ? request.flags.consistency : options.consistency,
+    convergence: options.convergence,
     requirements: request.file?.requirements,
     onViolation: canary === undefined ? onViolation : onViolationOf(canary, onViolation),
-    budget: { timeMs: given.checker_time_ms, memoryMb: given.checker_memory_mb },
-    knownBugs: given.known_bugs,
-    labels: copiedOptions(given),
+    budget: { timeMs: options.checker_time_ms, memoryMb: options.checker_memory_mb },
+    knownBugs: options.known_bugs,
+    labels: copiedOptions(options),
   };
-  if (given.synced_copies !== "on") return test;
+  if (options.synced_copies !== "on") return test;
+
   if (test.on.name !== "local")
     throw new UsageError(`--synced-copies cannot trace nodes on ${test.on.name}`, "use --system with --on local");
   if ((request.file?.faults?.length ?? 0) > 0)
@@ -115,21 +117,51 @@ export async function testOf(
   return withSyncedCopies(test);
 }
 
-/** Undefined if the user chose none, so that a workload's own schedule applies. */
-function nemesisOf(request: PlanRequest, system: SystemWithParts): Nemesis | undefined {
+/**
+ * Chooses the workload and its *form*. Some workloads, such as `set`, can use a system's native sets, or build them
+ * from registers with compare-and-set. Canaries and `--synced-copies` change the values of registers, so they need
+ * the second form.
+ */
+function chooseWorkload(request: PlanRequest, system: SystemWithParts) {
+  const options = givenOptions(request);
+  const workload = workloadNamed(options.workload ?? defaultWorkloadOf(system, options.consistency), system);
+
+  const changesRegisters = options.canary !== undefined || options.synced_copies === "on";
+  const requiredForm = workload.native !== undefined && changesRegisters ? { form: "cas" } : {};
+  const workloadOptions = { ...requiredForm, ...request.file?.workloadOptions };
+  return { workload: formOf(workload, system, workloadOptions), workloadOptions };
+}
+
+/** The number of concurrent clients. As in Jepsen, `--concurrency 2n` means two for each node that gets clients. */
+function clientCountOf(options: PlanRequest["flags"], system: SystemWithParts, workload: Workload): number | undefined {
+  const { concurrency, nodes } = options;
+  if (typeof concurrency !== "string") return concurrency;
+
+  const count = Number.parseInt(concurrency, 10) * serverCountOf({ system, workload, nodes });
+  return Number(parseOption("concurrency", count, `--concurrency ${concurrency}`));
+}
+
+/** Chooses the nemesis. Undefined if the user chose none, so that a workload's own schedule applies. */
+function chooseNemesis(request: PlanRequest, system: SystemWithParts): Nemesis | undefined {
   const { file } = request;
-  const { nemesis: chosen } = givenOptions(request);
-  // A hunt may have shrunk all faults of a run away.
-  if (file?.faults?.length === 0 && chosen === huntNemesisName) return faults("none");
-  if (file?.faults != null) {
-    const name = chosen ?? system.defaults?.nemesis ?? "standard";
-    const options = file.nemesisOptions ?? {};
-    const listed = { ...schedule(file.faults), name, keepsTimes: options[afterFirstWrite] !== true };
-    if (system.parts?.nemesis === undefined || timingOf({ name, options, faults: [] }) !== "overlapping") return listed;
-    return {
-      ...listed,
-      draw: (seed, limits) => readSchedule({ name, options, faults: listed.draw(seed, limits).faults }),
-    };
+  const { nemesis: chosenName } = givenOptions(request);
+  if (file?.faults == null) {
+    if (chosenName === undefined) return undefined;
+    return system.parts?.nemesis?.(chosenName) ?? nemesisNamed(chosenName, system);
   }
-  return chosen === undefined ? undefined : (system.parts?.nemesis?.(chosen) ?? nemesisNamed(chosen, system));
+
+  // The plan file lists its faults. If it comes from a hunt, shrinking may have removed all of them.
+  if (file.faults.length === 0 && chosenName === huntNemesisName) return faults("none");
+  const name = chosenName ?? system.defaults?.nemesis ?? "standard";
+  const options = file.nemesisOptions ?? {};
+  const listed = { ...schedule(file.faults), name, keepsTimes: options[afterFirstWrite] !== true };
+
+  // A system with its own nemeses, such as a Maelstrom program, can also repeat the triggers that the file stores.
+  const repeatsTriggers =
+    system.parts?.nemesis !== undefined && timingOf({ name, options, faults: [] }) === "overlapping";
+  if (!repeatsTriggers) return listed;
+  return {
+    ...listed,
+    draw: (seed, limits) => readSchedule({ name, options, faults: listed.draw(seed, limits).faults }),
+  };
 }

@@ -1,9 +1,9 @@
-// What a user asks for: flags, and perhaps a plan file.
+// A *request* is what a user asks for: flags, and perhaps a plan file. Unlike a plan, it may leave any option open.
 import type { JsonValue } from "../history/index.js";
 import { builtInKinds } from "../nemesis/index.js";
 import type { Requirements, OptionValues, Plan } from "../run/index.js";
 import { backendNamed, workloadNamed, nemesisNamed } from "./names.js";
-import { faultsFrom } from "./plan-file.js";
+import { validatedFaults } from "./plan-file.js";
 import { patchFileOf, assertKnownMutant, settingOfMutant } from "./mutants.js";
 import { sourceOf } from "./sources/index.js";
 
@@ -13,48 +13,66 @@ export interface PlanRequest {
   readonly file: PlanFile | null;
 }
 
+/** The content of a plan file (docs/plans.md). */
 export interface PlanFile {
+  /** The fields that also exist as flags. */
   readonly options: OptionValues;
-  /** A validated schedule that replaces the drawn one. The seed decides its random parts. */
+  /** A validated schedule that replaces the drawn one, or null. The seed decides its random parts. */
   readonly faults: readonly JsonValue[] | null;
-  /** The triggers that go with these faults, and the like. */
+  /** What a stored plan keeps beside these faults, such as their triggers. */
   readonly nemesisOptions?: Plan["nemesis"]["options"];
+  /** The test-strength requirements that the file sets. */
   readonly requirements: Partial<Requirements>;
   readonly workloadOptions: Plan["workload"]["options"];
 }
 
-/** What the flags and the plan file say. Flags win, and `--set` adds to the file's settings. */
+/** Merges the options of the plan file and the flags. Flags win, except that `--set` adds to the file's settings. */
 export function givenOptions({ flags, file }: PlanRequest): OptionValues {
-  const given = { ...file?.options, ...flags };
-  const system = sourceOf(given).name;
-  const settings = [file?.options ?? {}, flags]
-    .flatMap(({ settings: set, mutant }) => [set ?? [], mutant == null ? [] : settingOfMutant(system, mutant)])
-    .flat()
-    .join(",");
-  return { ...given, ...(settings === "" ? {} : { settings }) };
+  const merged = { ...file?.options, ...flags };
+  const systemName = sourceOf(merged).name;
+
+  // A mutant is one more setting. Where a name comes twice, its last value counts.
+  const parts: string[] = [];
+  for (const { settings, mutant } of [file?.options ?? {}, flags]) {
+    if (settings != null) parts.push(settings);
+    if (mutant != null) parts.push(settingOfMutant(systemName, mutant));
+  }
+  const settings = parts.join(",");
+  return settings === "" ? merged : { ...merged, settings };
 }
 
 /**
- * Checks the names without loading anything, because workers may have what this machine lacks.
- * Some sources bring names of their own. Throws UsageError that begins with `place`.
+ * Checks the names in a request without loading its system, which perhaps only a worker's machine has. If the system
+ * may bring names of its own, nothing can be checked. Throws a UsageError that begins with `errorPrefix`.
  */
-export function assertKnownNames(options: OptionValues, place = "", faults: PlanFile["faults"] = null): void {
+export function assertKnownNames(options: OptionValues, errorPrefix = "", faults: PlanFile["faults"] = null): void {
   const { system = "store", workload, nemesis, on, settings = "" } = options;
   if (sourceOf(options).bringsNames) return;
-  workloadNamed(workload, undefined, place);
-  if (on !== undefined) backendNamed(on, undefined, {}, place);
-  if (nemesis !== undefined) nemesisNamed(nemesis, undefined, place);
-  if (faults !== null) faultsFrom(faults, `${place}faults`, builtInKinds);
+
+  workloadNamed(workload, undefined, errorPrefix);
+  if (on !== undefined) backendNamed(on, undefined, {}, errorPrefix);
+  if (nemesis !== undefined) nemesisNamed(nemesis, undefined, errorPrefix);
+  if (faults !== null) validatedFaults(faults, `${errorPrefix}faults`, builtInKinds);
   assertKnownMutant({ system, settings });
 }
 
-/** What a machine needs for such a run besides Minos. `files` are descriptions, such as "the system etcd". */
-export function needsOf(options: OptionValues) {
+/** What a machine needs for a run besides Minos. */
+export interface MachineNeeds {
+  /** Whether the run asks for the backend `docker`. */
+  readonly docker: boolean;
+  /** Descriptions of the programs and files, such as "the system etcd". */
+  readonly files: string[];
+}
+
+export function needsOf(options: OptionValues): MachineNeeds {
   const { on, system = "store", settings = "" } = options;
+  const files = [...sourceOf(options).needs];
+
   const patch = patchFileOf({ system, settings });
-  const lists = options.known_bugs?.split(",").filter((one) => one !== "shipped") ?? [];
-  return {
-    docker: on === "docker",
-    files: [...sourceOf(options).needs, ...(patch === null ? [] : [`the patch ${patch}`]), ...lists],
-  };
+  if (patch !== null) files.push(`the patch ${patch}`);
+
+  // The list `shipped` comes with Minos, and any other list of known bugs is a file.
+  const knownBugLists = options.known_bugs?.split(",") ?? [];
+  files.push(...knownBugLists.filter((list) => list !== "shipped"));
+  return { docker: on === "docker", files };
 }

@@ -1,4 +1,5 @@
-// Where each value of a plan came from, and the command that repeats the plan.
+// Builds the command that repeats a run. That command should be as short as the one that the user typed, so it names
+// only the options that the user chose. For that, a run keeps its *provenance*: the origin of each value of its plan.
 import { relative } from "node:path";
 import {
   quoted,
@@ -16,6 +17,7 @@ import { givenOptions, type PlanRequest } from "./request.js";
 import { sourceOf } from "./sources/index.js";
 import { isPath } from "./sources/source.js";
 
+/** The values of a plan by the names of their options. A plan nests some of them. */
 const optionValuesOf = (plan: Plan): Partial<Record<OptionName, OptionValue>> => ({
   ...plan,
   workload: plan.workload.name,
@@ -24,58 +26,81 @@ const optionValuesOf = (plan: Plan): Partial<Record<OptionName, OptionValue>> =>
   checker_memory_mb: plan.checker.memory_mb,
 });
 
+/**
+ * Finds the origin of each value of a plan: a `flag`, the `plan` file, the `system`'s defaults, the option's `default`,
+ * or `derived` from other values. The faults come from the plan file or from the `seed`.
+ */
 export function provenanceOf(request: PlanRequest, { plan, system }: PreparedTest): Provenance {
-  const { faults = null, requirements = {}, workloadOptions = {}, options: ofFile = {} } = request.file ?? {};
-  const values = optionValuesOf(plan);
-  const given = givenOptions(request);
-  const ofSystem: Partial<Record<OptionName, OptionValue>> = { ...system.defaults };
-  const ofOptions = runOptions.map(({ name, default: byDefault = null }) => {
-    const value = values[name] ?? given[name] ?? byDefault;
-    let from: Origin = value === byDefault ? "default" : "derived";
-    if (value === ofSystem[name]) from = "system";
-    if (name in given) from = name in ofFile && !(name in request.flags) ? "plan" : "flag";
-    return [name, { value, from }] as const;
+  const { faults = null, requirements = {}, workloadOptions = {}, options: fileOptions = {} } = request.file ?? {};
+  const planValues = optionValuesOf(plan);
+  const userOptions = givenOptions(request);
+  const systemDefaults: Partial<Record<OptionName, OptionValue>> = { ...system.defaults };
+
+  function originOf(name: OptionName, value: unknown, defaultValue: unknown): Origin {
+    if (name in userOptions) return name in fileOptions && !(name in request.flags) ? "plan" : "flag";
+    if (value === systemDefaults[name]) return "system";
+    return value === defaultValue ? "default" : "derived";
+  }
+
+  const entries = runOptions.map(({ name, default: defaultValue = null }) => {
+    const value = planValues[name] ?? userOptions[name] ?? defaultValue;
+    return [name, { value, from: originOf(name, value, defaultValue) }] as const;
   });
+
+  const hasRequirements = Object.keys(requirements).length > 0;
+  const hasWorkloadOptions = Object.keys(workloadOptions).length > 0;
   return {
-    ...Object.fromEntries(ofOptions),
+    ...Object.fromEntries(entries),
     "nemesis.faults": { value: plan.nemesis.faults.length, from: faults === null ? "seed" : "plan" },
-    ...(Object.keys(requirements).length === 0 ? {} : { requirements: { value: requirements, from: "plan" } }),
-    ...(Object.keys(workloadOptions).length === 0
-      ? {}
-      : { "workload.options": { value: workloadOptions, from: "plan" } }),
+    ...(hasRequirements ? { requirements: { value: requirements, from: "plan" } } : {}),
+    ...(hasWorkloadOptions ? { "workload.options": { value: workloadOptions, from: "plan" } } : {}),
   };
 }
 
-const beyondFlags = ["nemesis.faults", "requirements", "workload.options"];
+/** The parts of a plan file for which there is no flag. */
+const fieldsWithoutFlag = ["nemesis.faults", "requirements", "workload.options"];
 
-/** The command that repeats this plan: with flags if possible, else with the file. */
+/** The options that the command always names, because they would not come out the same way by themselves. */
+const alwaysNamedOptions = ["on", "seed", "system_version"];
+
+/** The command that repeats this plan: with flags if possible, and else with the stored `planFile`. */
 export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: string): string {
-  if (!hasFlags(provenance)) return allowingCode(`minos run --plan ${quoted(shortPath(planFile))}`, plan);
+  if (!canRepeatWithFlags(provenance)) return allowingCode(`minos run --plan ${quoted(shortPath(planFile))}`, plan);
+
   const values = optionValuesOf(plan);
   const { implied = [] } = sourceOf(plan);
-  const args = runOptions.flatMap(({ name, flag, type }) => {
+  const words = ["minos run"];
+  for (const { name, flag, type } of runOptions) {
     const value = values[name];
-    const from = provenance[name]?.from;
-    if (value == null || implied.includes(name)) return [];
-    // All other values follow from the user's in the same way again.
-    if (from !== "flag" && from !== "plan" && !["on", "seed", "system_version"].includes(name)) return [];
-    const formatted = type.format(value);
-    return [`--${flag} ${quoted(name === "system" && isPath(formatted) ? shortPath(formatted) : formatted)}`];
-  });
-  return ["minos run", ...args].join(" ");
+    if (value == null || implied.includes(name)) continue;
+
+    // All values that the user did not choose follow from those that the user did, in the same way again.
+    const origin = provenance[name]?.from;
+    const isChosenByUser = origin === "flag" || origin === "plan";
+    if (!isChosenByUser && !alwaysNamedOptions.includes(name)) continue;
+
+    const text = type.format(value);
+    const argument = name === "system" && isPath(text) ? shortPath(text) : text;
+    words.push(`--${flag} ${quoted(argument)}`);
+  }
+  return words.join(" ");
 }
 
-/** The same run with the system's own client in place of the user's, if there is one and flags can say that. */
+/**
+ * The command of a control run: the same run with the system's own client in place of the user's. It shows whether a
+ * violation is the client's fault. Undefined if the system has no client of its own, or if flags cannot say the run.
+ */
 export function controlLine(plan: Plan, provenance: Provenance | null): string | undefined {
-  const own = sourceOf(plan).withOwnClient?.(plan);
-  if (own === undefined || !hasFlags(provenance)) return undefined;
-  // The client may have chosen the workload.
-  return rerunLine(own, { ...provenance, workload: { value: plan.workload.name, from: "flag" } }, "");
+  const controlPlan = sourceOf(plan).withOwnClient?.(plan);
+  if (controlPlan === undefined || !canRepeatWithFlags(provenance)) return undefined;
+
+  // The user's client may have chosen the workload, so the command names it.
+  return rerunLine(controlPlan, { ...provenance, workload: { value: plan.workload.name, from: "flag" } }, "");
 }
 
-/** A test in code has no flags. */
-const hasFlags = (provenance: Provenance | null): provenance is Provenance =>
-  provenance?.["seed"] !== undefined && beyondFlags.every((name) => provenance[name]?.from !== "plan");
+/** Whether flags can say all that the user chose. A test in code has no provenance of its options, and so cannot. */
+const canRepeatWithFlags = (provenance: Provenance | null): provenance is Provenance =>
+  provenance?.["seed"] !== undefined && fieldsWithoutFlag.every((name) => provenance[name]?.from !== "plan");
 
 /** The command that repeats the stored run in this folder. */
 export function rerunOfStored(folder: string): string {
@@ -84,12 +109,12 @@ export function rerunOfStored(folder: string): string {
   try {
     return allowingCode(command, readPlanFields(planFile));
   } catch {
-    // The command says what is wrong with its plan.
+    // The plan cannot be read. The user learns why by running the command.
     return command;
   }
 }
 
-/** The plan for another checkout, with paths from the working directory. */
+/** Makes the paths in a plan relative to the working directory, so that the plan also works in another checkout. */
 export const withRelativePaths = (plan: Plan): Plan => ({ ...plan, ...sourceOf(plan).relocate(process.cwd()) });
 
 /** Makes a path relative if it is below the working directory. */

@@ -1,4 +1,5 @@
-// A simulated run and its verdict in memory: nothing is kept.
+// Runs a plan in the simulation and judges it, all in memory. Hunts and shrinking make thousands of such runs, so no
+// folder and no report is written.
 import { createHash } from "node:crypto";
 import type { HistoryEvent } from "../history/index.js";
 import type { Verdict } from "../checker/index.js";
@@ -22,11 +23,13 @@ export async function simulateAndJudge(
 ): Promise<JudgedSimulation> {
   const test = storedTest(plan, system);
   const run = await simulate({ ...test, deterministic, trace });
-  return { plan, run, verdict: verdictOf(run, test, run.history, { corruptions: { count: 0 } }) };
+  // Judging falsified copies of the history would measure the test's strength, but would only cost time here.
+  const verdict = verdictOf(run, test, run.history, { corruptions: { count: 0 } });
+  return { plan, run, verdict };
 }
 
-/** Covers what happened in a run, and not what its checkers have made of it. */
+/** A hash by which a replay shows that it is exact. It covers what happened in a run, and not what checkers found. */
 export function historyHash(events: readonly HistoryEvent[]): string {
-  const happened = events.map((event) => (event.type === "phase" ? { ...event, findings: undefined } : event));
-  return createHash("sha256").update(jsonLines(happened)).digest("hex");
+  const withoutFindings = events.map((event) => (event.type === "phase" ? { ...event, findings: undefined } : event));
+  return createHash("sha256").update(jsonLines(withoutFindings)).digest("hex");
 }

@@ -1,4 +1,5 @@
-// Loads systems under test, in this thread and in others.
+// Loads systems under test. A loaded system holds functions, so it cannot be sent to a worker thread. The worker gets a
+// `Build`, which is plain data, and loads the system itself.
 import type { DeterministicSystem, System } from "../cluster/index.js";
 import type { ReportSubject } from "../reports/index.js";
 import { quoted, type Plan, type SystemWithParts } from "../run/index.js";
@@ -24,7 +25,7 @@ export const buildOf = (choice: Build): Build => ({
   system: choice.system,
 });
 
-/** Throws UsageError. */
+/** Loads the system that a build names, for the backend `on`. Throws UsageError. */
 export const loadBuild = (build: Build, on: Plan["on"]): Promise<SystemWithParts> =>
   build.directory === undefined
     ? sourceOf({ ...buildOf(build), on }).load()
@@ -46,5 +47,5 @@ export async function deterministicOf(system: System): Promise<DeterministicSyst
   return deterministic;
 }
 
-/** How to test a system that virtual time cannot run; null if its source knows no way. */
+/** Advice on how to test a system that virtual time cannot run. Null if its source has none. */
 export const inRealTime = (plan: Plan): string | null => sourceOf(plan).watchdog?.advice(plan) ?? null;

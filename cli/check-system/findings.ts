@@ -125,7 +125,7 @@ function* statusFindings(observed: Observed): Generator<Finding> {
     const wasDownAt = (timeNs: number): boolean =>
       (down.get(node) ?? []).some(([fromNs, untilNs]) => fromNs < timeNs - maxAnswerDelayNs && timeNs < untilNs);
     const hasAnsweredWhileDown = ofNode.some(({ status, time_ns }) => status !== null && wasDownAt(time_ns));
-    if (hasAnsweredWhileDown) yield wrong(`${node} gave a status while it was stopped`, advice.ghost);
+    if (hasAnsweredWhileDown) yield wrong(`${node} gave a status while it was stopped`, advice.statusWhileDown);
 
     // `process` is what Minos has seen, and `incarnation` is what the node says. Both must change at a restart.
     const identified = ofNode.filter(({ status, process }) => status?.incarnation !== undefined && process != null);
@@ -224,13 +224,13 @@ function* clientFindings(observed: Observed): Generator<Finding> {
   }
 
   for (const { cause, message } of verdict.unknown)
-    if (cause === "answered-while-down") yield wrong(message, advice.passedBy);
+    if (cause === "answered-while-down") yield wrong(message, advice.answeredWhileDown);
   for (const { outcome, reason, count } of verdict.errors ?? []) {
     const broken = brokenContractIn(reason);
     if (broken !== null)
       yield wrong(
-        `${reason} (${times(count)}, taken as ${outcome === "info" ? advice.unknown : outcome})`,
-        broken === "late" ? advice.late : advice.broken,
+        `${reason} (${times(count)}, taken as ${outcome === "info" ? advice.indeterminateOutcome : outcome})`,
+        broken === "late" ? advice.lateOutcome : advice.brokenClient,
       );
   }
 
@@ -261,7 +261,7 @@ function* outcomeFindings({
     const failed = involved.find((operation) => operation?.outcome === "fail");
     yield wrong(
       `an operation that the client called failed took effect: ${violation.message}`,
-      `answer \`${advice.unknown}\` for ${failed?.error == null ? "it" : `\`${failed.error}\``}, unless the system has a bug: \`fail\` says that it certainly did not happen`,
+      `answer \`${advice.indeterminateOutcome}\` for ${failed?.error == null ? "it" : `\`${failed.error}\``}, unless the system has a bug: \`fail\` says that it certainly did not happen`,
     );
   }
 
@@ -283,15 +283,16 @@ function* outcomeFindings({
   if (first !== undefined && failedButApplied.length === 0)
     yield wrong(
       `${plural(uncertain.length, "write")} ended in \`fail\` with an error such as \`${first.error}\``,
-      `answer \`${advice.unknown}\` where a request was sent and not answered: it may still be carried out; if it was not, put "${notSent}" into the error`,
+      `answer \`${advice.indeterminateOutcome}\` where a request was sent and not answered: it may still be carried out; if it was not, put "${notSent}" into the error`,
     );
 
   const malformed = unknown.find(({ code }) => code === "malformed");
-  if (malformed !== undefined) yield wrong(`the answers do not fit the model: ${malformed.message}`, advice.answers);
+  if (malformed !== undefined)
+    yield wrong(`the answers do not fit the model: ${malformed.message}`, advice.malformedAnswers);
   if (!writes.some(({ outcome }) => outcome === "info"))
     yield unused(
-      `no write was indeterminate (\`${advice.unknown}\`), though nodes were stopped`,
-      `check whether the client answers \`${advice.unknown}\` when its connection ends in mid-request, and whether it sends requests again by itself`,
+      `no write was indeterminate (\`${advice.indeterminateOutcome}\`), though nodes were stopped`,
+      `check whether the client answers \`${advice.indeterminateOutcome}\` when its connection ends in mid-request, and whether it sends requests again by itself`,
     );
   if (!operations.some(({ outcome }) => outcome === "fail"))
     yield unused(
@@ -345,7 +346,7 @@ function* faultFindings({ faults, events, advice }: Observed): Generator<Finding
   for (const node of new Set(exitedNodes))
     yield wrong(
       `${node} ended though nothing asked it to`,
-      `see its log, nodes/${node}/log.txt of the run${advice.ended}`,
+      `see its log, nodes/${node}/log.txt of the run${advice.unexpectedExit}`,
     );
 }
 

@@ -8,27 +8,37 @@ export interface Asked extends ReadOptions {
   readonly consistency?: Consistency;
 }
 
-/** `minos check FILE` with these options. `minos report` takes the same. */
+/** Formats `minos check FILE` with these options, or `minos report FILE`, which takes the same ones. */
 export function checkCommand(file: string, options: Asked, command: "check" | "report" = "check"): string {
-  const path = quoted(file.startsWith("-") && file !== "-" ? `./${file}` : file);
+  // A lone dash means standard input. Any other name that begins with a dash would be taken for a flag.
+  const looksLikeFlag = file.startsWith("-") && file !== "-";
+  const path = quoted(looksLikeFlag ? `./${file}` : file);
   return ["minos", command, path, formatOptions(options)].join(" ").trimEnd();
 }
 
-/** `--model set --initial '[1]'`, quoted for a POSIX shell. */
-export function formatOptions(asked: Asked): string {
-  const { format = "auto", keyed, fields = {}, functions = {}, initial, transactionOrder } = asked;
-  const plain = (
-    ...names: readonly ("failedCas" | "writeAnswer" | "order" | "emptyRead" | "model" | "consistency")[]
-  ) => names.flatMap((name) => (asked[name] === undefined ? [] : [flagOfOption(name), asked[name]]));
-  return [
-    ...(format === "auto" ? [] : ["--format", format]),
-    ...(keyed === undefined ? [] : [keyed ? "--keyed" : "--no-keyed"]),
-    ...plain("failedCas", "writeAnswer", "order", "emptyRead"),
-    ...Object.entries(fields).flatMap((pair) => ["--field", quoted(pair.join("="))]),
-    ...Object.entries(functions).flatMap((pair) => ["--function", quoted(pair.join("="))]),
-    ...plain("model"),
-    ...(initial === undefined ? [] : ["--initial", quoted(JSON.stringify(initial))]),
-    ...(transactionOrder === undefined ? [] : ["--transaction-order", quoted(transactionOrder)]),
-    ...plain("consistency"),
-  ].join(" ");
+/** The options whose value is one word, which needs no quotes. */
+type WordOption = "failedCas" | "writeAnswer" | "order" | "emptyRead" | "model" | "consistency";
+
+/** Formats options as flags, such as `--model set --initial '[1]'`, quoted for a POSIX shell. */
+export function formatOptions(options: Asked): string {
+  const { format = "auto", keyed, fields = {}, functions = {}, initial, transactionOrder } = options;
+  const words: string[] = [];
+  function addWordOptions(...names: readonly WordOption[]): void {
+    for (const name of names) {
+      const value = options[name];
+      if (value !== undefined) words.push(flagOfOption(name), value);
+    }
+  }
+
+  if (format !== "auto") words.push("--format", format);
+  if (keyed !== undefined) words.push(keyed ? "--keyed" : "--no-keyed");
+  addWordOptions("failedCas", "writeAnswer", "order", "emptyRead");
+  for (const pair of Object.entries(fields)) words.push("--field", quoted(pair.join("=")));
+  for (const pair of Object.entries(functions)) words.push("--function", quoted(pair.join("=")));
+
+  addWordOptions("model");
+  if (initial !== undefined) words.push("--initial", quoted(JSON.stringify(initial)));
+  if (transactionOrder !== undefined) words.push("--transaction-order", quoted(transactionOrder));
+  addWordOptions("consistency");
+  return words.join(" ");
 }

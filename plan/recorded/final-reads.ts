@@ -1,5 +1,10 @@
-// A system that only converges must give the right answer at the end. The files of other tools have no
-// phases, so this finds their final reads.
+// Finds the final reads in the history of another tool. A system that only promises to converge may answer with stale
+// data at any time, and must be right only in the *final reads*, after all faults have ended and it has had time to
+// recover. Minos' own runs mark these reads, but the files of other tools have no phases. So this file takes
+//
+// 1. the reads that are marked with `:final? true`, if there are any;
+// 2. otherwise each process's last read after the last write, if the system had time to recover before it;
+// 3. otherwise those last reads anyway. A write that they lack may then just be late, so the verdict is only unknown.
 import {
   composeResults,
   resultsOf,
@@ -9,51 +14,81 @@ import {
   unknownReason,
   type Checker,
 } from "../../checker/index.js";
-import { historyDocument, itemAt, type HistoryDocument } from "../../history/index.js";
+import { historyDocument, itemAt, type HistoryDocument, type Operation } from "../../history/index.js";
 
-const unmarked = "no read is marked as final with :final? true, so only the last read of each process had to be right";
+const unmarkedWarning =
+  "no read is marked as final with :final? true, so only the last read of each process had to be right";
 const advice = "end all faults, wait, and then read each node; in history.edn, mark these reads with :final? true";
 
-/** Turns the violations that a delay explains into unknown. */
-const allowingDelay = (checker: Checker, why: string): Checker => ({
-  ...checker,
-  check(run) {
-    const parts = resultsOf(checker, run);
-    const reason = { ...unknownReason("final-reads-missing", `a last read lacks a write, but ${why}`), advice };
-    const asUnknown = { valid: "unknown", violations: [], unknown: [reason] } as const;
-    return composeResults(
-      parts.map((one) => (one.valid === false && one.isBoundByTime ? { ...one, ...asUnknown } : one)),
-    );
-  },
-});
+/** What the judge needs for a history whose final reads were inferred. */
+export interface WithFinalReads {
+  /** The history, in which each call has a phase and a node. */
+  readonly document: HistoryDocument;
+  /** The nodes that got a final read. This and `checker` are absent if there is no final read. */
+  readonly nodes?: string[];
+  readonly checker?: Checker;
+}
 
-/** Marks the final reads, and names a node for each operation. `nodes` are those that have one. */
-export function withFinalReads(document: HistoryDocument, checker: Checker) {
-  const { packed } = document;
-  const events = packed.others;
-  const marked = [...packed.where((at) => packed.function(at) === "get" && packed.phase(at) === "final-read")];
-  // Without marks, each process's last read after the last write may be final. Those after a wait certainly are.
-  let quietNs = events.findLast((event) => event.type === "runner")?.time ?? 0;
-  const last = packed.byKey().flatMap(({ operations: own }) => {
-    const writtenNs = lastWriteNs(own);
-    quietNs = Math.max(quietNs, writtenNs);
-    const late = [...own.places].filter((at) => packed.function(at) === "get" && packed.callNs(at) > writtenNs);
-    const lastOfProcess = new Map(late.map((at) => [itemAt(packed, at).process, at]));
-    return [...lastOfProcess.values()].map((at) => itemAt(packed, at));
-  });
-  const certain = marked.length > 0 ? marked : last.filter(({ callNs }) => callNs - quietNs >= recoveryNs);
-  const final = certain.length > 0 ? certain : last;
-  const calls = new Set(final.map(({ callEvent }) => callEvent));
-  const named = packed.mapped((event, at) => {
+/** Marks the final reads of a history. An operation without a node gets its process as one. */
+export function withFinalReads(original: HistoryDocument, checker: Checker): WithFinalReads {
+  const { packed } = original;
+  const markedReads = [
+    ...packed.where((index) => packed.function(index) === "get" && packed.phase(index) === "final-read"),
+  ];
+  const { lastReads, quietSinceNs } = findLastReads(original);
+  const readsAfterRecovery = lastReads.filter(({ callNs }) => callNs - quietSinceNs >= recoveryNs);
+  const certainReads = markedReads.length > 0 ? markedReads : readsAfterRecovery;
+  const finalReads = certainReads.length > 0 ? certainReads : lastReads;
+
+  const finalCalls = new Set(finalReads.map(({ callEvent }) => callEvent));
+  const withPhases = packed.mapped((event, index) => {
     if (event.type !== "invoke") return event;
-    const phase = calls.has(at) ? "final-read" : "load";
+    const phase = finalCalls.has(index) ? "final-read" : "load";
     return { ...event, node: event.node ?? `process ${event.process}`, phase } as const;
   });
-  const warnings = [...document.warnings, ...(marked.length === 0 && final.length > 0 ? [unmarked] : [])];
-  const nodes = [...new Set(final.map(({ node, process }) => node ?? `process ${process}`))];
-  const whole = historyDocument(document, { packed: named, warnings });
-  if (nodes.length === 0) return { document: whole };
-  const early = `no read is marked as final, and the file does not show a wait of ${recoveryNs / 1e9} s before it`;
-  const why = unhealedFault(events) ?? (certain.length > 0 ? null : early);
-  return { document: whole, nodes, checker: why === null ? checker : allowingDelay(checker, why) };
+  const warnings = [...original.warnings];
+  if (markedReads.length === 0 && finalReads.length > 0) warnings.push(unmarkedWarning);
+  const document = historyDocument(original, { packed: withPhases, warnings });
+
+  const nodes = [...new Set(finalReads.map(({ node, process }) => node ?? `process ${process}`))];
+  if (nodes.length === 0) return { document };
+
+  const noWait = `no read is marked as final, and the file does not show a wait of ${recoveryNs / 1e9} s before it`;
+  const whyTooEarly = unhealedFault(packed.others) ?? (certainReads.length > 0 ? null : noWait);
+  return { document, nodes, checker: whyTooEarly === null ? checker : allowingDelay(checker, whyTooEarly) };
 }
+
+/**
+ * For each key, finds each process's last read that began after the key's last write. `quietSinceNs` is the time of the
+ * last write of any key or of the last event of the nemesis, whichever is later.
+ */
+function findLastReads({ packed }: HistoryDocument): { lastReads: Operation[]; quietSinceNs: number } {
+  let quietSinceNs = packed.others.findLast((event) => event.type === "runner")?.time ?? 0;
+  const lastReads: Operation[] = [];
+
+  for (const { operations } of packed.byKey()) {
+    const writtenNs = lastWriteNs(operations);
+    quietSinceNs = Math.max(quietSinceNs, writtenNs);
+
+    const lastIndexByProcess = new Map<Operation["process"], number>();
+    for (const index of operations.places) {
+      const isReadAfterWrites = packed.function(index) === "get" && packed.callNs(index) > writtenNs;
+      if (isReadAfterWrites) lastIndexByProcess.set(itemAt(packed, index).process, index);
+    }
+    for (const index of lastIndexByProcess.values()) lastReads.push(itemAt(packed, index));
+  }
+  return { lastReads, quietSinceNs };
+}
+
+/** Wraps a checker, so that a violation which more time might have repaired makes the verdict unknown instead. */
+const allowingDelay = (checker: Checker, whyTooEarly: string): Checker => ({
+  ...checker,
+  check(run) {
+    const reason = { ...unknownReason("final-reads-missing", `a last read lacks a write, but ${whyTooEarly}`), advice };
+    const asUnknown = { valid: "unknown", violations: [], unknown: [reason] } as const;
+    const results = resultsOf(checker, run).map((result) =>
+      result.valid === false && result.isBoundByTime ? { ...result, ...asUnknown } : result,
+    );
+    return composeResults(results);
+  },
+});

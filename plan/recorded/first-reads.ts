@@ -1,4 +1,6 @@
-// Infers the initial value of a recorded history from its first reads.
+// Infers the initial value of a recorded history from its first reads. Many tests set all keys to 0 before the history
+// begins. If Minos assumed that the keys were absent, the first read would return a value that nobody wrote, and a
+// correct system would show a violation.
 import { addTo, valueObserved } from "../../checker/index.js";
 import {
   canonical,
@@ -11,64 +13,81 @@ import {
   type Sequence,
 } from "../../history/index.js";
 
-/** Models whose reads show one written value. */
-const showsOneValue: readonly string[] = ["register", "cas-register", "kv"];
-/** Models whose reads accumulate all writes, with their default initial values. */
-const showsWhole: Readonly<Record<string, JsonValue>> = { counter: 0, set: [], "kv-append": "" };
+/** The models whose reads show the value of one write. */
+const singleValueModels: readonly string[] = ["register", "cas-register", "kv"];
+/** The models whose reads accumulate all writes, with their default initial values. */
+const emptyValueOfModel: Readonly<Record<string, JsonValue>> = { counter: 0, set: [], "kv-append": "" };
 
-function mayHaveLeft({ function: name, input }: Operation, value: JsonValue, model: string): boolean {
-  if (name === "get" || name === "contains") return false;
-  if (!showsOneValue.includes(model)) return true;
-  if (name === "cas") return isSameJson(fieldOf(input, "new") ?? null, value);
-  return isSameJson(name === "delete" ? null : input, value);
-}
-
-/** The indices of the reads of one key that end before its first write, and differ from most such reads. */
-function outvoted(own: Sequence<Operation>): ReadonlySet<number> {
-  const writeNs = find(own, ({ function: name }) => name !== "get")?.callNs ?? Infinity;
-  const votes = new Map<string, number[]>();
-  for (const { index, callNs, returnNs, outcome, output } of own) {
-    if (callNs >= writeNs) break;
-    if (outcome === "ok" && (returnNs ?? Infinity) < writeNs) addTo(votes, canonical(output), index);
-  }
-  const [, ...minorities] = [...votes.values()].sort((one, other) => other.length - one.length);
-  return new Set(minorities.flat());
-}
-
-/** What the read of a key that ends first shows, unless a write explains it. */
-function firstRead(own: Sequence<Operation>, model: string) {
-  const odd = outvoted(own);
-  let first: { readonly value: JsonValue; readonly callNs: number; readonly endNs: number } | undefined;
-  for (const operation of own) {
-    const value = valueObserved(operation);
-    const { index, callNs, returnNs: endNs } = operation;
-    if (callNs > (first?.endNs ?? Infinity)) break;
-    if (value !== undefined && endNs !== null && !odd.has(index) && endNs < (first?.endNs ?? Infinity))
-      first = { value, callNs, endNs };
-  }
-  if (first === undefined) return [];
-  let isOverwritten = false;
-  for (const operation of own) {
-    if (operation.callNs > first.endNs) break;
-    if (mayHaveLeft(operation, first.value, model)) return [];
-    const overwrites = operation.outcome === "ok" && (operation.function === "put" || operation.function === "delete");
-    isOverwritten ||= overwrites && (operation.returnNs ?? Infinity) < first.callNs;
-  }
-  return [{ value: first.value, isOverwritten }];
+/** The first read of a key, if no write explains its value. */
+interface UnexplainedRead {
+  readonly value: JsonValue;
+  /** A write had replaced the initial value before the read began, so no initial value explains the read either. */
+  readonly isOverwritten: boolean;
 }
 
 /**
- * The initial value, if the first read of every key shows the same one and no write can explain it;
- * else undefined. Failed writes count. One of these reads must begin before its key is overwritten,
- * because no initial value explains a later one.
+ * Returns the value that the first reads of all keys show, as far as no write explains them. Even a failed write counts
+ * as an explanation. The result is undefined if these reads disagree, if they show the `assumed` initial value, or if
+ * all of them began after their key was overwritten.
  */
-export function valueBefore(history: History, model: string, assumed: JsonValue): JsonValue | undefined {
-  const nothing = showsOneValue.includes(model) ? null : showsWhole[model];
-  if (nothing === undefined) return undefined;
-  const first = history.byKey().flatMap(({ operations }) => firstRead(operations, model));
-  if (first.every(({ isOverwritten }) => isOverwritten)) return undefined;
-  const [shown, ...others] = first.map(({ value }) => value);
-  if (shown === undefined || isSameJson(shown, assumed ?? nothing) || others.some((other) => !isSameJson(other, shown)))
-    return undefined;
-  return shown;
+export function inferInitialValue(history: History, model: string, assumed: JsonValue): JsonValue | undefined {
+  const emptyValue = singleValueModels.includes(model) ? null : emptyValueOfModel[model];
+  if (emptyValue === undefined) return undefined;
+
+  const reads = history.byKey().flatMap(({ operations }) => unexplainedFirstRead(operations, model) ?? []);
+  if (reads.every(({ isOverwritten }) => isOverwritten)) return undefined;
+
+  const [candidate, ...otherValues] = reads.map(({ value }) => value);
+  if (candidate === undefined || isSameJson(candidate, assumed ?? emptyValue)) return undefined;
+  return otherValues.every((value) => isSameJson(value, candidate)) ? candidate : undefined;
+}
+
+/** Finds the read of one key that ends first. Null if there is none, or if a write may have left its value. */
+function unexplainedFirstRead(operations: Sequence<Operation>, model: string): UnexplainedRead | null {
+  const outvoted = outvotedReads(operations);
+  let first: { readonly value: JsonValue; readonly callNs: number; readonly endNs: number } | undefined;
+  for (const operation of operations) {
+    const value = valueObserved(operation);
+    const { index, callNs, returnNs: endNs } = operation;
+    const firstEndNs = first?.endNs ?? Infinity;
+    // The operations are in the order of their calls, so no later one can end earlier.
+    if (callNs > firstEndNs) break;
+    if (value === undefined || endNs === null || outvoted.has(index)) continue;
+    if (endNs < firstEndNs) first = { value, callNs, endNs };
+  }
+  if (first === undefined) return null;
+
+  let isOverwritten = false;
+  for (const operation of operations) {
+    if (operation.callNs > first.endNs) break;
+    if (mayHaveWritten(operation, first.value, model)) return null;
+
+    const overwrites = operation.outcome === "ok" && (operation.function === "put" || operation.function === "delete");
+    if (overwrites && (operation.returnNs ?? Infinity) < first.callNs) isOverwritten = true;
+  }
+  return { value: first.value, isOverwritten };
+}
+
+/**
+ * The indices of the reads of one key that end before its first write, and differ from most such reads. One wrong
+ * read must not pass for the initial value.
+ */
+function outvotedReads(operations: Sequence<Operation>): ReadonlySet<number> {
+  const firstWriteNs = find(operations, ({ function: name }) => name !== "get")?.callNs ?? Infinity;
+  const readsByValue = new Map<string, number[]>();
+  for (const { index, callNs, returnNs, outcome, output } of operations) {
+    if (callNs >= firstWriteNs) break;
+    if (outcome === "ok" && (returnNs ?? Infinity) < firstWriteNs) addTo(readsByValue, canonical(output), index);
+  }
+
+  const largestFirst = [...readsByValue.values()].sort((one, other) => other.length - one.length);
+  return new Set(largestFirst.slice(1).flat());
+}
+
+/** Whether an operation may be the reason why a read shows this value. Where reads accumulate, any write may be. */
+function mayHaveWritten({ function: name, input }: Operation, value: JsonValue, model: string): boolean {
+  if (name === "get" || name === "contains") return false;
+  if (!singleValueModels.includes(model)) return true;
+  if (name === "cas") return isSameJson(fieldOf(input, "new") ?? null, value);
+  return isSameJson(name === "delete" ? null : input, value);
 }

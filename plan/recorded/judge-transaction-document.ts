@@ -1,4 +1,5 @@
-// Judges another tool's history of transactions.
+// Judges another tool's history of transactions, such as one for Elle. Such a history has a form of its own, so it does
+// not take the path of `judge-document.ts`, but it gets a result of the same shape.
 import { isolationLevelNamed, notJudged, transactionVerdict, whyNoLevel, type Verdict } from "../../checker/index.js";
 import {
   eventsOfTransactions,
@@ -6,25 +7,17 @@ import {
   type TransactionDocument,
   type TransactionHistory,
 } from "../../history/index.js";
-import { withVerdictOfRun, type Advice, type DocumentSettings, type JudgedDocument } from "./judge-document.js";
+import type { Advice } from "./choose-model.js";
+import { withVerdictOfRun, type DocumentSettings, type JudgedDocument } from "./judge-document.js";
 
-/** In a longer history, the levels that the user did not ask for may take too much time. */
-const maxForOtherLevels = 100;
+/** A longer history is checked only at the level that the user asked for, because the others may take too much time. */
+const maxTransactionsForAllLevels = 100;
 
-export function judgeTransactionDocument(
-  { format, history, leftOut, warnings, ambiguity, ...file }: TransactionDocument,
-  { asked: { consistency }, budget }: DocumentSettings,
-): JudgedDocument {
-  const refusal = (message: string) => notJudged({ code: "not-applicable", message }, { warnings });
-  const level = consistency && isolationLevelNamed(consistency);
-  const question = level ? { level, onlyLevel: history.count > maxForOtherLevels } : {};
-  const found =
-    level === null
-      ? refusal(whyNoLevel(String(consistency)))
-      : transactionVerdict(history, { ...question, budget }, warnings);
-  const verdict = found.valid === false && ambiguity !== undefined ? refusal(ambiguity.problem) : found;
+export function judgeTransactionDocument(file: TransactionDocument, settings: DocumentSettings): JudgedDocument {
+  const { format, history, leftOut } = file;
+  const verdict = verdictOnTransactions(file, settings);
   const judged: JudgedDocument = {
-    // Only a report needs these objects.
+    // Only a report needs an object for each event and operation, so they are made on demand.
     document: {
       get events() {
         return eventsOfTransactions(history);
@@ -48,14 +41,34 @@ export function judgeTransactionDocument(
   return withVerdictOfRun(judged, file);
 }
 
-function adviceOn(
-  { time, model, initial }: TransactionHistory,
-  { valid, violations: [worst], checkers }: Verdict,
-): readonly Advice[] {
+function verdictOnTransactions(
+  { history, warnings, ambiguity }: TransactionDocument,
+  { asked: { consistency }, budget }: DocumentSettings,
+): Verdict {
+  const refuse = (message: string): Verdict => notJudged({ code: "not-applicable", message }, { warnings });
+
+  // The level is undefined if the user named no consistency model, and null if that model is no isolation level.
+  const level = consistency && isolationLevelNamed(consistency);
+  if (level === null) return refuse(whyNoLevel(String(consistency)));
+
+  const question = level ? { level, onlyLevel: history.count > maxTransactionsForAllLevels } : {};
+  const verdict = transactionVerdict(history, { ...question, budget }, warnings);
+  // If the file can be read in two ways, a violation may come from the wrong reading.
+  return verdict.valid === false && ambiguity !== undefined ? refuse(ambiguity.problem) : verdict;
+}
+
+/** Suggests options under which the history may be valid. */
+function adviceOn({ time, model, initial }: TransactionHistory, verdict: Verdict): readonly Advice[] {
+  // Without times, strict serializability cannot be decided. This is the strongest level that needs none.
   const consistency = "strong-session-serializable";
-  if (valid === "unknown" && time === "none" && checkers[0]?.levels?.[consistency] === true)
+  const holdsWithoutTimes = verdict.checkers[0]?.levels?.[consistency] === true;
+  if (verdict.valid === "unknown" && time === "none" && holdsWithoutTimes)
     return [{ when: "real time does not matter", options: { consistency } }];
+
+  // A read of a value that nobody wrote ("garbage") may just show the registers' initial value.
+  const [worst] = verdict.violations;
   const read = worst?.counterexample?.transactions[0]?.steps[0];
   if (worst?.class !== "garbage" || model !== "rw-register" || initial !== null || read === undefined) return [];
-  return [{ when: "every register held this value at first", options: { initial: read[2] } }];
+  const [, , valueRead] = read;
+  return [{ when: "every register held this value at first", options: { initial: valueRead } }];
 }

@@ -1,21 +1,27 @@
-// Detects which kind of object a history records, because a wrong model gives wrong verdicts.
+// Detects which kind of object a history records, such as a register, a set or a queue. A wrong model gives wrong
+// verdicts, so the detection is cautious. It looks at the names of the functions and at the shapes of the values
+// (`shapes.ts`), and has three possible results:
+//
+// - certain: exactly one model fits. Reads, writes and cas of numbers are a `cas-register`.
+// - a choice: the operations do not tell what was promised. A queue may be ordered or not, so the user must say.
+// - no model: Minos has none for these operations.
 import { some, filter, transactionModelOf, type History, type JsonValue, type Operation } from "../../history/index.js";
 import {
   isCompound,
-  isPart,
+  isMicroOperation,
   isTransaction,
   listOf,
-  mayMeet,
   samplesOf,
   shapeOf,
   shapesOf,
-  writtenBy,
+  shapesOverlap,
+  valuesWrittenBy,
 } from "./shapes.js";
 
 /** A candidate model, and when it applies. */
 export interface ModelChoice {
   readonly model: string;
-  /** A condition that follows the word "if". */
+  /** A condition that follows the word "if" in the advice, such as "a balance may be negative". */
   readonly when: string;
   /** The initial value, if the choice depends on it. */
   readonly initial?: JsonValue;
@@ -24,7 +30,7 @@ export interface ModelChoice {
 export interface ObjectKind {
   /** The finding, as a sentence without a full stop. */
   readonly found: string;
-  /** An operation that shows it. */
+  /** An operation that shows the finding. */
   readonly example: Operation | null;
   /** The model, if exactly one certainly fits. */
   readonly model: string | null;
@@ -34,119 +40,166 @@ export interface ObjectKind {
   readonly keyedOrNot: boolean;
 }
 
+/** What each detector looks at. */
 interface HistoryFacts {
   readonly history: History;
-  /** One of each kind: see `samplesOf`. Excludes failed operations. */
-  readonly operations: readonly Operation[];
-  readonly names: ReadonlySet<string>;
+  /** One sample of each sort of operation (see `samplesOf`), without those that failed. */
+  readonly samples: readonly Operation[];
+  /** The names of the samples' functions. */
+  readonly functions: ReadonlySet<string>;
   readonly initial: JsonValue;
 }
 
+/** Each detector returns null if the history is not of its kind. The first finding counts. */
+const detectors: readonly ((facts: HistoryFacts) => ObjectKind | null)[] = [
+  detectMessaging,
+  detectTransactions,
+  detectBank,
+  detectNativeObject,
+  detectQueueOrLock,
+  detectSetOrCounter,
+  detectAppends,
+  detectRegisters,
+];
+
 /** Detects the kind of object from all operations that may have happened. */
 export function objectKind(history: History, initial: JsonValue): ObjectKind {
-  const operations = samplesOf(history).filter(({ outcome }) => outcome !== "fail");
-  const facts = { history, operations, names: new Set(operations.map(({ function: name }) => name)), initial };
-  for (const detect of [messages, transactions, bank, nativeObjects, queueOrLock, addedTo, strings, registers]) {
+  const samples = samplesOf(history).filter(({ outcome }) => outcome !== "fail");
+  const facts = { history, samples, functions: new Set(samples.map(({ function: name }) => name)), initial };
+  for (const detect of detectors) {
     const kind = detect(facts);
     if (kind !== null) return kind;
   }
-  const names = [...facts.names].map(nameInFile).sort().join(", ");
+
+  const names = [...facts.functions].map(jepsenNameOf).sort().join(", ");
   const found = `no object that Minos knows has the functions ${names} (--function NAME=read renames one, and --function NAME=ignored leaves one out)`;
-  return { ...unjudged(found, operations[0]), keyedOrNot: true };
+  return { ...noModel(found, samples[0]), keyedOrNot: true };
 }
 
-/** Says so if no element that a set or a queue returns is shaped like a written one. Else null. */
-export function elementsInOtherShape(history: History, initial: JsonValue): string | null {
-  const adding = ["add", "set-add", "broadcast", "enqueue"];
-  if (!adding.some((name) => history.hasFunction(name))) return null;
-  const operations = samplesOf(history);
-  const adds = operations.filter(({ function: name }) => adding.includes(name));
-  const written = shapesOf([...(listOf(initial) ?? []), ...adds.map(({ input }) => input)]);
-  const returned = shapesOf(
-    operations.flatMap(({ function: name, output }) =>
-      name === "dequeue" ? [output] : name.endsWith("get") ? (listOf(output) ?? []) : [],
-    ),
-  );
-  if (written.size === 0 || returned.size === 0 || mayMeet(returned, written)) return null;
-  return `the answers hold ${[...returned].join(" and ")}, but ${[...written].join(" and ")} are written`;
+/** The functions that put an element into a set or a queue. */
+const addingFunctions = ["add", "set-add", "broadcast", "enqueue"];
+
+/** Describes the mismatch if no element that a set or a queue returns is shaped like a written one. Otherwise null. */
+export function describeElementMismatch(history: History, initial: JsonValue): string | null {
+  if (!addingFunctions.some((name) => history.hasFunction(name))) return null;
+
+  const samples = samplesOf(history);
+  const added = samples.filter(({ function: name }) => addingFunctions.includes(name)).map(({ input }) => input);
+  const writtenShapes = shapesOf([...(listOf(initial) ?? []), ...added]);
+  const returnedShapes = shapesOf(samples.flatMap(elementsReturnedBy));
+  if (writtenShapes.size === 0 || returnedShapes.size === 0 || shapesOverlap(returnedShapes, writtenShapes))
+    return null;
+  return `the answers hold ${joinShapes(returnedShapes)}, but ${joinShapes(writtenShapes)} are written`;
 }
 
-/** Translates our name of a function to Jepsen's. */
-export function nameInFile(name: string): string {
-  return name === "get" ? "read" : name === "put" ? "write" : name;
+function elementsReturnedBy({ function: name, output }: Operation): readonly JsonValue[] {
+  if (name === "dequeue") return [output];
+  return name.endsWith("get") ? (listOf(output) ?? []) : [];
 }
 
-const unjudged = (found: string, example: Operation | undefined): ObjectKind => ({
+const joinShapes = (shapes: ReadonlySet<string>): string => [...shapes].join(" and ");
+
+/** Translates Minos' name of a function to Jepsen's, which the user knows from the file. */
+export function jepsenNameOf(name: string): string {
+  if (name === "get") return "read";
+  if (name === "put") return "write";
+  return name;
+}
+
+/** A finding for which Minos has no model. */
+const noModel = (found: string, example: Operation | undefined): ObjectKind => ({
   found,
   example: example ?? null,
   model: null,
   choices: [],
   keyedOrNot: false,
 });
-const open = (found: string, example: Operation | undefined, ...choices: readonly ModelChoice[]): ObjectKind => ({
-  ...unjudged(found, example),
+
+/** A finding that leaves the user to choose, or to confirm, the model. */
+const needsChoice = (
+  found: string,
+  example: Operation | undefined,
+  ...choices: readonly ModelChoice[]
+): ObjectKind => ({
+  ...noModel(found, example),
   choices,
 });
-const certain = (found: string, model: string): ObjectKind => ({ ...unjudged(found, undefined), model });
 
-const within = ({ names }: HistoryFacts, ...known: readonly string[]): boolean =>
-  [...names].every((name) => known.includes(name));
+/** A finding that exactly one model fits. */
+const certainly = (found: string, model: string): ObjectKind => ({ ...noModel(found, undefined), model });
 
-const isRead = ({ function: name, outcome, output }: Operation): boolean =>
+/** Whether the history has no other functions than these. */
+const usesOnly = ({ functions }: HistoryFacts, ...allowed: readonly string[]): boolean =>
+  [...functions].every((name) => allowed.includes(name));
+
+const isReadOfValue = ({ function: name, outcome, output }: Operation): boolean =>
   name === "get" && outcome === "ok" && output !== null;
-const readsOf = ({ operations }: HistoryFacts): readonly Operation[] => operations.filter(isRead);
+const readsOf = ({ samples }: HistoryFacts): readonly Operation[] => samples.filter(isReadOfValue);
 
-const hasSteps = ({ function: name, key, input, output }: Operation): boolean =>
-  name === "txn" || isTransaction(input) || isTransaction(output) || (key !== null && isPart(key));
+const looksLikeTransaction = ({ function: name, key, input, output }: Operation): boolean =>
+  name === "txn" || isTransaction(input) || isTransaction(output) || (key !== null && isMicroOperation(key));
 
-function transactions({ operations, history }: HistoryFacts): ObjectKind | null {
-  const isAll = transactionModelOf(operations) !== null;
-  const model = isAll ? transactionModelOf([...history.where((at) => history.outcome(at) !== "fail")]) : null;
-  if (model !== null)
-    return { ...open("the operations are transactions", undefined, { model, when: "this is so" }), keyedOrNot: true };
-  const example = operations.find(hasSteps);
+function detectTransactions({ samples, history }: HistoryFacts): ObjectKind | null {
+  // The samples rule a model of transactions out quickly, but only all operations can confirm one.
+  if (transactionModelOf(samples) !== null) {
+    const model = transactionModelOf([...history.where((index) => history.outcome(index) !== "fail")]);
+    if (model !== null) {
+      const choice = { model, when: "this is so" };
+      return { ...needsChoice("the operations are transactions", undefined, choice), keyedOrNot: true };
+    }
+  }
+
+  const example = samples.find(looksLikeTransaction);
   const found = "the operations are transactions, but not all are those of list-append or rw-register";
-  return example === undefined ? null : { ...unjudged(found, example), keyedOrNot: true };
+  return example === undefined ? null : { ...noModel(found, example), keyedOrNot: true };
 }
 
-function bank({ operations }: HistoryFacts): ObjectKind | null {
-  const example = operations.find(({ function: name }) => name === "transfer");
+function detectBank({ samples }: HistoryFacts): ObjectKind | null {
+  const example = samples.find(({ function: name }) => name === "transfer");
   if (example === undefined) return null;
+
   const choices = [
     { model: "bank", when: "no balance may be negative" },
     { model: "bank-with-overdraft", when: "a balance may be negative" },
   ];
-  return { ...open("the operations are transfers between accounts", example, ...choices), keyedOrNot: true };
+  return { ...needsChoice("the operations are transfers between accounts", example, ...choices), keyedOrNot: true };
 }
 
-/** Only the native forms of Minos' workloads have these functions. */
-function nativeObjects({ names }: HistoryFacts): ObjectKind | null {
-  if (names.has("set-add")) return certain("the operations are those of a set", "native-set");
-  if (names.has("counter-add")) return certain("the operations are those of a counter", "native-counter");
-  return names.has("lease-acquire") ? certain("the operations are those of leases", "lease") : null;
+/**
+ * Detects Minos' own workloads for systems that have sets, counters or leases built in. No others have these functions.
+ */
+function detectNativeObject({ functions }: HistoryFacts): ObjectKind | null {
+  if (functions.has("set-add")) return certainly("the operations are those of a set", "native-set");
+  if (functions.has("counter-add")) return certainly("the operations are those of a counter", "native-counter");
+  if (functions.has("lease-acquire")) return certainly("the operations are those of leases", "lease");
+  return null;
 }
 
-/** Watches, the workloads of Maelstrom, and their counterparts in Jepsen. */
-function messages(facts: HistoryFacts): ObjectKind | null {
-  const [example] = facts.operations;
+/** Detects watches, the workloads of Maelstrom, and their counterparts in Jepsen. */
+function detectMessaging(facts: HistoryFacts): ObjectKind | null {
+  const { samples, functions } = facts;
+  const [example] = samples;
   if (example === undefined) return null;
-  if (within(facts, "generate")) return certain("the operations generate ids", "unique-ids");
-  if (facts.names.has("put-entry") || facts.names.has("change-entries"))
-    return certain("the operations change and watch entries", "watch");
-  if (within(facts, "echo")) return certain("the operations are echoes", "echo");
-  if (facts.names.has("broadcast") && within(facts, "broadcast", "get"))
-    return open("the operations broadcast messages", example, eventualSet);
-  const ofLog = facts.operations.find(({ function: name }) => ["send", "poll", "subscribe", "assign"].includes(name));
-  if (ofLog === undefined) return null;
+
+  if (usesOnly(facts, "generate")) return certainly("the operations generate ids", "unique-ids");
+  if (functions.has("put-entry") || functions.has("change-entries"))
+    return certainly("the operations change and watch entries", "watch");
+  if (usesOnly(facts, "echo")) return certainly("the operations are echoes", "echo");
+  if (functions.has("broadcast") && usesOnly(facts, "broadcast", "get"))
+    return needsChoice("the operations broadcast messages", example, eventualSet);
+
+  const logOperation = samples.find(({ function: name }) => ["send", "poll", "subscribe", "assign"].includes(name));
+  if (logOperation === undefined) return null;
   const log = { model: "offset-log", when: "each key is a log" };
-  return { ...open("the operations send and poll messages", ofLog, log), keyedOrNot: true };
+  return { ...needsChoice("the operations send and poll messages", logOperation, log), keyedOrNot: true };
 }
 
-function queueOrLock(facts: HistoryFacts): ObjectKind | null {
-  const [example] = facts.operations;
+function detectQueueOrLock(facts: HistoryFacts): ObjectKind | null {
+  const [example] = facts.samples;
   if (example === undefined) return null;
-  if (within(facts, "enqueue", "dequeue", "drain", "is-empty"))
-    return open(
+
+  if (usesOnly(facts, "enqueue", "dequeue", "drain", "is-empty")) {
+    return needsChoice(
       "the operations are those of a queue",
       example,
       { model: "unordered-queue", when: "elements may come out in any order" },
@@ -154,9 +207,11 @@ function queueOrLock(facts: HistoryFacts): ObjectKind | null {
       { model: "at-least-once-queue", when: "an element may come out more than once" },
       { model: "total-queue", when: "the test drained the queue, and Jepsen's total-queue is the promise" },
     );
-  if (!within(facts, "acquire", "release")) return null;
-  const when = "one process at a time may hold it, and none twice";
-  return open("the operations are those of a lock or a semaphore", example, { model: "mutex", when });
+  }
+
+  if (!usesOnly(facts, "acquire", "release")) return null;
+  const mutex = { model: "mutex", when: "one process at a time may hold it, and none twice" };
+  return needsChoice("the operations are those of a lock or a semaphore", example, mutex);
 }
 
 const set: ModelChoice = { model: "set", when: "each read returns all that was added before it" };
@@ -166,71 +221,100 @@ const eventualSet: ModelChoice = { model: "eventual-set", when: "only the final 
 const setFull: ModelChoice = { model: "set-full", when: "reads may be stale, but no element may vanish for good" };
 const eventualCounter: ModelChoice = { model: "eventual-counter", when: "only the final reads must show the sum" };
 
-/** Both sets and counters have `add`. Their reads distinguish them. */
-function addedTo(facts: HistoryFacts): ObjectKind | null {
-  const { names, operations } = facts;
-  if (!["add", "remove", "contains"].some((name) => names.has(name))) return null;
-  if (!within(facts, "add", "remove", "contains", "get")) return null;
+/** Both sets and counters have `add`. Their reads tell them apart: a collection of elements, or one number. */
+function detectSetOrCounter(facts: HistoryFacts): ObjectKind | null {
+  const { functions, samples } = facts;
+  if (!["add", "remove", "contains"].some((name) => functions.has(name))) return null;
+  if (!usesOnly(facts, "add", "remove", "contains", "get")) return null;
+
   const reads = readsOf(facts);
   const [example] = reads;
-  if (example === undefined) return open("the operations are those of a set or a counter", operations[0], set, counter);
-  const added = operations.flatMap(({ function: name, input }) => (name === "get" ? [] : [input]));
-  // A wrong element in some read is a violation, and no reason to doubt the model.
-  const shapes = shapesOf(added);
-  const isAdded = (item: JsonValue): boolean => shapes.size === 0 || shapes.has(shapeOf(item) ?? "");
-  const lists = reads.map(({ output }) => listOf(output) ?? (shapeOf(output) === "sets" ? [] : null));
-  const isSet = !lists.includes(null) && lists.some((items) => items?.length === 0 || items?.some(isAdded));
-  if (isSet) return open("the operations are those of a set", example, set, eventualSet, setFull);
-  const numbers = [...reads.map(({ output }) => output), ...added].every((value) => Number.isSafeInteger(value));
-  if (numbers) return open("the operations are those of a counter", example, counter, eventualCounter);
-  return unjudged("the reads return something else than what was added", example);
+  if (example === undefined)
+    return needsChoice("the operations are those of a set or a counter", samples[0], set, counter);
+
+  const added = samples.filter(({ function: name }) => name !== "get").map(({ input }) => input);
+  const outputs = reads.map(({ output }) => output);
+  if (areReadsOfSet(outputs, added))
+    return needsChoice("the operations are those of a set", example, set, eventualSet, setFull);
+
+  const hasOnlyIntegers = [...outputs, ...added].every((value) => Number.isSafeInteger(value));
+  if (hasOnlyIntegers) return needsChoice("the operations are those of a counter", example, counter, eventualCounter);
+  return noModel("the reads return something else than what was added", example);
 }
 
-/** Whether every read returns a set, or a list of distinct values shaped like written ones. */
-function showParts(reads: Iterable<Operation>, written: readonly JsonValue[]): boolean {
-  const shapes = shapesOf(written);
-  return !some(reads, ({ output }) => {
+/**
+ * Whether all reads return collections, and at least one may hold the added elements. One is enough, because a wrong
+ * element in another read is a violation, and no reason to doubt the model.
+ */
+function areReadsOfSet(outputs: readonly JsonValue[], added: readonly JsonValue[]): boolean {
+  const addedShapes = shapesOf(added);
+  const mayBeAdded = (item: JsonValue): boolean => addedShapes.size === 0 || addedShapes.has(shapeOf(item) ?? "");
+
+  // The elements of an EDN set are not at hand, so it counts as an empty list.
+  const collections = outputs.map((output) => listOf(output) ?? (shapeOf(output) === "sets" ? [] : null));
+  if (collections.includes(null)) return false;
+  return collections.some((items) => items?.length === 0 || items?.some(mayBeAdded));
+}
+
+/** Whether every read returns a set, or a list of distinct values that are shaped like the written ones. */
+function returnSetsOfWritten(reads: Iterable<Operation>, written: readonly JsonValue[]): boolean {
+  const writtenShapes = shapesOf(written);
+  const returnsSomethingElse = ({ output }: Operation): boolean => {
     const items = listOf(output);
     if (items === null) return shapeOf(output) !== "sets";
-    const distinct = new Set(items.map((item) => JSON.stringify(item)));
-    return distinct.size < items.length || items.some((item) => !shapes.has(shapeOf(item) ?? ""));
-  });
+
+    const hasDuplicates = new Set(items.map((item) => JSON.stringify(item))).size < items.length;
+    return hasDuplicates || items.some((item) => !writtenShapes.has(shapeOf(item) ?? ""));
+  };
+  return !some(reads, returnsSomethingElse);
 }
 
-function strings(facts: HistoryFacts): ObjectKind | null {
-  const values = facts.operations.flatMap(({ input, output }) => [input, output]);
-  // An empty string suggests an initial value, because an absent register reads as nil.
-  const grows = facts.names.has("append") || readsOf(facts).some(({ output }) => output === "");
-  if (!grows || !within(facts, "get", "put", "append")) return null;
-  if ([...shapesOf(values)].every((shape) => shape === "texts"))
-    return certain("the operations append to texts", "kv-append");
-  return unjudged(
-    "the operations append to lists",
-    facts.operations.find(({ function: name }) => name === "append"),
-  );
+/** Detects values that grow by `append`. Minos has a model for texts, and none for lists outside of transactions. */
+function detectAppends(facts: HistoryFacts): ObjectKind | null {
+  const { samples, functions } = facts;
+  // A read of an empty text suggests such a value too, because an absent register reads as nil.
+  const mayAppend = functions.has("append") || readsOf(facts).some(({ output }) => output === "");
+  if (!mayAppend || !usesOnly(facts, "get", "put", "append")) return null;
+
+  const shapes = shapesOf(samples.flatMap(({ input, output }) => [input, output]));
+  if ([...shapes].every((shape) => shape === "texts")) return certainly("the operations append to texts", "kv-append");
+
+  const example = samples.find(({ function: name }) => name === "append");
+  return noModel("the operations append to lists", example);
 }
 
-function registers(facts: HistoryFacts): ObjectKind | null {
-  if (!within(facts, "get", "put", "cas", "delete")) return null;
+/** Detects registers, whose reads return values that are shaped like the written ones. */
+function detectRegisters(facts: HistoryFacts): ObjectKind | null {
+  const { history, samples, functions, initial } = facts;
+  if (!usesOnly(facts, "get", "put", "cas", "delete")) return null;
+
   const reads = readsOf(facts);
-  const read = shapesOf(reads.map(({ output }) => output));
-  const written = [facts.initial, ...facts.operations.flatMap(({ function: name, input }) => writtenBy(name, input))];
-  const shapes = shapesOf(written);
   const [example] = reads;
-  const fits = shapes.size === 0 ? ![...read].some(isCompound) : mayMeet(read, shapes);
-  if (example === undefined || fits)
-    return facts.names.has("delete")
-      ? certain("the operations are those of a store", "kv")
-      : certain("the operations are those of a register", "cas-register");
-  const found = `the reads return ${[...read].join(" and ")}`;
-  if (shapes.size > 0) {
-    const both = `${found}, but ${[...shapes].join(" and ")} are written`;
-    return showParts(filter(facts.history, isRead), written) ? open(both, example, set) : unjudged(both, example);
+  const readShapes = shapesOf(reads.map(({ output }) => output));
+  const written = [initial, ...samples.flatMap(({ function: name, input }) => valuesWrittenBy(name, input))];
+  const writtenShapes = shapesOf(written);
+  const hasWrites = writtenShapes.size > 0;
+
+  const readsFitWrites = hasWrites ? shapesOverlap(readShapes, writtenShapes) : ![...readShapes].some(isCompound);
+  if (example === undefined || readsFitWrites) {
+    return functions.has("delete")
+      ? certainly("the operations are those of a store", "kv")
+      : certainly("the operations are those of a register", "cas-register");
   }
-  const unwritten = `${found} that no operation wrote`;
-  const first = JSON.stringify(example.output);
-  if (some(facts.history, (one) => isRead(one) && JSON.stringify(one.output) !== first))
-    return unjudged(unwritten, example);
-  const when = "a register held this from the start";
-  return open(unwritten, example, { model: "cas-register", when, initial: example.output });
+
+  // Some tests record the adds of a set as writes. Their reads then return collections of the written values.
+  if (hasWrites) {
+    const found = `the reads return ${joinShapes(readShapes)}, but ${joinShapes(writtenShapes)} are written`;
+    const isSet = returnSetsOfWritten(filter(history, isReadOfValue), written);
+    return isSet ? needsChoice(found, example, set) : noModel(found, example);
+  }
+
+  // Nothing is written. If all reads agree, they may show the initial value.
+  const found = `the reads return ${joinShapes(readShapes)} that no operation wrote`;
+  const firstOutput = JSON.stringify(example.output);
+  const readsDiffer = some(history, (read) => isReadOfValue(read) && JSON.stringify(read.output) !== firstOutput);
+  if (readsDiffer) return noModel(found, example);
+
+  const register = { model: "cas-register", when: "a register held this from the start", initial: example.output };
+  return needsChoice(found, example, register);
 }

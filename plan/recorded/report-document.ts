@@ -1,4 +1,4 @@
-// The report of a recorded history.
+// Prepares the HTML report of a history that was read from a file, for `minos report FILE`.
 import { basename } from "node:path";
 import type { ReadOptions } from "../../history/index.js";
 import { reportOfHistory, type ReportInput } from "../../reports/index.js";

@@ -1,117 +1,155 @@
-// Classifies recorded values by shape, to notice reads that cannot come from the writes.
+// Classifies recorded values by their *shape*: a rough type in words, such as `numbers` or `lists of texts`. If a
+// history writes numbers and reads lists of numbers, it cannot be of a register. `object-kind.ts` draws such
+// conclusions, and its messages quote the shapes.
 import { getOrCreate } from "../../checker/index.js";
 import { fieldOf, type History, type JsonValue, type Operation } from "../../history/index.js";
 
-/** EDN values without a JSON form are stored as `{"edn": "<text>"}`. */
+/** The text of an EDN value that has no JSON form, which is stored as `{"edn": "<text>"}`. Null for any other value. */
 function carriedEdn(value: JsonValue): string | null {
   const edn = fieldOf(value, "edn");
   return typeof edn === "string" && Object.keys(value ?? {}).length === 1 ? edn : null;
 }
 
+/** The value if it is a list, and else null. */
 export function listOf(value: JsonValue): readonly JsonValue[] | null {
   return Array.isArray(value) ? (value as readonly JsonValue[]) : null;
 }
 
-/** The shape of a value: `numbers`, `lists of numbers`, or `lists` if empty. Null for nil. */
+const beginsLikeNumber = /^[-+]?\d/;
+
+/** The shape of a value, such as `numbers`, `lists of numbers`, or `lists` for an empty list. Nil has no shape. */
 export function shapeOf(value: JsonValue): string | null {
   if (value === null) return null;
+  if (typeof value === "number") return "numbers";
+  if (typeof value === "string") return "texts";
+  if (typeof value === "boolean") return "booleans";
+
   const items = listOf(value);
   if (items !== null) {
     const shapes = shapesOf(items);
     return shapes.size === 0 ? "lists" : `lists of ${[...shapes].sort().join(" and ")}`;
   }
-  if (typeof value !== "object")
-    return typeof value === "number" ? "numbers" : typeof value === "string" ? "texts" : "booleans";
+
   const edn = carriedEdn(value);
   if (edn === null || edn.startsWith("{")) return "maps";
   if (edn.startsWith("#{")) return "sets";
   if (edn.startsWith(":")) return "keywords";
-  return /^[-+]?\d/.test(edn) ? "numbers" : "other values";
+  return beginsLikeNumber.test(edn) ? "numbers" : "other values";
 }
 
+/** The distinct shapes of these values. */
 export function shapesOf(values: readonly JsonValue[]): ReadonlySet<string> {
   const shapes = new Set<string>();
-  let last: string | null = null;
+  // Most neighbours have the same shape, so this saves a lookup in the set for nearly every item of a long list.
+  let previous: string | null = null;
   for (const value of values) {
     const shape = shapeOf(value);
-    if (shape !== null && shape !== last) shapes.add((last = shape));
+    if (shape === null || shape === previous) continue;
+    shapes.add(shape);
+    previous = shape;
   }
   return shapes;
 }
 
+/** Whether values of this shape contain other values. */
 export function isCompound(shape: string): boolean {
   return shape.startsWith("lists") || shape === "maps" || shape === "sets";
 }
 
-/** Whether one value can have a shape from both sets. */
-export function mayMeet(some: ReadonlySet<string>, others: ReadonlySet<string>): boolean {
+/** Whether one value can have a shape from both sets. An empty list fits any list. */
+export function shapesOverlap(left: ReadonlySet<string>, right: ReadonlySet<string>): boolean {
   const hasList = (shapes: ReadonlySet<string>): boolean => [...shapes].some((shape) => shape.startsWith("lists"));
-  const meetsEmpty = (some.has("lists") && hasList(others)) || (others.has("lists") && hasList(some));
-  return meetsEmpty || [...some].some((shape) => others.has(shape));
+  const overlapsByEmptyList = (left.has("lists") && hasList(right)) || (right.has("lists") && hasList(left));
+  return overlapsByEmptyList || [...left].some((shape) => right.has(shape));
 }
 
-/** Common names of the operations inside a transaction. */
-const partNames = "r|w|rw|read|write|append|get|put|set|cas|add|inc|insert|update|delete|del|send|poll";
-const partName = new RegExp(`^:?(?:${partNames})$`);
-const partMap = new RegExp(`:(?:f|fn|op|type|action) (?::|")(?:${partNames})[\\s,"}]`);
+/** Common names of *micro-operations*, the reads and writes inside a transaction. */
+const microOperationNames = "r|w|rw|read|write|append|get|put|set|cas|add|inc|insert|update|delete|del|send|poll";
+/** Matches such a name as a text or as a keyword: `append` or `:append`. */
+const microOperationName = new RegExp(`^:?(?:${microOperationNames})$`);
+/** The fields in which tools put the name of a micro-operation. */
+const functionFields = ["f", "fn", "op", "type", "action"];
+/** Matches such a field with such a name in the text of an EDN map: `:f :append` or `:op "read"`. */
+const microOperationInEdnMap = new RegExp(`:(?:${functionFields.join("|")}) (?::|")(?:${microOperationNames})[\\s,"}]`);
 
-/** One read or write of a transaction: `[:r 61 nil]`, `["w",61,1]`, `{:f :append, …}`. */
-export function isPart(value: JsonValue): boolean {
+/** Whether a value is one read or write of a transaction: `[:r 61 nil]`, `["w",61,1]`, `{:f :append, …}`. */
+export function isMicroOperation(value: JsonValue): boolean {
   const items = listOf(value);
   if (items !== null) {
     const [name = null] = items;
-    return typeof name === "string" ? partName.test(name) : (carriedEdn(name)?.startsWith(":") ?? false);
+    if (typeof name === "string") return microOperationName.test(name);
+    // Any keyword counts as a name here.
+    return carriedEdn(name)?.startsWith(":") ?? false;
   }
+
   const edn = carriedEdn(value);
-  if (edn !== null) return edn.startsWith("{") && partMap.test(edn);
-  return ["f", "fn", "op", "type", "action"].some((field) => {
+  if (edn !== null) return edn.startsWith("{") && microOperationInEdnMap.test(edn);
+
+  return functionFields.some((field) => {
     const name = fieldOf(value, field);
-    return typeof name === "string" && partName.test(name);
+    return typeof name === "string" && microOperationName.test(name);
   });
 }
 
-/** Whether the value is a list of transaction parts, or one part with a known name. */
+/** Whether the value is a list of micro-operations, or a single one with a known name, such as `[:r 61 nil]`. */
 export function isTransaction(value: JsonValue): boolean {
   const items = listOf(value);
   if (items === null || items.length === 0) return false;
-  if (items.every((item) => isPart(item))) return true;
+  if (items.every((item) => isMicroOperation(item))) return true;
+
   const [name = null] = items;
-  const text = carriedEdn(name);
-  return items.length === 3 && text !== null && partName.test(text);
+  const keyword = carriedEdn(name);
+  return items.length === 3 && keyword !== null && microOperationName.test(keyword);
 }
 
-/** All that the choice of a model asks about one value. */
-function outlineOf(value: JsonValue): string | null {
-  if (typeof value !== "object" || value === null)
-    return value === "" ? "empty" : Number.isSafeInteger(value) ? "integer" : shapeOf(value);
+/** Sums up all that the choice of a model asks about one value. Values with the same summary count as alike. */
+function summaryOf(value: JsonValue): string | null {
+  if (value === "") return "empty";
+  if (Number.isSafeInteger(value)) return "integer";
   if (Array.isArray(value)) return `${shapeOf(value)} ${value.length === 0} ${isTransaction(value)}`;
   return shapeOf(value);
 }
 
-const samples = new WeakMap<History, readonly Operation[]>();
+const samplesByHistory = new WeakMap<History, readonly Operation[]>();
 
-/** The first of all operations that are alike in function, outcome and the outlines of their values. */
+/** A trie of the traits that operations have shown. Looking one up allocates nothing, unlike a combined key. */
+type TraitTrie = Map<unknown, TraitTrie>;
+
+/**
+ * One sample of each sort of operation: the first of all that are alike in function, outcome and the summaries of their
+ * values. A history of millions of operations has only a few sorts, so choosing a model needs to look only at these.
+ */
 export function samplesOf(history: History): readonly Operation[] {
-  type Tree = Map<unknown, Tree>;
-  const seen: Tree = new Map();
-  let branches = 0;
-  const branch = (): Tree => ((branches += 1), new Map());
-  const below = (tree: Tree, step: unknown): Tree => getOrCreate(tree, step, branch);
-  const isNew = (index: number): boolean => {
+  const root: TraitTrie = new Map();
+  let nodeCount = 0;
+  const createNode = (): TraitTrie => {
+    nodeCount += 1;
+    return new Map();
+  };
+  const descend = (node: TraitTrie, trait: unknown): TraitTrie => getOrCreate(node, trait, createNode);
+
+  // An operation is of a new sort if its path through the trie did not exist yet.
+  const isNewSort = (index: number): boolean => {
     const name = history.function(index);
     const input = history.input(index);
-    const before = branches;
-    let tree = below(below(seen, name), history.outcome(index));
-    if (name === "cas") for (const value of writtenBy(name, input)) tree = below(tree, outlineOf(value));
     const key = history.keys[history.keyNumber(index)] ?? null;
-    tree = below(tree, typeof key === "object" && key !== null && isPart(key));
-    below(below(tree, outlineOf(input)), outlineOf(history.output(index)));
-    return branches > before;
+    const nodeCountBefore = nodeCount;
+
+    let node = descend(root, name);
+    node = descend(node, history.outcome(index));
+    if (name === "cas") {
+      for (const value of valuesWrittenBy(name, input)) node = descend(node, summaryOf(value));
+    }
+    node = descend(node, typeof key === "object" && key !== null && isMicroOperation(key));
+    node = descend(node, summaryOf(input));
+    descend(node, summaryOf(history.output(index)));
+    return nodeCount > nodeCountBefore;
   };
-  return getOrCreate(samples, history, () => [...history.where(isNew)]);
+  return getOrCreate(samplesByHistory, history, () => [...history.where(isNewSort)]);
 }
 
-export function writtenBy(name: string, input: JsonValue): readonly JsonValue[] {
+/** The values in the input of an operation: the expected and the new one of a cas, and else the input itself. */
+export function valuesWrittenBy(name: string, input: JsonValue): readonly JsonValue[] {
   if (name !== "cas" || input === null || typeof input !== "object" || Array.isArray(input)) return [input];
   return [fieldOf(input, "expected") ?? null, fieldOf(input, "new") ?? null];
 }

@@ -1,28 +1,71 @@
-// What `minos check-system` advises about each finding, in terms of what the user wrote: a module in
-// JavaScript, a client command, or a compose file.
+// What `minos check-system` advises about each mistake that it finds in a setup. The advice must speak of what the user
+// wrote, which is a module in JavaScript, a client command, or a compose file. `moduleAdvice` is complete, and the
+// other two replace what differs.
 
-export const moduleAdvice = {
-  /** What the user has to correct. */
+export interface SetupAdvice {
+  /** What the user has to correct, such as "the description". */
+  readonly subject: string;
+  /** The word with which the user's client says that an outcome is indeterminate. */
+  readonly indeterminateOutcome: string;
+
+  /** The advice if no operation through some node was ever answered. */
+  readonly neverAnswered: string;
+  /** The advice if a node seemed to answer while it was down, so that the client must have talked to another one. */
+  readonly answeredWhileDown: string;
+  /** The advice if the client did not end an operation in time. */
+  readonly lateOutcome: string;
+  /** The advice if the client threw an error, or gave an answer that Minos cannot read. */
+  readonly brokenClient: string;
+  /** The advice if the answers do not fit the model. */
+  readonly malformedAnswers: string;
+
+  /** The advice if a healthy node gave no status. */
+  readonly noStatus: string;
+  /** The advice if a stopped node gave a status. */
+  readonly statusWhileDown: string;
+  /** The finding if the system is said to elect leaders, and no status named one. */
+  readonly noLeader: string;
+  /** The advice for the finding `noLeader`. */
+  readonly nameLeader: string;
+  /** The finding and the advice for three or more nodes that elect no leader. Null if the user declared that. */
+  readonly withoutStatus: readonly [message: string, advice: string] | null;
+
+  /** The name of the setting in which the user states the election timeout. */
+  readonly electionTimeout: string;
+  /** The name of the setting that limits how long a node may take to start. */
+  readonly bootTimeout: string;
+  /** The name of the setting that limits how long a node may take to stop. Null if a slow stop does no harm. */
+  readonly stopTimeout: string | null;
+
+  /** The end of the advice if a node exited although nothing asked it to. It follows a pointer to the node's log. */
+  readonly unexpectedExit: string;
+  /** Whether a node may need any other one to be healthy, so that a fault elsewhere excuses a missing status. */
+  readonly nodesDependOnEachOther: boolean;
+  /** The advice, by the kind of fault, if its start or its end could not be confirmed. */
+  readonly faults: Readonly<Record<string, string>>;
+}
+
+/** The advice for a system that a module describes (docs/system-module.md). */
+export const moduleAdvice: SetupAdvice = {
   subject: "the description",
-  unknown: "info",
+  indeterminateOutcome: "info",
   neverAnswered: "correct the client, or set `onlyLeaderServes`",
-  passedBy:
+  answeredWhileDown:
     "let the client speak to the address that `connect` is given; if its library fails over by itself, set `clientsRoute`",
-  late: "end each operation after its `timeoutMs`, with `info` if it was sent",
-  broken: "let `invoke` catch what goes wrong, and answer `fail` only where nothing can have happened",
-  answers: "docs/system-module.md says what each function answers",
+  lateOutcome: "end each operation after its `timeoutMs`, with `info` if it was sent",
+  brokenClient: "let `invoke` catch what goes wrong, and answer `fail` only where nothing can have happened",
+  malformedAnswers: "docs/system-module.md says what each function answers",
   electionTimeout: "`timing.electionTimeoutMs`",
   bootTimeout: "`timing.bootTimeoutMs`",
   noStatus: "correct `status`: it is asked several times a second, and has a second to answer",
-  ghost: "let `status` ask the node itself, at the address that it is given, and remember nothing between two calls",
+  statusWhileDown:
+    "let `status` ask the node itself, at the address that it is given, and remember nothing between two calls",
   noLeader: "`electsLeaders` is true, and no status named a `leader`",
   nameLeader: "name the leader in each group of `status`",
-  stopTimeout: "`timing.stopTimeoutMs`" as string | null,
-  ended: "; if it ends by design when something fails, set `mayExit`",
-  /** A node may need any other one to be healthy. */
+  stopTimeout: "`timing.stopTimeoutMs`",
+  unexpectedExit: "; if it ends by design when something fails, set `mayExit`",
   nodesDependOnEachOther: false,
-  /** For three or more nodes that elect no leader; null: that is what the user declared. */
-  withoutStatus: null as readonly [message: string, advice: string] | null,
+  withoutStatus: null,
   faults: {
     kill: "let `status` say `ready` when the node serves again; `timing.bootTimeoutMs` is how long that may take",
     terminate:
@@ -30,22 +73,22 @@ export const moduleAdvice = {
     pause: "see the node's log: it has to go on, and to be `ready`, after it was stopped for a while",
     partition:
       "let nodes dial their peers at the addresses in `peers`, and talk all the time: a link that carries nothing shows no cut",
-  } as Readonly<Record<string, string>>,
+  },
 };
 
-export type SetupAdvice = Readonly<typeof moduleAdvice>;
-
+/** What differs for a client command (docs/clients.md). */
 export const commandAdvice: Partial<SetupAdvice> = {
   subject: "the setup",
-  unknown: "unknown",
+  indeterminateOutcome: "unknown",
   neverAnswered: 'correct the client; if only a leader serves, let the client find it, and declare `"routes": true`',
-  passedBy:
+  answeredWhileDown:
     'let the client dial the addresses of `open`, and not localhost; if its library chooses nodes by itself, answer `describe` with `"routes": true`',
-  late: "give the client's library the `timeout_ms` of `open` as its time-out",
-  broken: "answer each request with one line of JSON, catch each error, and print logs to standard error",
-  answers: "docs/clients.md says what each function answers",
+  lateOutcome: "give the client's library the `timeout_ms` of `open` as its time-out",
+  brokenClient: "answer each request with one line of JSON, catch each error, and print logs to standard error",
+  malformedAnswers: "docs/clients.md says what each function answers",
 };
 
+/** What differs for the services of a compose file. */
 export const composeAdvice: Partial<SetupAdvice> = {
   subject: "the setup",
   nodesDependOnEachOther: true,
@@ -56,12 +99,12 @@ export const composeAdvice: Partial<SetupAdvice> = {
   electionTimeout: "`x-minos.election_timeout`",
   bootTimeout: "`x-minos.boot_timeout`",
   noStatus: "correct the service's healthcheck, or the client's `status`, which has a second to answer",
-  ghost: "let the client's `status` ask the node of `open`, and no other",
+  statusWhileDown: "let the client's `status` ask the node of `open`, and no other",
   noLeader: "the client has `status`, and it never named a `leader`",
   nameLeader: "answer with the leader's name or address, or take `status` out of `functions`",
   // A slow stop does no harm, because a kill follows it.
   stopTimeout: null,
-  ended:
+  unexpectedExit:
     "; if it is a job, list it in `x-minos.exclude`; if it ends by design when something fails, in `x-minos.may_exit`",
   faults: {
     kill: "the service must start again on its old data, and be healthy within `x-minos.boot_timeout`",

@@ -1,34 +1,45 @@
-// The sources of `--client`: a named system whose client it replaces, and a system that already runs.
+// The sources of `--client COMMAND`, a client in any language that Minos starts as a process (docs/clients.md).
+// With `--system`, the command replaces that system's own client. Alone, it talks to a system that already runs, which
+// Minos can load and judge, but cannot give any faults.
 import { hideSetting, settingsText } from "../../cluster/index.js";
 import { describeClient, runningName, runningSystem, withClient } from "../../cluster/clients/command/index.js";
 import { systemOfPlan } from "../../reports/index.js";
 import { unknownName, UsageError } from "../../common/index.js";
+import type { SystemWithParts } from "../../run/index.js";
 import { password } from "../../system/index.js";
-import { pairsIn } from "../settings.js";
+import { parseSettingPairs } from "../settings.js";
 import { commandAdvice } from "./advice.js";
 import { describeRun, namedSource } from "./named.js";
 import type { SystemChoice, SystemSource } from "./source.js";
 
-/** Starts the client once. `others` are the settings that it does not declare. Throws UsageError. */
+/**
+ * Starts the client once, to ask which functions and settings it has. The settings of `--set` that it declares become
+ * its environment, and `otherSettings` are the rest. Throws UsageError.
+ */
 async function askClient(client: string, { on, settings }: SystemChoice, isDryRun?: boolean) {
   if (on === "simulation")
     throw new UsageError("--client: a simulation has no addresses that a client could dial", "use --on local");
-  const pairs = pairsIn(settings);
-  const told = await describeClient(client, { environment: Object.fromEntries(pairs), isDryRun });
-  const others = pairs.filter(([setting]) => !told.settings.includes(setting));
-  const environment = Object.fromEntries(pairs.filter((pair) => !others.includes(pair)));
+
+  const pairs = parseSettingPairs(settings);
+  const description = await describeClient(client, { environment: Object.fromEntries(pairs), isDryRun });
+  const clientSettings = pairs.filter(([name]) => description.settings.includes(name));
+  const otherSettings = pairs.filter(([name]) => !description.settings.includes(name));
+
+  // Any of the client's settings may be a secret, such as a password.
+  const environment = Object.fromEntries(clientSettings);
   for (const [name, value] of Object.entries(environment)) hideSetting(name, value);
-  return { described: { ...told, environment }, others };
+  return { described: { ...description, environment }, otherSettings };
 }
 
+/** The source of a named system whose client is replaced by the command `client`. */
 export function clientSource(client: string, choice: SystemChoice): SystemSource {
   const named = namedSource(choice);
   return {
     ...named,
     options: { client },
     async load(isDryRun) {
-      const { described, others } = await askClient(client, choice, isDryRun);
-      const system = await namedSource({ ...choice, settings: settingsText(others) }).load();
+      const { described, otherSettings } = await askClient(client, choice, isDryRun);
+      const system = await namedSource({ ...choice, settings: settingsText(otherSettings) }).load();
       return withClient(system, { ...described, environment: { ...described.environment, MINOS_PASSWORD: password } });
     },
     commands: [client],
@@ -37,31 +48,17 @@ export function clientSource(client: string, choice: SystemChoice): SystemSource
     title: (plan) => systemOfPlan(plan, client),
     describe: (plan) => describeRun(plan, systemOfPlan(plan, client)),
     advice: commandAdvice,
-    withOwnClient: ({ client: _client, ...own }) => own,
+    withOwnClient: ({ client: _client, ...withoutClient }) => withoutClient,
   };
 }
 
-/** A client alone never means the store. */
-export const namesRunning = ({ system = runningName }: SystemChoice): boolean => system === runningName;
+/** Whether a choice with a client means a system that already runs. Without `--system` it does, and never the store. */
+export const meansRunningSystem = ({ system = runningName }: SystemChoice): boolean => system === runningName;
 
+/** The source of a system that already runs, and that Minos knows only through the command `client`. */
 export const runningSource = (client: string, choice: SystemChoice): SystemSource => ({
   ...clientSource(client, choice),
-  async load(isDryRun) {
-    const { on = "auto" } = choice;
-    if (!["auto", "simulation", runningName].includes(on))
-      throw new UsageError(
-        `--on ${on}: --client names no system to start there`,
-        "add --system NAME or --compose FILE",
-      );
-    const { described, others } = await askClient(client, choice, isDryRun);
-    const [[stranger] = []] = others;
-    if (stranger !== undefined)
-      throw described.settings.length > 0
-        ? unknownName("setting of the client", stranger, described.settings, "--set: ")
-        : new UsageError(`--set ${stranger}: the client declares no settings`, "list them in its answer to describe");
-    const running = runningSystem(described);
-    return { ...running.system, parts: { backends: [running.on] } };
-  },
+  load: (isDryRun) => loadRunningSystem(client, choice, isDryRun),
   bringsNames: true,
   assertNemesis(nemesis) {
     if (nemesis === "none") return;
@@ -74,3 +71,25 @@ export const runningSource = (client: string, choice: SystemChoice): SystemSourc
   hasLogs: false,
   withOwnClient: null,
 });
+
+async function loadRunningSystem(client: string, choice: SystemChoice, isDryRun?: boolean): Promise<SystemWithParts> {
+  const { on = "auto" } = choice;
+  // `askClient` has a better error for a simulation.
+  if (!["auto", "simulation", runningName].includes(on))
+    throw new UsageError(`--on ${on}: --client names no system to start there`, "add --system NAME or --compose FILE");
+
+  // There is no system that could take the settings which the client does not declare.
+  const { described, otherSettings } = await askClient(client, choice, isDryRun);
+  const unknownSetting = otherSettings[0]?.[0];
+  if (unknownSetting !== undefined) {
+    if (described.settings.length > 0)
+      throw unknownName("setting of the client", unknownSetting, described.settings, "--set: ");
+    throw new UsageError(
+      `--set ${unknownSetting}: the client declares no settings`,
+      "list them in its answer to describe",
+    );
+  }
+
+  const running = runningSystem(described);
+  return { ...running.system, parts: { backends: [running.on] } };
+}

@@ -1,49 +1,63 @@
-// Finds the source of a system. `source.ts` has the interface.
+// Finds the *source* of a system: the object that knows where the system comes from, and how to load it. `source.ts`
+// has the interface. An extension is asked first, and then `--compose`, `--client` and `--system` decide, in that
+// order.
 import { hideCommand, keepSecretsOf, unmasked } from "../../cluster/index.js";
 import { UsageError } from "../../common/index.js";
+import type { SystemWithParts } from "../../run/index.js";
 import { extensions } from "../checkers.js";
-import { clientSource, namesRunning, runningSource } from "./client.js";
+import { clientSource, meansRunningSystem, runningSource } from "./client.js";
 import { assertNoServices, composeSource } from "./compose.js";
 import { namedSource } from "./named.js";
 import { isPath, type SystemChoice, type SystemSource } from "./source.js";
 
 /** The source of the system that a plan or a command names. It loads nothing, and so it never fails. */
 export const sourceOf = (choice: SystemChoice): SystemSource => ({
-  ...kindOf(choice),
+  ...selectSource(choice),
   load: (isDryRun) => loadWithSecrets(choice, isDryRun),
 });
 
 /** The options that may hold secrets, and their flags. */
-const withSecrets = { settings: "--set", client: "--client", program: "--program" } as const;
+const flagsOfSecretOptions = { settings: "--set", client: "--client", program: "--program" } as const;
 
-/** A stored plan has a placeholder for each secret. Only the system gets the secret itself. */
-async function loadWithSecrets(choice: SystemChoice, isDryRun?: boolean): ReturnType<SystemSource["load"]> {
-  const options = Object.entries(withSecrets).flatMap(([name, flag]) => {
-    const text = choice[name as keyof typeof withSecrets];
-    return text === undefined ? [] : [[name, unmasked(text, flag)] as const];
-  });
-  const source = kindOf({ ...choice, ...Object.fromEntries(options) });
+/**
+ * Loads a system with its real secrets. A stored plan has a placeholder for each secret, such as a password in a
+ * client's command. Only the system gets the secret itself, and whatever Minos writes keeps the placeholder.
+ */
+async function loadWithSecrets(choice: SystemChoice, isDryRun?: boolean): Promise<SystemWithParts> {
+  const realValues: Record<string, string> = {};
+  for (const [name, flag] of Object.entries(flagsOfSecretOptions)) {
+    const text = choice[name as keyof typeof flagsOfSecretOptions];
+    if (text !== undefined) realValues[name] = unmasked(text, flag);
+  }
+
+  const source = selectSource({ ...choice, ...realValues });
   for (const command of source.commands) hideCommand(command);
   const system = await source.load(isDryRun);
-  for (const [, text] of options) keepSecretsOf(text);
+  for (const text of Object.values(realValues)) keepSecretsOf(text);
   return system;
 }
 
-function kindOf(choice: SystemChoice): SystemSource {
-  const [ofExtension] = extensions.flatMap((extension) => extension.sourceOf(choice) ?? []);
-  if (ofExtension !== undefined) return ofExtension;
-  const { program, compose, client } = choice;
-  const withClient = namesRunning(choice) ? runningSource : clientSource;
-  const plain = client === undefined ? namedSource(choice) : withClient(client, choice);
-  const source = compose === undefined ? plain : composeSource(compose, choice);
+function selectSource(choice: SystemChoice): SystemSource {
+  const [extensionSource] = extensions.flatMap((extension) => extension.sourceOf(choice) ?? []);
+  if (extensionSource !== undefined) return extensionSource;
+
+  const source = selectBuiltInSource(choice);
   return {
     ...source,
+    // Finding a source must not fail, so options that do not apply are refused only when the system is loaded.
     async load(isDryRun) {
-      if (program !== undefined) throw new UsageError("--program: this build of Minos runs no programs");
-      if (compose === undefined) assertNoServices(choice);
+      if (choice.program !== undefined) throw new UsageError("--program: this build of Minos runs no programs");
+      if (choice.compose === undefined) assertNoServices(choice);
       return source.load(isDryRun);
     },
   };
+}
+
+function selectBuiltInSource(choice: SystemChoice): SystemSource {
+  const { compose, client } = choice;
+  if (compose !== undefined) return composeSource(compose, choice);
+  if (client === undefined) return namedSource(choice);
+  return meansRunningSystem(choice) ? runningSource(client, choice) : clientSource(client, choice);
 }
 
 /** Whether a hunt simulates the system: it does if it can, unless `on` says otherwise. Rejects as `load` does. */
@@ -51,7 +65,12 @@ export async function huntsInSimulation(choice: SystemChoice): Promise<boolean> 
   const { on = "auto", compose, client } = choice;
   const source = sourceOf(choice);
   if (on !== "auto") return on === "simulation";
+  // A source that draws its own load, which is that of a Maelstrom program, has a simulated hunt of its own.
   if (source.drawsLoad) return true;
-  if ((compose ?? client) !== undefined) return false;
-  return isPath(source.name) ? (await source.load()).deterministic !== undefined : source.name === "store";
+  if (compose !== undefined || client !== undefined) return false;
+  if (!isPath(source.name)) return source.name === "store";
+
+  // A user's module can be simulated if it describes deterministic nodes.
+  const system = await source.load();
+  return system.deterministic !== undefined;
 }

@@ -1,4 +1,6 @@
-// A user's module exports a system, and may export `settings`, `workloads`, `faults` and `backends` beside it.
+// Loads a system from a user's module, as in `--system ./my-system.js` (docs/system-module.md). The default export is
+// the system's description, or a function that makes one from the settings. The module may also export `settings`,
+// which declares what `--set` takes, and lists of its own `workloads`, `faults` and `backends`.
 import { resolve } from "node:path";
 import * as v from "valibot";
 import { completeSystem, type Backend, type SystemDescription } from "../../cluster/index.js";
@@ -10,30 +12,37 @@ import type { Workload, WorkloadDefinition } from "../../workloads/index.js";
 import { exportsOf } from "../load-module.js";
 import { backendsOf, workloadsOf } from "../names.js";
 import type { SystemChoice } from "./source.js";
-import { chosenSettings, declaredSettings, pairsIn, type DeclaredSettings } from "../settings.js";
+import { chosenSettings, declaredSettings, parseSettingPairs, type DeclaredSettings } from "../settings.js";
 
 type Exports = Readonly<Record<string, unknown>>;
 
-/** Rejects with ModuleError if the module throws, else with UsageError. */
+/** Loads the system of a module. Rejects with ModuleError if the module's own code throws, and else with UsageError. */
 export async function systemOfModule(path: string, choice: SystemChoice = {}): Promise<SystemWithParts> {
   const file = resolve(path);
+  // The module may pass secrets from the environment to its nodes, and these must not show in the run's files.
   hideEnvironment(process.env);
   const exported = await exportsOf(file, `--system ${path}`);
-  const orRefusal = <T>(read: () => T): T => {
+  const asUsageError = <T>(validate: () => T): T => {
     try {
-      return read();
+      return validate();
     } catch (error) {
       throw new UsageError(`--system ${path}: ${messageOf(error)}`, "docs/system-module.md shows how a module looks");
     }
   };
-  const declared = orRefusal(() => declaredIn(exported));
-  const pairs = pairsIn(choice.settings);
-  const own = pairs.filter(([name]) => Object.hasOwn(declared, name));
-  const given = await madeWith(file, exported["default"], chosenSettings(path, declared, own));
-  const system = orRefusal(() => withParts(file, { ...exported, default: given }));
-  if (own.length === pairs.length) return system;
-  // The simulated nodes of a module that draws settings get all others.
-  if (choice.on === "simulation" && (await system.deterministic?.())?.drawSettings !== undefined) return system;
+
+  const declared = asUsageError(() => declaredSettingsIn(exported));
+  const pairs = parseSettingPairs(choice.settings);
+  const declaredPairs = pairs.filter(([name]) => Object.hasOwn(declared, name));
+  const description = await descriptionFrom(file, exported["default"], chosenSettings(path, declared, declaredPairs));
+  const system = asUsageError(() => assembleSystem(file, description, exported));
+  if (declaredPairs.length === pairs.length) return system;
+
+  // `--set` has names that the module does not declare. Simulated nodes that draw settings of their own take those.
+  if (choice.on === "simulation") {
+    const deterministic = await system.deterministic?.();
+    if (deterministic?.drawSettings !== undefined) return system;
+  }
+  // This call throws the error for the unknown name, which lists the declared ones.
   if (Object.keys(declared).length > 0) chosenSettings(path, declared, pairs);
   throw new UsageError(
     `${path} has no settings to choose from`,
@@ -41,55 +50,68 @@ export async function systemOfModule(path: string, choice: SystemChoice = {}): P
   );
 }
 
-function declaredIn({ settings = {}, default: given }: Exports): DeclaredSettings {
+function declaredSettingsIn({ settings = {}, default: defaultExport }: Exports): DeclaredSettings {
   if (Array.isArray(settings) || !v.is(declaredSettings, settings))
     throw new Error('its export "settings" must give each name a text, or a list of texts');
-  if (Object.keys(settings).length > 0 && typeof given !== "function")
+  if (Object.keys(settings).length > 0 && typeof defaultExport !== "function")
     throw new Error('it exports "settings", so its default export must be a function that takes them');
   return settings;
 }
 
-/** Calls a default export that is a function. */
-async function madeWith(file: string, given: unknown, settings: Readonly<Record<string, string>>): Promise<unknown> {
-  if (typeof given !== "function") return given;
+/** Returns the default export, or what it returns for the settings if it is a function. */
+async function descriptionFrom(
+  file: string,
+  defaultExport: unknown,
+  settings: Readonly<Record<string, string>>,
+): Promise<unknown> {
+  if (typeof defaultExport !== "function") return defaultExport;
   try {
-    return await actAs(file, () => Reflect.apply(given, undefined, [settings]) as unknown);
+    return await actAs(file, () => Reflect.apply(defaultExport, undefined, [settings]) as unknown);
   } catch (error) {
     throw new ModuleError(file, error);
   }
 }
 
-function withParts(file: string, exported: Exports): SystemWithParts {
-  /** One of the `methods` tells a part from other values. */
-  const listOf = (name: string, ...methods: readonly string[]): readonly unknown[] => {
-    const list = exported[name] ?? [];
-    if (!Array.isArray(list)) throw new Error(`its export "${name}" is not a list`);
-    const at = list.findIndex((one) =>
-      methods.every((method) => typeof Reflect.get(Object(one), method) !== "function"),
-    );
-    if (at !== -1) throw new Error(`${name}[${at}] has no function "${methods[0]}"`);
-    return list;
-  };
-  const { default: given } = exported;
-  if (typeof given !== "object" || given === null || !("deterministic" in given || "launch" in given))
+/** Validates a description, and adds the workloads, faults and backends that its module exports. Throws an Error. */
+function assembleSystem(file: string, description: unknown, exported: Exports): SystemWithParts {
+  const isObject = typeof description === "object" && description !== null;
+  if (!isObject || !("deterministic" in description || "launch" in description))
     throw new Error("its default export is not a system");
-  const loaded = systemOf(file, completeSystem(given as SystemDescription));
-  const workloads = (listOf("workloads", "begin", "create") as readonly (Workload | WorkloadDefinition)[]).map((one) =>
-    workloadOf(file, one),
-  );
+
+  const loaded = systemOf(file, completeSystem(description as SystemDescription));
+  const definitions = exportedList<Workload | WorkloadDefinition>(exported, "workloads", ["begin", "create"]);
+  const workloads = definitions.map((definition) => workloadOf(file, definition));
   const system = {
     ...loaded,
     // Plans identify the module by its path, and its version by its content.
     name: file,
     buildHash: loaded.buildHash ?? sha256Of(file),
-    faults: [...(loaded.faults ?? []), ...(listOf("faults", "plan") as readonly FaultDefinition[])],
-    parts: { workloads, backends: listOf("backends", "create") as readonly Backend[] },
+    faults: [...(loaded.faults ?? []), ...exportedList<FaultDefinition>(exported, "faults", ["plan"])],
+    parts: { workloads, backends: exportedList<Backend>(exported, "backends", ["create"]) },
   };
-  // A stored plan must mean one value by each name.
+
+  // Each name in a stored plan must mean one value. `kindsWith` throws if two kinds of faults have the same name.
   kindsWith(system.faults);
-  for (const [what, all] of Object.entries({ workload: workloadsOf(system), backend: backendsOf(system) })) {
-    const twice = all.map(({ name }) => name).find((name, at, names) => names.indexOf(name) !== at);
-    if (twice !== undefined) throw new Error(`there is a ${what} called ${twice} already: give yours another name`);
-  }
+  assertUniqueNames("workload", workloadsOf(system));
+  assertUniqueNames("backend", backendsOf(system));
   return system;
+}
+
+/** Returns a list that the module exports, or an empty one. Each item must have at least one of these `methods`. */
+function exportedList<T>(exported: Exports, name: string, methods: readonly string[]): readonly T[] {
+  const list = exported[name] ?? [];
+  if (!Array.isArray(list)) throw new Error(`its export "${name}" is not a list`);
+
+  const hasMethod = (item: unknown): boolean =>
+    methods.some((method) => typeof Reflect.get(Object(item), method) === "function");
+  const badIndex = list.findIndex((item) => !hasMethod(item));
+  if (badIndex !== -1) throw new Error(`${name}[${badIndex}] has no function "${methods[0]}"`);
+  return list;
+}
+
+function assertUniqueNames(noun: string, parts: readonly { readonly name: string }[]): void {
+  const names = parts.map(({ name }) => name);
+  const duplicate = names.find((name, index) => names.indexOf(name) !== index);
+  if (duplicate !== undefined)
+    throw new Error(`there is a ${noun} called ${duplicate} already: give yours another name`);
 }

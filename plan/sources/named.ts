@@ -1,4 +1,5 @@
-// The sources of the systems that `--system` names: the store, an entry of the catalogue, and a module.
+// The sources of the systems that `--system` names: the included store, a real system of the catalogue, or the path of
+// a user's module.
 import { plural, UsageError } from "../../common/index.js";
 import { systemOfPlan } from "../../reports/index.js";
 import { type Plan } from "../../run/index.js";
@@ -7,10 +8,14 @@ import { entryNamed, realSystem } from "./catalogue.js";
 import { systemOfModule } from "./module.js";
 import { isPath, pathFrom, type SystemChoice, type SystemSource } from "./source.js";
 
-/** A `title` of null leaves the system unnamed. */
+/**
+ * Begins the first line that a run prints, as in `etcd 3.5.9, register on local: 3 nodes,`. A `title` of null leaves
+ * the system unnamed.
+ */
 export function describeRun({ workload, on, nodes, replication }: Plan, title: string | null): string {
+  const prefix = title === null ? "" : `${title}, `;
   const groups = replication < nodes ? ` in groups of ${replication}` : "";
-  return `${title === null ? "" : `${title}, `}${workload.name} on ${on}: ${plural(nodes, "node")}${groups},`;
+  return `${prefix}${workload.name} on ${on}: ${plural(nodes, "node")}${groups},`;
 }
 
 /** Whether the plan chooses a version or settings. The user knows which system runs, but may not know these. */
@@ -28,10 +33,13 @@ export function namedSource(choice: SystemChoice): SystemSource {
     needs: [`the system ${name}`],
     describe: (plan: Plan) => describeRun(plan, isVariant(plan) ? systemOfPlan(plan) : null),
   };
+
+  // Only the systems of the catalogue have versions, so the others refuse `--system-version`.
   const withoutVersions = (load: SystemSource["load"]) => async () => {
     if (choice.system_version === undefined) return load();
     throw new UsageError(`${name} has no versions to choose from`, "`minos systems` lists those that do");
   };
+
   if (name === "store") return { ...common, needs: [], load: withoutVersions(() => store({ settings })) };
   if (!isPath(name)) return { ...common, load: async () => realSystem(await entryNamed(name), choice) };
   return {

@@ -1,5 +1,7 @@
-// Where a system comes from. A source answers for its system, so that no other code has to ask whether
-// that is a program, a compose file or a client. `tools/check-imports.ts` enforces this.
+// A system under test may come from the included store, the catalogue, a user's module, a compose file, a client
+// command or a Maelstrom program. Each of these is a *source*. A source loads its system and answers all questions
+// that depend on where it comes from: which code a run starts, what a machine needs, how to name it in a report. So no
+// other code asks whether a system is a program or a compose file, and `tools/check-imports.ts` enforces that.
 import { isAbsolute, relative, sep } from "node:path";
 import type { Checker } from "../../checker/index.js";
 import type { CommandHost, FileModel, Plan, SystemWithParts } from "../../run/index.js";
@@ -8,6 +10,8 @@ import type { SetupAdvice } from "./advice.js";
 
 /** The options that only sources read. */
 export type SourceOptions = Pick<Plan, "program" | "client" | "compose" | (typeof serviceOptions)[number]>;
+
+/** The options that say which services of a compose file play which role. */
 export const serviceOptions = ["targets", "serve", "exclude", "allow", "profile"] as const;
 
 type Choice = SourceOptions &
@@ -19,9 +23,15 @@ type Choice = SourceOptions &
 /** What chooses a system and its variant: a plan, the options of a command, or the load of a hunt. */
 export type SystemChoice = { readonly [Field in keyof Choice]?: Choice[Field] | undefined };
 
-/** The files of a system. Nodes write to the `writable` ones, and those `outside` belong to the machine. */
-interface Inputs extends Record<"paths" | "writable" | "outside", readonly string[]> {
-  /** The variables that it takes, as lines for the file that can hold them. */
+/** The files and variables that a system reads, which an archive of a failed run must hold. */
+interface Inputs {
+  /** The files and folders that the system reads. */
+  readonly paths: readonly string[];
+  /** The paths to which its nodes write. */
+  readonly writable: readonly string[];
+  /** The paths that belong to the machine and not to the project. */
+  readonly outside: readonly string[];
+  /** The variables that the system takes, as lines for the file that can hold them. */
   readonly variables: Readonly<Record<string, string>>;
   /** The `build` that a plan would have now. */
   readonly build: string;
@@ -35,11 +45,11 @@ export interface SystemSource {
   readonly options: SourceOptions;
   /** Fields of its plans that follow from `options`, so that a command need not repeat them. */
   readonly implied?: readonly string[];
-  /** For a dry run it starts no client. Rejects with UsageError, ModuleError or ClusterError. */
+  /** Loads the system. A dry run starts no client command. Rejects with UsageError, ModuleError or ClusterError. */
   load(isDryRun?: boolean): Promise<SystemWithParts>;
   /** What another thread needs to load the system, if its name and its settings are not enough. */
   readonly build?: SystemChoice;
-  /** It may bring workloads, backends and faults, whose names are unknown until it is loaded. */
+  /** The system may bring workloads, backends and faults, whose names are unknown until it is loaded. */
   readonly bringsNames?: true;
   /** Throws UsageError if the system cannot take the faults that `--nemesis` names. */
   assertNemesis?(nemesis: string | undefined): void;
@@ -50,9 +60,9 @@ export interface SystemSource {
   readonly paths: Partial<Pick<Plan, "system" | "compose">>;
   /** The fields of the plan that hold paths, made relative to the folder `root`, for another checkout. */
   relocate(root: string): Partial<Plan>;
-  /** What it reads besides `commands` and `paths`. Rejects as `load` does. */
+  /** What the system reads besides `commands` and `paths`. Rejects as `load` does. */
   inputs?(): Promise<Inputs>;
-  /** It reads more of the working folder than `paths`, so a run of another commit needs a whole checkout. */
+  /** The system reads more of the working folder than `paths`, so a run of another commit needs a whole checkout. */
   readonly needsCheckout?: true;
   /** What a machine must have besides Minos, such as "the system etcd". */
   readonly needs: readonly string[];
@@ -67,9 +77,12 @@ export interface SystemSource {
   describe(plan: Plan): string;
   /** What `minos check-system` advises, where that differs from its advice for a module. */
   readonly advice?: Partial<SetupAdvice>;
-  /** Its client stands in for the system's own, so the plan without `--client` is a control. */
+  /**
+   * Present if a user's client stands in for the system's own. Returns the plan without `--client`, whose run shows
+   * whether a violation is the client's fault.
+   */
   readonly withOwnClient?: ((plan: Plan) => Plan) | null;
-  /** The source decides the number of nodes. */
+  /** The source decides the number of nodes, so `--nodes` cannot. */
   readonly fixesNodes?: true;
   /** False: Minos sees only the messages and the logs of the nodes, and neither their leaders nor their disks. */
   readonly hasStatus?: false;
@@ -96,27 +109,30 @@ export interface SystemSource {
 
 /** A kind of test with its own command. `plan/extensions.ts` lists them. */
 export interface Extension {
-  /** The name of its command, and what `minos --help` says about it. */
+  /** The name of the extension's command. */
   readonly command: string;
+  /** What `minos --help` says about the command. */
   readonly summary: string;
-  /** Null unless the choice names a system of this extension. */
+  /** The source of the chosen system, or null unless that system belongs to this extension. */
   sourceOf(choice: SystemChoice): SystemSource | null;
-  /** These judge its stored histories, and the files of other tools. */
+  /** The models that judge the extension's stored histories, and the files of other tools. */
   readonly models: readonly FileModel[];
   /** The model of each of its workloads, where the two names differ. */
   readonly modelsOfWorkloads: Readonly<Record<string, string>>;
-  /** Judges every stored history, and has a result only for the extension's own events. */
+  /** A checker that is added for every stored history. It has a result only for the extension's own events. */
   readonly ofEvents: Checker;
-  /** Imports `./parts.js`. The bundle of `minos check` leaves that file out. */
+  /**
+   * Loads the code of the extension's command, from its `parts.js`. The bundle of `minos check` leaves that file out.
+   */
   load(): Promise<{ readonly register: (command: Command, host: CommandHost) => void }>;
 }
 
-/** A path has a slash or a file extension. */
+/** Tells a path from the name of a system or a mutant: a path has a slash, or the extension of a script or of JSON. */
 export const isPath = (value: string): boolean => value.includes("/") || /\.(?:m?[jt]s|json)$/.test(value);
 
 /** Whether the value is the path of a system's module, not of a patch. */
 export const isModule = (value: string): boolean => isPath(value) && !value.endsWith(".json");
 
-/** The leading `./` tells the path from a system's name. */
+/** Makes an absolute path relative to `root`. The leading `./` tells the result from a system's name. */
 export const pathFrom = (root: string, path: string): string =>
   isAbsolute(path) ? `./${relative(root, path).split(sep).join("/")}` : path;

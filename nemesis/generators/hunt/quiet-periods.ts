@@ -31,7 +31,9 @@ export function drawQuietPeriods(random: Random, timeLimitMs: number): readonly 
 export const totalQuietMs = (periods: readonly QuietPeriod[]): number =>
   periods.reduce((sum, { lastsMs }) => sum + lastsMs, 0);
 
-/** Moves the faults back to make room for the periods, which must be sorted. A fault that reaches into one ends early. */
+/**
+ * Moves the faults back to make room for the periods, which must be sorted. A fault that reaches into one ends early.
+ */
 export function insertQuietPeriods<Timed extends Pick<Fault, "at_ms" | "for_ms">>(
   faults: readonly Timed[],
   periods: readonly QuietPeriod[],

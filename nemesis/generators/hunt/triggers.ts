@@ -48,7 +48,9 @@ export function drawTriggers(
     };
   }
 
-  /** A trigger on the same message that hits its other end. For example, the sender dies and the receiver is cut off. */
+  /**
+   * A trigger on the same message that hits its other end. For example, the sender dies and the receiver is cut off.
+   */
   function drawCounterpart(trigger: Trigger): Trigger {
     const { do: action, mode, delay_ms, for_ms } = drawTrigger();
     const target = trigger.target === "sender" ? "receiver" : "sender";

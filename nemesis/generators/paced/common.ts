@@ -12,7 +12,9 @@ import { waiveLeaderChanges } from "../timetable/presets.js";
 /** What the system must recover from before the next one begins: one fault, or all steps of one sequence. */
 export type Disturbance = readonly Fault[];
 
-/** The timing fields of a paced fault that lasts `forMs`. `glitch` allows it to be shorter than schedules usually do. */
+/**
+ * The timing fields of a paced fault that lasts `forMs`. `glitch` allows it to be shorter than schedules usually do.
+ */
 export const pacedFor = (forMs: number) => ({ at_ms: 0, for_ms: forMs, glitch: true, paced: true }) as const;
 
 const faultsAreBrief = "each fault is brief, and reads follow it";

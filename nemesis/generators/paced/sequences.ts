@@ -28,7 +28,9 @@ import {
   type WeightedOutages,
 } from "./sequence-builder.js";
 
-/** Outages in which only a part of a node hangs. `pause` is the fallback for a cluster that cannot inject the others. */
+/**
+ * Outages in which only a part of a node hangs. `pause` is the fallback for a cluster that cannot inject the others.
+ */
 const partialPauses: WeightedOutages = [
   ["pause", 0.1],
   ["pause-program", 1],
@@ -43,7 +45,9 @@ const processOutages: WeightedOutages = [
   ["terminate", 1],
 ];
 
-/** All outages. `reset` is the most common, because closed connections start elections and catch-ups without a timeout. */
+/**
+ * All outages. `reset` is the most common, because closed connections start elections and catch-ups without a timeout.
+ */
 const allOutages: WeightedOutages = [
   ["reset", 24],
   ["stall", 3],
@@ -123,7 +127,9 @@ interface PlannedPause {
   readonly resumeAt: number;
 }
 
-/** Holds back, delays or cuts what the node sends from the start of the sequence. Seldom it leaves those links intact. */
+/**
+ * Holds back, delays or cuts what the node sends from the start of the sequence. Seldom it leaves those links intact.
+ */
 function disturbOutboundLinks(sequence: SequenceBuilder, { node, peers, pauseAt, resumeAt }: PlannedPause): void {
   const { random } = sequence;
   const links = peers.map((peer) => `${node}>${peer}`);

@@ -57,7 +57,9 @@ function drawForTier(limits: ScheduleLimits, tier: GroupLayout, random: Random, 
     .toSorted((one, other) => rankOf(one) - rankOf(other));
 }
 
-/** A slow system gets only a few faults in each tier. So power cuts at crash points come first, and then kills there. */
+/**
+ * A slow system gets only a few faults in each tier. So power cuts at crash points come first, and then kills there.
+ */
 function rankOf([firstFault]: Disturbance): number {
   if (firstFault?.kind !== "crash-point") return 2;
   return "power_cut" in firstFault ? 0 : 1;

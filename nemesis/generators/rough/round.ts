@@ -78,7 +78,9 @@ export function drawPartition(round: Round, times: FaultTimes, ...shapes: readon
   return { kind: "partition", ...times, shape, mode: drawCutMode(round), group: 0, scope: "group" };
 }
 
-/** Cuts the leader off from the majority. Mostly its side is just one node short of a majority, and else it is alone. */
+/**
+ * Cuts the leader off from the majority. Mostly its side is just one node short of a majority, and else it is alone.
+ */
 export function cutOffLeader(round: Round, times: FaultTimes): Fault {
   const sideSize = round.random.chance(0.7) ? Math.floor(round.nodes / 2) : 1;
   return sideSize === 1 ? drawPartition(round, times, "isolate-leader") : splitCluster(round, times, sideSize);

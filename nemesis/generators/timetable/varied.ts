@@ -26,7 +26,9 @@ function drawSubset<T>(random: Random, items: readonly T[], chance = 0.5): reado
   return subset.length > 0 || items.length === 0 ? subset : [random.pick(items)];
 }
 
-/** A seed enables each kind with one of these chances. With few kinds each repeats often, and with many they combine. */
+/**
+ * A seed enables each kind with one of these chances. With few kinds each repeats often, and with many they combine.
+ */
 const kindChances = [0.15, 0.3, 0.5] as const;
 
 /** Whether the preset `varied` may enable a kind. */

@@ -96,7 +96,9 @@ export const readers = {
 interface Changed {
   readonly how: string;
   readonly rows: readonly Row[];
-  /** What the rows say if each field is put back under its name. A field under another name has not lost its meaning. */
+  /**
+   * What the rows say if each field is put back under its name. A field under another name has not lost its meaning.
+   */
   readonly restored?: readonly Row[];
 }
 

@@ -1,0 +1,182 @@
+// Chooses the model that judges a recorded history. The user's `--model` comes first, then the file's header, and then
+// what the operations look like (`object-kind.ts`). A model that does not fit would call a correct system wrong. So in
+// any doubt the history is not judged, and the user is told which options would settle the question.
+import {
+  firstRefused,
+  modelNamed,
+  modelNames,
+  problemOfInitial,
+  refusedOperation,
+  type Checker,
+  type ModelOption,
+} from "../../checker/index.js";
+import { flagOfOption, jsonToEdn, type HistoryDocument, type JsonValue, type Operation } from "../../history/index.js";
+import { checkerOfModel, fileModelNamed, traitsOf } from "../checkers.js";
+import { formatOptions, type Asked } from "./check-command.js";
+import { describeElementMismatch, jepsenNameOf, type ModelChoice, type ObjectKind } from "./object-kind.js";
+
+/** Alternative options for the check, and when they apply. */
+export interface Advice {
+  /** A condition that follows the word "if", such as "each is [key value]". */
+  readonly when: string;
+  readonly options: Asked;
+}
+
+/** The model that judges a history, and the initial value of its keys. */
+export interface ChosenModel {
+  readonly model: string;
+  readonly initial: JsonValue;
+  /** The checker to use. Default: that of the model. */
+  readonly checker?: Checker;
+}
+
+/** Why a history is not judged, and what the user can try. */
+export interface Refusal {
+  readonly why: string;
+  readonly advice: readonly Advice[];
+}
+
+/** Detects the kind of object on demand. A file with a header seldom needs that. */
+type DetectKind = () => ObjectKind;
+
+/** Returns the model that judges a history, or the reason why none does. */
+export function chooseModel(document: HistoryDocument, detectKind: DetectKind, asked: Asked): ChosenModel | Refusal {
+  const chosen = findFittingModel(document, detectKind, asked);
+  if ("why" in chosen) return chosen;
+  return refuseUnusedOption(document, asked, chosen) ?? refuseMismatchedElements(document) ?? chosen;
+}
+
+const pairsAreAmbiguous: Refusal = {
+  why: "its values are pairs; say --keyed if each is [key value], --no-keyed if whole pairs are written and read",
+  advice: [
+    { when: "each is [key value]", options: { keyed: true } },
+    { when: "whole pairs are written and read", options: { keyed: false } },
+  ],
+};
+
+function findFittingModel(document: HistoryDocument, detectKind: DetectKind, asked: Asked): ChosenModel | Refusal {
+  const { packed, header, reading, initial } = document;
+  // The document's model is the one that the user or the header names, or else a default.
+  const named = { model: document.model, initial };
+  const isNamedByUser = asked.model !== undefined;
+
+  // A model of linearizability has a sequential specification. A file model has a checker of its own instead.
+  const specification = modelNamed(document.model);
+  const isFileModel = fileModelNamed(document.model) !== null;
+  if (specification === null && !isFileModel) {
+    if (checkerOfModel(document.model) !== null) return named;
+    const why = isNamedByUser
+      ? `the workload ${asked.model} judges only the history of its own run; name a model with --model`
+      : `the file's model "${document.model}" is none of ${modelNames.join(", ")}; say which with --model`;
+    return { why, advice: [] };
+  }
+
+  if (reading.keyed === "unclear" && !detectKind().keyedOrNot) return pairsAreAmbiguous;
+  if (header === null && !isNamedByUser) return inferModel(document, detectKind());
+
+  if (specification === null) {
+    const refusal = isNamedByUser ? refuseForeignOperation(named.model, document, detectKind) : null;
+    return refusal ?? named;
+  }
+
+  const refused = refusedOperation(packed, specification);
+  if (refused !== null) {
+    const { line, column } = document.placeOf(refused.event ?? 0);
+    const { why, advice } = explainKind(detectKind(), document);
+    return { why: `line ${line}, column ${column}: model ${specification.name}: ${refused.problem}. ${why}`, advice };
+  }
+
+  // We trust a file's header, but the user's model may be a guess.
+  if (isNamedByUser) {
+    const kind = detectKind();
+    if (kind.model === null && !kind.choices.some(({ model }) => model === asked.model))
+      return explainKind(kind, document);
+  }
+  return { model: specification.name, initial };
+}
+
+/** Chooses the model from the operations alone, for a file that names none. */
+function inferModel(document: HistoryDocument, kind: ObjectKind): ChosenModel | Refusal {
+  if (kind.model === null) return explainKind(kind, document);
+
+  // Appending needs an initial string.
+  const initial = document.initial === null && kind.model === "kv-append" ? "" : document.initial;
+  return refuseForeignOperation(kind.model, document, () => kind) ?? { model: kind.model, initial };
+}
+
+/** The models that take each option, in words for a message. */
+const modelsThatTakeOption: Readonly<Record<ModelOption, string>> = {
+  consistency: "linearizable objects and transactions",
+  failedCas: "models with a cas",
+  writeAnswer: "models whose writes need no answer",
+};
+
+/**
+ * Refuses an option or an initial value that the model does not take. Ignoring it would answer another question than
+ * the user's. Returns null if all is well.
+ */
+export function refuseUnusedOption(document: HistoryDocument, asked: Asked, chosen: ChosenModel): Refusal | null {
+  const { model, initial } = chosen;
+  const { options: takenOptions = [], initial: allowedInitial } = traitsOf(model);
+  for (const [option, models] of Object.entries(modelsThatTakeOption) as [ModelOption, string][]) {
+    if (asked[option] !== undefined && !takenOptions.includes(option))
+      return { why: `${flagOfOption(option)} applies only to ${models}, not to ${model}: leave it out`, advice: [] };
+  }
+
+  // A run records the initial value of its system's registers whatever its workload, so that value need not fit.
+  const isInitialOfRun = asked.initial === undefined && document.packed.others.some(({ type }) => type === "phase");
+  const why = isInitialOfRun ? null : problemOfInitial(model, allowedInitial, initial);
+  return why === null ? null : { why, advice: [] };
+}
+
+/**
+ * Refuses a history whose sets or queues return elements of another shape than was written. Another tool may record a
+ * whole reply, or a number as a text, and each element would then seem to come from nowhere.
+ */
+function refuseMismatchedElements({ header, packed, initial }: HistoryDocument): Refusal | null {
+  const mismatch = header === null ? describeElementMismatch(packed, initial) : null;
+  return mismatch === null ? null : { why: `${mismatch}: record each element as it was written`, advice: [] };
+}
+
+/** Refuses a history at the first operation that a file model cannot judge. Returns null if there is none. */
+function refuseForeignOperation(model: string, document: HistoryDocument, detectKind: DetectKind): Refusal | null {
+  const validate = fileModelNamed(model)?.validate;
+  if (validate === undefined) return null;
+  const refused = firstRefused(document.packed, validate);
+  if (refused === undefined) return null;
+
+  const { line, column } = document.placeOf(refused.callEvent);
+  const why = `line ${line}, column ${column}: model ${model}: ${validate(refused)}`;
+
+  // If the history looks like another kind of object, say so too.
+  const kind = detectKind();
+  if (kind.model === model || kind.choices.some((choice) => choice.model === model)) return { why, advice: [] };
+  const explanation = explainKind(kind, document);
+  return { why: `${why}. ${explanation.why}`, advice: explanation.advice };
+}
+
+/** Says what the history looks like, and with which options each fitting model would judge it. */
+function explainKind({ found, example, model, choices }: ObjectKind, document: HistoryDocument): Refusal {
+  const finding = example === null ? found : `${found} (${describeOperation(example, document)})`;
+  const candidates: readonly ModelChoice[] = model === null ? choices : [{ model, when: "this is so" }];
+  const advice = candidates.map(({ when, ...options }) => ({ when, options }));
+
+  const suggestions = advice.map(({ when, options }) => `say ${formatOptions(options)} if ${when}`);
+  if (suggestions.length === 0)
+    suggestions.push("Minos has no model for this: see docs/checker.md#a-model-of-your-own");
+  return { why: [finding, ...suggestions].join("; "), advice };
+}
+
+/** A longer value is cut short in a message. */
+const maxValueLength = 60;
+
+/** Describes an operation in the terms of Jepsen's files, as in `line 3: read returned [7 8]`. */
+function describeOperation(operation: Operation, { placeOf }: HistoryDocument): string {
+  const { function: name, input, output, outcome, callEvent, returnEvent } = operation;
+  const showsOutput = outcome === "ok" && input === null && output !== null;
+  const edn = jsonToEdn(showsOutput ? output : input);
+  const value = edn.length > maxValueLength ? `${edn.slice(0, maxValueLength - 3)}…` : edn;
+
+  if (showsOutput) return `line ${placeOf(returnEvent ?? callEvent).line}: ${jepsenNameOf(name)} returned ${value}`;
+  return `line ${placeOf(callEvent).line}: ${jepsenNameOf(name)} ${value}`;
+}
