@@ -28,8 +28,13 @@ type Draw = (
 /** Each write has a new value, which is the easiest kind of register. */
 function register(): Draw {
   let value: number | null = null;
-  return (index, random) =>
-    random.chance(0.5) ? ["read", null, value] : ["write", index, null, () => (value = index)];
+  return (index, random) => {
+    if (random.chance(0.5)) return ["read", null, value];
+    const write = (): void => {
+      value = index;
+    };
+    return ["write", index, null, write];
+  };
 }
 
 function set(): Draw {
@@ -43,7 +48,11 @@ function counter(...amounts: readonly number[]): Draw {
   let total = 0;
   return (_, random) => {
     const amount = random.pick(amounts);
-    return random.chance(0.5) ? ["read", null, total] : ["add", amount, null, () => (total += amount)];
+    if (random.chance(0.5)) return ["read", null, total];
+    const add = (): void => {
+      total += amount;
+    };
+    return ["add", amount, null, add];
   };
 }
 

@@ -36,11 +36,27 @@ function measure(options: RegisterHistoryOptions, slowdown: number): string {
   watchPrefix({
     checkers: [linearizable("cas-register")],
     known: { initial: null },
-    recorder: { history, subscribe: (listener) => ((state.listener = listener), () => undefined) },
-    clock: { now, at: (atNs, check) => ((state.timer = { atNs, check }), () => undefined) },
+    recorder: {
+      history,
+      subscribe: (listener) => {
+        state.listener = listener;
+        return () => undefined;
+      },
+    },
+    clock: {
+      now,
+      at: (atNs, check) => {
+        state.timer = { atNs, check };
+        return () => undefined;
+      },
+    },
     isVirtual: false,
-    onViolation: () => (state.end = `${((now() - (wrong?.returnNs ?? NaN)) / 1e9).toFixed(2)} s`),
-    onGivenUp: (why) => (state.end = why),
+    onViolation: () => {
+      state.end = `${((now() - (wrong?.returnNs ?? NaN)) / 1e9).toFixed(2)} s`;
+    },
+    onGivenUp: (why) => {
+      state.end = why;
+    },
   });
   for (const event of eventsOf(operations)) {
     if ("time" in event) eventNs = event.time;

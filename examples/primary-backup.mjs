@@ -23,7 +23,8 @@ class Node {
     }
     if (!this.writing && Object.keys(this.changed).length > 0) {
       this.writing = true;
-      output.write = { number: (this.writes += 1), batch: this.changed };
+      this.writes += 1;
+      output.write = { number: this.writes, batch: this.changed };
       if (this.self === 1)
         output.sends.push(...this.nodes.slice(1).map((_, at) => ({ to: at + 2, messages: [this.changed] })));
       this.changed = {};
@@ -74,7 +75,8 @@ class Client {
 
   handle(event, nowMs) {
     if (event.type === "invoke") {
-      this.asked = { id: (this.ids += 1), ...event.invocation };
+      this.ids += 1;
+      this.asked = { id: this.ids, ...event.invocation };
       this.sent = false;
       return [{ type: "wake", atMs: nowMs + event.timeoutMs }, this.connected ? this.send() : { type: "connect" }];
     }

@@ -75,8 +75,11 @@ test("Ctrl-C during many histories: the document keeps the finished results, inc
   execFileSync("mkfifo", [slow]);
   const started = startMinos(["check", "history.edn", slow, "--json"], { cwd });
   let writer = -1;
-  const open = (): number => openSync(slow, constants.O_WRONLY | constants.O_NONBLOCK);
-  await expect.poll(() => (writer = open()), { timeout: 30_000 }).toBeGreaterThan(0);
+  const openWriter = (): number => {
+    writer = openSync(slow, constants.O_WRONLY | constants.O_NONBLOCK);
+    return writer;
+  };
+  await expect.poll(openWriter, { timeout: 30_000 }).toBeGreaterThan(0);
   started.child.kill("SIGINT");
   const ended = await started.ended;
   closeSync(writer);

@@ -84,7 +84,10 @@ await describeWithDocker("the image of Minos", () => {
       writeFileSync(join(cwd, "night.sh"), await jobs("swarm", "--workers", "2", "--shards", "4", "--volume", store));
       const script = spawn("sh", ["night.sh"], { cwd, env: { ...process.env, DOCKER_HOST: manager.host } });
       let said = "";
-      for (const stream of [script.stdout, script.stderr]) stream.on("data", (text) => (said += String(text)));
+      for (const stream of [script.stdout, script.stderr])
+        stream.on("data", (text) => {
+          said += String(text);
+        });
       const ended = once(script, "exit");
 
       const isHalfway = async (): Promise<boolean> =>

@@ -106,7 +106,9 @@ async function shrinkFirst(mutant: Mutant, [find]: readonly Find[], conditions: 
     system,
     limitMs: shrinkS * 1000,
     // The first progress report describes the original run.
-    onProgress: ({ operations, faults }) => (from ??= { operations, faults }),
+    onProgress: ({ operations, faults }) => {
+      from ??= { operations, faults };
+    },
   });
   const spent = process.cpuUsage(began);
   if (shrunk === null || from === null) return null;

@@ -82,7 +82,8 @@ function registers(settings: Settings): Section {
       const cells = (file: string, cost: Cost) => [sizeOf(file), shownCost(cost), seconds(cost.cpuSeconds)];
       rows.push([`${counted(count)}, Porcupine`, ...cells(theirFile, theirs), "–", "–", "–"]);
       for (const [at, format] of formats.entries()) {
-        const [file = "", cost = theirs] = [files[at], ours[at]];
+        const file = files[at] ?? "";
+        const cost = ours[at] ?? theirs;
         const time = cost.wallSeconds / theirs.wallSeconds;
         const memory = cost.peakMb / theirs.peakMb;
         const met = size < million ? aim("1.5 ×", time <= 1.5) : aim("1 × and 0.5 ×", time < 1 && memory <= 0.5);

@@ -103,7 +103,8 @@ export function writeRegisters(format: RegisterFormat, count: number, path: stri
   const file = openSync(path, "w");
   let text = head;
   for (const event of registerEvents(count)) {
-    if ((text += line(event)).length < 2 ** 16) continue;
+    text += line(event);
+    if (text.length < 2 ** 16) continue;
     writeSync(file, text);
     text = "";
   }

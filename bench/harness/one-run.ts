@@ -69,9 +69,9 @@ export async function measureRun(
     const interrupt = (): void => void child.kill("SIGTERM");
     signal.addEventListener("abort", interrupt);
     let errors = "";
-    child.stderr
-      .setEncoding("utf8")
-      .on("data", (text: string) => (errors = (errors + text).slice(-keptErrorCharacters)));
+    child.stderr.setEncoding("utf8").on("data", (text: string) => {
+      errors = (errors + text).slice(-keptErrorCharacters);
+    });
     const helpers = watchHelpers(child.pid ?? 0);
     await once(child, "close");
     const endMs = Date.now();

@@ -24,7 +24,9 @@ class ShelfClient {
       const timer = setTimeout(() => this.close(), timeoutMs);
       const asked = request({ ...this.#address, path: "/", method: "POST", agent: false }, (answer) => {
         let text = "";
-        answer.setEncoding("utf8").on("data", (chunk) => (text += chunk));
+        answer.setEncoding("utf8").on("data", (chunk) => {
+          text += chunk;
+        });
         answer.on("error", (error) => failed(error.message));
         answer.on("end", () => {
           if (answer.statusCode === 503) return end("fail", null, text);

@@ -48,7 +48,9 @@ export class ToyClient implements Client {
     return new Promise((resolve, reject) => {
       const asked = request({ ...this.address, path: "/", method: "POST", agent: false }, (answer) => {
         let text = "";
-        answer.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
+        answer.setEncoding("utf8").on("data", (chunk: string) => {
+          text += chunk;
+        });
         answer.on("error", reject);
         answer.on("end", () => {
           if (answer.statusCode !== 200) return reject(new Error(`answered ${answer.statusCode}: ${text}`));

@@ -29,6 +29,10 @@ interface Line {
 
 function linesOf(steps: readonly Step[]): readonly Line[] {
   let time = 0;
+  const advanceMs = (ms: number): number => {
+    time += ms * 1e6;
+    return time;
+  };
   let restarts = 0;
   const processes = new Map<number, number>();
   const late: Omit<Line, "time">[] = [];
@@ -37,11 +41,11 @@ function linesOf(steps: readonly Step[]): readonly Line[] {
     const fresh = (): number => 10 + restarts++;
     const process = overlaps ? fresh() : (processes.get(step.process) ?? step.process);
     if (type === "info" || type === "open") processes.set(step.process, fresh());
-    const call = { step, type: "invoke", process, time: (time += (1 + pauseMs) * 1e6) } as const;
+    const call = { step, type: "invoke", process, time: advanceMs(1 + pauseMs) } as const;
     if (type !== "open" && overlaps) late.push({ step, type, process });
-    return type === "open" || overlaps ? [call] : [call, { step, type, process, time: (time += 1e6) }];
+    return type === "open" || overlaps ? [call] : [call, { step, type, process, time: advanceMs(1) }];
   });
-  return [...lines, ...late.map((line) => ({ ...line, time: (time += 1e6) }))];
+  return [...lines, ...late.map((line) => ({ ...line, time: advanceMs(1) }))];
 }
 
 /** The events of Minos' own format. */

@@ -187,7 +187,11 @@ const formatsRule: Rule = {
 function withRacingClock<Result>(work: () => Result): Result {
   const own = Object.getOwnPropertyDescriptor(performance, "now");
   let nowMs = 0;
-  Object.defineProperty(performance, "now", { value: () => (nowMs += 60_000), configurable: true });
+  const advanceOneMinute = (): number => {
+    nowMs += 60_000;
+    return nowMs;
+  };
+  Object.defineProperty(performance, "now", { value: advanceOneMinute, configurable: true });
   try {
     return work();
   } finally {

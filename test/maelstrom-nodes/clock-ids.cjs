@@ -7,7 +7,10 @@ const clocks = {
   // These are correct: a real node is too slow to read the same value twice.
   microseconds: () => process.hrtime.bigint() / 1000n,
   performance: () => Math.floor((performance.timeOrigin + performance.now()) * 1000),
-  "start-and-count": () => `${Math.floor(startedMs / 10)}-${(count += 1)}`,
+  "start-and-count": () => {
+    count += 1;
+    return `${Math.floor(startedMs / 10)}-${count}`;
+  },
   // This is wrong: two requests can arrive within a millisecond.
   milliseconds: () => Date.now(),
 };

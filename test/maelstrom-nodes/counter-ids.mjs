@@ -3,4 +3,9 @@ import { serve } from "../../examples/maelstrom/mistakes/runtime.mjs";
 
 let count = 0;
 
-serve({ generate: () => ({ id: (count += 1) }) });
+serve({
+  generate() {
+    count += 1;
+    return { id: count };
+  },
+});

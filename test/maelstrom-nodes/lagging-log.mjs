@@ -5,7 +5,11 @@ import { ask, self, send, serve } from "../../examples/maelstrom/mistakes/runtim
 const owner = "n0";
 const logs = {};
 const committed = {};
-const logOf = (key) => (logs[key] ??= []);
+
+function logOf(key) {
+  logs[key] ??= [];
+  return logs[key];
+}
 
 function pairsFrom([key, first]) {
   if (first > logOf(key).length) throw new RangeError(`key ${key} has no offset ${first}`);
@@ -13,7 +17,9 @@ function pairsFrom([key, first]) {
 }
 
 serve({
-  copy: ({ key, offset, msg }) => void (logOf(key)[offset] = msg),
+  copy: ({ key, offset, msg }) => {
+    logOf(key)[offset] = msg;
+  },
   send({ key, msg }) {
     if (self.name !== owner) return ask(owner, { type: "send", key, msg });
     const offset = logOf(key).push(msg) - 1;

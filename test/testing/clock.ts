@@ -8,7 +8,9 @@ import { onTestFinished, vi } from "vitest";
  */
 export async function inVirtualTime<Result>(work: Promise<Result>): Promise<Result> {
   const state = { isSettled: false };
-  const settled = (): void => void (state.isSettled = true);
+  const settled = (): void => {
+    state.isSettled = true;
+  };
   work.then(settled, settled);
   for (await nextTurn(); !state.isSettled; await nextTurn()) vi.advanceTimersToNextTimer();
   return work;
@@ -23,6 +25,11 @@ export async function eventually(holds: () => boolean): Promise<void> {
 export function tickAtEachClockRead(stepMs: number): void {
   const { now } = performance;
   let nowMs = performance.now();
-  performance.now = () => (nowMs += stepMs);
-  onTestFinished(() => void (performance.now = now));
+  performance.now = () => {
+    nowMs += stepMs;
+    return nowMs;
+  };
+  onTestFinished(() => {
+    performance.now = now;
+  });
 }

@@ -58,7 +58,9 @@ export function startMinos(args: readonly string[], options: StartOptions): Star
   let out = "";
   let err = "";
   const listeners = new Set<() => void>();
-  child.stdout.setEncoding("utf8").on("data", (text: string) => (out += text));
+  child.stdout.setEncoding("utf8").on("data", (text: string) => {
+    out += text;
+  });
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     err += text;
     for (const listener of listeners) listener();

@@ -73,7 +73,9 @@ function getText(address: Address, path: string, signal: AbortSignal): Promise<s
     get({ host: address.host, port: address.port, path, signal, agent }, (response) => {
       let text = "";
       response.setEncoding("utf8");
-      response.on("data", (chunk: string) => (text += chunk));
+      response.on("data", (chunk: string) => {
+        text += chunk;
+      });
       response.on("end", () => resolve(text));
       response.on("error", reject);
     }).on("error", reject);

@@ -34,7 +34,9 @@ export const isNodeData = (path: string): boolean => /\/nodes\/[^/]+\/data\//.te
 async function minos(...args: readonly string[]): Promise<{ readonly code: number; readonly text: string }> {
   const json = wantsJson(args);
   let text = "";
-  const say = (more: string): void => void (text += more);
+  const say = (more: string): void => {
+    text += more;
+  };
   const output = new Output(new PassThrough({ encoding: "utf8" }).on("data", say));
   const terminal = { ...createTerminal(json, { output }), err: json ? () => undefined : say, status: () => undefined };
   const code = await runCli(await loadCommands(), args, terminal);

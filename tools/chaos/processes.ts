@@ -39,7 +39,9 @@ export function start(program: string, args: readonly string[], cwd: string, mor
   if (child.pid === undefined) throw new Error(`${program} cannot be started`);
   let output = "";
   for (const stream of [child.stdout, child.stderr])
-    stream.setEncoding("utf8").on("data", (text: string) => (output = (output + text).slice(-20_000)));
+    stream.setEncoding("utf8").on("data", (text: string) => {
+      output = (output + text).slice(-20_000);
+    });
   return { pid: child.pid, output: () => output, end: () => child.exitCode ?? child.signalCode };
 }
 

@@ -142,8 +142,10 @@ export class WriteTracker {
   async #withClient(node: NodeName, use: (ask: Ask) => Promise<void>): Promise<void> {
     const { system, cluster } = this.options;
     let client: Client | null = null;
-    const connect = async () =>
-      (client ??= await system.connect(cluster.clientAddress(node), new AbortController().signal));
+    const connect = async () => {
+      client ??= await system.connect(cluster.clientAddress(node), new AbortController().signal);
+      return client;
+    };
     const close = (): void => {
       client?.close();
       client = null;

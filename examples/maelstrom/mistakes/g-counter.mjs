@@ -6,7 +6,9 @@ const counts = {};
 if (isFixed) gossip(() => ({ type: "merge", counts }));
 
 serve({
-  add: ({ delta }) => void (counts[self.name] = (counts[self.name] ?? 0) + delta),
+  add: ({ delta }) => {
+    counts[self.name] = (counts[self.name] ?? 0) + delta;
+  },
   merge(body) {
     for (const [node, count] of Object.entries(body.counts)) counts[node] = Math.max(count, counts[node] ?? 0);
   },

@@ -7,6 +7,8 @@ gossip(() => ({ type: "merge", elements: [...set] }));
 
 serve({
   add: ({ element }) => void set.add(element),
-  merge: ({ elements }) => void (set = new Set(isFixed ? [...set, ...elements] : elements)),
+  merge: ({ elements }) => {
+    set = new Set(isFixed ? [...set, ...elements] : elements);
+  },
   read: () => ({ value: [...set] }),
 });

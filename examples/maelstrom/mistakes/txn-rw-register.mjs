@@ -3,11 +3,11 @@ import { serve, isFixed, update } from "./runtime.mjs";
 
 const perform = (txn) =>
   update("root", {}, (values) => {
-    const steps = txn.map(([action, key, value]) => [
-      action,
-      key,
-      action === "r" ? (values[key] ?? null) : (values[key] = value),
-    ]);
+    const steps = txn.map(([action, key, value]) => {
+      if (action === "r") return [action, key, values[key] ?? null];
+      values[key] = value;
+      return [action, key, value];
+    });
     return [values, steps];
   });
 

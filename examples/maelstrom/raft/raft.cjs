@@ -37,7 +37,9 @@ const last = () => log.length - 1;
 const send = (dest, body) => process.stdout.write(JSON.stringify({ src: self, dest, body }) + "\n");
 const store = (record) => fs.appendFileSync(file, JSON.stringify(record) + "\n");
 const storeVote = () => store({ term, votedFor });
-const postpone = () => (deadline = performance.now() + electionMs * (1 + Math.random()));
+const postpone = () => {
+  deadline = performance.now() + electionMs * (1 + Math.random());
+};
 
 function put(at, entries) {
   store({ at, entries });
@@ -59,7 +61,11 @@ function recover() {
 }
 
 function campaign() {
-  [term, votedFor, role, leader, votes] = [term + 1, self, "candidate", null, new Set([self])];
+  term += 1;
+  votedFor = self;
+  role = "candidate";
+  leader = null;
+  votes = new Set([self]);
   storeVote();
   postpone();
   for (const peer of peers) send(peer, { type: "vote", term, index: last(), indexTerm: log[last()].term });

@@ -48,7 +48,9 @@ function post(address, url, body) {
   return new Promise((resolve) => {
     const asked = request({ ...address, path: url, method: "POST", timeout: 400, agent: false }, (answer) => {
       let text = "";
-      answer.setEncoding("utf8").on("data", (chunk) => (text += chunk));
+      answer.setEncoding("utf8").on("data", (chunk) => {
+        text += chunk;
+      });
       answer.on("end", () => resolve({ code: answer.statusCode, body: text }));
       answer.on("error", () => resolve({ code: 504, body: "" }));
     });
@@ -61,7 +63,9 @@ function post(address, url, body) {
 function serve({ host, port }, answerTo) {
   createServer((asked, answer) => {
     let text = "";
-    asked.setEncoding("utf8").on("data", (chunk) => (text += chunk));
+    asked.setEncoding("utf8").on("data", (chunk) => {
+      text += chunk;
+    });
     const say = (code, body) => answer.writeHead(code).end(JSON.stringify(body));
     const asking = async () => say(...(await answerTo(asked.url, text === "" ? null : JSON.parse(text))));
     asked.on("end", () => void asking().catch(() => say(400, "not understood")));

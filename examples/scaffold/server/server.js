@@ -41,7 +41,9 @@ function post(address, path, text) {
   return new Promise((resolve) => {
     const asked = request({ ...address, path, method: "POST", timeout: 400, agent: false }, (answer) => {
       let said = "";
-      answer.setEncoding("utf8").on("data", (chunk) => (said += chunk));
+      answer.setEncoding("utf8").on("data", (chunk) => {
+        said += chunk;
+      });
       answer.on("end", () => resolve({ code: answer.statusCode, text: said }));
       answer.on("error", () => resolve({ code: 504, text: "" }));
     });
@@ -54,7 +56,9 @@ function post(address, path, text) {
 function serve({ host, port }, answerTo) {
   createServer((asked, answer) => {
     let text = "";
-    asked.setEncoding("utf8").on("data", (chunk) => (text += chunk));
+    asked.setEncoding("utf8").on("data", (chunk) => {
+      text += chunk;
+    });
     const reply = async () => {
       const { code, text: said } = await answerTo(asked.url, text);
       answer.writeHead(code).end(said);
