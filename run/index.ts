@@ -5,7 +5,7 @@ export { violationBound, type Coverage } from "./judge/coverage.js";
 export { describeEnvironment, type Environment, type Origin, type Provenance } from "./environment.js";
 export * from "./exit-code.js";
 export type { CommandHost, FileModel, HuntPlanOptions, SystemWithParts } from "./prepare/extension.js";
-export { readStoredHistory, readTrace, reportInputOf } from "./judge/judge-run.js";
+export { readStoredHistory, readTrace, reportInputOf } from "./judge/report-input.js";
 export { knownBugsOf } from "./prepare/known-bugs.js";
 export { describeKnown, knownBugsIn, withKnownBugs } from "./judge/known-bugs.js";
 export {
@@ -35,7 +35,9 @@ export {
 export { progressLine, silentObserver, type RunObserver } from "./progress.js";
 export { frozenNote } from "./execute/real/freeze.js";
 export type { RunAddresses } from "./execute/real/runtime.js";
-export { run, runIdOf, runWith, type Run, type RunOptions } from "./run.js";
+export { runIdOf } from "./run-folder.js";
+export type { RunOptions } from "./run-options.js";
+export { run, runWith, type Run } from "./run.js";
 export { simulate, type SimulatedRun } from "./simulated/simulate.js";
 export {
   assertNotOutdated,

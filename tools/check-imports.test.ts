@@ -56,6 +56,25 @@ test("two folders of a module may not import values from each other, not even by
   ]);
 });
 
+test("the later stages of a run may import prepare/ and the top of run/, and no stage imports any other", () => {
+  const types = (to: string) => `import type { X } from "${to}";\nexport type Y = X;\n`;
+  const root = tree({
+    "run/run.ts": values("./judge/allowed.js"),
+    "run/execute/allowed.ts": values("../prepare/test.js"),
+    "run/judge/allowed.ts": values("../prepare/test.js"),
+    "run/judge/shared.ts": types("../run-record.js"),
+    "run/execute/real/wrong.ts": types("../../judge/allowed.js"),
+    "run/judge/wrong.ts": values("../execute/allowed.js"),
+    "run/prepare/wrong.ts": types("../execute/allowed.js"),
+  });
+
+  expect(checkTree(root, names).problems.toSorted()).toEqual([
+    "run/execute/real/wrong.ts:1: run/execute/ may not import run/judge/, not even types",
+    "run/judge/wrong.ts:1: run/judge/ may not import run/execute/, not even types",
+    "run/prepare/wrong.ts:1: run/prepare/ may not import run/execute/, not even types",
+  ]);
+});
+
 test("files may not import values from each other in a circle; types may", () => {
   const root = tree({
     "history/a.ts": values("./b.js"),

@@ -1,5 +1,6 @@
 // Checks the import rules of ARCHITECTURE.md. A module is a folder with a row there. It may import only the
 // index.ts of the modules in its row, and some only as types. A pure folder imports only itself.
+// The stages of a run import only those stages that their row names.
 // No files import values from each other in a circle, only some folders compare names,
 // and no file decides by the wording of a message of Minos.
 // Only a source reads the options that name a program, a compose file or a client.
@@ -19,6 +20,7 @@ import {
   modules,
   sharedModule,
   shippedNames,
+  stages,
 } from "./import-rules.js";
 import { matchedMessages } from "./matched-messages.js";
 
@@ -65,6 +67,18 @@ const isOfViewer = (path: string): boolean => path.startsWith("reports/viewer/")
 const innermostFirst = Object.keys(modules).toSorted((one, other) => other.length - one.length);
 const moduleOf = (path: string): string => innermostFirst.find((module) => path.startsWith(`${module}/`)) ?? "";
 
+const stageOf = (path: string): string | undefined => Object.keys(stages).find((stage) => path.startsWith(stage));
+
+/** What is wrong with an import from one stage of a run into another, or null. */
+function problemBetweenStages(path: string, target: string): string | null {
+  const stage = stageOf(path);
+  const targetStage = stageOf(target);
+  if (stage === undefined || targetStage === undefined || stage === targetStage) return null;
+
+  const isAllowed = stages[stage]?.includes(targetStage) === true;
+  return isAllowed ? null : `${stage} may not import ${targetStage}, not even types`;
+}
+
 /** What is wrong with one import of the file at `path` (relative to the root), or null. */
 function problemWith(path: string, found: ImportFound): string | null {
   const module = moduleOf(path);
@@ -78,7 +92,7 @@ function problemWith(path: string, found: ImportFound): string | null {
   if (pure !== undefined && !target.startsWith(pure))
     return `${pure} is pure and may import nothing outside itself ("${target}")`;
   const targetModule = moduleOf(target);
-  if (targetModule === module) return null;
+  if (targetModule === module) return problemBetweenStages(path, target);
   if (modules[targetModule] === undefined) return `"${target}" is in no module`;
   const permission = targetModule === sharedModule ? "value" : rule.may[targetModule];
   if (permission === undefined) return `${module} may not import ${targetModule}`;

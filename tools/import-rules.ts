@@ -72,6 +72,16 @@ export const modules: Readonly<Record<string, Module>> = {
   bench: { may: value(...belowPlan, "plan", "campaign", "cli") },
 };
 
+/**
+ * The stages of a run, each with the other stages that it may import. This holds for types too: `run/execute/` and
+ * `run/judge/` share only what lies at the top of `run/`, such as `RunRecord`.
+ */
+export const stages: Readonly<Record<string, readonly string[]>> = {
+  "run/prepare/": [],
+  "run/execute/": ["run/prepare/"],
+  "run/judge/": ["run/prepare/"],
+};
+
 /** Folders that import nothing from outside, which keeps out I/O, time and randomness. */
 export const pureFolders: readonly string[] = ["system/store/core/"];
 

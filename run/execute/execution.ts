@@ -1,6 +1,12 @@
-// The one execution of a test: boots the cluster, loads it under faults, and takes it down again.
+// The second stage of a run: boots the cluster, loads it under faults, takes it down again, and returns the record.
+//
+//   boot ─► wait for leaders ─► load and faults ─► heal ─► settle ─► final reads ─► teardown
+//                               └─────────────────── phases.ts ────────────────┘
+//
+// This file wires the parts together. What steers the run is here: the pacing of faults, the background readers, the
+// checks of the growing history, and the freeze at a violation. What only gathers evidence is in collectors/.
 // Time and clients come from the cluster's runtime, so a real and a simulated run differ only there.
-import { assertionChecker, type Checker, type NodeDecisions, type Violation } from "../../checker/index.js";
+import { assertionChecker, type Violation } from "../../checker/index.js";
 import {
   lacksRoom,
   DescriptionError,
@@ -22,11 +28,10 @@ import {
 import type { WorkloadRun } from "../../workloads/index.js";
 import { chooseExecutor } from "./choose-executor.js";
 import { historyHeader } from "./cluster-records.js";
-import { DecisionCollector } from "./collect-decisions.js";
-import { compareReplicas } from "./compare-replicas.js";
+import { Collectors } from "./collectors/index.js";
 import { createLoad } from "./listed-load.js";
 import { isLoadedModule, ModuleError, onModuleError } from "../module-errors.js";
-import { untilFirstWrite, waitsForWrite, watchWork } from "./first-write.js";
+import { untilFirstWrite, waitsForWrite } from "./first-write.js";
 import { pacing } from "./paced/pacing.js";
 import { performPhases } from "./phases.js";
 import { servingIn } from "../prepare/prepare.js";
@@ -36,26 +41,26 @@ import { backgroundReaderCount, runBackgroundReaders } from "./real/background-r
 import { realRuntime } from "./real/runtime.js";
 import { Recording } from "./recording.js";
 import { RunLoop } from "./run-loop.js";
-import type { RunFolder } from "../run.js";
+import type { RunFolder } from "../run-folder.js";
+import type { RunRecord } from "../run-record.js";
 import { StatusWatch } from "./status-watch.js";
 import type { PreparedTest } from "../prepare/test.js";
-import { watchSnapshots } from "./snapshots.js";
 import { watchPrefix } from "./watch-prefix.js";
 import type { WrittenOnce } from "./written-once.js";
 
 export interface ExecutionInput extends PreparedTest, Pick<ExecutorRun, "pointMemory"> {
+  /** Interrupts the run, which then heals its faults and stops its nodes. */
   readonly signal: AbortSignal;
   readonly observer: RunObserver;
+  /** On a violation, freeze all nodes for this long. Default: do not freeze. */
   readonly freezeForMs?: number | null;
   /** Check the history during the run, and end the run at a violation. Default: true. */
   readonly live?: boolean;
 }
 
-export type Executed = Awaited<ReturnType<Execution["perform"]>>;
-
-/** Load after a violation. Later reads distinguish stale reads from lost or resurrected writes. */
-const evidenceNs = 3e9;
-/** Up to this rate, each call is in the file before its request leaves. */
+/** The load goes on this long after a violation, because later reads tell a stale read from a lost write. */
+const loadAfterViolationNs = 3e9;
+/** Up to this rate, each call is in the history file before its request leaves. Faster runs write in batches. */
 const unbatchedRatePerS = 1_000;
 const progressEveryMs = 250;
 const byViolation = { reason: "a violation was seen", cause: "violation" } as const;
@@ -66,101 +71,105 @@ export class Execution {
   readonly #runtime: Runtime;
   readonly #isVirtual: boolean;
   readonly #watch: StatusWatch;
-  readonly #collector: DecisionCollector | null;
+  readonly #collectors: Collectors;
+  /** Null unless a violation shall freeze the cluster. */
   readonly #freeze: Freeze | null;
-  /** How many background readers run in addition to the load. */
-  readonly #readers: number;
-  #decisions: readonly NodeDecisions[] = [];
-  #run: WorkloadRun | null = null;
+  /** How many threads of background readers run in addition to those of the load. */
+  readonly #readerCount: number;
+  #workload: WorkloadRun | null = null;
   #executor: Executor | null = null;
   #heal: HealReport | null = null;
-  #divergence: Checker | undefined;
   #seenLive: Violation | null = null;
   #writtenOnce: WrittenOnce | undefined;
-  #countSnapshots: ReturnType<typeof watchSnapshots> | null = null;
 
   constructor(
     private readonly input: ExecutionInput,
     private readonly cluster: Cluster,
-    /** Only a run in virtual time can do without one. */
+    /** Where the run keeps its files. Only a run in virtual time can do without a folder. */
     private readonly folder: RunFolder | null,
   ) {
     const { system, signal, observer, freezeForMs: waitMs = null } = input;
     const note = (text: string): void => observer.note(text);
     const directory = folder?.directory.path;
-    // A simulated node has a simulated disk.
-    const isFullNow = (): boolean => !this.#isVirtual && directory !== undefined && lacksRoom(directory);
-    const recording = (this.#recording = new Recording(note));
+    const recording = new Recording(note);
+    this.#recording = recording;
+
     const runtime =
       cluster.runtime ?? (directory === undefined ? null : realRuntime(cluster, system, directory, recording));
     if (runtime === null) throw new Error("a run on the real clock needs a folder");
     this.#runtime = runtime;
     this.#isVirtual = runtime.inside !== undefined;
-    this.#readers = backgroundReaderCount(input);
-    // An empty log in place of a missing one would make every write look lost.
-    this.#collector = system.decisions === undefined ? null : new DecisionCollector(runtime);
+    this.#readerCount = backgroundReaderCount(input);
+
+    this.#collectors = new Collectors({ test: input, cluster, runtime, recording, directory });
     this.#watch = new StatusWatch({
       runtime,
       recording,
-      onSample: (sample) => this.#collector?.see(sample),
+      onSample: (sample) => this.#collectors.onStatus(sample),
       onDivergence: () => this.#endByViolation(),
     });
     this.#freeze =
       waitMs === null || directory === undefined || this.#isVirtual
         ? null
         : new Freeze({ cluster, directory, waitMs, signal, statusOf: this.#watch.latest, note });
-    recording.follow(cluster, isFullNow);
+
+    // A simulated node has a simulated disk, which the machine's disk cannot fill.
+    const isDiskFullNow = (): boolean => !this.#isVirtual && directory !== undefined && lacksRoom(directory);
+    recording.follow(cluster, isDiskFullNow);
     runtime.inside?.onViolation?.(({ invariant, message }) => {
       recording.record({ type: "runner", what: "violated-invariant", detail: { invariant, message } });
       this.#endByViolation();
     });
   }
 
-  /** Returns what the run has recorded. It always tears the cluster down. */
-  async perform() {
+  /** Performs the run, and returns what it has recorded. The cluster is torn down in any case. */
+  async perform(): Promise<RunRecord> {
     const { plan, system } = this.input;
     const recording = this.#recording;
-    let failed: ModuleError | null = null;
-    // An error ends a simulated run by itself.
-    const release = this.#isVirtual
+
+    let moduleError: ModuleError | null = null;
+    // On the real clock, a user's module may throw where nobody awaits it. An error ends a simulated run by itself.
+    const unsubscribe = this.#isVirtual
       ? null
       : onModuleError((error) => {
-          failed ??= error;
+          moduleError ??= error;
           recording.cutByError(error);
         });
+
     let loaded, teardown;
     try {
       loaded = await this.#bootAndLoad();
     } catch (error) {
       // A broken description is the module's error.
       if (error instanceof DescriptionError && isLoadedModule(system.name))
-        failed ??= new ModuleError(system.name, error);
-      throw failed ?? error;
+        moduleError ??= new ModuleError(system.name, error);
+      throw moduleError ?? error;
     } finally {
       await this.#runtime.end?.();
       teardown = await this.cluster.teardown();
-      for (const thing of teardown.leftBehind) recording.note(`left behind: ${thing}`);
-      release?.();
+      for (const leftover of teardown.leftBehind) recording.note(`left behind: ${leftover}`);
+      unsubscribe?.();
     }
-    const planned = plan.nemesis.faults.length;
+
+    const collected = await this.#collectors.finish();
+    const executor = this.#executor;
+    const writtenOnce = this.#writtenOnce;
+    const plannedFaults = plan.nemesis.faults.length;
     return {
       ...loaded,
       ...teardown,
       groups: this.#watch.groups(),
       samples: this.#watch.samples,
-      workload: this.#run,
-      writtenOnce: this.#writtenOnce,
-      decisions: this.#decisions,
-      /** Only a run with thresholds counts them. */
-      snapshots: await this.#countSnapshots?.(),
-      /** Faults that must be confirmed. An executor that may skip faults must not skip them all. */
-      faults: Math.max(this.#executor?.tally?.faults ?? planned, Math.min(1, planned)),
-      /** Faults that found no target; `faults` does not count them. */
-      skippedFaults: this.#executor?.tally?.skipped ?? 0,
-      checkers: [this.cluster.checker, this.cluster.versions?.checker, this.#executor?.checker, this.#divergence],
-      untriedPoints: this.#executor?.checker?.untriedPoints?.() ?? [],
-      observedPoints: this.#executor?.checker?.observedPoints?.() ?? [],
-      /** The violation that a check saw while the run went on. */
+      workload: this.#workload,
+      writtenOnce: writtenOnce && { checker: writtenOnce.checker, coverage: writtenOnce.coverage },
+      decisions: collected.decisions ?? [],
+      snapshots: collected.snapshots,
+      // An executor that may skip faults must not skip them all.
+      faults: Math.max(executor?.tally?.faults ?? plannedFaults, Math.min(1, plannedFaults)),
+      skippedFaults: executor?.tally?.skipped ?? 0,
+      checkers: [this.cluster.checker, this.cluster.versions?.checker, executor?.checker, ...collected.checkers],
+      untriedPoints: executor?.checker?.untriedPoints?.() ?? [],
+      observedPoints: executor?.checker?.observedPoints?.() ?? [],
       seenLive: this.#seenLive,
       cutShort: recording.brokenOff,
       endedByViolation: recording.endedByViolation,
@@ -169,34 +178,36 @@ export class Execution {
     };
   }
 
-  async #bootAndLoad() {
+  /** Boots the cluster, opens the history, performs the phases, and closes the history. */
+  async #bootAndLoad(): Promise<Pick<RunRecord, "bootMs" | "history" | "endedNs">> {
     const { input, folder } = this;
     const { plan, system, signal } = input;
     const recording = this.#recording;
+
     const report = await this.cluster.boot(signal);
     folder?.booted(report);
-    const logs = folder === null ? null : `see the nodes' logs in ${folder.directory.path}/nodes`;
-    const leaderless = await this.#watch.start(input, signal, logs);
-    if (folder !== null && plan.thresholds !== undefined && system.snapshotLines !== undefined)
-      this.#countSnapshots = watchSnapshots(system.snapshotLines, folder.directory.path, this.cluster.nodes);
+    const logsHint = folder === null ? null : `see the nodes' logs in ${folder.directory.path}/nodes`;
+    const leaderless = await this.#watch.start(input, signal, logsHint);
+    this.#collectors.afterBoot();
+
     const driver = this.#runtime.begin();
-    // An id or a date would make two equal simulated runs differ.
-    const { id, startedAt } = (this.#isVirtual ? null : folder) ?? {
-      id: `simulation-${plan.seed}`,
-      startedAt: new Date(0),
-    };
-    const header = { ...historyHeader(input, id, startedAt), concurrency: plan.concurrency + this.#readers };
+    // The id or the date of a folder would make two equal simulated runs differ.
+    const simulatedIdentity = { id: `simulation-${plan.seed}`, startedAt: new Date(0) };
+    const { id, startedAt } = this.#isVirtual || folder === null ? simulatedIdentity : folder;
+    const header = { ...historyHeader(input, id, startedAt), concurrency: plan.concurrency + this.#readerCount };
     const isBatched = plan.rate_per_s === "max" || plan.rate_per_s > unbatchedRatePerS;
     const recorder = new Recorder({ clock: () => driver.now(), sink: folder?.begin() ?? null, header, isBatched });
-    // Timers are events of a simulated world, and such a run waits for nothing at its end.
-    if (!this.#isVirtual) folder?.packWhile(recorder);
+    // A simulated run is short, so its report is quickly packed at the end.
+    if (!this.#isVirtual) folder?.packWhileRecording(recorder);
     recording.begin(recorder);
+
     const onInterrupt = (): void => {
       recording.record({ type: "runner", what: "interrupted", detail: "asked to stop" });
       recording.cut({ reason: "interrupted", cause: "interrupted" });
     };
     if (signal.aborted) onInterrupt();
     else signal.addEventListener("abort", onInterrupt, { once: true });
+
     try {
       const limit = `${system.timing.bootTimeoutMs} ms after boot`;
       for (const { group } of leaderless)
@@ -205,11 +216,12 @@ export class Execution {
       const { messages } = this.cluster;
       // The cluster now reports what went wrong during its boot, so the history must be open.
       messages?.loadBegins(() => driver.now());
-      await this.#runtime.drive(() => this.#phases(recorder, driver));
+      await this.#runtime.drive(() => this.#performPhases(recorder, driver));
       await this.cluster.readLogs?.();
       if (messages !== undefined)
         recording.record({ type: "runner", what: "message-counts", detail: messages.counts() });
-      // The end goes to the file with the findings, so the file of a run that is killed before has none.
+
+      // The judge appends the last event together with its findings. So the file of a run that is killed earlier has no end.
       recording.closeFile(recorder);
       recording.record({ type: "phase", phase: "end" });
     } finally {
@@ -220,40 +232,51 @@ export class Execution {
     return { bootMs: report.bootMs, history: recorder.history, endedNs: driver.now() };
   }
 
-  async #phases(recorder: Recorder, driver: Driver): Promise<void> {
+  /** Creates the load, the nemesis and all that watches them, and lets them work until the final reads are done. */
+  async #performPhases(recorder: Recorder, driver: Driver): Promise<void> {
     const { plan, system, signal } = this.input;
     const { servers: nodes, answering, clientsRoute, onlyLeaderServes } = servingIn(this.input);
     const recording = this.#recording;
     const runtime = this.#runtime;
     const freeze = this.#freeze;
     const groups = this.#watch.groups();
-    this.#run = createLoad(this.input, groups, recording.note);
-    const { run, pace, writtenOnce } = pacing(this.input, this.#run, {
+
+    const threadCount = plan.concurrency + this.#readerCount;
+    this.#workload = createLoad(this.input, groups, recording.note);
+    const { run, pace, writtenOnce } = pacing(this.input, this.#workload, {
       leaders: this.#watch,
       runtime: freeze ?? runtime,
       recorder,
       recording,
       isViolated: () => this.#seenLive !== null,
       driver,
-      firstThread: plan.concurrency + this.#readers,
+      firstThread: threadCount,
       writesRest: (): boolean => loop.clients.writesRest,
-      onViolation: (seen) => this.input.live !== false && this.#sawViolation(seen, driver),
+      onViolation: (violation) => {
+        if (this.input.live !== false) this.#onViolation(violation, driver);
+      },
     });
     this.#writtenOnce = writtenOnce;
+
     const loop = new RunLoop({
       driver: system.wrapDriver?.(driver, plan) ?? driver,
       recorder,
       nodes,
       clientsRoute,
       concurrency: plan.concurrency,
-      among: { firstThread: 0, threads: plan.concurrency + this.#readers },
+      among: { firstThread: 0, threads: threadCount },
       operationTimeoutMs: plan.operation_timeout_ms,
     });
-    const nemesis = (this.#executor = this.#createExecutor(loop, recorder, pace));
+    const nemesis = this.#createExecutor(loop, recorder, pace);
+    this.#executor = nemesis;
+
     const stopChecks = this.input.live === false ? null : this.#checkPrefixes(recorder, driver, run);
     const stopProgress = this.#reportProgress(recorder, driver, loop, nemesis);
     const readerOptions = { plan, driver, recorder, nodes, clientsRoute, run };
-    const noteWork = plan.nemesis.faults.length > 0 && !this.#isVirtual ? watchWork(this.cluster, recording) : null;
+    const readInBackground = (signal: AbortSignal) => runBackgroundReaders(readerOptions, signal);
+    const waitForFirstWrite = () => untilFirstWrite(this.input, recorder, recording, runtime);
+    this.#collectors.beforeLoad();
+
     const end = await performPhases({
       plan,
       system: { ...system, onlyLeaderServes },
@@ -264,28 +287,24 @@ export class Execution {
       recording,
       loop,
       run,
-      ...(this.#readers === 0 ? {} : { background: (over: AbortSignal) => runBackgroundReaders(readerOptions, over) }),
+      background: this.#readerCount > 0 ? readInBackground : undefined,
       nemesis,
-      ...(waitsForWrite(this.input) && {
-        untilFaults: () => untilFirstWrite(this.input, recorder, recording, runtime),
-      }),
+      untilFaults: waitsForWrite(this.input) ? waitForFirstWrite : undefined,
       nowNs: () => driver.now(),
       runtime,
       interrupted: AbortSignal.any([signal, recording.decided.signal]),
-      ...(freeze === null ? {} : { faultsOver: () => freeze.done() }),
-      healed: (report) => this.#healed((this.#heal = report)),
+      faultsOver: freeze === null ? undefined : () => freeze.done(),
+      healed: (report) => this.#onHealed(report),
       writtenOnce,
     }).finally(() => {
       writtenOnce?.over.abort();
       stopProgress();
       stopChecks?.();
     });
+
     if (end === null) return;
-    if (noteWork !== null) await noteWork();
     if (!end.caughtUp) recording.note("a replica did not catch up with its group");
-    this.#decisions = (await this.#collector?.finish(end.groups, recording.note)) ?? [];
-    const ended = { ...end, cluster: this.cluster, heal: this.#heal, history: recorder.history };
-    this.#divergence = await compareReplicas({ plan, system, runtime, recording, ...ended });
+    await this.#collectors.afterFinalReads({ groups: end.groups, heal: this.#heal, history: recorder.history });
   }
 
   /** Judges the history while it grows. Returns a function that stops this. */
@@ -299,17 +318,18 @@ export class Execution {
       isVirtual: on.isVirtual === true,
       isUrgent: this.#freeze !== null,
       onGivenUp: (why) => this.#recording.note(`the run is judged only at its end from now on: ${why}`),
-      onViolation: (seen) => this.#sawViolation(seen, driver),
+      onViolation: (violation) => this.#onViolation(violation, driver),
     });
   }
 
-  /** The user's clock paces the progress, also in virtual time. Returns a function that stops it. */
+  /** Reports the progress several times a second of real time, also in a simulation. Returns a function that stops it. */
   #reportProgress(recorder: Recorder, driver: Driver, loop: RunLoop, nemesis: Executor): () => void {
     const { plan, observer } = this.input;
     let confirmed = 0;
     const unsubscribe = recorder.subscribe((event) => {
       if (event.type === "fault" && event.stage === "confirmed-on") confirmed += 1;
     });
+
     const timer = setInterval(() => {
       const elapsedMs = driver.now() / 1e6;
       observer.progress({
@@ -320,26 +340,31 @@ export class Execution {
         faultsConfirmed: confirmed,
       });
     }, progressEveryMs);
+
     return () => {
       clearInterval(timer);
       unsubscribe();
     };
   }
 
-  #sawViolation(seen: Violation, driver: Driver): void {
+  /** Records the first violation that a check sees during the run, and begins to end the run. */
+  #onViolation(violation: Violation, driver: Driver): void {
     if (this.#seenLive !== null) return;
-    const { key, message } = (this.#seenLive = seen);
+    this.#seenLive = violation;
+    const { key, message } = violation;
+
     this.#recording.note(`a violation was seen: ${message}`);
     this.#recording.record({ type: "runner", what: "live-violation", detail: { key, message } });
+
     if (this.#freeze !== null) void this.#freezeAndEnd(this.#freeze);
     else if (this.#isVirtual) this.#endByViolation();
-    else driver.at(driver.now() + evidenceNs, () => this.#endByViolation());
+    else driver.at(driver.now() + loadAfterViolationNs, () => this.#endByViolation());
   }
 
   /** Ends the faults, unless the plan wants to go on or to freeze. */
   #endByViolation(): void {
     if (this.input.plan.on_violation === "continue" || this.#freeze !== null) return;
-    // A simulated run can be repeated, and a short one reads better.
+    // A simulated run can be repeated, and a short one reads better, so its load ends too.
     if (this.#isVirtual) this.#recording.cutLoad(byViolation);
     this.#recording.cut(byViolation);
   }
@@ -357,8 +382,10 @@ export class Execution {
     this.#recording.cut(byViolation);
   }
 
-  /** Returns the nodes that correctly refuse to serve after disk damage. */
-  #healed({ problems, linksHealed, refused: reported }: HealReport): ReadonlySet<NodeName> {
+  /** Records what the final heal has found. Returns the nodes that correctly refuse to serve after disk damage. */
+  #onHealed(report: HealReport): ReadonlySet<NodeName> {
+    this.#heal = report;
+    const { problems, linksHealed, refused: reported } = report;
     const recording = this.#recording;
     for (const problem of problems) recording.note(`heal: ${problem}`);
     // Simulated links always heal, so silence on them is the system's.
@@ -373,9 +400,10 @@ export class Execution {
   #createExecutor(loop: RunLoop, recorder: Recorder, pace: ExecutorRun["pace"]): Executor {
     const { plan, system } = this.input;
     // A paced fault may last a millisecond, so it waits until it has met an operation.
-    const { in_flight_at_fault: inFlight, called_during_fault: minCalled = pace === undefined ? 0 : 1 } =
-      plan.requirements;
+    const minInFlight = plan.requirements.in_flight_at_fault;
+    const minCalled = plan.requirements.called_during_fault ?? (pace === undefined ? 0 : 1);
     const load = { underWay: () => loop.operationsUnderWay, called: () => loop.counts.called, minCalled };
+
     const { nowMs, delay } = this.#freeze ?? this.#runtime;
     const options: ExecutorRun = {
       plan,
@@ -396,8 +424,8 @@ export class Execution {
       pace,
       pointMemory: this.input.pointMemory,
       clients: loop.clients,
-      // A schedule without such requirements keeps to its times: a script may count on them.
-      ...(inFlight === undefined && minCalled === 0 ? {} : { load }),
+      // Without such requirements, a fault does not wait for the load: a scripted workload may count on its exact time.
+      ...(minInFlight === undefined && minCalled === 0 ? {} : { load }),
     };
     return chooseExecutor(options, this.cluster, system);
   }

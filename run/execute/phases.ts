@@ -1,4 +1,9 @@
-// The phases of every run: load with faults, final heal, settling, and final reads.
+// The phases of every run. The history marks the start of each with a "phase" event.
+//
+//   load         Clients send operations while the nemesis injects its faults.
+//   heal         The nemesis ends whatever is still broken. The load goes on.
+//   quiet        The load goes on until the system has settled (settling.ts), or the recovery bound has passed.
+//   final-read   Every key is read through every server. Then lagging replicas get time to catch up.
 import type { GroupLayout, GroupStatus, NodeName, Runtime, System, Plan } from "../../cluster/index.js";
 import { transactionFunction, type Recorder, type RunnerDetails } from "../../history/index.js";
 import type { HealReport, Executor } from "../../nemesis/index.js";
@@ -21,7 +26,8 @@ export interface PhasesOptions {
   readonly loop: RunLoop;
   readonly run: WorkloadRun;
   /** Runs additional clients until the signal aborts. */
-  readonly background?: (signal: AbortSignal) => Promise<void>;
+  readonly background?: ((signal: AbortSignal) => Promise<void>) | undefined;
+  /** The keys that are written only once have final reads of their own (written-once.ts). */
   readonly writtenOnce?: { readFinally(signal: AbortSignal): Promise<void> } | undefined;
   readonly nemesis: Executor;
   /** The clock that stamps events. */
@@ -30,28 +36,32 @@ export interface PhasesOptions {
   /** Ends the final reads. */
   readonly interrupted: AbortSignal;
   /** Resolves when the faults may begin, or to false if they never may. It is called before the load begins. */
-  readonly untilFaults?: () => Promise<boolean>;
-  /** The faults are over. Resolves when the final heal may begin. */
-  readonly faultsOver?: () => Promise<void>;
+  readonly untilFaults?: (() => Promise<boolean>) | undefined;
+  /** Called when the faults are over. Resolves when the final heal may begin. */
+  readonly faultsOver?: (() => Promise<void>) | undefined;
   /** Called after the final heal. Returns the nodes that permanently refuse to serve. */
   readonly healed: (report: HealReport) => ReadonlySet<NodeName>;
 }
 
 const pollEveryMs = 20;
 const pause = ({ runtime }: PhasesOptions): Promise<void> => runtime.delay(pollEveryMs, new AbortController().signal);
-const notNeeded: HealReport = { healed: true, problems: [], linksHealed: true, refused: [] };
+const skippedHeal: HealReport = { healed: true, problems: [], linksHealed: true, refused: [] };
 
 /** A slow load may not reach every node and group. After this time, unasked ones are ignored. */
 const unaskedMs = 1_000;
 
-/** Default load after a node returns. Redis loses writes 8 s after a deposed primary is back. */
+/** By default, the load goes on this long after a node returns. Redis loses writes 8 s after a deposed primary is back. */
 const defaultAfterReturnMs = 10_000;
 
-/**
- * Performs all phases; returns null if the run was aborted. Else returns the groups without
- * refusing nodes, and whether all replicas caught up.
- */
-export async function performPhases(options: PhasesOptions) {
+export interface PhasesResult {
+  /** The groups without the nodes that refuse to serve. */
+  readonly groups: readonly GroupLayout[];
+  /** Whether all their replicas have caught up in time. */
+  readonly caughtUp: boolean;
+}
+
+/** Performs all phases. Returns null if the run ended before its final reads. */
+export async function performPhases(options: PhasesOptions): Promise<PhasesResult | null> {
   const { recorder, recording, run, groups, statusOf, nowNs, interrupted, writtenOnce } = options;
   const settling = new Settling({
     nodes: options.nodes,
@@ -63,47 +73,55 @@ export async function performPhases(options: PhasesOptions) {
   const unsubscribe = recorder.subscribe((event) => settling.see(event));
   const boundMs = options.plan.recovery_bound_ms;
   const nowMs = (): number => nowNs() / 1e6;
+
   const { sinceNs, refused, corrupt } = await loadAndHeal(options, settling).finally(unsubscribe);
   const dropped = run.load.droppedArrivals?.() ?? 0;
   if (dropped > 0) recording.record({ type: "runner", what: "dropped-arrivals", detail: { count: dropped } });
   options.runtime.loadOver?.();
+
   // After a violation, the final reads still show which conflicting value survived.
   if (recording.brokenOff !== null || recording.decided.signal.aborted) return null;
   recording.record({ type: "phase", phase: "final-read" });
   const [silent] = await Promise.all([readFinally(options, refused, corrupt), writtenOnce?.readFinally(interrupted)]);
-  const left = groups().map(({ group, members }) => ({
+
+  const servingGroups = groups().map(({ group, members }) => ({
     group,
     members: members.filter((member) => !refused.has(member) && !silent.has(member)),
   }));
   const caughtUp = await waitForCatchUp({
-    groups: left,
+    groups: servingGroups,
     statusOf,
     boundMs: Math.max(0, sinceNs / 1e6 + boundMs - nowMs()),
     nowMs,
     pause: () => pause(options),
     signal: interrupted,
   });
-  return { groups: left, caughtUp };
+  return { groups: servingGroups, caughtUp };
 }
 
-/** Makes the final reads. Returns the nodes with damaged files that left one unanswered, and so have refused. */
+/** Makes the final reads. Returns the nodes with damaged files that left a read unanswered, which counts as a refusal. */
 async function readFinally(options: PhasesOptions, refused: Quiet["refused"], corrupt: Quiet["corrupt"]) {
   const { recorder, recording, loop, run, plan, interrupted } = options;
-  const asked = new Map<number, NodeName | undefined>();
+  const damagedNodeByProcess = new Map<number, NodeName | undefined>();
   const silent = new Set<NodeName>();
+
   // A read is repeated until it is answered, so a node's last outcome tells.
   const unsubscribe = recorder.subscribe((event) => {
-    const damaged = event.type === "invoke" ? corrupt.find((one) => one === event.node) : undefined;
-    if (event.type === "invoke") asked.set(event.process, damaged);
-    const node = "process" in event ? asked.get(event.process) : undefined;
+    if (event.type === "invoke") {
+      const damagedNode = corrupt.find((name) => name === event.node);
+      damagedNodeByProcess.set(event.process, damagedNode);
+    }
+    const node = "process" in event ? damagedNodeByProcess.get(event.process) : undefined;
     if (node === undefined) return;
     if (event.type === "ok") silent.delete(node);
     else silent.add(node);
   });
+
   const reads = run.finalReads(plan.recovery_bound_ms, notServing(options, refused));
   await loop.drive(reads, interrupted).finally(unsubscribe);
   const detail = { reason: "its files were damaged, and it did not answer all final reads" };
   for (const node of silent) recording.record({ type: "node", node, what: "refused", expected: true, detail });
+
   const without = () => new Set([...notServing(options, refused), ...silent]);
   await untilConverged(options, () => loop.drive(run.finalReads(plan.recovery_bound_ms, without()), interrupted));
   return silent;
@@ -114,40 +132,47 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   const { loop, run, nemesis, recording, nowNs } = options;
   const noMoreFaults = recording.stop.signal;
   const noMoreLoad = recording.stopLoad.signal;
+
   const failures: unknown[] = [];
   const fail = (error: unknown): void => {
     failures.push(error);
     recording.cutByError(error);
   };
-  const ended = new AbortController();
-  const endLoad = (): void => ended.abort();
+
+  const loadEnded = new AbortController();
+  const endLoad = (): void => loadEnded.abort();
   noMoreLoad.addEventListener("abort", endLoad, { once: true });
   if (noMoreLoad.aborted) endLoad();
-  let isOver = false;
-  let isLoaded = true;
+  let hasSettled = false;
+  let isLoadRunning = true;
+
   recording.record({ type: "phase", phase: "load" });
   const mayBegin = options.untilFaults?.();
   const loading = loop
-    .drive(run.load, ended.signal, () => !isOver)
+    .drive(run.load, loadEnded.signal, () => !hasSettled)
     .catch(fail)
     .finally(() => {
-      isLoaded = false;
+      isLoadRunning = false;
     });
   const backgroundOver = new AbortController();
   const background = options.background?.(backgroundOver.signal).catch(fail);
+
   if (mayBegin === undefined || (await mayBegin)) await nemesis.run(noMoreFaults).catch(fail);
   await options.faultsOver?.();
+
   recording.record({ type: "phase", phase: "heal" });
   // Never interrupt healing: it must not leave paused nodes or cut links.
-  const report = recording.decided.signal.aborted ? notNeeded : await nemesis.finalHeal(new AbortController().signal);
+  const report = recording.decided.signal.aborted ? skippedHeal : await nemesis.finalHeal(new AbortController().signal);
   const quiet = { sinceNs: nowNs(), refused: options.healed(report), corrupt: report.corrupt ?? [] };
   // The checkers require no recovery of a run that was interrupted.
   for (const detail of report.stillOn ?? []) recording.record({ type: "runner", what: "interrupted", detail });
   // Whatever was still broken is back only now.
   if (!report.healed) settling.returned(quiet.sinceNs);
+
   recording.record({ type: "phase", phase: "quiet" });
-  if (options.system.guaranteesRecovery !== false) await untilSettled(options, settling, quiet, () => isLoaded);
-  isOver = true;
+  if (options.system.guaranteesRecovery !== false) await untilSettled(options, settling, quiet, () => isLoadRunning);
+  hasSettled = true;
+
   // Most of the load may still lie ahead, so a later violation must end it too.
   noMoreFaults.addEventListener("abort", endLoad, { once: true });
   if (noMoreFaults.aborted) endLoad();
@@ -156,6 +181,7 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
   backgroundOver.abort();
   await background;
   noMoreLoad.removeEventListener("abort", endLoad);
+
   if (failures.length > 0) throw failures[0];
   return quiet;
 }
@@ -170,8 +196,11 @@ function notServing({ system, nodes, groups, statusOf }: PhasesOptions, refused:
 
 /** The state after the final heal. */
 interface Quiet {
+  /** When the heal ended. */
   readonly sinceNs: number;
+  /** The nodes that rightly refuse to serve, because their files are damaged. */
   readonly refused: ReadonlySet<NodeName>;
+  /** The nodes that run on damaged files. They need not answer, but their answers must be right. */
   readonly corrupt: readonly NodeName[];
 }
 
@@ -180,17 +209,19 @@ async function untilSettled(
   options: PhasesOptions,
   settling: Settling,
   { sinceNs, refused, corrupt }: Quiet,
-  isLoaded: () => boolean,
+  isLoadRunning: () => boolean,
 ): Promise<void> {
   const { nowNs, recording, plan } = options;
   for (;;) {
     const fromNs = settling.countsFromNs;
     if (fromNs === null || recording.brokenOff !== null) return;
+
     const sinceMs = (nowNs() - fromNs) / 1e6;
     const without = new Set([...notServing(options, refused), ...corrupt]);
     const missing = settling.missing({ asked: sinceMs >= unaskedMs, without });
-    const isWhole = missing.nodes.length === 0 && missing.groups.length === 0;
-    if (sinceMs >= 0 && (isWhole || !isLoaded())) return;
+    const hasAllAnswered = missing.nodes.length === 0 && missing.groups.length === 0;
+    if (sinceMs >= 0 && (hasAllAnswered || !isLoadRunning())) return;
+
     const waitedMs = nowNs() / 1e6 - Math.max(fromNs, sinceNs) / 1e6;
     if (waitedMs >= plan.recovery_bound_ms) {
       const detail = { ...missing, waited_ms: Math.round(waitedMs) };
@@ -215,37 +246,42 @@ interface CatchUpOptions {
 export async function waitForCatchUp(options: CatchUpOptions): Promise<boolean> {
   const { groups, statusOf, boundMs, nowMs, pause, signal } = options;
   // Skip nodes that report no index, but wait for nodes that do not answer.
-  const decided = (node: NodeName, group: number): number | null => {
+  const decidedIndexOf = (node: NodeName, group: number): number | null => {
     const status = statusOf(node, group);
     return status === null ? 0 : (status.decidedIndex ?? null);
   };
+
   const required = groups.flatMap(({ group, members }) => {
-    const target = members.reduce((max, node) => Math.max(max, decided(node, group) ?? 0), 0);
+    const target = members.reduce((max, node) => Math.max(max, decidedIndexOf(node, group) ?? 0), 0);
     return members.map((node) => ({ node, group, target }));
   });
   const isBehind = ({ node, group, target }: (typeof required)[number]): boolean =>
-    (decided(node, group) ?? target) < target;
+    (decidedIndexOf(node, group) ?? target) < target;
+
   // The judge compares samples, so the last one has to come from after the bound.
-  const deadline = nowMs() + boundMs + sampleAllowanceMs;
+  const deadlineMs = nowMs() + boundMs + sampleAllowanceMs;
   while (required.some(isBehind)) {
-    if (nowMs() >= deadline || signal?.aborted === true) return false;
+    if (nowMs() >= deadlineMs || signal?.aborted === true) return false;
     await pause();
   }
   return true;
 }
 
+/** Within this time, each node that runs has reported a new status. */
 const sampleAllowanceMs = 1_000;
 
-// A system that is not linearizable may need time before its replicas agree, so its final reads are repeated.
-
-/** Calls `read` until the checker asks for no more time, or the recovery bound has passed. */
+/**
+ * A system that is not linearizable may need time before its replicas agree, so its final reads are repeated with
+ * growing pauses. Calls `read` until the checker asks for no more time, or the recovery bound has passed.
+ */
 async function untilConverged(options: PhasesOptions, read: () => Promise<unknown>): Promise<void> {
   const { plan, system, recorder, recording, runtime, interrupted, nowNs } = options;
   const { consistency } = plan;
   if (!isWeaker(consistency) || recorder.history.hasFunction(transactionFunction)) return;
-  const note = (outcome: RunnerDetails["convergence"]["outcome"]) =>
+  const recordOutcome = (outcome: RunnerDetails["convergence"]["outcome"]) =>
     recording.record({ type: "runner", what: "convergence", detail: { outcome } });
-  if (plan.convergence === "off" || system.guaranteesRecovery === false) return note("off");
+  if (plan.convergence === "off" || system.guaranteesRecovery === false) return recordOutcome("off");
+
   const { history } = recorder;
   const { initialValue: initial, onlyLeaderServes = false } = system;
   const known = { mode: "run", consistency, initial, onlyLeaderServes, isUnsettled: endsUnsettled(history) } as const;
@@ -253,9 +289,10 @@ async function untilConverged(options: PhasesOptions, read: () => Promise<unknow
     resultsOf(linearizable("register"), growingRun({ ...known, history, faults: [] })).some(({ unknown }) =>
       unknown.some(({ code }) => code === "not-settled"),
     );
+
   const endNs = nowNs() + plan.recovery_bound_ms * 1e6;
   for (let pauseMs = 100, isLast = false; !interrupted.aborted && lags(); pauseMs *= 2) {
-    if (isLast) return note("missed");
+    if (isLast) return recordOutcome("missed");
     const leftMs = Math.max(0, Math.ceil((endNs - nowNs()) / 1e6));
     isLast = leftMs <= pauseMs;
     await runtime.delay(Math.min(pauseMs, leftMs), interrupted);

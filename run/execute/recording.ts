@@ -1,16 +1,17 @@
-// Records a run, and why it ended early. A failure of the machine ends the run without a crash.
+// The part of a run that all others report to. `Recording` writes their events into the history, and keeps the reason
+// why the run ends early. A failure of the machine, such as a full disk, ends the run in order and is no crash of Minos.
+//
+// A run can end early in three ways:
+//   cutLoad  ends the load, and leaves the faults on
+//   cut      ends the faults, and also the load unless the cause is a violation
+//   decide   ends both, and skips the heal and the final reads, because a node's mistake has settled the verdict
 import { setMaxListeners } from "node:events";
 import { messageOf } from "../../common/index.js";
 import { SinkError, type Recorder } from "../../history/index.js";
 import { ClientFailed, ExpectedExits, isMachineFailure, type Cluster, type ClusterEvent } from "../../cluster/index.js";
 import { isDiskFull } from "../disk-full.js";
+import type { CutShort } from "../run-record.js";
 import { recordOfClusterEvent } from "./cluster-records.js";
-
-/** Why a run ended early. Unless it has a violation, its verdict is unknown. */
-export interface CutShort {
-  readonly reason: string;
-  readonly cause: "interrupted" | "infrastructure" | "client" | "violation";
-}
 
 /** For this long after its end, a fault may still be the cause of an exit. */
 const afterFaultMs = 5_000;
@@ -26,15 +27,15 @@ export class Recording {
   #cutShort: CutShort | null = null;
   /** Why nothing more could be written, if that happened. */
   diskFull: string | null = null;
-  /** An SDK reports an assertion only once, so those of the boot wait here for the history. */
-  readonly #early: ClusterEvent[] = [];
+  /** A system reports each assertion only once, so those of the boot wait here until the history begins. */
+  readonly #assertionsOfBoot: ClusterEvent[] = [];
 
   constructor(readonly note: (text: string) => void) {
     // All faults may wait on it at once.
     setMaxListeners(0, this.stop.signal);
   }
 
-  /** Why the run is incomplete; null if it finished or a violation ended it. */
+  /** Why the run is incomplete. Null if it has finished, or if a violation has ended it. */
   get brokenOff(): CutShort | null {
     return this.endedByViolation ? null : this.#cutShort;
   }
@@ -50,14 +51,14 @@ export class Recording {
 
   begin(recorder: Recorder): void {
     this.#recorder = recorder;
-    for (const event of this.#early.splice(0)) this.see(event);
+    for (const event of this.#assertionsOfBoot.splice(0)) this.see(event);
   }
 
   end(): void {
     this.#recorder = null;
   }
 
-  /** Later events stay in memory. */
+  /** Closes the history file. Later events stay in memory only. */
   closeFile(recorder: Recorder): void {
     try {
       recorder.close();
@@ -66,7 +67,7 @@ export class Recording {
     }
   }
 
-  /** Does nothing before the beginning and after the end. */
+  /** Adds an event to the history. Does nothing before `begin` and after `end`. An error ends the run. */
   record(record: Parameters<Recorder["record"]>[0]): void {
     try {
       this.#recorder?.record(record);
@@ -83,41 +84,49 @@ export class Recording {
       const fullDisk = this.diskFull !== null && { fullDisk: "the run's disk had no room" };
       return { isDuringFault: this.#isDuringFault(), ...fullDisk };
     });
+
     cluster.onEvent((event) => {
-      for (const judged of exits === cluster.exits ? [event] : exits.judge(event)) this.see(judged);
+      // A cluster with its own `exits` has already judged whether an exit was expected.
+      const judgedEvents = exits === cluster.exits ? [event] : exits.judge(event);
+      for (const judged of judgedEvents) this.see(judged);
     });
   }
 
   /** Records an event of the cluster, tells the user of trouble, and ends the run if the event does. */
   see(event: ClusterEvent): void {
     if (event.type === "output") return this.note(event.line);
-    if (event.type === "assertion" && !this.isOn) this.#early.push(event);
+    if (event.type === "assertion" && !this.isOn) this.#assertionsOfBoot.push(event);
     this.record(recordOfClusterEvent(event));
+
     if (event.type === "proxy-died") this.cut({ reason: `the proxy died: ${event.detail}`, cause: "infrastructure" });
     if (event.type === "error" && event.endsRun === true)
       this.cut({ reason: event.detail, cause: event.cause ?? "infrastructure" });
     if (!this.isOn) return;
+
     if (event.type === "error" && event.endsRun !== true) this.note(`cluster: ${event.detail}`);
     if (event.type === "exited" && !event.expected)
       this.note(`${event.node} exited by itself (${event.signal ?? `code ${event.code}`})`);
+
     if ("unknown" in event && event.unknown !== undefined && isMachineFailure(event.unknown)) {
       // A run goes on after a violation, and would then blame the node for its absence.
       if (this.endedByViolation) this.#cutShort = null;
       this.cut({ reason: `${event.node} has ended, and ${event.unknown.why}`, cause: "infrastructure" });
     }
-    if ((event.type !== "exited" && event.type !== "protocol-error") || event.endsRun !== true) return;
-    this.decide(`${event.node} ${event.type === "exited" ? "has ended" : "broke the protocol"}`);
+
+    if (event.type === "exited" && event.endsRun === true) this.decide(`${event.node} has ended`);
+    if (event.type === "protocol-error" && event.endsRun === true) this.decide(`${event.node} broke the protocol`);
   }
 
-  /** A node may act on a fault only when it is over, as when it wakes from a pause. */
+  /** Whether a fault is on, or has just ended. A node may react only afterwards, as when it wakes from a pause. */
   #isDuringFault(): boolean {
     const { others = [], endNs = 0 } = this.#recorder?.history ?? {};
-    const lastStages = new Map(
-      others.flatMap((event) => (event.type === "fault" ? [[event.fault, event] as const] : [])),
-    );
-    return [...lastStages.values()].some(({ stage, time }) =>
-      stage === "confirmed-off" || stage === "unconfirmed" ? endNs - time < afterFaultMs * 1e6 : stage !== "void",
-    );
+    const faultEvents = others.filter((event) => event.type === "fault");
+    const lastEventByFault = new Map(faultEvents.map((event) => [event.fault, event]));
+
+    return [...lastEventByFault.values()].some(({ stage, time }) => {
+      const hasEnded = stage === "confirmed-off" || stage === "unconfirmed";
+      return hasEnded ? endNs - time < afterFaultMs * 1e6 : stage !== "void";
+    });
   }
 
   /** Ends the run at once, because a node's mistake has decided its verdict. */
@@ -127,6 +136,7 @@ export class Recording {
     this.stopLoad.abort();
   }
 
+  /** Ends the run because of an error of the machine, of a client, or of Minos' own files. */
   cutByError(error: unknown): void {
     const reason = messageOf(error);
     // The file may end in a torn line, so the run gets no last one.

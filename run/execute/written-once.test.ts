@@ -69,7 +69,7 @@ function begin(workload: Workload = register, system: Partial<System> = {}, isVi
     load,
     sweep: () => timed(keys?.sweep(signal)),
     end: () => timed(keys?.readFinally(signal)),
-    found: (isUnsettled = false) => keys?.evidence.check({ isUnsettled }).violations ?? [],
+    found: (isUnsettled = false) => keys?.checker.check({ isUnsettled }).violations ?? [],
     notTested: () => keys && gapsOfWrittenOnce(keys.coverage).map(({ id }) => id),
   });
 }

@@ -1,4 +1,9 @@
-// What a run has seen of the connections that it broke, and what that says about a violation.
+// Connects a violation with a client connection that Minos has broken.
+//
+// A fault of connections breaks the connection of single operations, and records what the client did next as a
+// "broken-connection" event. Many client libraries hide such a break: they reconnect and send the request again, so
+// that a write takes effect twice. The history then has a violation, although the servers are correct. This file finds
+// the break that best fits a violation, and says what the client did and what to change.
 import {
   canonical,
   runnerEvents,
@@ -11,78 +16,126 @@ import { faultSpans, type NotTested, type Violation } from "../../checker/index.
 import { isConnectionFault } from "../../nemesis/index.js";
 import { onlyReads } from "../../workloads/index.js";
 
-/** A broken connection with its operation. */
-export type Suspect = BrokenConnection & { readonly hit: Operation };
+/** A broken connection, which may be the cause of a violation. */
+export interface Suspect extends BrokenConnection {
+  /** The operation whose connection was broken. */
+  readonly hit: Operation;
+}
 
 /** The newest evidence for each operation whose connection was broken, in the order of the breaks. */
 export function brokenConnections(history: History): readonly Suspect[] {
-  const details = runnerEvents(history.others, "broken-connection").map(({ detail }) => detail);
-  return [...new Map(details.map((one) => [one.operation, one])).values()].flatMap((one) => {
-    const hit = history.at(one.operation);
-    return hit === undefined ? [] : { ...one, hit };
-  });
+  const newestByOperation = new Map<number, BrokenConnection>();
+  for (const { detail } of runnerEvents(history.others, "broken-connection")) {
+    newestByOperation.set(detail.operation, detail);
+  }
+
+  const suspects: Suspect[] = [];
+  for (const connection of newestByOperation.values()) {
+    const hit = history.at(connection.operation);
+    if (hit !== undefined) suspects.push({ ...connection, hit });
+  }
+  return suspects;
 }
 
-/** A run with other faults can be valid although its clients went around the relays, and then it says so. */
+/**
+ * A fault of connections has no effect on clients that connect around their relay. A run with other faults can still
+ * be valid, and then lists broken connections as not tested.
+ */
 export function notTestedIfBypassed(events: readonly HistoryEvent[]): readonly NotTested[] {
   const why = faultSpans(events).find(({ isBypassed }) => isBypassed)?.trouble?.why;
+  if (why === undefined) return [];
+
   const topic = "broken connections, because the client did not get through its relay";
-  return why === undefined
-    ? []
-    : [{ id: "bypassed-relays", topic, message: `A fault of connections had no effect: ${why}.` }];
+  return [{ id: "bypassed-relays", topic, message: `A fault of connections had no effect: ${why}.` }];
 }
 
 /** A break explains only what follows soon. A system's own bug would otherwise find an old break to hide behind. */
 const nearNs = 3e9;
 
 /** Whether the server may have carried out the request that was hit. */
-export const hasArrived = ({ how, answered_late }: BrokenConnection): boolean =>
-  how === "request-held" ? answered_late === true : !["request-lost", "closed-while-idle"].includes(how);
-
-/** Whether the client has repeated a request, or all of them, that the server got too. */
-export const isRepeated = (one: BrokenConnection): boolean =>
-  hasArrived(one) && (one.sent_again || one.started_again) && one.how !== "closed-after-answer";
-
-/** The broken connection that most likely caused the violation. A client that answered `info` and sent nothing again has hidden none. */
-export function suspectOf(violation: Violation, broken: readonly Suspect[], history: History): Suspect | undefined {
-  const { operations, related = [], writes = [], key, timeNs } = violation;
-  const named = new Set([...operations, ...related, ...writes]);
-  if (named.size === 0) return undefined;
-  const calls = [...named].map((index) => history.callNs(index));
-  const firstNs = calls.reduce((a, b) => Math.min(a, b));
-  const lastNs = calls.reduce((a, b) => Math.max(a, b), timeNs ?? 0);
-  // A fault of the nodes explains what follows it better, unless a write of the violation was repeated.
-  const ofNodes = faultSpans(history.others).filter(({ kind }) => !isConnectionFault(kind));
-  const isOvertaken = ({ callNs }: Operation): boolean =>
-    ofNodes.some(
-      ({ requested, confirmedOff }) => (requested ?? Infinity) < lastNs && (confirmedOff ?? Infinity) > callNs,
-    );
-  const scoreOf = (one: Suspect): number => {
-    const { hit } = one;
-    const isRead = onlyReads(hit);
-    const isHidden = hit.outcome === "ok" || (!isRead && (hit.outcome === "fail" ? hasArrived(one) : isRepeated(one)));
-    const isOnKey = hit.key === null || key === null || canonical(hit.key) === canonical(key);
-    const isNear = hit.callNs >= firstNs - nearNs && hit.callNs <= lastNs;
-    // The client had no more use for that connection.
-    if (one.how === "closed-after-answer" && one.later_requests === 0) return 0;
-    if (isOvertaken(hit) && !(named.has(hit.index) && isRepeated(one))) return 0;
-    // A late answer passes for that of a later operation, on any key.
-    if (!isHidden) return one.reused === true && isNear && lingersInto(hit, named, history) ? 1 : 0;
-    if (!named.has(hit.index) && (isRead || !isOnKey || !isNear)) return 0;
-    return (named.has(hit.index) ? 4 : 2) + (isRead || one.how === "closed-while-idle" ? -1 : isRepeated(one) ? 3 : 2);
-  };
-  const scored = broken.map((one) => ({ one, score: scoreOf(one) })).filter(({ score }) => score > 0);
-  return scored.toSorted((a, b) => a.score - b.score).at(-1)?.one;
+export function hasArrived({ how, answered_late }: BrokenConnection): boolean {
+  if (how === "request-held") return answered_late === true;
+  return how !== "request-lost" && how !== "closed-while-idle";
 }
 
-/** Whether one of the named operations went to the same node soon after this one had given up. */
-const lingersInto = (hit: Operation, named: ReadonlySet<number>, history: History): boolean =>
-  [...named].some((index) => {
+/** Whether the client has repeated a request that the server got too, or has started the whole operation again. */
+export function isRepeated(connection: BrokenConnection): boolean {
+  const { sent_again, started_again, how } = connection;
+  return hasArrived(connection) && (sent_again || started_again) && how !== "closed-after-answer";
+}
+
+/** Whether the client has carried on in the middle of an operation, as if the new connection were the old one. */
+export function isContinued(connection: BrokenConnection): boolean {
+  const { request, later_requests, new_connections, started_again } = connection;
+  const wentOnOverNewConnection = request > 0 && later_requests > 0 && new_connections > 0;
+  return wentOnOverNewConnection && !started_again && !isRepeated(connection);
+}
+
+/**
+ * Whether the client's report hides the break. A client that answered `info` and sent nothing again has told the truth,
+ * and a read that failed does no harm.
+ */
+function isHidden(suspect: Suspect): boolean {
+  const { hit } = suspect;
+  if (hit.outcome === "ok") return true;
+  if (onlyReads(hit)) return false;
+  return hit.outcome === "fail" ? hasArrived(suspect) : isRepeated(suspect);
+}
+
+/** The broken connection that most likely caused the violation. Of several that fit equally, the last one is chosen. */
+export function suspectOf(violation: Violation, suspects: readonly Suspect[], history: History): Suspect | undefined {
+  const { operations, related = [], writes = [], key, timeNs } = violation;
+  const involved = new Set([...operations, ...related, ...writes]);
+  if (involved.size === 0) return undefined;
+
+  const callsNs = [...involved].map((index) => history.callNs(index));
+  const firstNs = callsNs.reduce((minNs, callNs) => Math.min(minNs, callNs));
+  const lastNs = callsNs.reduce((maxNs, callNs) => Math.max(maxNs, callNs), timeNs ?? 0);
+
+  const nodeFaults = faultSpans(history.others).filter(({ kind }) => !isConnectionFault(kind));
+  const hasNodeFaultSince = ({ callNs }: Operation): boolean =>
+    nodeFaults.some(
+      ({ requested, confirmedOff }) => (requested ?? Infinity) < lastNs && (confirmedOff ?? Infinity) > callNs,
+    );
+
+  /** A higher score is a better fit, and 0 is none. */
+  const scoreOf = (suspect: Suspect): number => {
+    const { hit } = suspect;
+    const isInvolved = involved.has(hit.index);
+    const isNear = hit.callNs >= firstNs - nearNs && hit.callNs <= lastNs;
+
+    // The client had no more use for that connection.
+    if (suspect.how === "closed-after-answer" && suspect.later_requests === 0) return 0;
+    // A fault of the nodes explains what follows it better, unless an operation of the violation was repeated.
+    if (hasNodeFaultSince(hit) && !(isInvolved && isRepeated(suspect))) return 0;
+    // On a connection that is used again, a late answer passes for that of a later operation, on any key.
+    if (!isHidden(suspect)) return suspect.reused === true && isNear && isFollowedBy(hit, involved, history) ? 1 : 0;
+
+    if (isInvolved) return 4 + harmOf(suspect);
+    const mayShareKey = hit.key === null || key === null || canonical(hit.key) === canonical(key);
+    return !onlyReads(hit) && mayShareKey && isNear ? 2 + harmOf(suspect) : 0;
+  };
+
+  const scored = suspects.map((suspect) => ({ suspect, score: scoreOf(suspect) })).filter(({ score }) => score > 0);
+  return scored.toSorted((a, b) => a.score - b.score).at(-1)?.suspect;
+}
+
+/** The part of a score that says how harmful a hidden break usually is. A repeated write is the worst. */
+function harmOf(suspect: Suspect): number {
+  if (onlyReads(suspect.hit) || suspect.how === "closed-while-idle") return -1;
+  return isRepeated(suspect) ? 3 : 2;
+}
+
+/** Whether one of the operations with these indexes went to the same node soon after `hit` had ended. */
+function isFollowedBy(hit: Operation, indexes: ReadonlySet<number>, history: History): boolean {
+  return [...indexes].some((index) => {
     const afterNs = history.callNs(index) - history.completedNs(hit.index);
     return history.node(index) === hit.node && afterNs > 0 && afterNs < nearNs;
   });
+}
 
-function whatMinosDid({ how, request, answered_late }: BrokenConnection): string {
+/** Completes the sentence "Minos …". */
+function describeBreak({ how, request, answered_late }: BrokenConnection): string {
   const late = answered_late === true ? "; the server got it after that client's next write, and answered" : "";
   return {
     "answer-lost": `dropped the server's answer to its request ${request}, and closed the connection`,
@@ -95,43 +148,49 @@ function whatMinosDid({ how, request, answered_late }: BrokenConnection): string
   }[how];
 }
 
-/** Whether the client has carried on in the middle of an operation, as if the new connection were the old one. */
-export const isContinued = (one: BrokenConnection): boolean =>
-  one.request > 0 && one.later_requests > 0 && one.new_connections > 0 && !one.started_again && !isRepeated(one);
+/** What the client did after the break, which completes the sentence "The client …", and what to change. */
+function describeReaction(suspect: Suspect): { readonly reaction: string; readonly advice: string } {
+  const { outcome } = suspect.hit;
+  const reported = `reported \`${outcome}\``;
 
-/** What the client did after the break, and what to change. */
-function whatFollowed(one: Suspect): readonly [seen: string, advice: string] {
-  const { outcome } = one.hit;
-  const said = `reported \`${outcome}\``;
-  if (isRepeated(one))
-    return [
-      `${one.sent_again ? "sent the same request again" : "started the operation again"} and ${said}, so it may have taken effect twice`,
-      "unless the system promises to recognize a repeated request, turn the library's retries off; if they are off, avoid the helper that repeats by itself",
-    ];
-  if (isContinued(one))
-    return [
-      `went on over a new connection without starting again, and ${said}`,
-      one.how === "closed-after-answer" || !hasArrived(one)
+  if (isRepeated(suspect)) {
+    const repetition = suspect.sent_again ? "sent the same request again" : "started the operation again";
+    return {
+      reaction: `${repetition} and ${reported}, so it may have taken effect twice`,
+      advice:
+        "unless the system promises to recognize a repeated request, turn the library's retries off; if they are off, avoid the helper that repeats by itself",
+    };
+  }
+  if (isContinued(suspect)) {
+    const hasLostOnlySession = suspect.how === "closed-after-answer" || !hasArrived(suspect);
+    return {
+      reaction: `went on over a new connection without starting again, and ${reported}`,
+      advice: hasLostOnlySession
         ? "a transaction or a watched key ends with its connection, so turn the library's reconnects off, or make the operation one request"
         : "the server had that request too, so turn the library's retries and reconnects off",
-    ];
-  if (outcome === "fail" && !onlyReads(one.hit) && hasArrived(one))
-    return [`${said}, although the server got the request`, "report this error as indeterminate"];
-  if (outcome !== "ok")
-    return [
-      "gave up but kept the connection, so a later operation may have taken that answer for its own",
-      "drop the connection after a time-out",
-    ];
-  return [
-    said,
-    "check that it sets a new connection up like the first, and reports no success without the server's answer",
-  ];
+    };
+  }
+  if (outcome === "fail" && !onlyReads(suspect.hit) && hasArrived(suspect)) {
+    return { reaction: `${reported}, although the server got the request`, advice: "report this error as indeterminate" };
+  }
+  if (outcome !== "ok") {
+    return {
+      reaction: "gave up but kept the connection, so a later operation may have taken that answer for its own",
+      advice: "drop the connection after a time-out",
+    };
+  }
+  return {
+    reaction: reported,
+    advice: "check that it sets a new connection up like the first, and reports no success without the server's answer",
+  };
 }
 
-/** Which connection broke during which operation and what became of it, in two sentences; and the advice, as a clause. */
-export function describeSuspect(one: Suspect): { readonly message: string; readonly advice: string } {
-  const { function: name, process, node, callNs } = one.hit;
-  const operation = `the ${name} of process ${process}${node === null ? "" : ` through ${node}`} at ${(callNs / 1e9).toFixed(3)} s`;
-  const [seen, advice] = whatFollowed(one);
-  return { message: `In ${operation}, Minos ${whatMinosDid(one)}. The client ${seen}.`, advice };
+/** The `message` has two sentences: what Minos did to which operation, and what the client did. `advice` is a clause. */
+export function describeSuspect(suspect: Suspect): { readonly message: string; readonly advice: string } {
+  const { function: name, process, node, callNs } = suspect.hit;
+  const throughNode = node === null ? "" : ` through ${node}`;
+  const operation = `the ${name} of process ${process}${throughNode} at ${(callNs / 1e9).toFixed(3)} s`;
+
+  const { reaction, advice } = describeReaction(suspect);
+  return { message: `In ${operation}, Minos ${describeBreak(suspect)}. The client ${reaction}.`, advice };
 }

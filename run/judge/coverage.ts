@@ -1,13 +1,17 @@
-// Which faults hit which operations: pairs of a fault (kind and role) and a function.
+// Which faults have hit which operations. A run covers a pair such as "kill of leader amid put" if such a fault was
+// requested while such an operation was open, and the fault was then confirmed. A campaign adds up the pairs of its
+// runs, and so shows which combinations it has never tried.
 import { type History } from "../../history/index.js";
 import { faultOf, type Fault } from "../../nemesis/index.js";
 
 export interface Coverage {
+  /** The pairs that the run has covered, sorted. */
   readonly seen: readonly string[];
+  /** All pairs of a requested fault and a function of the workload, sorted. */
   readonly possible: readonly string[];
 }
 
-/** The fault's target role, such as `leader`, or its shape. */
+/** How the fault chose its target, such as `leader`, or else the shape of its partition. */
 function roleOf(fault: Fault): string {
   if ("target" in fault && fault.target !== undefined) return fault.target.by;
   return "shape" in fault ? fault.shape : "unknown";
@@ -15,29 +19,32 @@ function roleOf(fault: Fault): string {
 
 /** Finds the pairs in which a confirmed fault was requested during an open operation. */
 export function coverageOf(history: History, functions: readonly string[]): Coverage {
-  const events = history.others;
+  const faultEvents = history.others.filter((event) => event.type === "fault");
+  const confirmed = new Set(faultEvents.filter(({ stage }) => stage === "confirmed-on").map(({ fault }) => fault));
   const seen = new Set<string>();
   const possible = new Set<string>();
-  const confirmed = new Set(
-    events.flatMap((event) => (event.type === "fault" && event.stage === "confirmed-on" ? [event.fault] : [])),
-  );
-  for (const event of events) {
-    if (event.type !== "fault" || event.stage !== "requested") continue;
+
+  for (const event of faultEvents) {
+    if (event.stage !== "requested") continue;
     const fault = `${event.kind} of ${roleOf(faultOf(event))}`;
     for (const name of functions) possible.add(`${fault} amid ${name}`);
     if (!confirmed.has(event.fault)) continue;
-    // The open operations are among the latest.
-    let left = history.openBetween(event.time, event.time);
-    for (let index = history.calledBy(event.time) - 1; left > 0 && index >= 0; index--) {
+
+    // Go backwards from the fault until all operations that were open are found.
+    let openCount = history.openBetween(event.time, event.time);
+    for (let index = history.calledBy(event.time) - 1; openCount > 0 && index >= 0; index--) {
       if (history.completedNs(index) < event.time) continue;
       seen.add(`${fault} amid ${history.function(index)}`);
-      left -= 1;
+      openCount -= 1;
     }
   }
   return { seen: [...seen].sort(), possible: [...possible].sort() };
 }
 
-/** Upper 95 % bound of the violation rate after `runs` valid runs; null without runs. */
+/**
+ * The upper 95 % confidence bound of the share of runs that find a violation, after this many runs have found none.
+ * It solves (1 - p) ** runs = 0.05 for p. Returns null without runs.
+ */
 export function violationBound(runs: number): number | null {
   return runs === 0 ? null : 1 - 0.05 ** (1 / runs);
 }

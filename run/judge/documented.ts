@@ -1,4 +1,5 @@
-// Marks the violations that the system's own documentation allows. They stay violations.
+// Marks the violations that the system's own documentation allows, such as writes that asynchronous replication loses
+// in a failover. A system's description lists them as `documentedWeaknesses`. A marked violation is still a violation.
 import { faultSpans, type FaultSpan, type Verdict, type Violation } from "../../checker/index.js";
 import type { DocumentedWeakness } from "../../cluster/index.js";
 import type { HistoryEvent } from "../../history/index.js";
@@ -8,6 +9,7 @@ import { builtInKinds, faultOf } from "../../nemesis/index.js";
 export function effectiveFaults(events: readonly HistoryEvent[]): readonly FaultSpan[] {
   const faultEvents = events.filter((event) => event.type === "fault");
   const specs = new Map(faultEvents.map((event) => [event.fault, faultOf(event)]));
+
   return faultSpans(events).flatMap((span) => {
     const spec = specs.get(span.fault);
     if (span.confirmedOn === null || spec === undefined) return [];
@@ -22,20 +24,23 @@ export function withDocumentation(
   faults: readonly FaultSpan[],
 ): Verdict {
   const violations = verdict.violations.map((violation) => {
-    const weakness = weaknesses.find((one) => explains(one, violation, faults));
+    const weakness = weaknesses.find((candidate) => explains(candidate, violation, faults));
     if (weakness === undefined) return violation;
-    // If the documentation allows a stale read, it is no sign of a loss.
-    const { name: _, ...unnamed } = violation;
+
+      // A violation's `name` interprets it. A stale read that the documentation allows is no sign of a loss.
+      const { name: _, ...unnamed } = violation;
     return { ...unnamed, documented: { message: weakness.message, source: weakness.source } };
   });
   return { ...verdict, violations };
 }
 
+/** Whether the weakness allows this class of violation, and one of the faults that it needs was on shortly before. */
 function explains(weakness: DocumentedWeakness, violation: Violation, faults: readonly FaultSpan[]): boolean {
   const { classes, afterFaults, withinMs = Infinity } = weakness;
   const timeNs = violation.timeNs ?? Infinity;
   const isRecent = ({ requested, confirmedOff }: FaultSpan): boolean =>
     (requested ?? 0) <= timeNs && timeNs <= (confirmedOff ?? Infinity) + withinMs * 1e6;
+
   if (!classes.includes(violation.class)) return false;
   return afterFaults === undefined || faults.some((fault) => afterFaults.includes(fault.kind) && isRecent(fault));
 }

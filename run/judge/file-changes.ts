@@ -1,9 +1,11 @@
-// What the faults of a run did to the nodes' files, as a table of the report and as the possible cause of a violation.
+// Shows what the faults of a run did to the nodes' files. A power cut or a failed file call records which bytes of
+// which file it took. The report gets a table of all these changes, and a violation gets the fault that probably caused
+// it, as in "n1 had not synced its write of 42 bytes at byte 4096 of wal/1.log, and the cut dropped it".
 import { seconds, type Checker, type Verdict, type Violation } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import type { FaultEvent, FileChange, History, HistoryEvent } from "../../history/index.js";
 
-/** What a fault has done, by the `what` of its evidence. `place` names the bytes and their file. */
+/** For each kind of change, the words that follow the node's name. `place` names the bytes and their file. */
 const descriptions: Readonly<Record<FileChange["what"], (place: string) => string>> = {
   dropped: (place) => `had not synced its write of ${place}, and the cut dropped it`,
   torn: (place) => `had not synced a write, and the cut tore it: ${place} never reached the disk`,
@@ -14,14 +16,21 @@ const descriptions: Readonly<Record<FileChange["what"], (place: string) => strin
   "name-lost": (place) => `had not synced the folder of ${place}, and ext4 had not saved that name yet`,
   "name-undone": (place) => `had not synced the folder of ${place}, and the cut took that name back`,
 };
-const ofNames =
+const undoneNameAdvice =
   "POSIX allows that. It matters on file systems that do not commit names in order, such as btrfs, f2fs, or ext4 without a journal; ext4 with its journal mostly hides it.";
-const maxNamed = 3;
+/** The message of a violation names at most this many changes. */
+const maxNamedChanges = 3;
 
-const atStage = (events: readonly HistoryEvent[], wanted: FaultEvent["stage"] = "confirmed-on") =>
-  events.filter((event) => event.type === "fault").filter(({ stage }) => stage === wanted);
+function faultEventsAt(events: readonly HistoryEvent[], stage: FaultEvent["stage"]): readonly FaultEvent[] {
+  return events.filter((event) => event.type === "fault").filter((event) => event.stage === stage);
+}
 
-function changesOf({ evidence, targets }: FaultEvent) {
+interface DescribedChange extends FileChange {
+  /** A sentence that begins with the node's name, without its full stop. */
+  readonly text: string;
+}
+
+function changesOf({ evidence, targets }: FaultEvent): readonly DescribedChange[] {
   return targets.flatMap((node) => {
     const changes = evidence.nodes?.[node]?.files ?? [];
     return changes.map((change) => ({ ...change, text: `${node} ${describeChange(change)}` }));
@@ -34,38 +43,59 @@ function describeChange({ file, what, offset, bytes }: FileChange): string {
   return descriptions[what](place);
 }
 
-/** Undefined if no fault has changed a file. The other checkers judge what came of the changes. */
+/**
+ * A checker that only puts the table of changes into the verdict, or undefined if no fault has changed a file. It is
+ * always valid, because the other checkers judge what came of the changes.
+ */
 export function fileChangesChecker(events: readonly HistoryEvent[]): Checker | undefined {
-  const rows = atStage(events).flatMap((one) => changesOf(one).map(({ file, text }) => [one.fault, file, text]));
+  const rows = faultEventsAt(events, "confirmed-on").flatMap((event) =>
+    changesOf(event).map(({ file, text }) => [event.fault, file, text]),
+  );
+  if (rows.length === 0) return undefined;
+
   const table = { title: "What the faults did to files", columns: ["fault", "file", "change"], rows };
-  return rows.length === 0 ? undefined : { name: "file-changes", check: () => ({ valid: true, table }) };
+  return { name: "file-changes", check: () => ({ valid: true, table }) };
 }
 
-/** The last fault at a file that fits the violation. Without operations, only the last two faults can fit. */
-function suspectOf({ operations, writes = [], timeNs }: Violation, faults: readonly FaultEvent[], history: History) {
-  const before = faults.filter(({ time }) => time <= (timeNs ?? -Infinity));
-  const firstNs = [...operations, ...writes].reduce((minNs, at) => Math.min(minNs, history.callNs(at)), Infinity);
-  const isAtPoint = ({ evidence, targets }: FaultEvent): boolean =>
+/**
+ * The last fault between the violation's first operation and the violation that met a crash point or changed a file.
+ * For a violation without operations, such as a crash, only the last two faults before it are considered.
+ */
+function suspectOf(violation: Violation, faults: readonly FaultEvent[], history: History): FaultEvent | undefined {
+  const { operations, writes = [], timeNs } = violation;
+  const earlier = faults.filter(({ time }) => time <= (timeNs ?? -Infinity));
+  const firstNs = [...operations, ...writes].reduce((minNs, index) => Math.min(minNs, history.callNs(index)), Infinity);
+  const candidates = firstNs === Infinity ? earlier.slice(-2) : earlier.filter(({ time }) => time >= firstNs);
+
+  const hasMetCrashPoint = ({ evidence, targets }: FaultEvent): boolean =>
     targets.some((node) => typeof evidence.nodes?.[node]?.crash_point === "string");
-  const near = firstNs === Infinity ? before.slice(-2) : before.filter(({ time }) => time >= firstNs);
-  return near.findLast((one) => isAtPoint(one) || changesOf(one).length > 0);
+  return candidates.findLast((fault) => hasMetCrashPoint(fault) || changesOf(fault).length > 0);
 }
 
-/** Adds to each violation the fault at a file that fits, and what that did. A broken connection that fits goes first. */
+/** The sentences that name a fault as a possible cause, and say what it did to files. */
+function describeCause(fault: FaultEvent, history: History): readonly string[] {
+  const request = faultEventsAt(history.others, "requested").find((event) => event.fault === fault.fault);
+  const description = (fault.words ?? request?.words)?.begins ?? fault.kind;
+  const sentences = [`Possible cause: fault ${fault.fault}, at ${seconds(fault.time)}: ${description}.`];
+
+  const changes = changesOf(fault);
+  for (const { text } of changes.slice(0, maxNamedChanges)) sentences.push(`${text}.`);
+  if (changes.length > maxNamedChanges) sentences.push(`The report lists all ${changes.length} changes.`);
+  if (changes.some((change) => change.what === "name-undone")) sentences.push(undoneNameAdvice);
+  return sentences;
+}
+
+/** Adds to each violation the fault at a file that fits it, unless a broken connection already explains it. */
 export function withFileCauses(verdict: Verdict, history: History): Verdict {
-  const faults = atStage(history.others);
-  const violations = verdict.violations.map((one) => {
-    const suspect = one.brokenConnection === undefined ? suspectOf(one, faults, history) : undefined;
-    if (suspect === undefined) return one;
-    const changes = changesOf(suspect);
-    const words = suspect.words ?? atStage(history.others, "requested").find((it) => it.fault === suspect.fault)?.words;
-    const sentences = [
-      `Possible cause: fault ${suspect.fault}, at ${seconds(suspect.time)}: ${words?.begins ?? suspect.kind}.`,
-      ...changes.slice(0, maxNamed).map(({ text }) => `${text}.`),
-      ...(changes.length > maxNamed ? [`The report lists all ${changes.length} changes.`] : []),
-      ...(changes.some(({ what }) => what === "name-undone") ? [ofNames] : []),
-    ];
-    return { ...one, message: [one.message.replace(/\.?$/, "."), ...sentences].join(" ") };
+  const faults = faultEventsAt(history.others, "confirmed-on");
+
+  const violations = verdict.violations.map((violation) => {
+    if (violation.brokenConnection !== undefined) return violation;
+    const suspect = suspectOf(violation, faults, history);
+    if (suspect === undefined) return violation;
+
+    const withFullStop = violation.message.endsWith(".") ? violation.message : `${violation.message}.`;
+    return { ...violation, message: [withFullStop, ...describeCause(suspect, history)].join(" ") };
   });
   return { ...verdict, violations };
 }

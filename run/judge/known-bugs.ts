@@ -1,70 +1,122 @@
-// Marks the violations that a listed bug explains. They stay violations. docs/campaigns.md#known-bugs has the rules.
+// Marks the violations that a known bug explains, so that a campaign can go on looking for new ones. A marked violation
+// is still a violation.
+//
+// The class of a violation, such as "lost write", does not identify a bug. So an entry in a list of known bugs also
+// names a sign: a line that the bug writes to a node's log, or an assertion that it fails. The bug explains a violation
+// of its classes that follows such a sign closely. An entry without a sign only labels violations as "possibly" this
+// bug. ../prepare/known-bugs.ts reads the lists, and docs/campaigns.md#known-bugs has the rules for users.
 import type { Verdict, Violation } from "../../checker/index.js";
 import type { HistoryEvent, NodeEvent } from "../../history/index.js";
 import { linesOf } from "../stored-runs/node-logs.js";
 import { storedNodes, type RunDirectory } from "../stored-runs/results-folder.js";
 import type { KnownBug } from "../prepare/known-bugs.js";
 
-/** Adds to each bug the times at which any real node logged its line. `zeroMs` is the start of the run's clock. */
-export async function withLoggedTimes(bugs: readonly KnownBug[], directory: RunDirectory, zeroMs: number | null) {
+/**
+ * Adds to each bug the times at which any real node logged its line. `zeroMs` is the Unix time at which the run's clock
+ * started, or null for a simulated run.
+ */
+export async function withLoggedTimes(
+  bugs: readonly KnownBug[],
+  directory: RunDirectory,
+  zeroMs: number | null,
+): Promise<readonly KnownBug[]> {
   if (zeroMs === null || bugs.every(({ line }) => line === null)) return bugs;
-  const seen = bugs.map((bug) => ({ ...bug, loggedNs: [] as number[] }));
-  for (const node of storedNodes(directory))
-    for await (const logged of linesOf(directory, node, zeroMs, { fromNs: -Infinity, toNs: Infinity, grep: null }))
-      for (const { line, loggedNs } of seen) if (line?.test(logged.text) === true) loggedNs.push(logged.timeNs);
-  return seen;
+
+  const bugsWithTimes = bugs.map((bug) => ({ ...bug, loggedNs: [] as number[] }));
+  const wholeLog = { fromNs: -Infinity, toNs: Infinity, grep: null };
+  for (const node of storedNodes(directory)) {
+    for await (const logged of linesOf(directory, node, zeroMs, wholeLog)) {
+      for (const { line, loggedNs } of bugsWithTimes) {
+        if (line?.test(logged.text) === true) loggedNs.push(logged.timeNs);
+      }
+    }
+  }
+  return bugsWithTimes;
 }
 
-/** Adds to each violation the first bug that explains it, or else the first that only names its class. */
+/** Adds to each violation the first bug that explains it, or else the first without a sign that names its class. */
 export function withKnownBugs(verdict: Verdict, bugs: readonly KnownBug[], events: readonly HistoryEvent[]): Verdict {
-  const explained = bugs.map((bug) => explainedBy(bug, verdict.violations, events));
-  const labels = bugs.filter(({ log, assertion }) => (log ?? assertion) === undefined);
+  const explainedByBug = bugs.map((bug) => violationsExplainedBy(bug, verdict.violations, events));
+  const bugsWithoutSign = bugs.filter(({ log, assertion }) => log === undefined && assertion === undefined);
+
   const violations = verdict.violations.map((violation) => {
-    const certain = bugs.find((_, at) => explained[at]?.includes(violation));
-    const bug = certain ?? labels.find(({ classes }) => classes.includes(violation.class));
-    if (bug === undefined) return violation;
-    const { title, link, isAccepted } = certain ?? { ...bug, title: `possibly ${bug.title}`, isAccepted: false };
-    return { ...violation, known: { title, link, isAccepted } };
+    const certain = bugs.find((_, index) => explainedByBug[index]?.includes(violation));
+    if (certain !== undefined) {
+      return { ...violation, known: { title: certain.title, link: certain.link, isAccepted: certain.isAccepted } };
+    }
+
+    const possible = bugsWithoutSign.find(({ classes }) => classes.includes(violation.class));
+    if (possible === undefined) return violation;
+    return { ...violation, known: { title: `possibly ${possible.title}`, link: possible.link, isAccepted: false } };
   });
   return { ...verdict, violations, summary: [...describeKnown(violations), verdict.summary].join(" ") };
 }
 
-/** Minos may read a line, or see a panic, so long after the node has written it. */
-const lagNs = 1e9;
+/** Minos may read a line, or see a panic, this long after the node has written it. */
+const readLagNs = 1e9;
 
-function explainedBy(bug: KnownBug, violations: readonly Violation[], events: readonly HistoryEvent[]) {
+/** The failures of the bug's assertion, the violations that follow its sign, and the outages that its crashes cause. */
+function violationsExplainedBy(
+  bug: KnownBug,
+  violations: readonly Violation[],
+  events: readonly HistoryEvent[],
+): readonly Violation[] {
   const { assertion, classes, withinNs, loggedNs = [] } = bug;
-  const failed = violations.filter((one) => assertion && one.fingerprint === `assertion/assertions/${assertion}`);
-  const signsNs = [...loggedNs, ...failed.flatMap(({ timeNs }) => timeNs ?? [])];
+  const failedAssertions = violations.filter(
+    ({ fingerprint }) => assertion !== undefined && fingerprint === `assertion/assertions/${assertion}`,
+  );
+  const signsNs = [...loggedNs, ...timesOf(failedAssertions)];
+
   const caused = violations.filter(({ class: name, checker, timeNs }) => {
     if (!classes.includes(name) || timeNs === null) return false;
     if (checker === "crash") return explainsCrash(bug, timeNs, events);
-    return signsNs.some((signNs) => timeNs - withinNs <= signNs && signNs <= timeNs + lagNs);
+    return signsNs.some((signNs) => timeNs - withinNs <= signNs && signNs <= timeNs + readLagNs);
   });
-  const crashesNs = caused.flatMap(({ checker, timeNs }) => (checker === "crash" ? (timeNs ?? []) : []));
-  const outages = violations.filter((one) => one.class === "unavailable" && areAllDown(crashesNs, one, events));
-  // A line that came during the boot, or without harm, also belongs to a healthy system.
-  const firstNs = caused.reduce((minNs, { timeNs }) => Math.min(minNs, timeNs ?? minNs), Infinity);
-  return loggedNs.some((atNs) => atNs < Math.max(0, firstNs - withinNs)) ? failed : [...failed, ...caused, ...outages];
+
+  // A line that also came during the boot, or long before any harm, belongs to a healthy system too, and proves nothing.
+  const firstCausedNs = timesOf(caused).reduce((minNs, timeNs) => Math.min(minNs, timeNs), Infinity);
+  const isLineHarmless = loggedNs.some((timeNs) => timeNs < Math.max(0, firstCausedNs - withinNs));
+  if (isLineHarmless) return failedAssertions;
+
+  const crashesNs = timesOf(caused.filter(({ checker }) => checker === "crash"));
+  const outages = violations.filter(
+    (violation) => violation.class === "unavailable" && areAllDown(crashesNs, violation, events),
+  );
+  return [...failedAssertions, ...caused, ...outages];
 }
 
-/** Whether these crashes had ended every node by then. While one runs, another bug may keep it from serving. */
+const timesOf = (violations: readonly Violation[]): readonly number[] =>
+  violations.map(({ timeNs }) => timeNs).filter((timeNs) => timeNs !== null);
+
+/**
+ * Whether the crashes at these times had ended every node before the violation. While one node runs, another bug may be
+ * what keeps it from serving.
+ */
 function areAllDown(crashesNs: readonly number[], { timeNs }: Violation, events: readonly HistoryEvent[]): boolean {
-  const before = events.filter((event) => event.type === "node").filter(({ time }) => time <= (timeNs ?? -Infinity));
-  const last = new Map(before.flatMap((one) => (["started", "exited"].includes(one.what) ? [[one.node, one]] : [])));
-  return last.size > 0 && [...last.values()].every(({ what, time }) => what === "exited" && crashesNs.includes(time));
+  const lastStartOrExit = new Map<string, NodeEvent>();
+  for (const event of events) {
+    if (event.type !== "node" || event.time > (timeNs ?? -Infinity)) continue;
+    if (event.what === "started" || event.what === "exited") lastStartOrExit.set(event.node, event);
+  }
+
+  const isCrash = (event: NodeEvent): boolean => event.what === "exited" && crashesNs.includes(event.time);
+  return lastStartOrExit.size > 0 && [...lastStartOrExit.values()].every(isCrash);
 }
 
 /** Whether each node that crashed at this time had just logged the bug's line, or failed its assertion. */
 function explainsCrash({ line, assertion }: KnownBug, timeNs: number, events: readonly HistoryEvent[]): boolean {
-  const ofNodes = events.filter((event) => event.type === "node");
-  const lifeOf = ({ node, time }: NodeEvent) =>
-    ofNodes.findLast((one) => one.what === "started" && one.node === node && one.time <= time) ?? node;
-  // One crash may be both a panic and an exit, and each keeps other lines.
-  const near = ofNodes.filter(({ expected, time }) => !expected && Math.abs(time - timeNs) <= lagNs);
+  const nodeEvents = events.filter((event) => event.type === "node");
+  /** Identifies the process that an event is about: by its start, or by the node's name if it has run since the boot. */
+  const processOf = ({ node, time }: NodeEvent): NodeEvent | string =>
+    nodeEvents.findLast((event) => event.what === "started" && event.node === node && event.time <= time) ?? node;
+
+  // One crash may be recorded both as a panic and as an exit, and each of the two quotes other lines.
+  const nearby = nodeEvents.filter(({ expected, time }) => !expected && Math.abs(time - timeNs) <= readLagNs);
   const isSign = (text: string): boolean => text === assertion || line?.test(text) === true;
-  const lives = near.filter((event) => textsOf(event).some(isSign)).map(lifeOf);
-  return near.every((one) => one.time !== timeNs || lives.includes(lifeOf(one)));
+  const processesWithSign = nearby.filter((event) => textsOf(event).some(isSign)).map(processOf);
+
+  const crashes = nearby.filter(({ time }) => time === timeNs);
+  return crashes.every((crash) => processesWithSign.includes(processOf(crash)));
 }
 
 /** What a node said when something went wrong: the lines of its log, or the id and the text of a failed assertion. */
@@ -83,12 +135,17 @@ function textsOf(event: NodeEvent): readonly string[] {
   }
 }
 
-export const knownBugsIn = (violations: readonly Pick<Violation, "known">[] = []): ReadonlySet<string> =>
-  new Set(violations.flatMap(({ known }) => (known ? `${known.title} (${known.link})` : [])));
+/** The known bugs that these violations are marked with, each as "title (link)". */
+export function knownBugsIn(violations: readonly Pick<Violation, "known">[] = []): ReadonlySet<string> {
+  const bugs = new Set<string>();
+  for (const { known } of violations) if (known) bugs.add(`${known.title} (${known.link})`);
+  return bugs;
+}
 
 /** A sentence for each known bug, and then one for the classes that they leave unexplained. */
 export function describeKnown(violations: readonly Violation[]): readonly string[] {
-  const bugs = [...knownBugsIn(violations)].map((bug) => `Known bug: ${bug}.`);
-  const others = [...new Set(violations.flatMap((one) => (one.known ? [] : one.class)))].join(", ");
-  return bugs.length === 0 || others === "" ? bugs : [...bugs, `No known bug explains: ${others}.`];
+  const sentences = [...knownBugsIn(violations)].map((bug) => `Known bug: ${bug}.`);
+  const unexplained = new Set(violations.filter(({ known }) => !known).map((violation) => violation.class));
+  if (sentences.length === 0 || unexplained.size === 0) return sentences;
+  return [...sentences, `No known bug explains: ${[...unexplained].join(", ")}.`];
 }

@@ -1,59 +1,99 @@
-// How much a run has done: its sizes, and the states that it has reached. A memory keeps those across runs.
+// What a run has reached, so that a hunt can tell whether its runs still find anything new.
+//
+// A state is a short text for something that happened: a crash point that a node came to, an assertion that it reached,
+// or a kind of line in its log. The kind of a line is its first plain words, so "Elected leader at term 7" and "Elected
+// leader at term 9" are one state. A memory is a file that counts how many runs have reached each state.
 import { dirname, join } from "node:path";
 import * as v from "valibot";
 import type { Verdict } from "../../checker/index.js";
 import { logFile } from "../../cluster/index.js";
-import type { Executed } from "../execute/execution.js";
 import { readLines } from "../read-lines.js";
+import type { RunRecord } from "../run-record.js";
 import { DamagedFile, orDamage, readStored } from "../stored-runs/damage.js";
 import { makeFolder, storedNodes, writeJson, type RunDirectory } from "../stored-runs/results-folder.js";
 
-const max = { words: 8, lineLength: 1_000, logBytes: 8 * 2 ** 20, kinds: 1_000, remembered: 20_000 } as const;
-/** The message of a line in JSON or logfmt. */
-const message = /\b(?:msg|message)(?:": ?|=)"((?:[^"\\]|\\.)*)/;
+const maxWordsInKind = 8;
+/** Only the start of each line, and of each node's log, is looked at. */
+const maxLineLength = 1_000;
+const maxLogBytes = 8 * 2 ** 20;
+const maxKindsInRun = 1_000;
+const maxStatesInMemory = 20_000;
+
+/** Captures the message of a log line in JSON (`"msg": "…"`) or logfmt (`msg="…"`). */
+const structuredMessage = /\b(?:msg|message)(?:": ?|=)"((?:[^"\\]|\\.)*)/;
 /** A word of prose. Numbers, paths, quoted names and random ids have other characters, mix their cases, or are hex. */
 const plainWord = /(?<=^|[\s[(])(?![a-f]+\b|[A-F]+\b)(?:[A-Za-z][a-z]{1,15}|[A-Z]{2,12})(?=[\]):,.;!]*(?:\s|$))/g;
 
 /** The first plain words of a log line's message. An indented line continues another one, and has none. */
 export function kindOfLine(line: string): string {
-  const start = /^\s/.test(line) ? "" : line.slice(0, max.lineLength);
-  return ((message.exec(start)?.[1] ?? start).match(plainWord) ?? []).slice(0, max.words).join(" ");
+  if (/^\s/.test(line)) return "";
+
+  const start = line.slice(0, maxLineLength);
+  const message = structuredMessage.exec(start)?.[1] ?? start;
+  const words = message.match(plainWord) ?? [];
+  return words.slice(0, maxWordsInKind).join(" ");
 }
 
 /** A state for each kind of line in the nodes' logs. */
 export async function statesOfLogs(directory: RunDirectory): Promise<readonly string[]> {
   const kinds = new Set<string>();
-  for (const node of storedNodes(directory))
+  for (const node of storedNodes(directory)) {
     for await (const { text, endByte } of readLines(join(directory.path, "nodes", node, logFile), 0)) {
-      if (endByte > max.logBytes || kinds.size >= max.kinds) break;
+      if (endByte > maxLogBytes || kinds.size >= maxKindsInRun) break;
       kinds.add(kindOfLine(text));
     }
-  return [...kinds].flatMap((kind) => (kind === "" ? [] : `log: ${kind}`));
+  }
+
+  kinds.delete("");
+  return [...kinds].map((kind) => `log: ${kind}`);
 }
 
-/** `operations` have any outcome, `completed` ones are `ok`. A skipped fault found no target. */
-export const sizeNames = ["operations", "completed", "faults", "skipped_faults", "simulated_ms"] as const;
-export type Sizes = Readonly<Record<(typeof sizeNames)[number], number>>;
+/** How much a run has done. A campaign adds these numbers up. */
+export type Sizes = {
+  /** The operations with any outcome. */
+  readonly operations: number;
+  /** The operations with the outcome `ok`. */
+  readonly completed: number;
+  /** The faults, without the skipped ones. */
+  readonly faults: number;
+  /** The faults that found no target. */
+  readonly skipped_faults: number;
+  /** The length of the history, by the clock of the nodes. */
+  readonly simulated_ms: number;
+};
 
-export function sizesOf({ counts }: Verdict, { faults, skippedFaults, endedNs }: Executed): Sizes {
+export const sizeNames = [
+  "operations",
+  "completed",
+  "faults",
+  "skipped_faults",
+  "simulated_ms",
+] as const satisfies readonly (keyof Sizes)[];
+
+export function sizesOf({ counts }: Verdict, { faults, skippedFaults, endedNs }: RunRecord): Sizes {
   const { operations, ok: completed } = counts;
   return { operations, completed, faults, skipped_faults: skippedFaults, simulated_ms: endedNs / 1e6 };
 }
 
-/** How often earlier runs had each entry. A missing or damaged file has none, which costs only some repeated faults. */
+/** How often earlier runs have reached each state. A missing or damaged file has none, which costs only some repeated faults. */
 export function readMemory(file: string): Map<string, number> {
   const stored = orDamage(() => readStored(file, v.record(v.string(), v.number())) as Record<string, number>);
   return new Map(stored instanceof DamagedFile ? [] : Object.entries(stored));
 }
 
-/** Adds to what the file has by now, since other runs write it too. The entries that came longest ago make room. */
-export function remember(file: string, entries: readonly string[]): void {
+/**
+ * Counts each of these states once more. The file is read again first, because other runs write it too. If it is full,
+ * the states that were reached longest ago make room.
+ */
+export function remember(file: string, states: readonly string[]): void {
   const counts = readMemory(file);
-  for (const entry of entries) {
-    const count = counts.get(entry) ?? 0;
-    counts.delete(entry);
-    counts.set(entry, count + 1);
+  for (const state of states) {
+    const count = counts.get(state) ?? 0;
+    // Deleting first moves the state to the end of the map.
+    counts.delete(state);
+    counts.set(state, count + 1);
   }
+
   makeFolder(dirname(file));
-  writeJson(file, Object.fromEntries([...counts].slice(-max.remembered)), { durable: false });
+  writeJson(file, Object.fromEntries([...counts].slice(-maxStatesInMemory)), { durable: false });
 }

@@ -1,131 +1,150 @@
-// Gives the judge what a run has recorded, and the checkers of its workload, system and cluster.
-import { answersOfDownNodes, judge, showsWhomClientsReach, withWarnings } from "../../checker/index.js";
-import type { Checker, JudgeInput, Verdict } from "../../checker/index.js";
+// Turns the record of a run into its verdict, in three steps:
+//
+// 1. List what the run has tested and what it has not (not-tested/).
+// 2. Give the history to `judge` of checker/, with the checkers of the workload, the system and the run.
+// 3. Annotate the violations with possible causes and with what is known about them (annotations.ts).
+import { answersOfDownNodes, judge, showsWhomClientsReach } from "../../checker/index.js";
+import type { Checker, FaultSpan, JudgeInput, NotTested, Verdict } from "../../checker/index.js";
 import type { History } from "../../history/index.js";
 import { damageChecker, timingOf } from "../../nemesis/index.js";
 import { signaturesOf } from "../../workloads/index.js";
-import { canaryOf } from "../canary/index.js";
 import { judgedStatuses } from "../judged-statuses.js";
-import { effectiveFaults, withDocumentation } from "./documented.js";
-import type { Executed } from "../execute/execution.js";
-import { fileChangesChecker, withFileCauses } from "./file-changes.js";
-import { withKnownBugs } from "./known-bugs.js";
 import { servingIn } from "../prepare/prepare.js";
-import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
-import { withInitialValueCause } from "./initial-value-cause.js";
 import type { PreparedTest } from "../prepare/test.js";
-import type { SnapshotCounts } from "../execute/snapshots.js";
+import type { RunRecord, SnapshotCounts } from "../run-record.js";
+import { annotate } from "./annotations.js";
 import { notTestedIfBypassed } from "./broken-connections.js";
+import { effectiveFaults } from "./documented.js";
+import { fileChangesChecker } from "./file-changes.js";
 import { entriesOfStatuses, gapsOfWrittenOnce } from "./not-tested/entries.js";
-import { testedIn } from "./not-tested/list.js";
+import { testedIn, type TestedLists } from "./not-tested/list.js";
 
-/** Judges a run. `more` adds to or overrides the settings from the plan. */
-export function verdictOf(run: Executed, test: PreparedTest, history: History, more: Partial<JudgeInput>): Verdict {
+/** Judges a run. The `overrides` add to the judge's input, or replace what the plan says. */
+export function verdictOf(
+  record: RunRecord,
+  test: PreparedTest,
+  history: History,
+  overrides: Partial<JudgeInput>,
+): Verdict {
   const { plan, system, workload } = test;
-  const { samples, snapshots, untriedPoints, observedPoints } = run;
   const events = history.others;
   const faults = effectiveFaults(events);
-  const reach = reachOf(test);
-  const isVirtual = test.on.isVirtual === true;
-  // Logs and keys that retire keep their damage until the final reads.
-  const needsWrittenOnce = timingOf(plan.nemesis) === "paced" && !(workload.createsKeys ?? workload.hasOwnFinalReads);
-  const { tested, notTested, unknown } = testedIn({
-    history,
-    system,
-    workload: test.workload,
-    consistency: plan.consistency,
-    groups: run.groups,
-    // Faults of nodes that the clients do not talk to have tested nothing.
-    faults: answersOfDownNodes(history, reach) === null ? faults : [],
-    samples,
-    snapshots,
-    untriedPoints,
-    observedPoints,
-    further: [
-      ...(run.writtenOnce
-        ? gapsOfWrittenOnce(run.writtenOnce.coverage)
-        : needsWrittenOnce
-          ? [entriesOfStatuses.noWrittenOnce]
-          : []),
-      ...notTestedIfBypassed(events),
-    ],
-    mayMissNodes: !isVirtual && !showsWhomClientsReach(history, reach, servingIn(test).answering),
-    isVirtual,
-    isOpaque: test.subject?.hasStatus === false,
-  });
-  // A run that ended early has another reason, and had no chance to find its witnesses.
-  const testedNothing = unknown.length > 0 && run.cutShort === null && !run.endedByViolation;
-  const witness = testedNothing
-    ? { name: "witness", check: () => ({ valid: "unknown" as const, unknown }) }
-    : undefined;
+  const lists = listTested(record, test, history, faults);
+
+  // Only a system that promises to recover must serve again, and must bring its replicas up to date.
+  const recovery =
+    system.guaranteesRecovery === false
+      ? {}
+      : {
+          recoveryBoundMs: plan.recovery_bound_ms,
+          statuses: judgedStatuses(record.samples),
+          decisions: record.decisions,
+        };
+
   const verdict = judge({
     mode: "run",
     events: history,
-    checker: test.workload.checker,
+    checker: workload.checker,
     others: [
       system.checker,
-      ...run.checkers,
+      ...record.checkers,
       damageChecker(system, events),
       fileChangesChecker(events),
-      run.writtenOnce?.evidence,
-      snapshots && snapshotFigures(snapshots),
-      witness,
+      record.writtenOnce?.checker,
+      record.snapshots && snapshotFigures(record.snapshots),
+      nothingTestedChecker(record, lists),
     ],
     consistency: plan.consistency,
     initial: system.initialValue,
     budget: { timeMs: plan.checker.time_ms, memoryMb: plan.checker.memory_mb },
     requirements: plan.requirements,
-    expectedFaults: run.faults,
-    ...circumstancesOf(run, test),
+    expectedFaults: record.faults,
+    ...circumstancesOf(record, test),
     clientsRoute: system.clientsRoute ?? false,
-    ...reach,
-    keys: run.workload?.keys ?? [],
-    setup: run.workload?.setup,
-    groups: run.groups,
-    groupOfKey: (key) => system.groupOfKey(key, run.groups),
-    ...(system.guaranteesRecovery === false
-      ? {}
-      : { recoveryBoundMs: plan.recovery_bound_ms, statuses: judgedStatuses(run.samples), decisions: run.decisions }),
-    endedByViolation: run.endedByViolation,
-    seenLive: run.seenLive,
-    notTested,
-    tested,
-    ...more,
+    ...clientPathsOf(test),
+    keys: record.workload?.keys ?? [],
+    setup: record.workload?.setup,
+    groups: record.groups,
+    groupOfKey: (key) => system.groupOfKey(key, record.groups),
+    ...recovery,
+    endedByViolation: record.endedByViolation,
+    seenLive: record.seenLive,
+    notTested: lists.notTested,
+    tested: lists.tested,
+    ...overrides,
   });
-  // A client command replaces the library of the system.
-  const isCommand = system.clientCommand !== undefined;
-  const flaws = isCommand ? [] : (system.libraryFlaws ?? []);
-  const explained =
-    canaryOf(verdict) === null ? withFileCauses(withClientCauses(verdict, history, isCommand), history) : verdict;
-  const isBeyondTolerance = faults.some(({ kind, isTolerated }) => kind.startsWith("clock-") && isTolerated !== true);
-  const beyond = "a clock was more wrong than the system says that it tolerates, so this violation need not be a bug";
-  const warnings = verdict.valid === false && isBeyondTolerance ? [beyond] : [];
-  const hinted =
-    canaryOf(verdict) === null ? withInitialValueCause(explained, history, system.initialValue) : explained;
-  const advised = withLibraryFlaws(withWarnings(hinted, warnings), flaws, history);
-  return withKnownBugs(withDocumentation(advised, system.documentedWeaknesses ?? [], faults), test.bugs ?? [], events);
+
+  return annotate(verdict, { test, history, faults });
 }
 
-/** What tells whether the operations have reached the nodes, and have had an effect there. */
-function reachOf(test: PreparedTest) {
+function listTested(record: RunRecord, test: PreparedTest, history: History, faults: readonly FaultSpan[]): TestedLists {
+  const clientPaths = clientPathsOf(test);
+  const isVirtual = test.on.isVirtual === true;
+  // If a node has answered while it was down, the clients talk to something else, and the faults have tested nothing.
+  const hasDownNodeAnswered = answersOfDownNodes(history, clientPaths) !== null;
+
+  return testedIn({
+    history,
+    system: test.system,
+    workload: test.workload,
+    consistency: test.plan.consistency,
+    groups: record.groups,
+    faults: hasDownNodeAnswered ? [] : faults,
+    samples: record.samples,
+    snapshots: record.snapshots,
+    untriedPoints: record.untriedPoints,
+    observedPoints: record.observedPoints,
+    furtherEntries: [...notTestedByWrittenOnce(record, test), ...notTestedIfBypassed(history.others)],
+    mayMissNodes: !isVirtual && !showsWhomClientsReach(history, clientPaths, servingIn(test).answering),
+    isVirtual,
+    isOpaque: test.subject?.hasStatus === false,
+  });
+}
+
+/** A load that overwrites its keys repairs a replica that has skipped a write. Keys that are written once show that. */
+function notTestedByWrittenOnce({ writtenOnce }: RunRecord, { plan, workload }: PreparedTest): readonly NotTested[] {
+  if (writtenOnce !== undefined) return gapsOfWrittenOnce(writtenOnce.coverage);
+
+  // Logs, and keys that the load stops using, keep their damage until the final reads anyway.
+  const keepsDamage = workload.createsKeys ?? workload.hasOwnFinalReads ?? false;
+  return timingOf(plan.nemesis) === "paced" && !keepsDamage ? [entriesOfStatuses.noWrittenOnce] : [];
+}
+
+/** Makes a run unknown whose faults have tested nothing. A run that ended early had no chance, and has another reason. */
+function nothingTestedChecker(record: RunRecord, { unknown }: TestedLists): Checker | undefined {
+  const hasEndedEarly = record.cutShort !== null || record.endedByViolation;
+  if (unknown.length === 0 || hasEndedEarly) return undefined;
+  return { name: "witness", check: () => ({ valid: "unknown", unknown }) };
+}
+
+/**
+ * How operations get from the clients to the nodes: which nodes they can reach, and which functions a client may
+ * answer from its own buffer. The checkers need both to tell whether a node answered while it was down.
+ */
+function clientPathsOf(test: PreparedTest) {
   const { system, workload } = test;
   const signatures = Object.fromEntries(signaturesOf(workload));
   for (const name of system.buffered ?? []) signatures[name] = { ...signatures[name], buffered: true };
   return { signatures, routesTo: system.routesTo ?? servingIn(test).servers };
 }
 
-/** What the checkers of the answers know of a run. Its stored history keeps this too. */
-export function circumstancesOf(run: Executed, test: PreparedTest) {
+/**
+ * What the checkers must know of a run besides its events: which nodes had to answer, and whether the run was
+ * interrupted. The last line of the stored history keeps this too, so that `minos check` can judge the run again.
+ */
+export function circumstancesOf({ cutShort }: RunRecord, test: PreparedTest) {
   const { answering, onlyLeaderServes } = servingIn(test);
-  const { reason = null, cause } = run.cutShort ?? {};
-  return { nodes: answering, onlyLeaderServes, interrupted: reason, interruptedByClient: cause === "client" };
+  return {
+    nodes: answering,
+    onlyLeaderServes,
+    interrupted: cutShort?.reason ?? null,
+    interruptedByClient: cutShort?.cause === "client",
+  };
 }
 
-/** Puts the counts into the verdict. They never decide it. */
-const snapshotFigures = ({ taken, sent }: SnapshotCounts): Checker => ({
-  name: "snapshots",
-  check: () => {
-    const ofSent = sent === null ? [] : [{ name: "snapshots sent", value: sent }];
-    return { valid: true, figures: [{ name: "snapshots taken", value: taken }, ...ofSent] };
-  },
-});
+/** A checker that only puts the counts of snapshots into the verdict. It is always valid. */
+function snapshotFigures({ taken, sent }: SnapshotCounts): Checker {
+  const figures = [{ name: "snapshots taken", value: taken }];
+  if (sent !== null) figures.push({ name: "snapshots sent", value: sent });
+  return { name: "snapshots", check: () => ({ valid: true, figures }) };
+}

@@ -9,7 +9,7 @@ import { planFileOf } from "../../plan/plan-file.js";
 import { prepareRun } from "../../plan/prepare.js";
 import { temporaryFolder } from "../../test/testing/minos.js";
 import { thresholdsOf } from "./thresholds.js";
-import { watchSnapshots } from "../execute/snapshots.js";
+import { watchSnapshots } from "../execute/collectors/snapshot-counts.js";
 
 const nemesis = { ...faults("kill"), drawsThresholds: true };
 const baseTest: CompleteTest = { system: await store(), on: local(), workload: workloads.register, nemesis, seed: 1 };

@@ -7,7 +7,8 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Cluster, NodeName, ProcessObservation } from "../../../cluster/index.js";
 import { nodeNames } from "../../../cluster/index.js";
 import { eventually, inVirtualTime } from "../../../test/testing/clock.js";
-import { Freeze, type FrozenReport } from "./freeze.js";
+import type { FrozenReport } from "../../frozen-report.js";
+import { Freeze } from "./freeze.js";
 
 const [n1, n2, n3] = nodeNames(3) as [NodeName, NodeName, NodeName];
 let directory = "";

@@ -1,9 +1,14 @@
-// Freezes a cluster at a violation: pauses all nodes, copies their data, and waits for inspection.
+// Freezes a real cluster at a violation, so that a person can look at the nodes in the state that caused it.
+//
+// All nodes are paused, their data and their last statuses are copied to `frozen/` in the run's folder, and Minos waits.
+// Meanwhile the nemesis must not heal a fault or run into a time-out. So it gets a clock that stands still during the
+// freeze, and a cluster that refuses all changes. Afterwards the nodes resume, and the run ends as after any violation.
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { messageOf } from "../../../common/index.js";
 import { delayWithTimer as elapse } from "../../../nemesis/index.js";
 import { ClusterError, isFaultTarget, type Cluster, type NodeName, type StatusSample } from "../../../cluster/index.js";
+import type { FrozenNode, FrozenReport } from "../../frozen-report.js";
 import { writeJson } from "../../stored-runs/results-folder.js";
 
 /** Prefix of stderr lines about frozen nodes. A campaign forwards these lines at once. */
@@ -13,39 +18,13 @@ export interface FreezeOptions {
   readonly cluster: Cluster;
   /** The run's directory. */
   readonly directory: string;
-  /** How long the nodes stay frozen after all was copied; 0: not at all. */
+  /** How long the nodes stay frozen after their data is copied. With 0, they are released at once. */
   readonly waitMs: number;
-  /** Ends the wait: Ctrl-C. */
+  /** Ends the wait early, as Ctrl-C does. */
   readonly signal: AbortSignal;
+  /** The last status that the node has reported. */
   readonly statusOf: (node: NodeName) => StatusSample | null;
   note(text: string): void;
-}
-
-export interface FrozenNode {
-  readonly node: NodeName;
-  /** `down`: it did not run. */
-  readonly state: "paused" | "down" | "not paused";
-  /** Time from the detection until the signal was sent or the container engine answered. */
-  readonly asked_after_ms: number | null;
-  /** Time from the detection until the kernel or the engine confirmed the pause. */
-  readonly confirmed_after_ms: number | null;
-  /** How to inspect the node. */
-  readonly attach: string | null;
-  /** Relative to the run's directory; null where it could not be copied. */
-  readonly data: string | null;
-  readonly problem: string | null;
-}
-
-/** `frozen/frozen.json`. */
-export interface FrozenReport {
-  readonly version: 1;
-  /** From the detection until the last node was seen paused; null when one never was. */
-  readonly all_paused_after_ms: number | null;
-  readonly nodes: readonly FrozenNode[];
-  readonly copied_ms: number;
-  readonly held_ms: number;
-  /** Null while the nodes are frozen. The values belong to format version 1. */
-  readonly released: "nobody waits" | "the time was over" | "asked to" | null;
 }
 
 const confirmWithinMs = 5_000;
@@ -59,13 +38,15 @@ const readOnlyMethods = /^(observe|attempt|probe|listen)/;
 export class Freeze {
   #frozen = false;
   #frozenAtMs = 0;
+  /** The time that has passed in finished freezes, which `nowMs` leaves out. */
   #heldMs = 0;
   #done: Promise<FrozenReport> | null = null;
+  /** Null until the nodes have been frozen and released. */
   report: FrozenReport | null = null;
 
   constructor(private readonly options: FreezeOptions) {
     // This listener must run first on an interrupt, because healing needs an unfrozen cluster.
-    options.signal.addEventListener("abort", () => this.#open(), { once: true });
+    options.signal.addEventListener("abort", () => this.#thaw(), { once: true });
   }
 
   /** A clock that stops while the cluster is frozen, so that no time-out expires. */
@@ -79,15 +60,15 @@ export class Freeze {
 
   /** The cluster as the nemesis sees it: nothing can be changed while it is frozen. */
   guarded(cluster: Cluster): Cluster {
-    const guard = <T extends object>(whole: T, changes: (name: string) => boolean): T =>
-      new Proxy(whole, {
+    const guard = <T extends object>(part: T, changesCluster: (name: string) => boolean): T =>
+      new Proxy(part, {
         get: (target, name) => {
           const value: unknown = Reflect.get(target, name, target);
           if (typeof value === "object" && value !== null && isFaultTarget(name))
             return guard(value, (method) => !readOnlyMethods.test(method));
           if (typeof value !== "function") return value;
           return (...args: readonly unknown[]): unknown =>
-            this.#frozen && changes(String(name))
+            this.#frozen && changesCluster(String(name))
               ? Promise.reject(new ClusterError("everything is frozen, as a violation was seen"))
               : Reflect.apply(value, target, args);
         },
@@ -97,15 +78,16 @@ export class Freeze {
 
   /** Freezes all nodes, at most once. Resolves when they run again. */
   begin(): Promise<FrozenReport> {
-    return (this.#done ??= this.#freeze(performance.now()));
+    this.#done ??= this.#freeze(performance.now());
+    return this.#done;
   }
 
-  /** Resolves at once where nothing was frozen. */
+  /** Resolves when the freeze is over, or at once if none has begun. */
   async done(): Promise<void> {
     await this.#done;
   }
 
-  #open(): void {
+  #thaw(): void {
     if (this.#frozen) this.#heldMs += performance.now() - this.#frozenAtMs;
     this.#frozen = false;
   }
@@ -114,27 +96,31 @@ export class Freeze {
     const { cluster, note, directory, signal, waitMs } = this.options;
     this.#frozenAtMs = detectedMs;
     this.#frozen = !signal.aborted;
+
     // Halt all nodes first, so that none keeps running during another's slow pause.
     const halted = await Promise.all(cluster.nodes.map((node) => this.#halt(node, detectedMs)));
     const paused = await Promise.all(
-      cluster.nodes.map((node, at) => this.#pause(node, detectedMs, halted[at] ?? null)),
+      cluster.nodes.map((node, index) => this.#pause(node, detectedMs, halted[index] ?? null)),
     );
-    const after = paused.map(({ confirmed_after_ms: ms }) => ms).filter((ms) => ms !== null);
-    const complete = paused.every(({ state }) => state !== "not paused") && after.length > 0;
-    const allMs = complete ? Math.max(...after) : null;
+
+    const confirmedAfterMs = paused.map(({ confirmed_after_ms: ms }) => ms).filter((ms) => ms !== null);
+    const areAllPaused = paused.every(({ state }) => state !== "not paused") && confirmedAfterMs.length > 0;
+    const allMs = areAllPaused ? Math.max(...confirmedAfterMs) : null;
     note(
       allMs === null
         ? `${frozenNote}not every node could be paused`
-        : `${frozenNote}${after.length} nodes seen paused, the last ${allMs.toFixed(1)} ms after the violation was seen (${describePauses(paused)})`,
+        : `${frozenNote}${confirmedAfterMs.length} nodes seen paused, the last ${allMs.toFixed(1)} ms after the violation was seen (${describePauses(paused)})`,
     );
-    const copyMs = performance.now();
-    const nodes = await Promise.all(paused.map((node) => this.#keep(node)));
-    const copied_ms = Math.round(performance.now() - copyMs);
+
+    const copyBeganMs = performance.now();
+    const nodes = await Promise.all(paused.map((node) => this.#saveData(node)));
+    const copied_ms = Math.round(performance.now() - copyBeganMs);
     for (const { node, attach, problem } of nodes)
       note(`${frozenNote}${node}  ${[attach, problem].filter(Boolean).join("; ")}`);
     note(`${frozenNote}data directories and statuses are in ${join(directory, "frozen")}`);
+
     const heldMs = (): number => Math.round(performance.now() - detectedMs);
-    const sofar: FrozenReport = {
+    const interim: FrozenReport = {
       version: 1,
       all_paused_after_ms: allMs,
       nodes,
@@ -142,12 +128,13 @@ export class Freeze {
       held_ms: heldMs(),
       released: null,
     };
-    this.#write(sofar);
+    this.#write(interim);
+
     const released = await this.#wait(waitMs);
     const held_ms = heldMs();
-    this.#open();
+    this.#thaw();
     await this.#resume(nodes);
-    const report = { ...sofar, held_ms, released };
+    const report = { ...interim, held_ms, released };
     this.#write(report);
     this.report = report;
     note(`${frozenNote}released after ${(held_ms / 1000).toFixed(1)} s (${released})`);
@@ -164,6 +151,7 @@ export class Freeze {
     return halted === true ? sinceMs(detectedMs) : null;
   }
 
+  /** Pauses a node, and waits until it is seen to be paused or down. */
   async #pause(name: NodeName, detectedMs: number, haltedAfterMs: number | null): Promise<FrozenNode> {
     const { cluster } = this.options;
     const node: FrozenNode = {
@@ -175,6 +163,7 @@ export class Freeze {
       data: null,
       problem: null,
     };
+
     // Pausing fails if a fault has already stopped the node, so the observed state decides.
     const problem = await cluster.processes.pause(name).then(() => null, messageOf);
     const asked_after_ms = problem === null ? (haltedAfterMs ?? sinceMs(detectedMs)) : null;
@@ -190,11 +179,12 @@ export class Freeze {
   }
 
   /** Copies a node's data directory and last status to `frozen/<node>`. */
-  async #keep(frozen: FrozenNode): Promise<FrozenNode> {
+  async #saveData(frozen: FrozenNode): Promise<FrozenNode> {
     const { cluster, directory, statusOf } = this.options;
     const { node } = frozen;
     const folder = join(directory, "frozen", node);
     const data = join(folder, "data");
+
     let problem = frozen.problem;
     try {
       await mkdir(folder, { recursive: true });
@@ -211,9 +201,9 @@ export class Freeze {
     const { note, signal } = this.options;
     if (ms === 0) return "nobody waits";
     const endMs = performance.now() + ms;
-    for (let left = ms; left > 0 && !signal.aborted; left = endMs - performance.now()) {
-      note(`${frozenNote}for ${Math.ceil(left / 1000)} s more; Ctrl-C releases the nodes and cleans up`);
-      await elapse(Math.min(left, remindEveryMs), signal);
+    for (let leftMs = ms; leftMs > 0 && !signal.aborted; leftMs = endMs - performance.now()) {
+      note(`${frozenNote}for ${Math.ceil(leftMs / 1000)} s more; Ctrl-C releases the nodes and cleans up`);
+      await elapse(Math.min(leftMs, remindEveryMs), signal);
     }
     return signal.aborted ? "asked to" : "the time was over";
   }
@@ -227,9 +217,11 @@ export class Freeze {
   }
 }
 
-const sinceMs = (ms: number): number => Math.round((performance.now() - ms) * 10) / 10;
+/** The time since a reading of `performance.now()`, rounded to a tenth of a millisecond. */
+const sinceMs = (startMs: number): number => Math.round((performance.now() - startMs) * 10) / 10;
 
 function describePauses(nodes: readonly FrozenNode[]): string {
-  const asked = nodes.flatMap(({ asked_after_ms: ms }) => (ms === null ? [] : [ms]));
-  return asked.length === 0 ? "by faults before" : `carried out after ${Math.max(...asked).toFixed(1)} ms`;
+  const askedAfterMs = nodes.map((node) => node.asked_after_ms).filter((ms) => ms !== null);
+  if (askedAfterMs.length === 0) return "by faults before";
+  return `carried out after ${Math.max(...askedAfterMs).toFixed(1)} ms`;
 }

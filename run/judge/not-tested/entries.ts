@@ -1,59 +1,108 @@
-// Everything that a run lists as not tested until it has a witness. The ids are stored values: do not rename them.
+// Everything that a run can list as not tested. Each entry is one kind of bug that a valid verdict says nothing about.
+//
+// There are three tables: the entries that a fault can test, those that no fault can test, and those that depend on
+// what the nodes report. A row of the first table also names the rules that a fault must pass to be its witness, beyond
+// those that all faults must pass (witness.ts). The ids are stored in verdicts, so do not rename them.
 import type { NotTested } from "../../../checker/index.js";
 import type { TestedByFault } from "../../../nemesis/index.js";
-import type { WrittenOnceCoverage } from "../../execute/written-once.js";
+import type { WrittenOnceCoverage } from "../../run-record.js";
+import {
+  lossByError,
+  pointsWithoutFailedSync,
+  pointsWithoutFailedWrite,
+  whyFailedSyncNotTested,
+  whyFailedWriteNotTested,
+} from "./call-errors.js";
+import {
+  whyCrashPointNotReached,
+  whyDamageNotRead,
+  whyFullDiskNotMet,
+  whyMostReplicasNotHit,
+  whyNotLeader,
+} from "./fault-rules.js";
+import { lossOfUnsyncedData, whyFsyncNotTested, whyTornWriteNotTested, whyUnsyncedNamesNotTested } from "./power-cuts.js";
+import type { LossRule, WitnessRule } from "./rule.js";
+import type { RunFacts } from "./run-facts.js";
 
 export interface Entry {
-  /** Its short form for the terminal. Without it, only the verdict and the report have the entry. */
+  /** A few words for the terminal. An entry without a topic appears only in the verdict and the report. */
   readonly topic?: string;
-  /** The terminal shows it only once this more basic entry is tested. */
+  /** A more basic entry. The terminal shows this entry only once that one has a witness. */
   readonly after?: TestedByFault;
+  /** Says what was not tested, and what it would take. */
   readonly message: string;
-  /** Its bugs show as the loss of a write. So a witness needs a workload that sees one, and a key that is not overwritten. */
-  readonly isLoss?: true;
 }
 
-/** The kinds of faults name these in their `tests`. */
-export const entriesOfFaults: Readonly<Record<TestedByFault, Entry>> = {
+/** An entry that leaves the list when a fault is its witness. */
+export interface FaultEntry extends Entry {
+  /** Says why a node has not met a fault in the way that this entry needs. Default: any confirmed fault will do. */
+  readonly whyNoEffect?: WitnessRule;
+  /**
+   * Set if the entry's bugs show as a lost write. A witness then needs a workload that notices such a loss, and a
+   * write that was read before anything overwrote it.
+   */
+  readonly loss?: LossRule;
+  /** The crash points for which the entry stays on the list although it has a witness. */
+  readonly untriedPoints?: (facts: RunFacts) => readonly string[];
+  /** Set if the terminal shows the entry for a Maelstrom program even if the run had no such fault. */
+  readonly isShownForPrograms?: true;
+}
+
+/** The fault can have lost any write, however old. */
+const lossOfAnyWrite: LossRule = {};
+
+/** Each kind of fault names in its `tests` the entries of which it can be a witness. */
+export const entriesOfFaults: Readonly<Record<TestedByFault, FaultEntry>> = {
   "recovery-from-disk": {
     topic: "recovery from disk",
     message: "Recovery from disk was not tested. That takes a kill of most replicas after they have stored a write.",
-    isLoss: true,
+    whyNoEffect: whyMostReplicasNotHit,
+    loss: { ignoresKeysKeptElsewhere: true },
   },
   "missing-fsyncs": {
     topic: "missing fsyncs",
     message:
       "A missing fsync was not tested. A killed process leaves the page cache behind, so that takes a power cut.",
-    isLoss: true,
+    whyNoEffect: whyFsyncNotTested,
+    loss: lossOfUnsyncedData,
   },
   "torn-writes": {
     topic: "torn writes",
     after: "missing-fsyncs",
     message: "Torn writes were not tested. That takes a power cut that tears or zeroes a write which is not synced.",
+    whyNoEffect: whyTornWriteNotTested,
   },
   "unsynced-names": {
     topic: "unsynced names",
     after: "missing-fsyncs",
     message: "A folder that is never synced was not tested. ext4 hides that, so it takes the fault `unsynced-names`.",
-    isLoss: true,
+    whyNoEffect: whyUnsyncedNamesNotTested,
+    loss: lossOfUnsyncedData,
   },
   "paused-leaders": {
     topic: "paused leaders",
     message: "Leaders that wake up late were not tested. That takes a pause of a leader.",
+    whyNoEffect: whyNotLeader,
   },
   partitions: {
     topic: "partitions",
     message: "Partitions and resets were not tested. That takes a cut of a link that the system uses.",
+    isShownForPrograms: true,
   },
   "clock-skew": {
     topic: "clock skew",
     message: "Leases and timeouts that trust clocks were not tested. That takes a clock that is moved.",
   },
-  "full-disks": { message: "Full disks were not tested. That takes a write that finds no room.", isLoss: true },
+  "full-disks": {
+    message: "Full disks were not tested. That takes a write that finds no room.",
+    whyNoEffect: whyFullDiskNotMet,
+    loss: lossOfAnyWrite,
+  },
   "damaged-disks": {
     topic: "damaged disks",
     message: "Corruption and misdirected writes were not tested. That takes damage to data that a node reads.",
-    isLoss: true,
+    whyNoEffect: whyDamageNotRead,
+    loss: lossOfAnyWrite,
   },
   "membership-changes": {
     topic: "membership changes",
@@ -61,21 +110,27 @@ export const entriesOfFaults: Readonly<Record<TestedByFault, Entry>> = {
   },
   "crash-points": {
     message: "Crashes between two changes of a file were not tested. That takes a node that reaches a crash point.",
-    isLoss: true,
+    whyNoEffect: whyCrashPointNotReached,
+    loss: lossOfAnyWrite,
+    untriedPoints: (facts) => facts.input.untriedPoints ?? [],
   },
   "failed-writes": {
     topic: "disk errors",
     after: "missing-fsyncs",
     message:
       "A short write, or a write, rename or other change that fails, was not tested. That takes such an error at a crash point, and a node that may live on (`live_ms`).",
-    isLoss: true,
+    whyNoEffect: whyFailedWriteNotTested,
+    loss: lossByError,
+    untriedPoints: pointsWithoutFailedWrite,
   },
   "failed-syncs": {
     topic: "disk errors",
     after: "missing-fsyncs",
     message:
       "A failed fsync that drops its pages, as on Linux, was not tested. That takes an error at a sync, with `live_ms` and `power_cut`.",
-    isLoss: true,
+    whyNoEffect: whyFailedSyncNotTested,
+    loss: lossByError,
+    untriedPoints: pointsWithoutFailedSync,
   },
   "broken-connections": {
     message:
@@ -125,9 +180,12 @@ export const entriesWithoutFault: Readonly<Record<string, Entry>> = {
   },
 };
 
-/** The statuses, the logs or the reads of a run decide which of these it lists. */
+/**
+ * The statuses, the logs or the reads of a run decide which of these entries it lists. An entry whose name begins with
+ * `maybe` is listed if the system does not report enough to tell.
+ */
 export const entriesOfStatuses = {
-  replicas: {
+  laggingReplicas: {
     id: "lagging-replicas",
     topic: "replicas that lag",
     message: "A replica that lags where no client reads it: the status has no decidedIndex.",
@@ -186,7 +244,7 @@ export const entriesOfStatuses = {
     message: "No key could be written only once, so a later write may have hidden one that a replica skipped.",
   },
   unread: { id: "skipped-writes", message: "Some node did not answer all reads of the keys that were written once." },
-  sizes: { id: "large-values", message: "Large values were not tested: nothing says that the client can store them." },
+  noLargeValues: { id: "large-values", message: "Large values were not tested: nothing says that the client can store them." },
 } as const satisfies Record<string, NotTested>;
 
 /** What remains untested although the run had keys that are written only once. */
@@ -195,6 +253,6 @@ export function gapsOfWrittenOnce(coverage: WrittenOnceCoverage): readonly NotTe
 
   const gaps: NotTested[] = [];
   if (!coverage.isReadEverywhere) gaps.push(entriesOfStatuses.unread);
-  if (!coverage.hasLargeValues) gaps.push(entriesOfStatuses.sizes);
+  if (!coverage.hasLargeValues) gaps.push(entriesOfStatuses.noLargeValues);
   return gaps;
 }

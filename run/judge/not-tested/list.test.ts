@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { nodeName, type GroupStatus } from "../../../cluster/index.js";
 import { History, type HistoryEvent, type RunnerDetails } from "../../../history/index.js";
-import { testedIn, type Evidence } from "./list.js";
+import { testedIn, type ListInput } from "./list.js";
 import { runnerEvent } from "../../../checker/testing/small-run.js";
 
 const n1 = nodeName("n1");
@@ -14,7 +14,7 @@ const sample = (group: Partial<GroupStatus>, node = n1) => ({
 });
 const system = { groupOfKey: () => 0 };
 const bare = { system, workload: { functions: [] }, groups: [], faults: [], samples: [], isVirtual: false };
-const about = (pattern: RegExp, evidence: Partial<Evidence>): readonly string[] =>
+const about = (pattern: RegExp, evidence: Partial<ListInput>): readonly string[] =>
   testedIn({ ...bare, history: History.of([]), ...evidence })
     .notTested.filter(({ id }) => pattern.test(id))
     .map(({ message }) => message);

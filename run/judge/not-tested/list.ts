@@ -1,166 +1,218 @@
-// What a run has tested, and what it has not. Everything starts as not tested, and leaves that list only with a witness.
+// Makes the two lists of a verdict: what the run has tested, and what it has not.
+//
+// A valid verdict is easily read as "the system is correct". So each verdict says which kinds of bugs the run could not
+// have found. Every entry of entries.ts starts on that list. An entry that faults can test leaves it only if each
+// service of the system has a witness for it, as witness.ts defines one.
 import { allowsStaleReads, unknownReason, unmetAssertions, withCommonestError } from "../../../checker/index.js";
 import type { FaultSpan, NotTested, UnknownReason, Witness } from "../../../checker/index.js";
 import type { System } from "../../../cluster/index.js";
 import { runnerEvents, type Operation } from "../../../history/index.js";
 import { builtInKinds, type TestedByFault } from "../../../nemesis/index.js";
 import type { Workload } from "../../../workloads/index.js";
-import type { SnapshotCounts } from "../../execute/snapshots.js";
-import { entriesOfFaults, entriesOfStatuses as entries, entriesWithoutFault, type Entry } from "./entries.js";
-import { nodesOf, serviceOf, Witnesses, type Proof, type WitnessInput } from "./witness.js";
+import type { SnapshotCounts } from "../../run-record.js";
+import { entriesOfFaults, entriesOfStatuses, entriesWithoutFault, type Entry } from "./entries.js";
+import type { Candidate } from "./rule.js";
+import { nodesOf, RunFacts, serviceOf, type WitnessInput } from "./run-facts.js";
+import { notTestedByStatuses } from "./statuses.js";
+import { findProof, isRejection, type Proof } from "./witness.js";
 
-export interface Evidence extends WitnessInput {
+/** Everything that decides the two lists. */
+export interface ListInput extends WitnessInput {
   readonly system: WitnessInput["system"] & Pick<System, "electsLeaders" | "clientCommand">;
   readonly workload: WitnessInput["workload"] & Pick<Workload, "notTested">;
-  /** The model that the run requires. */
+  /** The consistency model that the run requires. */
   readonly consistency?: string | undefined;
-  /** What the logs show, if the run has counted that. */
+  /** The snapshots that the nodes' logs show, if the run has counted them. */
   readonly snapshots?: SnapshotCounts | undefined;
-  /** The crash points that were observed, and got no fault. */
-  readonly untriedPoints?: readonly string[];
-  /** What other parts of the run have not tested. */
-  readonly further?: readonly NotTested[];
-  /** No fault could show that the clients talk to something else. */
+  /** Further entries for the list of what is not tested, which other parts of the judge have found. */
+  readonly furtherEntries?: readonly NotTested[];
+  /** Set if no fault has shown that the clients talk to these nodes, and not to another copy of the system. */
   readonly mayMissNodes?: boolean;
-  /** The nodes are programs that Minos sees only from outside. The terminal then shows only what was asked for. */
+  /**
+   * Set if the nodes are programs that Minos sees only from outside. The terminal then shows only the entries that the
+   * run's faults were meant to test.
+   */
   readonly isOpaque?: boolean;
 }
 
-/** The two lists of a verdict, and why the run is unknown if its faults have tested nothing. */
-export function testedIn(evidence: Evidence) {
-  const { system, workload, consistency, faults, mayMissNodes = false, isOpaque = false } = evidence;
-  const witnesses = new Witnesses(evidence);
-  const own = typeof workload.notTested === "function" ? workload.notTested(consistency) : workload.notTested;
-  const missed = { ...(allowsStaleReads(consistency) && workload.functions.includes("put") && ofStaleReads), ...own };
-  const searches = (Object.keys(entriesOfFaults) as readonly TestedByFault[]).map((id) => {
-    const isMissed = id in missed || (entriesOfFaults[id].isLoss === true && "lost-writes" in missed);
-    return search(id, evidence, isMissed ? null : witnesses);
-  });
-  const tested = searches.flatMap(({ found }) => found);
-  const topicOf = ({ after, topic }: Entry) =>
-    after === undefined || tested.some((witness) => witness.id === after) ? topic : undefined;
-  const ofFaults = searches.flatMap(({ left }) =>
-    left === null || left.id in missed ? [] : { ...left, topic: topicOf(entriesOfFaults[left.id]) },
-  );
-  const ofWorkload = Object.entries(missed).map(([id, message]) => ({ id, topic: id.replaceAll("-", " "), message }));
-  // The terminal shows it only if the faults had to reach a client command, which dials by itself.
-  const showsReach = system.clientCommand !== undefined && faults.length > 0;
-  const reach = { ...entries.otherCopy, topic: showsReach ? "whether the clients reach these nodes" : undefined };
-  const ofRun = [...(mayMissNodes && !isOpaque ? [reach] : []), ...(evidence.further ?? [])];
-  const always = Object.entries(entriesWithoutFault).map(([id, one]) => ({
-    id,
-    topic: topicOf(one),
-    message: one.message,
-  }));
-  const asked = new Set<string>(["partitions", ...faults.flatMap(testsOf)]);
-  const notTested = [...ofFaults, ...ofWorkload, ...ofRun, ...always, ...notTestedByStatuses(evidence)].map(
-    (entry): NotTested => (isOpaque && !asked.has(entry.id) ? { ...entry, topic: undefined } : entry),
-  );
-  notTested.push(...unmetAssertions(evidence.history.others));
-  return { tested, notTested, unknown: whyNothingTested(evidence, witnesses) };
+export interface TestedLists {
+  readonly tested: readonly Witness[];
+  readonly notTested: readonly NotTested[];
+  /** Why the run is unknown, if none of its faults has tested anything. Otherwise the list is empty. */
+  readonly unknown: readonly UnknownReason[];
 }
 
-const ofStaleReads = {
+/** The kinds of bugs that the workload's checker cannot see: a message for each id. */
+type BlindSpots = Readonly<Record<string, string>>;
+
+const idsOfFaultEntries = Object.keys(entriesOfFaults) as readonly TestedByFault[];
+
+export function testedIn(input: ListInput): TestedLists {
+  const facts = new RunFacts(input);
+  const blindSpots = blindSpotsOf(input);
+  const searches = idsOfFaultEntries.map((id) => searchWitnesses(id, facts, blindSpots));
+  const tested = searches.flatMap(({ witnesses }) => witnesses);
+
+  const shownTopicOf = ({ after, topic }: Entry): string | undefined =>
+    after === undefined || tested.some((witness) => witness.id === after) ? topic : undefined;
+
+  const entries: NotTested[] = [];
+  for (const { id, remaining } of searches) {
+    if (remaining === null || id in blindSpots) continue;
+    entries.push({ ...remaining, topic: shownTopicOf(entriesOfFaults[id]) });
+  }
+  for (const [id, message] of Object.entries(blindSpots)) entries.push({ id, topic: wordsOf(id), message });
+  entries.push(...notTestedByClients(input), ...(input.furtherEntries ?? []));
+  for (const [id, entry] of Object.entries(entriesWithoutFault)) {
+    entries.push({ id, topic: shownTopicOf(entry), message: entry.message });
+  }
+  entries.push(...notTestedByStatuses(input));
+
+  const notTested = input.isOpaque === true ? withOnlyAskedTopics(entries, input.faults) : entries;
+  notTested.push(...unmetAssertions(input.history.others));
+  return { tested, notTested, unknown: whyNothingTested(facts) };
+}
+
+const blindSpotsOfWeakModels: BlindSpots = {
   "stale-reads": "The consistency model ignores real time, so a stale read may be no violation.",
   "lost-writes": "A write that was lost and then overwritten looks like a stale read, which the model may allow.",
 };
 
-const maxNamed = 8;
-
-const testsOf = ({ kind }: FaultSpan): readonly TestedByFault[] => builtInKinds.get(kind)?.tests ?? [];
-
-/** Looks for a witness of one entry in each service. There is none if the workload misses the entry's bugs. */
-function search(id: TestedByFault, evidence: Evidence, witnesses: Witnesses | null) {
-  const { system, groups, faults, untriedPoints = [] } = evidence;
-  const { topic, message } = entriesOfFaults[id];
-  const found = new Map<string, Witness>();
-  const misses = new Map<string, string>();
-  for (const fault of faults.filter((one) => testsOf(one).includes(id)))
-    for (const node of nodesOf(fault)) {
-      const service = serviceOf(system, node);
-      if (found.has(service)) continue;
-      const finding = witnesses?.find(fault, node, id) ?? { why: "the workload would not notice the damage" };
-      if (!("why" in finding)) found.set(service, witnessOf(id, fault, node, finding, service));
-      else if (!misses.has(service)) misses.set(service, ` Fault ${fault.fault} does not count: ${finding.why}.`);
-    }
-  const all = new Set(groups.flatMap(({ members }) => members.map((node) => serviceOf(system, node))));
-  // A witness at one crash point says nothing of the others.
-  const untried = id === "crash-points" ? untriedPoints : (witnesses?.pointsWithoutError(id) ?? []);
-  const points = found.size > 0 ? untried : [];
-  const services = found.size === 0 || points.length > 0 ? undefined : [...all].filter((one) => !found.has(one));
-  const parts = services ?? points.map((point) => `"${point}"`);
-  const more = parts.length > maxNamed ? `, and ${parts.length - maxNamed} more` : "";
-  const scope = parts.length === 0 ? "" : ` This holds for ${parts.slice(0, maxNamed).join(", ")}${more}.`;
-  const why = [...misses].find(([service]) => !found.has(service))?.[1] ?? "";
-  const left = services?.length === 0 ? null : { id, topic, message: message + scope + why, services };
-  return { found: [...found.values()], left };
+function blindSpotsOf({ workload, consistency }: ListInput): BlindSpots {
+  const declared = typeof workload.notTested === "function" ? workload.notTested(consistency) : workload.notTested;
+  const hasWeakRegisters = allowsStaleReads(consistency) && workload.functions.includes("put");
+  return hasWeakRegisters ? { ...blindSpotsOfWeakModels, ...declared } : { ...declared };
 }
 
-function witnessOf(
-  id: TestedByFault,
-  { fault, kind }: FaultSpan,
-  node: string,
-  proof: Proof,
-  service: string,
-): Witness {
-  const { write, read } = proof;
-  const named = ({ function: name, callNs }: Operation): string => `the ${name} at ${(callNs / 1e9).toFixed(3)} s`;
-  const subject = `${entriesOfFaults[id].topic ?? id.replaceAll("-", " ")}${service === "" ? "" : ` (${service})`}`;
-  const after = write === null ? "" : ` ${named(write)} was acknowledged,`;
-  const message = `${subject}:${after} fault ${fault} (${kind}) took effect on ${node}, and ${named(read)} could have shown the damage.`;
+/** The entries that a fault of this kind can test. A user's own kind has none. */
+const entryIdsOf = ({ kind }: FaultSpan): readonly TestedByFault[] => builtInKinds.get(kind)?.tests ?? [];
+
+const wordsOf = (id: string): string => id.replaceAll("-", " ");
+
+/** The outcome of the search for the witnesses of one entry. */
+interface Search {
+  readonly id: TestedByFault;
+  /** At most one witness for each service. */
+  readonly witnesses: readonly Witness[];
+  /** What stays on the list of what is not tested, or null if the entry leaves it. */
+  readonly remaining: NotTested | null;
+}
+
+function searchWitnesses(id: TestedByFault, facts: RunFacts, blindSpots: BlindSpots): Search {
+  const { system, faults } = facts.input;
+  const entry = entriesOfFaults[id];
+  const isWorkloadBlind = id in blindSpots || (entry.loss !== undefined && "lost-writes" in blindSpots);
+
+  const witnessByService = new Map<string, Witness>();
+  const firstRejectionByService = new Map<string, string>();
+  for (const fault of faults) {
+    if (!entryIdsOf(fault).includes(id)) continue;
+
+    for (const node of nodesOf(fault)) {
+      const service = serviceOf(system, node);
+      if (witnessByService.has(service)) continue;
+
+      const candidate = { fault, node, facts };
+      const finding = isWorkloadBlind ? { why: "the workload would not notice the damage" } : findProof(candidate, entry);
+      if (!isRejection(finding)) {
+        witnessByService.set(service, witnessOf(id, candidate, finding, service));
+      } else if (!firstRejectionByService.has(service)) {
+        firstRejectionByService.set(service, ` Fault ${fault.fault} does not count: ${finding.why}.`);
+      }
+    }
+  }
+
+  const witnesses = [...witnessByService.values()];
+  const { services, points } = gapsOf(id, facts, witnessByService);
+  if (services?.length === 0) return { id, witnesses, remaining: null };
+
+  const scope = describeScope(services ?? points.map((point) => `"${point}"`));
+  const [, rejection = ""] = [...firstRejectionByService].find(([service]) => !witnessByService.has(service)) ?? [];
+  return { id, witnesses, remaining: { id, topic: entry.topic, message: entry.message + scope + rejection, services } };
+}
+
+/** Where an entry still lacks a witness. With neither services nor points, it lacks one everywhere. */
+interface Gaps {
+  /** The services without a witness. An empty list means that the entry is fully tested. */
+  readonly services?: readonly string[];
+  /** The crash points that were not tried. A witness at one crash point says nothing about the others. */
+  readonly points: readonly string[];
+}
+
+function gapsOf(id: TestedByFault, facts: RunFacts, witnessByService: ReadonlyMap<string, Witness>): Gaps {
+  if (witnessByService.size === 0) return { points: [] };
+
+  const points = entriesOfFaults[id].untriedPoints?.(facts) ?? [];
+  if (points.length > 0) return { points };
+
+  const { system, groups } = facts.input;
+  const services = new Set(groups.flatMap(({ members }) => members.map((node) => serviceOf(system, node))));
+  return { services: [...services].filter((service) => !witnessByService.has(service)), points };
+}
+
+/** A message names at most this many services or crash points. */
+const maxNamedGaps = 8;
+
+function describeScope(gaps: readonly string[]): string {
+  if (gaps.length === 0) return "";
+
+  const named = gaps.slice(0, maxNamedGaps).join(", ");
+  const rest = gaps.length > maxNamedGaps ? `, and ${gaps.length - maxNamedGaps} more` : "";
+  return ` This holds for ${named}${rest}.`;
+}
+
+function witnessOf(id: TestedByFault, candidate: Candidate, { write, read }: Proof, service: string): Witness {
+  const { fault, kind } = candidate.fault;
+  const { node } = candidate;
+
+  const topic = entriesOfFaults[id].topic ?? wordsOf(id);
+  const subject = service === "" ? topic : `${topic} (${service})`;
+  const before = write === null ? "" : ` ${describeOperation(write)} was acknowledged,`;
+  const after = `${describeOperation(read)} could have shown the damage`;
+  const message = `${subject}:${before} fault ${fault} (${kind}) took effect on ${node}, and ${after}.`;
   return { id, service: service || undefined, fault, node, write: write?.index ?? null, read: read.index, message };
 }
 
+const describeOperation = ({ function: name, callNs }: Operation): string =>
+  `the ${name} at ${(callNs / 1e9).toFixed(3)} s`;
+
+/** The entry that says that the clients may not have talked to these nodes at all, if it applies. */
+function notTestedByClients({ system, faults, mayMissNodes, isOpaque }: ListInput): readonly NotTested[] {
+  if (mayMissNodes !== true || isOpaque === true) return [];
+
+  // Only a client command opens its connections itself, so only then is the doubt worth a place in the terminal.
+  const isShown = system.clientCommand !== undefined && faults.length > 0;
+  const topic = isShown ? "whether the clients reach these nodes" : undefined;
+  return [{ ...entriesOfStatuses.otherCopy, topic }];
+}
+
+/** Takes the topic, which the terminal would show, from each entry that no fault of the run was meant to test. */
+function withOnlyAskedTopics(entries: readonly NotTested[], faults: readonly FaultSpan[]): NotTested[] {
+  const alwaysShown = idsOfFaultEntries.filter((id) => entriesOfFaults[id].isShownForPrograms === true);
+  const shownIds = new Set<string>([...alwaysShown, ...faults.flatMap(entryIdsOf)]);
+  return entries.map((entry) => (shownIds.has(entry.id) ? entry : { ...entry, topic: undefined }));
+}
+
 /** An entry that stays on the list makes no run unknown. A run is unknown if none of its faults has tested anything. */
-function whyNothingTested({ history, faults }: Evidence, witnesses: Witnesses): readonly UnknownReason[] {
+function whyNothingTested(facts: RunFacts): readonly UnknownReason[] {
+  const { history, faults } = facts.input;
   const waitedMs = runnerEvents(history.others, "no-write").at(-1)?.detail.waited_ms;
   if (waitedMs !== undefined) {
     const error = withCommonestError(history.where((index) => history.outcome(index) !== "ok"));
     return [unknownReason("no-write", `no write was acknowledged in ${waitedMs / 1000} s, so no fault began${error}`)];
   }
-  let first: string | undefined;
-  for (const fault of faults)
+
+  let firstRejection: string | undefined;
+  for (const fault of faults) {
+    const [firstId] = entryIdsOf(fault);
+    const entry = firstId === undefined ? undefined : entriesOfFaults[firstId];
     for (const node of nodesOf(fault)) {
-      const finding = witnesses.find(fault, node, testsOf(fault)[0]);
-      if (!("why" in finding) || finding.testedNothing !== true) return [];
-      first ??= `fault ${fault.fault} (${fault.kind}) does not count: ${finding.why}`;
+      const finding = findProof({ fault, node, facts }, entry);
+      if (!isRejection(finding) || finding.testedNothing !== true) return [];
+      firstRejection ??= `fault ${fault.fault} (${fault.kind}) does not count: ${finding.why}`;
     }
-  return first === undefined ? [] : [unknownReason("faults-tested-nothing", `no fault has tested anything; ${first}`)];
-}
+  }
 
-function notTestedByStatuses({ system, history, samples, snapshots }: Evidence): readonly NotTested[] {
-  const first = new Map<string, number>();
-  const seen = { index: false, leader: false, snapshot: false };
-  const hashed = new Set<string>();
-  for (const { node, status } of samples)
-    for (const { group, decidedIndex, logHash = "", leader = null, snapshotIndex } of status?.groups ?? []) {
-      seen.index ||= decidedIndex !== undefined;
-      if (decidedIndex !== undefined && logHash !== "") hashed.add(node);
-      seen.leader ||= leader !== null;
-      if (snapshotIndex === undefined || seen.snapshot) continue;
-      const key = `${node} ${group}`;
-      if (!first.has(key)) first.set(key, snapshotIndex);
-      seen.snapshot = snapshotIndex > (first.get(key) ?? 0);
-    }
-  const hasElection = history.others.some((event) => event.type === "node" && event.what === "leader-change");
-  const ofSnapshots = seen.snapshot ? [] : [first.size > 0 ? entries.noSnapshot : entries.maybeNoSnapshot];
-  const comparison = runnerEvents(history.others, "replicas-compared").at(-1)?.detail;
-  const why = comparison?.incomplete;
-  const isCompared = why === undefined && (hashed.size > 1 || comparison !== undefined);
-  const uncompared = why !== undefined && { message: `Not all replicas were compared: ${why}.` };
-  return [
-    ...(samples.length > 0 && !seen.index ? [entries.replicas] : []),
-    ...(samples.length > 0 && !isCompared ? [{ ...entries.uncompared, ...uncompared }] : []),
-    ...(system.clientsRoute === true ? [entries.routing] : []),
-    ...(hasElection || system.electsLeaders === false
-      ? []
-      : [seen.leader ? entries.noElection : entries.maybeNoElection]),
-    ...(snapshots === undefined ? [...ofSnapshots, entries.maybeNoTransfer] : notTestedInLogs(snapshots)),
-  ];
-}
-
-function notTestedInLogs({ taken, sent }: SnapshotCounts): readonly NotTested[] {
-  if (taken === 0) return [entries.noSnapshot, entries.maybeNoTransfer];
-  if (sent === null) return [entries.maybeNoTransfer];
-  return sent === 0 ? [entries.noTransfer] : [];
+  if (firstRejection === undefined) return [];
+  return [unknownReason("faults-tested-nothing", `no fault has tested anything; ${firstRejection}`)];
 }

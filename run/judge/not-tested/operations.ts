@@ -1,151 +1,220 @@
-// Finds the acknowledged writes before a fault, and the reads after it. It makes only the operations that it looks at.
+// Searches a history for the acknowledged writes before a fault, and for the reads after it. A history may have
+// millions of operations, so the searches go by its columns, and make an object only for an operation that they need.
 import { canonical, isRefusedCas, isTransaction, keysRead, keysWritten } from "../../../checker/index.js";
 import { some, type History, type JsonValue, type Operation, type TimeNs } from "../../../history/index.js";
 import { keysChanged, type Functions } from "../../../workloads/index.js";
 
 /**
- * A search for a loss may pass the whole history and find nothing, and a long run has thousands of faults. So after
- * this many passes, each further search looks only at the operations right after its fault.
+ * A search for a loss may pass the whole history and find nothing, and a long run has thousands of faults. So once
+ * all searches together have passed the history this often, each further one is short.
  */
 const maxPasses = 5;
-const shortSearch = 10_000;
+/** A short search ends this many operations after the heal of its fault. */
+const shortSearchLength = 10_000;
 
-/** Searches the operations of a history by time. */
+/** Describes the writes that a fault could have lost. */
+export interface PossibleLoss {
+  /** Only a write that was called from this time on can have been lost. */
+  readonly writtenSinceNs: TimeNs;
+  readonly faultBeganNs: TimeNs;
+  /** When the nodes began to return. */
+  readonly healNs: TimeNs;
+  /** Whether the fault can have taken this key's value. */
+  readonly canBeLost: (key: JsonValue) => boolean;
+}
+
 export class Operations {
-  /** How many operations the searches for a loss have passed. */
-  #searched = 0;
+  /** How many operations all searches for a loss have passed. */
+  #searchedCount = 0;
 
   constructor(
     private readonly history: History,
     private readonly workload: Functions,
   ) {}
 
-  /** The first acknowledged write that lies between these times. */
+  /** The first write that was called and acknowledged between these times. */
   firstWrite(fromNs: TimeNs, untilNs: TimeNs): Operation | undefined {
-    for (const one of this.#acknowledged(fromNs, untilNs))
-      if (this.history.completedNs(one.index) <= untilNs && keysChanged(one, this.workload).length > 0) return one;
+    for (const operation of this.#successful(fromNs, untilNs)) {
+      if (this.history.completedNs(operation.index) <= untilNs && this.#isWrite(operation)) return operation;
+    }
     return undefined;
   }
 
-  /** The last write that was acknowledged by then. */
+  /** The last write that was acknowledged by this time. */
   lastWrite(untilNs: TimeNs): Operation | undefined {
     return this.#writesBackwards(0, untilNs).next().value;
   }
 
-  *#writesBackwards(sinceNs: TimeNs, untilNs: TimeNs): Generator<Operation, undefined> {
-    const { history, workload } = this;
-    for (let index = history.calledBy(untilNs) - 1; index >= 0 && history.callNs(index) >= sinceNs; index--) {
-      const one = history.outcome(index) === "ok" && history.completedNs(index) <= untilNs ? history.at(index) : null;
-      if (one != null && keysChanged(one, workload).length > 0) yield one;
-    }
-  }
-
-  /** Gives the last write of each key between these times, in one pass. A read without a key may show any. */
-  #lastWrites(sinceNs: TimeNs, untilNs: TimeNs): (key: JsonValue) => Operation | undefined {
-    const writes = this.#writesBackwards(sinceNs, untilNs);
-    const last = new Map<string, Operation>();
-    return (wanted) => {
-      for (let one; !last.has(canonical(wanted)) && (one = writes.next().value) !== undefined;)
-        for (const key of [null, ...keysChanged(one, this.workload)].map(canonical))
-          if (!last.has(key)) last.set(key, one);
-      return last.get(canonical(wanted));
-    };
-  }
-
-  /** The first answered read that was called from then on. */
+  /** The first successful read that was called from this time on. */
   firstRead(fromNs: TimeNs): Operation | undefined {
-    for (const one of this.#acknowledged(fromNs, Infinity)) if (this.#keysShown(one).length > 0) return one;
-    return undefined;
-  }
-
-  /**
-   * A write that was called from `sinceNs` on, and a read that would have shown its loss at the fault that began at `fromNs`.
-   * The read ends after the nodes begin to return at `backNs`, and no write since then has replaced the value.
-   */
-  readThatShowsLoss(sinceNs: TimeNs, fromNs: TimeNs, backNs: TimeNs, counts: (key: JsonValue) => boolean) {
-    const { history } = this;
-    const ruledOut = new Set<string>();
-    const lastWriteOf = this.#lastWrites(sinceNs, backNs);
-    const lastOfShortSearch = history.calledBy(backNs) + shortSearch;
-    /** The inputs of the writes that may have replaced the value of each key. The read can show that none did. */
-    const later = new Map<string, Set<string>>();
-    let ahead = history.calledBy(fromNs);
-    for (const read of this.#acknowledged(fromNs, Infinity)) {
-      if (++this.#searched > maxPasses * history.length && read.index > lastOfShortSearch) break;
-      const endNs = history.completedNs(read.index);
-      if (endNs < backNs) continue;
-      for (; ahead < history.length && history.callNs(ahead) < endNs; ahead++) {
-        const other =
-          history.outcome(ahead) === "fail" || history.completedNs(ahead) < backNs ? null : history.at(ahead);
-        // A transaction reads a key before it replaces the value.
-        if (other != null && other.index !== read.index)
-          for (const key of this.#keysReplaced(other).map(canonical))
-            if (!ruledOut.has(key)) later.set(key, (later.get(key) ?? new Set<string>()).add(canonical(other.input)));
-      }
-      for (const key of this.#keysShown(read)) {
-        if (ruledOut.has(canonical(key))) continue;
-        const write = lastWriteOf(key);
-        const others = later.get(canonical(key));
-        const value = canonical(write?.input ?? null);
-        const isKept = others === undefined || (canonical(read.output) === value && !others.has(value));
-        if (write !== undefined && isKept && counts(key) && !this.#isDelivered(write, backNs)) return { write, read };
-        ruledOut.add(canonical(key));
-      }
-      for (const key of this.#keysReplaced(read)) ruledOut.add(canonical(key));
-      if (read.key !== null && ruledOut.size >= history.keys.length) break;
+    for (const operation of this.#successful(fromNs, Infinity)) {
+      if (this.#keysShown(operation).length > 0) return operation;
     }
     return undefined;
   }
 
   /**
-   * If reads were answered while nodes were down, a cache, a replica or another shard has data too.
-   * Then only those keys depend on these nodes whose reads all failed in that time.
+   * Finds the last acknowledged write of some key before the heal, and a read that would have shown its loss.
+   *
+   * The search goes through the successful operations that were called after the fault began and ended after the heal
+   * began. Only the first read of each key among them is tried. That read shows a loss if no overwrite can have
+   * replaced the value before it ended, or if it returned the old value and no such overwrite has the same one.
    */
-  keysThatNeedNodes(fromNs: TimeNs, untilNs: TimeNs): (key: JsonValue) => boolean {
+  findReadThatShowsLoss(loss: PossibleLoss): { readonly write: Operation; readonly read: Operation } | undefined {
+    const { writtenSinceNs, faultBeganNs, healNs, canBeLost } = loss;
+    const { history } = this;
+    const lastWriteOf = this.#lastWritesByKey(writtenSinceNs, healNs);
+    const endOfShortSearch = history.calledBy(healNs) + shortSearchLength;
+    // Keys and values are canonical JSON in these two.
+    const ruledOutKeys = new Set<string>();
+    const overwritesByKey = new Map<string, Set<string>>();
+    let nextUnscanned = history.calledBy(faultBeganNs);
+
+    /** Notes the values of the overwrites that may have taken effect between the heal and the end of this read. */
+    const scanOverwrites = (read: Operation, readEndNs: TimeNs): void => {
+      for (; nextUnscanned < history.length && history.callNs(nextUnscanned) < readEndNs; nextUnscanned++) {
+        if (history.outcome(nextUnscanned) === "fail" || history.completedNs(nextUnscanned) < healNs) continue;
+        const overwrite = history.at(nextUnscanned);
+        // A transaction reads a key before it replaces the value, so it does not hide a loss from itself.
+        if (overwrite === undefined || overwrite.index === read.index) continue;
+
+        for (const key of this.#keysReplaced(overwrite).map(canonical)) {
+          if (ruledOutKeys.has(key)) continue;
+          const values = overwritesByKey.get(key) ?? new Set<string>();
+          overwritesByKey.set(key, values.add(canonical(overwrite.input)));
+        }
+      }
+    };
+
+    for (const read of this.#successful(faultBeganNs, Infinity)) {
+      this.#searchedCount += 1;
+      if (this.#searchedCount > maxPasses * history.length && read.index > endOfShortSearch) break;
+
+      const readEndNs = history.completedNs(read.index);
+      if (readEndNs < healNs) continue;
+      scanOverwrites(read, readEndNs);
+
+      for (const key of this.#keysShown(read)) {
+        if (ruledOutKeys.has(canonical(key))) continue;
+
+        const write = lastWriteOf(key);
+        const value = canonical(write?.input ?? null);
+        const overwrites = overwritesByKey.get(canonical(key));
+        const isNotReplaced = overwrites === undefined || (canonical(read.output) === value && !overwrites.has(value));
+        if (write !== undefined && isNotReplaced && canBeLost(key) && !this.#isDequeued(write, healNs)) {
+          return { write, read };
+        }
+        ruledOutKeys.add(canonical(key));
+      }
+
+      for (const key of this.#keysReplaced(read)) ruledOutKeys.add(canonical(key));
+      if (read.key !== null && ruledOutKeys.size >= history.keys.length) break;
+    }
+    return undefined;
+  }
+
+  /**
+   * Returns a test for the keys that depend on the nodes that were down between these times. If no read was answered
+   * meanwhile, all keys do. Otherwise a cache, a replica or another shard has data too, and only those keys count that
+   * clients tried to read, and never got.
+   */
+  keysThatNeedDownNodes(fromNs: TimeNs, untilNs: TimeNs): (key: JsonValue) => boolean {
     const { history, workload } = this;
     const answered = new Set<string>();
-    const failed = new Set<string>();
-    for (let index = history.calledBy(fromNs), end = history.calledBy(untilNs); index < end; index++) {
-      const one = history.at(index);
-      if (one === undefined || one.function === "cas" || workload.signatures?.get(one.function)?.buffered === true)
-        continue;
-      const isAnswered = one.outcome === "ok" && history.completedNs(index) < untilNs;
-      for (const key of this.#keysShown(one)) (isAnswered ? answered : failed).add(canonical(key));
+    const unanswered = new Set<string>();
+
+    const endIndex = history.calledBy(untilNs);
+    for (let index = history.calledBy(fromNs); index < endIndex; index++) {
+      const operation = history.at(index);
+      if (operation === undefined || operation.function === "cas") continue;
+      // A client may answer a buffered function without asking a node.
+      if (workload.signatures?.get(operation.function)?.buffered === true) continue;
+
+      const isAnswered = operation.outcome === "ok" && history.completedNs(index) < untilNs;
+      const keys = isAnswered ? answered : unanswered;
+      for (const key of this.#keysShown(operation)) keys.add(canonical(key));
     }
-    return (key) => answered.size === 0 || (failed.has(canonical(key)) && !answered.has(canonical(key)));
+
+    return (key) => answered.size === 0 || (unanswered.has(canonical(key)) && !answered.has(canonical(key)));
   }
 
-  /** Whether an operation that was called between these times did not succeed. */
-  hasUnanswered(fromNs: TimeNs, untilNs: TimeNs, counts: (index: number) => boolean = () => true): boolean {
+  /** Whether an operation that was called between these times, and that `isRelevant` accepts, did not succeed. */
+  hasUnsuccessful(fromNs: TimeNs, untilNs: TimeNs, isRelevant: (index: number) => boolean = () => true): boolean {
     const { history } = this;
-    for (let index = history.calledBy(fromNs), end = history.calledBy(untilNs); index < end; index++)
-      if (history.outcome(index) !== "ok" && counts(index)) return true;
+    const endIndex = history.calledBy(untilNs);
+    for (let index = history.calledBy(fromNs); index < endIndex; index++) {
+      if (history.outcome(index) !== "ok" && isRelevant(index)) return true;
+    }
     return false;
   }
 
-  /** A message that has left its queue can no longer be lost. */
-  #isDelivered({ function: name, callNs, input }: Operation, untilNs: TimeNs): boolean {
-    const isOwn = (one: Operation): boolean => one.function === "dequeue" && one.output === input;
-    return name === "enqueue" && some(this.#acknowledged(callNs, untilNs), isOwn);
-  }
-
-  *#acknowledged(fromNs: TimeNs, untilNs: TimeNs): Generator<Operation> {
+  /** The writes that were called and acknowledged between these times, the last call first. */
+  *#writesBackwards(sinceNs: TimeNs, untilNs: TimeNs): Generator<Operation, undefined> {
     const { history } = this;
-    for (let index = history.calledBy(fromNs - 1), end = history.calledBy(untilNs); index < end; index++) {
-      const one = history.outcome(index) === "ok" ? history.at(index) : undefined;
-      if (one !== undefined) yield one;
+    for (let index = history.calledBy(untilNs) - 1; index >= 0 && history.callNs(index) >= sinceNs; index--) {
+      const isAcknowledged = history.outcome(index) === "ok" && history.completedNs(index) <= untilNs;
+      const operation = isAcknowledged ? history.at(index) : undefined;
+      if (operation !== undefined && this.#isWrite(operation)) yield operation;
     }
   }
 
-  /** A cas that succeeds shows the value that it found. In a workload without reads, each write shows the state, as a new id does. */
-  #keysShown(one: Operation): readonly JsonValue[] {
-    if (isTransaction(one)) return keysRead(one);
-    const { reads } = this.workload;
-    if (one.function === "cas") return isRefusedCas(one) ? [] : [one.key];
-    return reads?.length === 0 || keysWritten(one, reads).length === 0 ? [one.key] : [];
+  /**
+   * Returns a function that finds the last write of a key between these times. All its calls share one pass backwards.
+   * A read without a key may show any write, so the key null finds the last write of all.
+   */
+  #lastWritesByKey(sinceNs: TimeNs, untilNs: TimeNs): (key: JsonValue) => Operation | undefined {
+    const writes = this.#writesBackwards(sinceNs, untilNs);
+    const lastWrites = new Map<string, Operation>();
+
+    return (wantedKey) => {
+      const wanted = canonical(wantedKey);
+      while (!lastWrites.has(wanted)) {
+        const write = writes.next().value;
+        if (write === undefined) break;
+        for (const key of [null, ...keysChanged(write, this.workload)].map(canonical)) {
+          if (!lastWrites.has(key)) lastWrites.set(key, write);
+        }
+      }
+      return lastWrites.get(wanted);
+    };
   }
 
-  #keysReplaced(one: Operation): readonly JsonValue[] {
-    return (this.workload.overwrites ?? ["put"]).includes(one.function) ? keysWritten(one) : [];
+  /** Whether the write is an enqueue whose message has left its queue by then, so that it can no longer be lost. */
+  #isDequeued(write: Operation, untilNs: TimeNs): boolean {
+    const takesMessage = ({ function: name, output }: Operation): boolean => name === "dequeue" && output === write.input;
+    return write.function === "enqueue" && some(this.#successful(write.callNs, untilNs), takesMessage);
+  }
+
+  /** The operations with the outcome `ok` that were called between these times, both included. */
+  *#successful(fromNs: TimeNs, untilNs: TimeNs): Generator<Operation> {
+    const { history } = this;
+    const endIndex = history.calledBy(untilNs);
+    for (let index = history.calledBy(fromNs - 1); index < endIndex; index++) {
+      const operation = history.outcome(index) === "ok" ? history.at(index) : undefined;
+      if (operation !== undefined) yield operation;
+    }
+  }
+
+  #isWrite(operation: Operation): boolean {
+    return keysChanged(operation, this.workload).length > 0;
+  }
+
+  /**
+   * The keys whose state the operation's answer shows. A cas that succeeds shows the value that it found. In a workload
+   * without reads, each write shows the state, as a newly generated id does.
+   */
+  #keysShown(operation: Operation): readonly JsonValue[] {
+    if (isTransaction(operation)) return keysRead(operation);
+    if (operation.function === "cas") return isRefusedCas(operation) ? [] : [operation.key];
+
+    const { reads } = this.workload;
+    const showsState = reads?.length === 0 || keysWritten(operation, reads).length === 0;
+    return showsState ? [operation.key] : [];
+  }
+
+  /** The keys whose old value the operation wipes out. A put does that, and an append does not. */
+  #keysReplaced(operation: Operation): readonly JsonValue[] {
+    const { overwrites = ["put"] } = this.workload;
+    return overwrites.includes(operation.function) ? keysWritten(operation) : [];
   }
 }

@@ -10,7 +10,7 @@ import {
 } from "../../../../history/index.js";
 import { builtInWorkloads } from "../../../../workloads/index.js";
 import { effectiveFaults } from "../../documented.js";
-import { testedIn, type Evidence } from "../list.js";
+import { testedIn, type ListInput } from "../list.js";
 import { nodeEvent } from "../../../../history/testing/node-events.js";
 import { runnerEvent } from "../../../../checker/testing/small-run.js";
 
@@ -100,8 +100,8 @@ export const recorded =
   <What extends keyof RunnerDetails>(what: What, detail: RunnerDetails[What]): Step =>
   (time) => [runnerEvent(time, what, detail) as HistoryEvent];
 
-export type Change = Partial<Omit<Evidence, "system">> & {
-  system?: Partial<Evidence["system"]>;
+export type Change = Partial<Omit<ListInput, "system">> & {
+  system?: Partial<ListInput["system"]>;
   nodes?: readonly string[];
 };
 export function judged(steps: readonly Step[], { system, nodes = ["n1"], ...more }: Change = {}) {

@@ -1,24 +1,41 @@
-// Fetches what each node's log has decided, for the check that replicas agree. A node that takes snapshots forgets
-// the start of its log, so a run reads the logs piece by piece while it goes on.
-import { getOrCreate, type NodeDecisions } from "../../checker/index.js";
-import type { GroupLayout, NodeName, Runtime, StatusSample, Decision } from "../../cluster/index.js";
+// Fetches what each node's log has decided, for the check that replicas agree. A decision is one committed entry of a
+// replicated log. A node that takes snapshots forgets the start of its log, so the logs are read piece by piece while the
+// run goes on, and their rest after the final reads.
+import { getOrCreate, type NodeDecisions } from "../../../checker/index.js";
+import type { GroupLayout, NodeName, Runtime, StatusSample, Decision } from "../../../cluster/index.js";
+import type { Collector, CollectorContext } from "./collector.js";
 
+/** A system without `decisions` gets no collector, because an empty log would make every write look lost. */
+export function collectDecidedLogs({ test, runtime, recording }: CollectorContext): Collector | null {
+  if (test.system.decisions === undefined) return null;
+
+  const fetcher = new DecisionFetcher(runtime);
+  return {
+    onStatus: (sample) => fetcher.onStatus(sample),
+    afterFinalReads: async ({ groups }) => ({ decisions: await fetcher.finish(groups, recording.note) }),
+  };
+}
+
+/** What has been fetched of one node's log in one group. */
 interface KeptLog {
   readonly node: NodeName;
   readonly group: number;
   /** In the order of their indices, with gaps where the node had only a snapshot. */
   readonly decisions: Decision[];
-  /** The index behind which the next read begins. */
+  /** The next read asks for the decisions after this index. */
   from: number;
+  /** Identifies the process of the node from which the last read came. */
   incarnation: unknown;
+  /** Whether the end of the log may be missing. */
   isPartial: boolean;
 }
 
 /** Reads one node's log: ask the node for the decisions after `from`, until `take` returns false. */
 interface LogReader {
   readonly from: () => number;
-  /** The log has all that is kept of it. Ask no further. */
+  /** Whether the archive keeps no more of this log. */
   readonly isFull: () => boolean;
+  /** Stores a page of decisions in place of those from its first index on. Returns whether to ask for another. */
   readonly take: (page: readonly Decision[]) => boolean;
   /** The run is over, and the node has given all of its log. */
   readonly finish: () => void;
@@ -29,6 +46,7 @@ const maxDecisions = 200_000;
 
 const isFull = ({ decisions }: Pick<KeptLog, "decisions">): boolean => decisions.length >= maxDecisions;
 
+/** Keeps the fetched decisions of all nodes. It does no I/O. */
 export class DecisionArchive {
   readonly #logs = new Map<string, KeptLog>();
 
@@ -37,6 +55,7 @@ export class DecisionArchive {
     const empty = (): KeptLog => ({ node, group, decisions: [], from: 0, incarnation, isPartial: true });
     const log = getOrCreate(this.#logs, `${group} ${node}`, empty);
     if (log.incarnation !== incarnation) Object.assign(log, { from: 0, incarnation });
+
     return {
       from: () => log.from,
       isFull: () => isFull(log),
@@ -44,12 +63,15 @@ export class DecisionArchive {
         const first = page[0];
         const last = page.at(-1);
         if (first === undefined || last === undefined || (log.from > 0 && last.index <= log.from)) return false;
+
         log.decisions.length = log.decisions.findLastIndex(({ index }) => index < first.index) + 1;
         for (const decision of page) log.decisions.push(decision);
         log.from = last.index;
         return last.index > 0 && !isFull(log);
       },
-      finish: () => (log.isPartial = isFull(log)),
+      finish: () => {
+        log.isPartial = isFull(log);
+      },
     };
   }
 
@@ -66,17 +88,20 @@ export class DecisionArchive {
   }
 }
 
-/** Limits an endless log. */
+/** A read gives up after this many pages, in case a node's log never ends. */
 const maxPages = 10_000;
-/** Fewer new decisions are not worth a request during the run. */
-const minNew = 25;
+/** During the run, fewer new decisions than this are not worth a request. */
+const minNewDecisions = 25;
+/** A node trims only what a snapshot holds, so there is less hurry while it has none beyond what was read. */
 const minNewWithoutSnapshot = 250;
+/** During the run, a page with fewer decisions than this is taken to be the current end of the log. */
+const shortPageLength = 250;
 
 /** Fetches decisions before a node trims them. A failure during the run only leaves a gap. */
-export class DecisionCollector {
+class DecisionFetcher {
   readonly #archive = new DecisionArchive();
   readonly #incarnations = new Map<NodeName, unknown>();
-  /** At most one read for each node. */
+  /** The read that is under way at each node. A node gets only one at a time. */
   readonly #reading = new Map<NodeName, Promise<unknown>>();
   #isOver = false;
 
@@ -84,19 +109,22 @@ export class DecisionCollector {
     runtime.inside?.onSnapshot?.((node, group) => void this.#read(node, group).catch(() => undefined));
   }
 
-  /** Without access to the nodes' state, only the statuses tell when to read. */
-  see({ node, status }: StatusSample): void {
+  /** A simulated node announces each snapshot. For a real node, only its status tells when to read. */
+  onStatus({ node, status }: StatusSample): void {
     if (this.runtime.inside !== undefined || status === null || this.#isOver) return;
     this.#incarnations.set(node, status.incarnation);
     if (this.#reading.has(node)) return;
-    const reads = status.groups.flatMap(({ group, decidedIndex = 0, snapshotIndex = Infinity }) => {
+
+    const reads: Promise<LogReader>[] = [];
+    for (const { group, decidedIndex = 0, snapshotIndex = Infinity } of status.groups) {
       const reader = this.#reader(node, group);
-      if (reader.isFull()) return [];
+      if (reader.isFull()) continue;
+
       const from = reader.from();
-      // A node trims only what a snapshot holds, so there is no hurry before it has one.
-      const worthReading = snapshotIndex > from ? minNew : minNewWithoutSnapshot;
-      return decidedIndex - from < worthReading ? [] : [this.#read(node, group)];
-    });
+      const minNew = snapshotIndex > from ? minNewDecisions : minNewWithoutSnapshot;
+      if (decidedIndex - from >= minNew) reads.push(this.#read(node, group));
+    }
+
     if (reads.length === 0) return;
     const reading = Promise.allSettled(reads).then(() => this.#reading.delete(node));
     this.#reading.set(node, reading);
@@ -106,12 +134,15 @@ export class DecisionCollector {
   async finish(groups: readonly GroupLayout[], note: (text: string) => void): Promise<readonly NodeDecisions[]> {
     this.#isOver = true;
     await Promise.all(this.#reading.values());
-    for (const { group, members } of groups)
-      for (const node of members)
+
+    for (const { group, members } of groups) {
+      for (const node of members) {
         await this.#read(node, group).then(
           (reader) => reader.finish(),
           (error: unknown) => note(`${node} did not give its decided log: ${String(error)}`),
         );
+      }
+    }
     return this.#archive.logs;
   }
 
@@ -124,12 +155,13 @@ export class DecisionCollector {
     const reader = this.#reader(node, group);
     for (let page = 0; page < maxPages; page++) {
       if (reader.isFull()) return reader;
-      const asked = this.runtime.decisions(node, group, reader.from());
-      // A simulated node is read in one go, because its next event may trim the log.
-      const more = asked instanceof Promise ? await asked : asked;
-      // Under load a real log never ends, and the next sample continues here.
-      const isEnough = asked instanceof Promise && !this.#isOver && more.length < 10 * minNew;
-      if (!reader.take(more) || isEnough) return reader;
+      const answer = this.runtime.decisions(node, group, reader.from());
+
+      // A simulated node answers at once and is read without an await, because its next event may trim the log.
+      const decisions = answer instanceof Promise ? await answer : answer;
+      // Under load a real log never ends. A later status will continue the read from here.
+      const isEnough = answer instanceof Promise && !this.#isOver && decisions.length < shortPageLength;
+      if (!reader.take(decisions) || isEnough) return reader;
     }
     // A truncated log would look like lost writes.
     throw new Error(`it has more than ${reader.from()} decisions`);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { NodeName } from "../../cluster/index.js";
-import { DecisionArchive } from "./collect-decisions.js";
+import type { NodeName } from "../../../cluster/index.js";
+import { DecisionArchive } from "./decided-logs.js";
 
 /** Reads a node that has the decisions from `first` to `last`, two at a time. */
 function read(archive: DecisionArchive, incarnation: number, first: number, last: number) {

@@ -1,9 +1,9 @@
 // When the digests at the end of a run accuse a system, and what the run notes about them. The clock is a counter.
 import { expect, test } from "vitest";
-import type { CheckerResult } from "../../checker/index.js";
-import { nodeNames, type DigestSite } from "../../cluster/index.js";
-import { History, type HistoryEvent } from "../../history/index.js";
-import { compareReplicas, type ComparisonInput } from "./compare-replicas.js";
+import type { CheckerResult } from "../../../checker/index.js";
+import { nodeNames, type DigestSite } from "../../../cluster/index.js";
+import { History, type HistoryEvent } from "../../../history/index.js";
+import { compareReplicas, type ComparisonInput } from "./replica-digests.js";
 
 const nodes = nodeNames(3);
 const whole = { healed: true, problems: [], linksHealed: true, refused: [] };

@@ -1,0 +1,18 @@
+// Records what each node did with its disks around the power cuts of a real run: when it last wrote before a cut, and
+// whether it read that again afterwards. run/judge/not-tested/power-cuts.ts decides from this what a cut has tested.
+import type { Collector, CollectorContext } from "./collector.js";
+
+export function collectPowerCuts({ test, cluster, runtime, recording }: CollectorContext): Collector | null {
+  const isVirtual = runtime.inside !== undefined;
+  if (isVirtual || test.plan.nemesis.faults.length === 0) return null;
+
+  return {
+    async afterFinalReads() {
+      for (const node of cluster.nodes) {
+        // A disk that does not answer only leaves its cuts without a witness.
+        const cuts = (await cluster.power?.cuts?.(node).catch(() => undefined)) ?? [];
+        if (cuts.length > 0) recording.record({ type: "runner", what: "power-cuts", detail: { node, cuts } });
+      }
+    },
+  };
+}

@@ -1,0 +1,34 @@
+// Counts the snapshots in the nodes' logs. A run may set a small threshold so that nodes take snapshots often, but only
+// these counts show that they did. The system's description has the patterns of the lines, in `snapshotLines`.
+import { statSync } from "node:fs";
+import { join } from "node:path";
+import { logFile } from "../../../cluster/index.js";
+import { readLines } from "../../read-lines.js";
+import type { Collector, CollectorContext } from "./collector.js";
+
+/** Only a run with thresholds and a folder counts its snapshots. */
+export function collectSnapshotCounts({ test, cluster, directory }: CollectorContext): Collector | null {
+  const patterns = test.system.snapshotLines;
+  if (directory === undefined || test.plan.thresholds === undefined || patterns === undefined) return null;
+
+  let logs: readonly { readonly path: string; readonly fromByte: number }[] = [];
+  return {
+    // Some systems take and send snapshots while they boot, and those lines must not count.
+    afterBoot() {
+      const paths = cluster.nodes.map((node) => join(directory, "nodes", node, logFile));
+      logs = paths.map((path) => ({ path, fromByte: statSync(path, { throwIfNoEntry: false })?.size ?? 0 }));
+    },
+
+    async afterTeardown() {
+      let taken = 0;
+      let sent = 0;
+      for (const { path, fromByte } of logs) {
+        for await (const { text } of readLines(path, fromByte)) {
+          if (text.search(patterns.taken) !== -1) taken += 1;
+          if (patterns.received !== undefined && text.search(patterns.received) !== -1) sent += 1;
+        }
+      }
+      return { snapshots: { taken, sent: patterns.received === undefined ? null : sent } };
+    },
+  };
+}

@@ -1,0 +1,93 @@
+// Judges the reads of keys that are written only once (written-once.ts). Each read begins after its key's write was
+// acknowledged, so it must return that value, and the check needs no search.
+import { canonical, groupBy, seconds, show, systemViolation, type Result, type Violation } from "../../checker/index.js";
+import { plural } from "../../common/index.js";
+import type { JsonValue, TimeNs } from "../../history/index.js";
+
+/** An acknowledged write. */
+export interface Written {
+  readonly key: string;
+  readonly value: number | string;
+  readonly acknowledgedNs: TimeNs;
+}
+
+/** An answered read. */
+interface Read {
+  readonly written: Written;
+  /** The node that answered, or "The system" if the clients route. */
+  readonly reader: string;
+  readonly callNs: TimeNs;
+  readonly output: JsonValue;
+}
+
+/** The first wrong read of a key by one reader. */
+interface Miss extends Read {
+  /** The call of that reader's last read of the key, or null if that read was right. */
+  readonly lastNs: TimeNs | null;
+}
+
+export class WrittenOnceChecker {
+  readonly name = "written-once";
+  /** A value that a read from this time on still lacks is lost. */
+  lostFromNs = Infinity;
+  /** The keys that a read has shown. Without any, the system's `get` and `put` may mean something else. */
+  readonly shown = new Set<string>();
+  /** The misses by reader and key. */
+  readonly #misses = new Map<string, Miss>();
+
+  constructor(
+    /** Set if the workload does not require linearizable gets, so that a node must only catch up in the end. */
+    readonly mayLag: boolean,
+    private readonly initialValue: JsonValue,
+  ) {}
+
+  /** Takes an answered read, and returns whether it was right. A system that stores texts may return a number as one. */
+  take(read: Read): boolean {
+    const { key, value } = read.written;
+    const isRight = read.output === value || read.output === String(value);
+    if (isRight) this.shown.add(key);
+
+    const id = `${read.reader} ${key}`;
+    const earlier = this.#misses.get(id);
+    if (earlier !== undefined || !isRight) {
+      this.#misses.set(id, { ...(earlier ?? read), lastNs: isRight ? null : read.callNs });
+    }
+    return isRight;
+  }
+
+  /** The keys that some reader still lacks. */
+  missing(): readonly Written[] {
+    return [...this.#misses.values()].filter(({ lastNs }) => lastNs !== null).map(({ written }) => written);
+  }
+
+  /** Reports one violation for each reader and class. */
+  check({ isUnsettled = false }: { readonly isUnsettled?: boolean }) {
+    const misses = this.shown.size === 0 ? [] : [...this.#misses.values()];
+    const violations: Violation[] = [];
+    for (const alike of groupBy(misses, (miss) => `${miss.reader} ${this.#classOf(miss, isUnsettled)}`).values()) {
+      const [first] = alike;
+      if (first === undefined) continue;
+      const name = this.#classOf(first, isUnsettled);
+      if (name === null) continue;
+      violations.push(systemViolation(name, this.name, "get", first.callNs, describeMiss(first, alike.length - 1)));
+    }
+
+    const figures = [{ name: "keys written once and read", value: this.shown.size }];
+    const timing: Pick<Result, "isBoundByTime"> = this.mayLag ? { isBoundByTime: true } : {};
+    return { valid: violations.length === 0, violations, figures, ...timing };
+  }
+
+  /** The class of the violation, or null if the miss is allowed. A system that has not settled may still find a value. */
+  #classOf({ output, lastNs }: Miss, isUnsettled: boolean): string | null {
+    if (output !== null && canonical(output) !== canonical(this.initialValue)) return "value from nowhere";
+    if (!isUnsettled && lastNs !== null && lastNs >= this.lostFromNs) return "lost write";
+    return this.mayLag ? null : "stale read";
+  }
+}
+
+function describeMiss({ reader, written, output, callNs, lastNs }: Miss, furtherKeys: number): string {
+  const { key, value, acknowledgedNs } = written;
+  const end = lastNs === null ? "A later get returned it" : `Its last get, at ${seconds(lastNs)}, lacked it`;
+  const further = furtherKeys === 0 ? "" : ` The same holds for ${plural(furtherKeys, "more key")}.`;
+  return `${reader} lacks ${key}, which was written once and acknowledged at ${seconds(acknowledgedNs)}: a get at ${seconds(callNs)} returned ${show(output)} instead of ${show(value)}. ${end}.${further}`;
+}

@@ -1,0 +1,73 @@
+// Adds to a verdict what helps a person to understand its violations: possible causes, advice, and whether a violation
+// is documented or known. An annotation never changes whether a run is valid, and never removes a violation.
+import { withWarnings, type FaultSpan, type Verdict } from "../../checker/index.js";
+import type { History } from "../../history/index.js";
+import { canaryOf } from "../canary/index.js";
+import type { PreparedTest } from "../prepare/test.js";
+import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
+import { withDocumentation } from "./documented.js";
+import { withFileCauses } from "./file-changes.js";
+import { withInitialValueCause } from "./initial-value-cause.js";
+import { withKnownBugs } from "./known-bugs.js";
+
+/** What an annotation may know of the run. */
+export interface AnnotatedRun {
+  readonly test: PreparedTest;
+  readonly history: History;
+  /** The faults that took effect (see `effectiveFaults`). */
+  readonly faults: readonly FaultSpan[];
+}
+
+interface Annotation {
+  readonly apply: (verdict: Verdict, run: AnnotatedRun) => Verdict;
+  /** Set if the annotation guesses a cause. In a canary run the cause is known: Minos has falsified the answers. */
+  readonly skipsCanary?: true;
+}
+
+/** The order matters: the annotations append to a violation's message, and some read what an earlier one has set. */
+const annotations: readonly Annotation[] = [
+  // A broken connection that fits the violation, or a hint at the user's client.
+  {
+    skipsCanary: true,
+    apply: (verdict, { test, history }) => withClientCauses(verdict, history, hasClientCommand(test)),
+  },
+  // A fault that has changed a file, unless a broken connection already explains the violation.
+  { skipsCanary: true, apply: (verdict, { history }) => withFileCauses(verdict, history) },
+  // A client that answers 0 or "" for an absent key.
+  {
+    skipsCanary: true,
+    apply: (verdict, { test, history }) => withInitialValueCause(verdict, history, test.system.initialValue),
+  },
+  // A clock that was more wrong than the system tolerates.
+  { apply: (verdict, { faults }) => withClockWarning(verdict, faults) },
+  // A known flaw of the system's client library. A client command does not use that library.
+  {
+    apply(verdict, { test, history }) {
+      const flaws = hasClientCommand(test) ? [] : (test.system.libraryFlaws ?? []);
+      return withLibraryFlaws(verdict, flaws, history);
+    },
+  },
+  // A weakness that the system's documentation admits.
+  { apply: (verdict, { test, faults }) => withDocumentation(verdict, test.system.documentedWeaknesses ?? [], faults) },
+  // An entry in a list of known bugs.
+  { apply: (verdict, { test, history }) => withKnownBugs(verdict, test.bugs ?? [], history.others) },
+];
+
+/** Applies all annotations in their order. */
+export function annotate(verdict: Verdict, run: AnnotatedRun): Verdict {
+  const isCanary = canaryOf(verdict) !== null;
+
+  let annotated = verdict;
+  for (const { apply, skipsCanary = false } of annotations) {
+    if (!(isCanary && skipsCanary)) annotated = apply(annotated, run);
+  }
+  return annotated;
+}
+
+const hasClientCommand = ({ system }: PreparedTest): boolean => system.clientCommand !== undefined;
+
+function withClockWarning(verdict: Verdict, faults: readonly FaultSpan[]): Verdict {
+  const isBeyondTolerance = faults.some(({ kind, isTolerated }) => kind.startsWith("clock-") && isTolerated !== true);
+  const warning = "a clock was more wrong than the system says that it tolerates, so this violation need not be a bug";
+  return withWarnings(verdict, verdict.valid === false && isBeyondTolerance ? [warning] : []);
+}

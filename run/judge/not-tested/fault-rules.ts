@@ -1,0 +1,70 @@
+// The short witness rules. Each asks whether a node has met a fault in the way that one entry of entries.ts needs.
+// The longer rules are in power-cuts.ts and call-errors.ts.
+import { testedNothing, type Candidate, type Rejection } from "./rule.js";
+import { serviceOf, type WitnessInput } from "./run-facts.js";
+
+/**
+ * A node that has lost data gets it back from its replicas, and no client ever notices. So a loss can show only if
+ * more than half of the replicas have lost data. `losers` are the nodes that have.
+ */
+export function whyReplicasHideLoss({ node, facts }: Candidate, losers: readonly string[]): Rejection | null {
+  const { system, groups } = facts.input;
+  const includesNode = (nodes: readonly string[]): boolean => nodes.includes(node);
+
+  const members = groups.find((group) => includesNode(group.members))?.members ?? [];
+  const ofSameService = members.filter((member) => serviceOf(system, member) === serviceOf(system, node));
+  // The nodes in `routesTo` run one program, even if they are started differently or get no faults.
+  const { routesTo = [] } = system;
+  const ofSameProgram = groups.length === 1 && includesNode(routesTo) ? routesTo : [];
+  const replicas = [...new Set([...ofSameService, ...ofSameProgram])];
+
+  const intact = replicas.filter((replica) => !losers.includes(replica));
+  if (2 * intact.length < replicas.length) return null;
+  return { why: `${intact.join(", ")} lost nothing, and may hide the loss` };
+}
+
+/** The fault must have hit more than half of the node's replicas. */
+export function whyMostReplicasNotHit(candidate: Candidate): Rejection | null {
+  return whyReplicasHideLoss(candidate, candidate.fault.targets);
+}
+
+/** A fault that waits for a crash point kills its node even if the node never comes there. That does not count. */
+export function whyCrashPointNotReached({ fault, node, facts }: Candidate): Rejection | null {
+  const crashPoint = facts.evidenceAt(fault, "confirmed-on").nodes?.[node]?.crash_point ?? null;
+  return crashPoint === null ? { why: `${node} did not reach its crash point` } : null;
+}
+
+/** The node must have called itself leader before the fault. If no status ever names a leader, any node counts. */
+export function whyNotLeader({ fault, node, facts }: Candidate): Rejection | null {
+  const samplesWithLeader = facts.input.samples.filter((sample) => leadersIn(sample).length > 0);
+  if (samplesWithLeader.length === 0) return null;
+
+  const confirmedNs = fault.confirmedOn ?? 0;
+  const lastSample = samplesWithLeader.findLast((sample) => sample.node === node && sample.time_ns <= confirmedNs);
+  const wasLeader = lastSample !== undefined && leadersIn(lastSample).includes(node);
+  return wasLeader ? null : { why: `${node} was no leader` };
+}
+
+function leadersIn({ status }: WitnessInput["samples"][number]): readonly string[] {
+  return status?.groups.flatMap(({ leader }) => leader ?? []) ?? [];
+}
+
+/** The only sign that a node has read damaged bytes is that it refused to serve: at its restart, or any time later. */
+export function whyDamageNotRead({ fault, node, facts }: Candidate): Rejection | null {
+  const refusedAtRestart = facts.evidenceAt(fault, "confirmed-off").nodes?.[node]?.refused_damage === true;
+  const untilEndOfRun = { ...fault, confirmedOff: null };
+  const refusedLater = facts.hasNodeEvent(node, "refused", untilEndOfRun);
+  return refusedAtRestart || refusedLater ? null : { why: `nothing shows that ${node} read the damaged bytes` };
+}
+
+/** A node has noticed its full disk if it exited, or if an operation that it may have got did not succeed. */
+export function whyFullDiskNotMet({ fault, node, facts }: Candidate): Rejection | null {
+  const { hitNs, healNs } = facts.timesOf(fault);
+  // The history names no node for a client that routes its requests itself.
+  const mayHaveReachedNode = (index: number): boolean => (facts.input.history.node(index) ?? node) === node;
+
+  const hasFailedOperation = facts.operations.hasUnsuccessful(hitNs, healNs, mayHaveReachedNode);
+  const hasExited = facts.hasNodeEvent(node, "exited", fault);
+  if (hasFailedOperation || hasExited) return null;
+  return testedNothing(`nothing shows that a write of ${node} found its disk full`);
+}

@@ -1,0 +1,82 @@
+// Reads from a run's folder what its report shows. A run that has just ended uses this, and so do the commands that
+// show a stored run again.
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import * as v from "valibot";
+import type { Verdict } from "../../checker/index.js";
+import type { Plan, StatusSample, TraceDocument, TraceEvent, TraceHeader } from "../../cluster/index.js";
+import { openSource, orMalformed, readHistory, type HistoryDocument } from "../../history/index.js";
+import type { ReportInput } from "../../reports/index.js";
+import { asTyped } from "../command-line.js";
+import type { Environment } from "../environment.js";
+import { DamagedFile, orDamage, withStoredFile } from "../stored-runs/damage.js";
+import { logExcerpt } from "../stored-runs/log-excerpts.js";
+import { readJsonLines, storedNodes, type RunDirectory } from "../stored-runs/results-folder.js";
+
+/** Reads the history file of a run. Throws DamagedFile. */
+export function readStoredHistory({ historyFile }: RunDirectory): HistoryDocument {
+  const document = withStoredFile(historyFile, () =>
+    orMalformed(() => readHistory(openSource(historyFile), { format: "jsonl" })),
+  );
+  if (document instanceof Error) throw new DamagedFile(historyFile, `is damaged: ${document.message}`);
+  // Only the header names the model, and a guess could accuse a correct system.
+  if (document.header === null) throw new DamagedFile(historyFile, "lacks its header");
+  return document;
+}
+
+export interface ReportOfRun {
+  readonly directory: RunDirectory;
+  readonly plan: Plan;
+  /** The content of environment.json, or why it could not be read, or null if the run has none. */
+  readonly environment: Environment | DamagedFile | null;
+  readonly verdict: Verdict;
+  readonly samples: readonly StatusSample[];
+  /** The command that repeats the run. */
+  readonly rerun: string;
+}
+
+/** Everything that a report shows beside the history. A damaged file is left out, with a warning. */
+export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
+  const { directory, plan, verdict, samples, rerun } = run;
+  const environment = run.environment instanceof DamagedFile ? null : run.environment;
+  // Minos itself writes the logs of simulated nodes, so they add nothing.
+  const logs = environment?.virtual_time === true ? [] : logExcerptsOf(run, environment?.clock_zero_unix_ms ?? null);
+  const trace = orDamage(() => readTrace(directory));
+
+  const damagedFiles = [run.environment, trace].filter((part) => part instanceof DamagedFile);
+  const warnings = damagedFiles.map(({ brief }) => `${brief}, so the report leaves it out`);
+  return {
+    plan,
+    environment,
+    verdict: { ...verdict, warnings: [...verdict.warnings, ...warnings] },
+    status: samples,
+    logs,
+    ...(trace === null || trace instanceof DamagedFile ? {} : { trace }),
+    rerun: asTyped(rerun),
+  };
+}
+
+/** The part of each node's log around the first violation that has a time. */
+function logExcerptsOf({ directory, verdict }: ReportOfRun, zeroMs: number | null) {
+  const violation = verdict.violations.find(({ timeNs }) => timeNs !== null);
+  const causeNs = violation?.timeNs ?? null;
+  const isOneLife = violation?.class === "crash";
+
+  return storedNodes(directory).flatMap((node) => {
+    const folder = join(directory.path, "nodes", node);
+    return logExcerpt({ folder, node, zeroMs, causeNs, isOneLife }) ?? [];
+  });
+}
+
+const traceEventSchema = v.object({ time_ns: v.number(), what: v.string() });
+
+/** The trace of the messages of a simulated run or of programs, or null if the run has none. Throws DamagedFile. */
+export function readTrace(directory: RunDirectory): TraceDocument | null {
+  if (!existsSync(directory.traceFile)) return null;
+
+  const [header, ...events] = readJsonLines(directory.traceFile);
+  const { format, version } = (header ?? {}) as Partial<TraceHeader>;
+  const isReadable = format === "minos-trace" && version === 1 && events.every((event) => v.is(traceEventSchema, event));
+  if (!isReadable) throw new DamagedFile(directory.traceFile, "is not a readable trace");
+  return { header: header as TraceHeader, events: events as readonly TraceEvent[] };
+}

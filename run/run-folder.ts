@@ -1,0 +1,83 @@
+// The folder of a run while the run goes on. stored-runs/ defines its files, and reads them later.
+import { steadyUnixMs, type BootReport } from "../cluster/index.js";
+import { plural } from "../common/index.js";
+import { FileSink, type Recorder } from "../history/index.js";
+import { PackedHistory } from "../reports/index.js";
+import { describeEnvironment, type Environment } from "./environment.js";
+import type { RunInput } from "./run-options.js";
+import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/results-folder.js";
+
+/**
+ * Events are packed for the report in batches of this size while the load runs.
+ * Packing blocks the event loop, and one batch takes only a few milliseconds, so it hardly delays a request.
+ */
+const packBatchSize = 2048;
+
+/** The id by which a cluster knows its run. It joins the folder's name, the seed, and the id of this process. */
+export function runIdOf(directory: RunDirectory, seed: number): string {
+  const folderName = directory.path.split(/[/\\]/).at(-1) ?? "";
+  const timestamp = folderName.toLowerCase().replaceAll(/[^a-z0-9]/g, "");
+  return `${timestamp}-${seed.toString(36)}-${process.pid.toString(36)}`;
+}
+
+export class RunFolder {
+  readonly startedAt = new Date();
+  readonly directory: RunDirectory;
+  readonly id: string;
+  /** The content of environment.json, which is written again after the boot and when the load begins. */
+  environment: Environment;
+  /** Writes the history file. Null until the load begins. */
+  sink: FileSink | null = null;
+  /** The history so far, in the form that the report needs. Null unless `packWhileRecording` was called. */
+  packed: PackedHistory | null = null;
+
+  /** Creates the folder, and writes the plan into it before anything starts. */
+  constructor(private readonly input: RunInput) {
+    const { plan, results, provenance } = input;
+    this.directory = createRunDirectory(results, plan.name, this.startedAt);
+    this.id = runIdOf(this.directory, plan.seed);
+    this.environment = describeEnvironment(input, null, provenance);
+
+    writeJson(this.directory.planFile, plan);
+    writeJson(this.directory.environmentFile, this.environment);
+  }
+
+  /** Stores what the cluster reports of its boot, and tells the user. */
+  booted(report: BootReport): void {
+    const { plan, observer, provenance } = this.input;
+    this.environment = describeEnvironment(this.input, report, provenance);
+    writeJson(this.directory.environmentFile, this.environment);
+
+    const { started = plural(plan.nodes, "node"), nodes_run_in: image, settings, rights, keys } = report.details;
+    observer.note(`${started} up in ${(report.bootMs / 1000).toFixed(1)} s`);
+    if (image !== undefined) observer.note(`they run in ${image}`);
+    for (const note of [settings, rights, keys]) if (note !== undefined) observer.note(note);
+  }
+
+  /** Call this when the history's clock has just started. Opens the history file. */
+  begin(): FileSink {
+    if (!this.environment.virtual_time) this.environment = { ...this.environment, clock_zero_unix_ms: steadyUnixMs() };
+    // The clock is running, so a sync on a slow disk must not delay the load.
+    writeJson(this.directory.environmentFile, this.environment, { durable: false });
+
+    this.sink = new FileSink(this.directory.historyFile);
+    return this.sink;
+  }
+
+  /** Packs the operations for the report while they come, so that the report is ready soon after a long run. */
+  packWhileRecording(recorder: Recorder): void {
+    const packed = new PackedHistory(recorder.history);
+    this.packed = packed;
+
+    let isScheduled = false;
+    recorder.subscribe(() => {
+      if (isScheduled || packed.backlog < packBatchSize) return;
+      // The event may be a call whose request is about to leave, so the packing waits for the next turn of the event loop.
+      isScheduled = true;
+      setImmediate(() => {
+        isScheduled = false;
+        packed.catchUp();
+      });
+    });
+  }
+}

@@ -1,0 +1,94 @@
+// What the execution of a run hands to its judge.
+//
+//   prepare/ ──► PreparedTest ──► execute/ ──► RunRecord ──► judge/ ──► Verdict
+//
+// `execute/` and `judge/` never import each other, so the judge knows of a run only its test and this record. Facts
+// that belong to a moment of the run, such as the evidence of a fault, are events in the record's history.
+import type { Checker, NodeDecisions, Violation } from "../checker/index.js";
+import type { GroupLayout, StatusSample } from "../cluster/index.js";
+import type { History, TimeNs } from "../history/index.js";
+import type { WorkloadRun } from "../workloads/index.js";
+import type { FrozenReport } from "./frozen-report.js";
+
+/** Everything that a run has recorded, from the boot of its cluster to the teardown. */
+export interface RunRecord {
+  /** The operations of the clients, and the events of the faults, the nodes and the runner. */
+  readonly history: History;
+  /** The time at which the history ended, on the clock of its events. */
+  readonly endedNs: TimeNs;
+  /** The workload as it ran, with the keys that it used. Null if the run ended before its load was made. */
+  readonly workload: WorkloadRun | null;
+
+  /** How long the cluster took to start. */
+  readonly bootMs: number;
+  /** How long it took to stop the cluster and to remove it. */
+  readonly teardownMs: number;
+  /** What the teardown could not remove, in words. */
+  readonly leftBehind: readonly string[];
+
+  /** The replication groups, with the members that the nodes reported last. */
+  readonly groups: readonly GroupLayout[];
+  /** The statuses that the nodes reported since the load began. */
+  readonly samples: readonly StatusSample[];
+  /** What the log of each node has decided. The list is empty if the system does not give its logs. */
+  readonly decisions: readonly NodeDecisions[];
+  /** The snapshots in the nodes' logs. They are counted only in a run with small thresholds. */
+  readonly snapshots: SnapshotCounts | undefined;
+  /** What came of the keys that were written only once, if the run had such keys (execute/written-once.ts). */
+  readonly writtenOnce: WrittenOnceRecord | undefined;
+  /** Checkers of what only the execution has seen: those of the cluster, of the nemesis and of the collectors. */
+  readonly checkers: readonly (Checker | undefined)[];
+
+  /**
+   * How many faults the history must show as confirmed. Faults that were skipped do not count, but a plan that has
+   * faults always needs one.
+   */
+  readonly faults: number;
+  /** How many faults were skipped, because they found no target. */
+  readonly skippedFaults: number;
+  /** The crash points that any node has come to, such as "sync wal/#.log". */
+  readonly observedPoints: readonly string[];
+  /** The observed crash points at which no fault was injected. */
+  readonly untriedPoints: readonly string[];
+
+  /** The first violation that a check saw while the run went on, or null. The verdict must not contradict it. */
+  readonly seenLive: Violation | null;
+  /** Whether the run ended early because of a violation. */
+  readonly endedByViolation: boolean;
+  /** Why the run ended early for any other reason, or null if it did not. */
+  readonly cutShort: CutShort | null;
+  /** What showed that the disk of the run's folder was full, or null. Such a run gets no verdict. */
+  readonly diskFull: string | null;
+  /** What was saved of the nodes, if a violation froze the cluster. */
+  readonly frozen: FrozenReport | null;
+}
+
+/** Why a run ended early. Unless the run has a violation, its verdict is unknown. */
+export interface CutShort {
+  /** A message for people. */
+  readonly reason: string;
+  readonly cause: "interrupted" | "infrastructure" | "client" | "violation";
+}
+
+/** How many lines of all nodes' logs report a snapshot, from the end of the boot on. */
+export interface SnapshotCounts {
+  readonly taken: number;
+  /** The snapshots that a node got from another one. Null if the system's description knows no line for that. */
+  readonly sent: number | null;
+}
+
+/** The keys that are written once stay outside of the history, so the record brings their checker. */
+export interface WrittenOnceRecord {
+  readonly checker: Checker;
+  readonly coverage: WrittenOnceCoverage;
+}
+
+/** How much the keys that are written once have covered. The judge lists the rest as not tested. */
+export interface WrittenOnceCoverage {
+  /** At least one such key was written and read back. */
+  readonly hasKeys: boolean;
+  /** Each node that must serve has answered all reads of these keys that it was given. */
+  readonly isReadEverywhere: boolean;
+  /** The values had many sizes, which needs a system that states its `maxValueBytes`. */
+  readonly hasLargeValues: boolean;
+}
