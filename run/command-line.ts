@@ -1,8 +1,11 @@
-// Rewrites `minos run …` to a command that works here: through npx, the PATH, or the file.
+// The commands that Minos prints, such as `minos replay …`, must work when a user copies them. But `minos` need not be on
+// the PATH: it may be installed in a project, or run from a checkout. This file finds out how Minos is called here,
+// rewrites such commands accordingly, and quotes their arguments for the user's shell.
 import { existsSync, realpathSync } from "node:fs";
 import { delimiter, join, relative } from "node:path";
 import { packageInfo, upwards } from "../common/index.js";
 
+/** Where a command will be typed. */
 export interface Surroundings {
   readonly directory: string;
   readonly environment: NodeJS.ProcessEnv;
@@ -11,45 +14,57 @@ export interface Surroundings {
 /** People copy commands to where Minos is not installed. Without the option, npx would fetch another package there. */
 export const throughNpx = "npx --no-install minos";
 
-const here = (): Surroundings => ({ directory: process.cwd(), environment: process.env });
+const currentSurroundings = (): Surroundings => ({ directory: process.cwd(), environment: process.env });
 
-const isSame = (path: string, other: string): boolean => existsSync(path) && realpathSync(path) === realpathSync(other);
+const isSameFile = (path: string, otherPath: string): boolean =>
+  existsSync(path) && realpathSync(path) === realpathSync(otherPath);
 
 /** Whether `import "minos-suite/…"` and npx find this very Minos from the directory. */
 export function isInstalledFor(directory: string): boolean {
   const { root } = packageInfo();
-  return [...upwards(directory)].some((folder) => isSame(join(folder, "node_modules", "minos-suite"), root));
+  return [...upwards(directory)].some((folder) => isSameFile(join(folder, "node_modules", "minos-suite"), root));
 }
 
-/** `throughNpx`, `minos`, or `node path/to/main.js`. Wrappers override it with `MINOS_COMMAND`. */
-export function minosCommand({ directory, environment }: Surroundings = here()): string {
+/** npx and npm put such folders on the PATH only while their command runs. */
+const npmBinFolder = /node_modules[/\\]\.bin[/\\]?$/;
+
+/** The command that starts this Minos: `throughNpx`, `minos`, or `node path/to/main.js`. `MINOS_COMMAND` overrides it. */
+export function minosCommand({ directory, environment }: Surroundings = currentSurroundings()): string {
   const override = environment["MINOS_COMMAND"];
   if (override !== undefined && override !== "") return override;
+
   const program = join(packageInfo().root, "dist", "cli", "main.js");
-  const linked = [...upwards(directory)]
+  const installedLink = [...upwards(directory)]
     .map((folder) => join(folder, "node_modules", ".bin", "minos"))
     .find((path) => existsSync(path));
-  if (linked !== undefined && isSame(linked, program)) return throughNpx;
+  if (installedLink !== undefined && isSameFile(installedLink, program)) return throughNpx;
+
   const onPath = (environment["PATH"] ?? "")
     .split(delimiter)
-    // npx and npm put these on PATH only while their command runs.
-    .filter((folder) => !/node_modules[/\\]\.bin[/\\]?$/.test(folder))
+    .filter((folder) => !npmBinFolder.test(folder))
     .map((folder) => join(folder, "minos"))
     .find((path) => existsSync(path));
-  if (onPath !== undefined && isSame(onPath, program)) return "minos";
-  const short = relative(directory, program);
+  if (onPath !== undefined && isSameFile(onPath, program)) return "minos";
+
+  const relativePath = relative(directory, program);
+  const path = relativePath.startsWith("..") ? program : relativePath;
   // For `node`, cmd.exe would open a file node.js in the directory.
-  return `${process.platform === "win32" ? "node.exe" : "node"} ${quoted(short.startsWith("..") ? program : short)}`;
+  const node = process.platform === "win32" ? "node.exe" : "node";
+  return `${node} ${quoted(path)}`;
 }
 
-const commands =
+const subcommands =
   "run|campaign|hunt|replay|shrink|bisect|check-system|check|report|trace|logs|triage|serve|systems|init|doctor|kv|maelstrom|jobs|merge|ci|clean|--help|COMMAND";
-const written = new RegExp(`(?<![\\w./-](?<!\\x1b\\[[\\d;]*m)|npx |--no-install )minos (?=(?:${commands})\\b)`, "g");
+/**
+ * Matches `minos ` before a subcommand, unless npx already precedes it, or it is the end of a longer word or path.
+ * The "m" that ends a terminal's colour code does not count as part of a word.
+ */
+const bareCommand = new RegExp(`(?<![\\w./-](?<!\\x1b\\[[\\d;]*m)|npx |--no-install )minos (?=(?:${subcommands})\\b)`, "g");
 
 /** Rewrites each `minos …` command in the text so that it works here. */
-export function asTyped(text: string, called: () => string = minosCommand): string {
-  // A function avoids `$` patterns, which a path may contain.
-  return text.includes("minos ") ? text.replaceAll(written, () => `${called()} `) : text;
+export function asTyped(text: string, commandOf: () => string = minosCommand): string {
+  // The replacement is a function, because a text would give a `$` in a path a special meaning.
+  return text.includes("minos ") ? text.replaceAll(bareCommand, () => `${commandOf()} `) : text;
 }
 
 /** Quotes an argument for the user's shell. */

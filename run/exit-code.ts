@@ -10,7 +10,7 @@ export function exitCodeOf({ valid }: { readonly valid: Validity }): ExitCode {
   return valid ? exitCodes.valid : exitCodes.violation;
 }
 
-/** One code for several runs: violation > crash > usage > unknown > valid. */
+/** One code for several runs: the worst of them, where a violation is worse than a crash of Minos. */
 export function combineExitCodes(codes: readonly ExitCode[]): ExitCode {
   const worstFirst = [exitCodes.violation, exitCodes.crash, exitCodes.usage, exitCodes.unknown] as const;
   return worstFirst.find((code) => codes.includes(code)) ?? exitCodes.valid;

@@ -1,4 +1,5 @@
-// Says who is to blame for an error, and so which exit code it gets. Only a fault of Minos is a crash.
+// Says who is to blame for an error that leaves a command without a verdict, and so which exit code it gets. Only a
+// mistake of Minos itself is a crash.
 import { basename } from "node:path";
 import { BootInterrupted, ClusterError, lacksRoom, SystemFailed } from "../cluster/index.js";
 import { messageOf, UsageError } from "../common/index.js";
@@ -7,8 +8,9 @@ import { exitCodes } from "./exit-code.js";
 import { foreignPlaceOf, ModuleError } from "./module-errors.js";
 import { isDiskFull } from "./disk-full.js";
 
-/** The exit code for each one who can be to blame. */
-const blamed = {
+/** The exit code for each cause of a failure. */
+const exitCodeByCause = {
+  /** The command, the plan or an input file is wrong. */
   usage: exitCodes.usage,
   /** A user's code threw. */
   module: exitCodes.unknown,
@@ -20,13 +22,19 @@ const blamed = {
 } as const;
 
 /** Why a command or a run came to no verdict. */
-export type Failure = Readonly<ReturnType<typeof failure>>;
-
-export function failure(code: keyof typeof blamed, message: string, hint: string | null = null) {
-  return { code, exitCode: blamed[code], message, hint };
+export interface Failure {
+  readonly code: keyof typeof exitCodeByCause;
+  readonly exitCode: (typeof exitCodeByCause)[keyof typeof exitCodeByCause];
+  readonly message: string;
+  /** What the user can do about it, if anything. */
+  readonly hint: string | null;
 }
 
-/** For errors of the operating system that a user can do something about. */
+export function failure(code: Failure["code"], message: string, hint: string | null = null): Failure {
+  return { code, exitCode: exitCodeByCause[code], message, hint };
+}
+
+/** Hints for the errors of the operating system that a user can do something about, by their code. */
 const hints: Readonly<Record<string, string>> = {
   EMFILE: "too many open files: raise the limit, e.g. ulimit -n 4096",
   ENFILE: "this machine has too many files open",
@@ -37,6 +45,12 @@ const hints: Readonly<Record<string, string>> = {
   EROFS: "nothing can be written there: name another place with --results",
 };
 
+function systemErrorCodeOf(error: unknown): string {
+  if (isDiskFull(error)) return "ENOSPC";
+  return error instanceof Error && "code" in error ? String(error.code) : "";
+}
+
+/** Classifies anything that was thrown. */
 export function failureOf(error: unknown): Failure {
   const message = messageOf(error);
   if (error instanceof UsageError) return failure("usage", message, error.hint);
@@ -46,17 +60,16 @@ export function failureOf(error: unknown): Failure {
   if (error instanceof BootInterrupted) return failure("interrupted", message);
   if (error instanceof ClusterError)
     return failure(error instanceof SystemFailed ? "system" : "machine", message, error.hint);
-  const hint =
-    hints[isDiskFull(error) ? "ENOSPC" : error instanceof Error && "code" in error ? String(error.code) : ""];
+
+  const hint = hints[systemErrorCodeOf(error)];
   if (hint !== undefined) return failure("machine", message, hint);
+
   // A simulation runs the system's code in this process, also that of a patch or of an old commit.
   const place = foreignPlaceOf(error);
   return place === null ? failure("crash", message) : failure("system", `${basename(place)} threw: ${message}`);
 }
 
-// Finds the cause of a failed boot that a node cannot log: a full disk.
-
-/** Adds the cause to the error of a boot if the disk of the run's directory is full. */
+/** A node cannot log that its disk is full. So if the run's disk is full, this adds that to the error of a failed boot. */
 export function explainBootFailure(directory: string, error: unknown): unknown {
   if (!(error instanceof ClusterError) || !lacksRoom(directory)) return error;
   const hint = "make room, or name another place with --results";

@@ -1,7 +1,12 @@
+// Both stages give the nodes' statuses to the check that replicas agree: the execution while they come, and the judge at
+// the end.
 import type { JudgeInput } from "../checker/index.js";
 import type { StatusSample } from "../cluster/index.js";
 
-/** Converts samples for the checker. The process stands in for a missing incarnation. */
+/**
+ * Converts samples into the form that the checker takes. An incarnation tells the processes of one node apart. If the
+ * system reports none, the process that Minos has seen stands in for it.
+ */
 export function judgedStatuses(samples: readonly StatusSample[]): NonNullable<JudgeInput["statuses"]> {
   return samples.map(({ time_ns, node, status, process }) => ({
     timeNs: time_ns,

@@ -1,6 +1,9 @@
-// Separates errors of a user's module from errors of Minos. All code of a module, including
-// promises and timers, runs in its async context. Its uncaught errors end the run without a
-// verdict. Errors of Minos are crashes.
+// Tells the errors of a user's module from the errors of Minos.
+//
+// A module that describes a system or a workload runs inside Minos' process. If it throws in a timer or leaves a promise
+// rejected, Node.js only reports an uncaught error, and that would look like a crash of Minos. So each call into a module
+// is wrapped to run in an async context that names the module, and the module's promises and timers inherit that context.
+// An uncaught error with such a context ends the run without a verdict, and names the module.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { basename, dirname, relative } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -20,22 +23,22 @@ export class ModuleError extends Error {
   }
 }
 
-const acting = new AsyncLocalStorage<string | null>();
-const loaded = new Set<string>();
+const currentModule = new AsyncLocalStorage<string | null>();
+const loadedModules = new Set<string>();
 
-/** Runs `work` in the module's async context. */
+/** Runs `work` in the module's async context, or with null as code of Minos. */
 export function actAs<T>(module: string | null, work: () => T): T {
-  if (module !== null) loaded.add(module);
-  return acting.run(module, work);
+  if (module !== null) loadedModules.add(module);
+  return currentModule.run(module, work);
 }
 
 /** Whether Minos has loaded a user's module from this path. */
-export const isLoadedModule = (path: string): boolean => loaded.has(path);
+export const isLoadedModule = (path: string): boolean => loadedModules.has(path);
 
-/** Attributes an uncaught error to a module; null: to Minos. Call it where the error arrives. */
+/** Attributes an uncaught error to a module. Returns null if it is Minos' own. Call this where the error arrives. */
 export function moduleErrorOf(thrown: unknown): ModuleError | null {
   if (thrown instanceof ModuleError) return thrown;
-  const module = acting.getStore() ?? moduleInStackOf(thrown);
+  const module = currentModule.getStore() ?? moduleInStackOf(thrown);
   return module === null ? null : new ModuleError(module, thrown);
 }
 
@@ -54,81 +57,86 @@ export function reportModuleError(error: ModuleError): boolean {
   return listeners.size > 0;
 }
 
-/** Wraps a module's system. Rejections of clients and `status` pass through to the run. */
+/** Wraps a module's system, so that its code runs in its context. Clients and `status` may reject as usual. */
 export function systemOf(module: string, system: System): System {
   const adminActions = Object.entries(system.adminActions ?? {}).map(
-    ([name, action]) => [name, replaceCalls(action, (_, call) => named(module, call))] as const,
+    ([name, action]) => [name, replaceCalls(action, (_, call) => inContextOf(module, call))] as const,
   );
+
   const wrapped = replaceCalls(system, (name, call) => {
     if (name === "connect")
-      return async (...given) => clientOf(module, (await actAs(module, () => call(...given))) as Client);
-    return mustNotThrow.has(name) ? blamed(module, call) : named(module, call);
+      return async (...args) => clientOf(module, (await actAs(module, () => call(...args))) as Client);
+    return mustNotThrow.has(name) ? reportingErrors(module, call) : inContextOf(module, call);
   });
+
   return adminActions.length === 0 ? wrapped : { ...wrapped, adminActions: Object.fromEntries(adminActions) };
 }
 
+/** An error in one of these methods is a mistake of the module, and no behaviour of the system. */
 const mustNotThrow: ReadonlySet<string> = new Set(["refuses", "launch", "setUp", "groupOfKey"]);
 
 function clientOf(module: string, client: Client): Client {
   return replaceCalls(client, (name, call) => {
-    if (name !== "invoke") return named(module, call);
+    if (name !== "invoke") return inContextOf(module, call);
     // The hooks are code of Minos.
     const asMinos = (hooks: ClientHooks): ClientHooks => ({
       called: () => actAs(null, () => hooks.called()),
       returned: () => actAs(null, () => hooks.returned()),
-      repeated: (what) => actAs(null, () => hooks.repeated?.(what)),
+      repeated: (stage) => actAs(null, () => hooks.repeated?.(stage)),
     });
     return (invocation, hooks) => actAs(module, () => call(invocation, asMinos(hooks as ClientHooks)));
   });
 }
 
 /** Wraps a module's workload, or its definition of one. The judge handles errors of its checker. */
-export function workloadOf(module: string, given: Workload | WorkloadDefinition): Workload {
-  const workload = "create" in given ? given : defineWorkload(given);
+export function workloadOf(module: string, workloadOrDefinition: Workload | WorkloadDefinition): Workload {
+  const workload = "create" in workloadOrDefinition ? workloadOrDefinition : defineWorkload(workloadOrDefinition);
   const create = (...settings: Parameters<Workload["create"]>): WorkloadRun => {
-    const run = blamed(module, () => workload.create(...settings))() as WorkloadRun;
+    const run = reportingErrors(module, () => workload.create(...settings))() as WorkloadRun;
     // The run's `keys` may be a getter, so it is not copied.
     return Object.assign(Object.create(run) as WorkloadRun, {
-      load: replaceCalls(run.load, (_, call) => blamed(module, call)),
+      load: replaceCalls(run.load, (_, call) => reportingErrors(module, call)),
     });
   };
   return { ...workload, create };
 }
 
-type Call = (...given: readonly unknown[]) => unknown;
+type Call = (...args: readonly unknown[]) => unknown;
 
-const named =
+/** Wraps a call to run in the module's context. */
+const inContextOf =
   (module: string | null, call: Call): Call =>
-  (...given) =>
-    actAs(module, () => call(...given));
+  (...args) =>
+    actAs(module, () => call(...args));
 
-/** Wraps a call to report its errors at once, because the caller may wrap or swallow them. */
-const blamed =
+/** Wraps a call to run in the module's context and to report its errors at once, because the caller may swallow them. */
+const reportingErrors =
   (module: string, call: Call): Call =>
-  (...given) => {
+  (...args) => {
     const raise = (error: unknown): never => {
       const wrapped = new ModuleError(module, error);
       reportModuleError(wrapped);
       throw wrapped;
     };
     try {
-      const result = actAs(module, () => call(...given));
+      const result = actAs(module, () => call(...args));
       return result instanceof Promise ? result.catch(raise) : result;
     } catch (error) {
       return raise(error);
     }
   };
 
-/** Copies an object, including inherited methods, and wraps each function. They keep `this`. */
-function replaceCalls<T extends object>(from: T, replace: (name: string, call: Call) => Call): T {
+/** Copies an object with its inherited methods, and replaces each function. The functions keep the original as `this`. */
+function replaceCalls<T extends object>(original: T, replace: (name: string, call: Call) => Call): T {
   const entries = new Map<string, unknown>();
-  for (let level: object | null = from; level && level !== Object.prototype; level = Reflect.getPrototypeOf(level))
+  let level: object | null = original;
+  for (; level && level !== Object.prototype; level = Reflect.getPrototypeOf(level))
     for (const name of Object.getOwnPropertyNames(level)) {
       if (entries.has(name) || name === "constructor") continue;
-      const value: unknown = Reflect.get(from, name);
+      const value: unknown = Reflect.get(original, name);
       entries.set(
         name,
-        typeof value === "function" ? replace(name, (...given) => Reflect.apply(value, from, given) as unknown) : value,
+        typeof value === "function" ? replace(name, (...args) => Reflect.apply(value, original, args) as unknown) : value,
       );
     }
   return Object.fromEntries(entries) as T;
@@ -144,7 +152,7 @@ function textOf(thrown: unknown): string {
 
 /** Whether the module's code threw this, as opposed to failing to load. */
 export function wasThrownBy(module: string, thrown: unknown): boolean {
-  return !(thrown instanceof Error) || filesOf(thrown).some(({ path }) => isBeside(module, path));
+  return !(thrown instanceof Error) || filesOf(thrown).some(({ path }) => belongsToModule(module, path));
 }
 
 /** Reports uncaught errors and `process.exit` calls instead of exiting. Returns the real exit. */
@@ -159,33 +167,36 @@ export function catchAll(report: (thrown: unknown) => void): (code: number) => n
   return exit;
 }
 
-/** Catches module errors in a thread. Without a current run, the returned function gets them. */
+/**
+ * Catches the uncaught errors of modules in a worker thread, and reports them to the current run. The returned function
+ * takes the first error that came while there was no run.
+ */
 export function keepModuleErrors(): () => ModuleError | null {
-  let kept: ModuleError | null = null;
+  let unreported: ModuleError | null = null;
   catchAll((thrown) => {
     const error = moduleErrorOf(thrown);
     if (error === null) throw thrown;
-    if (!reportModuleError(error)) kept ??= error;
+    if (!reportModuleError(error)) unreported ??= error;
   });
   return () => {
-    const error = kept;
-    kept = null;
+    const error = unreported;
+    unreported = null;
     return error;
   };
 }
 
+/** Captures the absolute path and the line of a frame, as in `at f (/a/b.ts:12:5)` or `at file:///a/b.ts:12:5`. */
+const stackFrame = /(?:file:\/\/|[\s(])(\/[^\n():]+):(\d+):\d+/g;
+
 /** The files in an error's stack, innermost first, without those of Node.js. */
 function filesOf(thrown: unknown): readonly { readonly path: string; readonly line: string }[] {
   const stack = thrown instanceof Error ? (thrown.stack ?? "") : "";
-  return [...stack.matchAll(/(?:file:\/\/|[\s(])(\/[^\n():]+):(\d+):\d+/g)].map(([, path = "", line = ""]) => ({
-    path,
-    line,
-  }));
+  return [...stack.matchAll(stackFrame)].map(([, path = "", line = ""]) => ({ path, line }));
 }
 
 /** The error's location in the module, such as ` (client.mts:12)`. */
 function placeOf(module: string, thrown: unknown): string {
-  const [first] = filesOf(thrown).filter(({ path }) => isBeside(module, path));
+  const [first] = filesOf(thrown).filter(({ path }) => belongsToModule(module, path));
   return first === undefined ? "" : ` (${relative(dirname(module), first.path)}:${first.line})`;
 }
 
@@ -195,20 +206,21 @@ export function foreignPlaceOf(thrown: unknown): string | null {
   if (first === undefined || first.path.includes("/node_modules/")) return null;
   // A stack has the paths of modules as URLs.
   const { root } = packageInfo();
-  const isOwn = [root, pathToFileURL(root).pathname].some((folder) => first.path.startsWith(`${folder}/`));
-  return isOwn ? null : `${first.path}:${first.line}`;
+  const isOfMinos = [root, pathToFileURL(root).pathname].some((folder) => first.path.startsWith(`${folder}/`));
+  return isOfMinos ? null : `${first.path}:${first.line}`;
 }
 
-const ownFolder = fileURLToPath(new URL("..", import.meta.url));
+const minosFolder = fileURLToPath(new URL("..", import.meta.url));
 
-function isBeside(module: string, path: string): boolean {
+/** A module consists of its own file, and of the files below its folder that are neither packages nor Minos. */
+function belongsToModule(module: string, path: string): boolean {
   if (path === module) return true;
-  return path.startsWith(`${dirname(module)}/`) && !path.includes("/node_modules/") && !path.startsWith(ownFolder);
+  return path.startsWith(`${dirname(module)}/`) && !path.includes("/node_modules/") && !path.startsWith(minosFolder);
 }
 
 /** Finds the module in the stack, because an error in a microtask loses its async context. */
 function moduleInStackOf(thrown: unknown): string | null {
   const [first] = filesOf(thrown);
   if (first === undefined) return null;
-  return [...loaded].find((module) => isBeside(module, first.path)) ?? null;
+  return [...loadedModules].find((module) => belongsToModule(module, first.path)) ?? null;
 }

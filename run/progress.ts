@@ -3,21 +3,27 @@ import { timingOf, type ActiveFault } from "../nemesis/index.js";
 import type { Plan } from "../cluster/index.js";
 
 export interface Progress {
+  /** `quiet` is all that follows the time limit of the load: the heal, the settling and the final reads. */
   readonly phase: "boot" | "load" | "quiet" | "check" | "report";
+  /** The time since the load began. */
   readonly elapsedMs: number;
   readonly timeLimitMs: number;
+  /** The number of operations with each outcome so far. */
   readonly ok: number;
   readonly fail: number;
   readonly info: number;
+  /** The faults that are on now. */
   readonly active: readonly Pick<ActiveFault, "kind" | "targets">[];
   readonly faultsConfirmed: number;
-  /** Null: as many as the system has time for, or as triggers add. */
+  /** Null if the number is open: paced faults come as fast as the system recovers, and triggers may add some. */
   readonly faultsPlanned: number | null;
 }
 
+/** Is told what a run is doing. */
 export interface RunObserver {
   /** Receives a line about the boot, a fault or a problem. */
   note(text: string): void;
+  /** Receives the progress at each new phase, and several times a second during the load. */
   progress(progress: Progress): void;
 }
 
@@ -38,25 +44,28 @@ export function noProgress(plan: Plan, phase: Progress["phase"]): Progress {
   };
 }
 
-const count = new Intl.NumberFormat("en-US");
+const countFormat = new Intl.NumberFormat("en-US");
 
-const columns = 79;
+const maxLineLength = 79;
 
-/** One line that fits a terminal of 80 columns. */
+/** One line that fits a terminal of 80 columns, such as "12 of 30 s  2,400 operations  3 of 8 faults  now kill n1". */
 export function progressLine(progress: Progress): string {
   const { phase, elapsedMs, timeLimitMs, ok, fail, info, active, faultsConfirmed, faultsPlanned } = progress;
   if (phase === "check") return "judging the stored history";
   if (phase === "report") return "writing the report";
   if (phase === "boot") return "starting the nodes";
+
   const seconds = (elapsedMs / 1000).toFixed(0);
   const clock = phase === "load" ? `${seconds} of ${(timeLimitMs / 1000).toFixed(0)} s` : `${seconds} s, ending`;
-  const done = ok + fail + info;
-  const unanswered = fail + info === 0 ? "" : ` (${count.format(ok)} ok)`;
-  const head = `${clock}  ${count.format(done)} operations${unanswered}  ${faultsConfirmed}${faultsPlanned === null ? "" : ` of ${faultsPlanned}`} faults`;
-  if (active.length === 0) return head;
-  // Show targets if they fit, else kinds, else the count.
-  const full = active.map(({ kind, targets }) => `${kind} ${targets.join(",")}`);
-  const kinds = active.map(({ kind }) => kind);
-  const ways = [full.join(", "), kinds.join(", "), `${active.length} faults`].map((now) => `${head}  now ${now}`);
-  return ways.find((way) => way.length <= columns) ?? head;
+  const okCount = fail + info === 0 ? "" : ` (${countFormat.format(ok)} ok)`;
+  const operations = `${countFormat.format(ok + fail + info)} operations${okCount}`;
+  const faults = faultsPlanned === null ? `${faultsConfirmed} faults` : `${faultsConfirmed} of ${faultsPlanned} faults`;
+  const line = `${clock}  ${operations}  ${faults}`;
+  if (active.length === 0) return line;
+
+  // Show the active faults with their targets if that fits, else their kinds, else their number.
+  const withTargets = active.map(({ kind, targets }) => `${kind} ${targets.join(",")}`).join(", ");
+  const kinds = active.map(({ kind }) => kind).join(", ");
+  const candidates = [withTargets, kinds, `${active.length} faults`].map((text) => `${line}  now ${text}`);
+  return candidates.find((candidate) => candidate.length <= maxLineLength) ?? line;
 }

@@ -19,35 +19,39 @@ export async function* readLines(path: string, fromByte: number): AsyncGenerator
   // A device may never end.
   if (statSync(path, { throwIfNoEntry: false })?.isFile() === false)
     throw new UsageError(`${path} is not a regular file`);
+
   const stream = createReadStream(path, { start: fromByte });
-  let kept: Buffer[] = [];
-  let keptBytes = 0;
-  let at = fromByte;
-  const keep = (piece: Buffer): void => {
-    const room = maxLineBytes - keptBytes;
+  let pieces: Buffer[] = [];
+  let lineBytes = 0;
+  let offset = fromByte;
+
+  const appendToLine = (piece: Buffer): void => {
+    const room = maxLineBytes - lineBytes;
     if (room <= 0) return;
-    kept.push(piece.subarray(0, room));
-    keptBytes += Math.min(room, piece.length);
+    pieces.push(piece.subarray(0, room));
+    lineBytes += Math.min(room, piece.length);
   };
-  const take = (): PlacedLine => {
-    const line = { text: Buffer.concat(kept).toString("utf8").replace(/\r$/, ""), endByte: at };
-    kept = [];
-    keptBytes = 0;
+
+  const finishLine = (): PlacedLine => {
+    const line = { text: Buffer.concat(pieces).toString("utf8").replace(/\r$/, ""), endByte: offset };
+    pieces = [];
+    lineBytes = 0;
     return line;
   };
+
   try {
     for await (const chunk of stream as AsyncIterable<Buffer>) {
       let begin = 0;
       for (let end = chunk.indexOf(newline); end !== -1; end = chunk.indexOf(newline, begin)) {
-        keep(chunk.subarray(begin, end));
-        at += end + 1 - begin;
+        appendToLine(chunk.subarray(begin, end));
+        offset += end + 1 - begin;
         begin = end + 1;
-        yield take();
+        yield finishLine();
       }
-      keep(chunk.subarray(begin));
-      at += chunk.length - begin;
+      appendToLine(chunk.subarray(begin));
+      offset += chunk.length - begin;
     }
-    if (keptBytes > 0) yield take();
+    if (lineBytes > 0) yield finishLine();
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
   } finally {

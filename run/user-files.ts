@@ -7,5 +7,6 @@ import { maxBytesOf, readBounded } from "../history/index.js";
 export const readText = (path: string, name = path): string =>
   orUsageError(`${name} cannot be read`, () => readBounded(path, maxBytesOf.settings).toString());
 
+/** Parses YAML, which includes JSON. With the schema "failsafe", every value stays a text. Throws UsageError. */
 export const parseYaml = (text: string, path: string, schema = "core"): unknown =>
   orUsageError(`${path} is neither YAML nor JSON`, () => parse(text, { schema }));

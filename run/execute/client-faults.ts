@@ -1,7 +1,10 @@
-// The state of client faults, which the run loop applies. It uses no sockets or timers.
+// Faults that hit the clients and not the nodes. A client can die in the middle of an operation, repeat its requests, or
+// have its connection broken. The nemesis turns such a "trouble" on and off for the clients of some nodes. The run loop
+// asks this class what to do with each operation, and reports what came of it. The counts then confirm the fault.
+// Nothing here uses sockets or timers.
 import { type ClientReply, type ClientRequest, type NodeName, type RequestRepeat } from "../../cluster/index.js";
 import { createRandom } from "../../common/index.js";
-import { fieldOf } from "../../history/index.js";
+import { fieldOf, type Mutable } from "../../history/index.js";
 import { cannotUseRelays, type ClientControl, type ClientCounts, type ClientTrouble } from "../../nemesis/index.js";
 import { onlyReads } from "../../workloads/index.js";
 import { getOrCreate } from "../../checker/index.js";
@@ -10,28 +13,39 @@ import { Breaker, type BreakerMemory } from "./connection-breaker.js";
 /** Virtual time from a request to its client's death: shorter than most answers take. */
 export const deathAfterNs = 1e6;
 
-/** The state of one node's clients before their first request. */
-const newClients = () => ({
-  trouble: null as ClientTrouble | null,
-  /** Threads whose client has died since the trouble began: none dies twice. */
-  died: new Set<number>(),
-  breaker: null as Breaker | null,
+/** The state of the clients of one server. `ClientCounts` explains the counts. */
+interface NodeClients extends Mutable<Omit<ClientCounts, "unanswered">> {
+  /** The fault that these clients have now. */
+  trouble: ClientTrouble | null;
+  /** Carries out that fault, if it breaks connections. */
+  breaker: Breaker | null;
+  /** The threads whose client has died since the trouble began. None dies twice. */
+  readonly died: Set<number>;
+  /** The threads whose client has died, and which have had no answer since. */
+  readonly unanswered: Set<number>;
+  /** The acknowledged writes. */
+  writes: number;
+}
+
+const newClients = (): NodeClients => ({
+  trouble: null,
+  breaker: null,
+  died: new Set(),
+  unanswered: new Set(),
   called: 0,
   readsCalled: 0,
   writes: 0,
   broken: 0,
   relayed: 0,
   bypassed: 0,
-  relayProblem: null as string | null,
+  relayProblem: null,
   lost: 0,
   copies: 0,
   answeredAgain: 0,
-  /** Threads whose client died and which were not answered since. */
-  unanswered: new Set<number>(),
 });
-type NodeClients = ReturnType<typeof newClients>;
 
 export class ClientFaults implements ClientControl {
+  /** A fault sets this to ask the load for no writes. */
   writesRest = false;
   readonly #nodes = new Map<NodeName, NodeClients>();
   /** The node of each thread's open operation. */
@@ -51,6 +65,7 @@ export class ClientFaults implements ClientControl {
     private readonly serversOf: (node: NodeName) => readonly NodeName[] = (node) => [node],
   ) {}
 
+  /** Gives the clients of these nodes a fault, or with null ends it. */
   trouble(nodes: readonly NodeName[], trouble: ClientTrouble | null): void {
     this.#hasBreakers ||= trouble?.how === "break";
     for (const node of new Set(nodes.flatMap((target) => this.serversOf(target)))) {
@@ -59,21 +74,23 @@ export class ClientFaults implements ClientControl {
       clients.died.clear();
       clients.breaker?.end();
       clients.breaker = trouble?.how === "break" ? new Breaker(trouble.fault, this.#memory, clients) : null;
+
       if (trouble?.how !== "die") continue;
-      for (const [thread, asked] of this.#underWay) if (asked === node) this.kill(thread);
+      for (const [thread, nodeOfOperation] of this.#underWay) if (nodeOfOperation === node) this.kill(thread);
     }
   }
 
   counts(node: NodeName): ClientCounts {
-    const all = this.serversOf(node).map((server) => this.#clients(server));
-    const sum = (of: (clients: NodeClients) => number): number => all.reduce((total, one) => total + of(one), 0);
+    const clientsOfServers = this.serversOf(node).map((server) => this.#clients(server));
+    const sum = (countOf: (clients: NodeClients) => number): number => clientsOfServers.reduce((total, clients) => total + countOf(clients), 0);
+
     return {
       called: sum(({ called }) => called),
       readsCalled: sum(({ readsCalled }) => readsCalled),
       broken: sum(({ broken }) => broken),
       relayed: sum(({ relayed }) => relayed),
       bypassed: sum(({ bypassed }) => bypassed),
-      relayProblem: all.find(({ relayProblem }) => relayProblem !== null)?.relayProblem ?? null,
+      relayProblem: clientsOfServers.find(({ relayProblem }) => relayProblem !== null)?.relayProblem ?? null,
       lost: sum(({ lost }) => lost),
       copies: sum(({ copies }) => copies),
       answeredAgain: sum(({ answeredAgain }) => answeredAgain),
@@ -105,6 +122,7 @@ export class ClientFaults implements ClientControl {
     return trouble?.how === "repeat" ? trouble.repeat : null;
   }
 
+  /** Counts an operation whose request is leaving. Its client is killed if that is its trouble. */
   called(thread: number, node: NodeName, isRead = false): void {
     const clients = this.#clients(node);
     clients.called += 1;
@@ -114,9 +132,10 @@ export class ClientFaults implements ClientControl {
     if (clients.trouble?.how === "die" && !clients.died.has(thread)) this.kill(thread);
   }
 
-  repeated(node: NodeName, what: "sent" | "answered"): void {
+  /** Counts the copy of a repeated request, or the answer to that copy. */
+  repeated(node: NodeName, stage: "sent" | "answered"): void {
     const clients = this.#clients(node);
-    if (what === "sent") clients.copies += 1;
+    if (stage === "sent") clients.copies += 1;
     else clients.answeredAgain += 1;
   }
 
@@ -131,14 +150,17 @@ export class ClientFaults implements ClientControl {
     return true;
   }
 
+  /** Takes the end of a thread's operation. An indeterminate one counts as lost if its client was killed. */
   completed(thread: number, outcome: "ok" | "fail" | "info"): void {
     this.#underWay.delete(thread);
-    const died = this.#dying.get(thread);
+    const nodeOfDeath = this.#dying.get(thread);
     this.#dying.delete(thread);
-    if (died !== undefined && outcome === "info") {
-      this.#clients(died).lost += 1;
-      this.#clients(died).unanswered.add(thread);
-    } else if (outcome !== "info") for (const { unanswered } of this.#nodes.values()) unanswered.delete(thread);
+    if (nodeOfDeath !== undefined && outcome === "info") {
+      this.#clients(nodeOfDeath).lost += 1;
+      this.#clients(nodeOfDeath).unanswered.add(thread);
+    } else if (outcome !== "info") {
+      for (const { unanswered } of this.#nodes.values()) unanswered.delete(thread);
+    }
   }
 
   #clients(node: NodeName): NodeClients {

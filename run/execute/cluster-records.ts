@@ -1,4 +1,4 @@
-// Converts cluster events and statuses for the history and the checker.
+// Converts what a cluster reports, such as the exit of a node or a change of leader, into events of the history.
 import type { ClusterEvent, LeaderChange } from "../../cluster/index.js";
 import type { HeaderRecord, NodeDetails, OtherRecord } from "../../history/index.js";
 import type { PreparedTest } from "../prepare/test.js";
@@ -26,6 +26,7 @@ export function historyHeader(test: PreparedTest, run: string, startedAt: Date):
 /** Lines of a dead node's log that the history keeps; the whole log is in the results folder. */
 const tailLines = 20;
 
+/** The event of the history for an event of the cluster. The recorder adds the time. */
 export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
   switch (event.type) {
     case "started": {

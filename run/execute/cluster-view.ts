@@ -1,4 +1,4 @@
-// The current groups and leaders according to recent statuses, for selecting the targets of faults.
+// The current groups and leaders according to the nodes' recent statuses. Faults choose their targets from this view.
 import type { GroupLayout, GroupStatus, NodeName, NodeStatus } from "../../cluster/index.js";
 import { agreedLeader } from "../../nemesis/index.js";
 
@@ -7,35 +7,39 @@ const staleAfterMs = 1000;
 
 export class ClusterView {
   readonly #latest = new Map<NodeName, { readonly status: NodeStatus; readonly atMs: number }>();
-  /** The greatest epoch that was reported of each group. */
+  /** The greatest epoch that was reported of each group. A group's epoch grows with each change of its members. */
   readonly #epochs = new Map<number, number>();
-  /** A node is a spare if it is no member in its first report. */
-  readonly #heard = new Set<NodeName>();
+  /** The nodes that have reported a group. A node that is no member in its first report is a spare. */
+  readonly #nodesHeardFrom = new Set<NodeName>();
   /** The members of each group in its newest epoch. */
   groups: readonly GroupLayout[] = [];
 
-  /** Takes one sample; null: the node did not answer. */
+  /** Takes a node's status, or null if the node did not answer. */
   update(node: NodeName, status: NodeStatus | null, atMs: number): void {
     if (status === null) this.#latest.delete(node);
     else this.#latest.set(node, { status, atMs });
-    for (const reported of status?.groups ?? []) if (reported.members.length > 0) this.#learn(node, reported);
+
+    for (const reported of status?.groups ?? []) if (reported.members.length > 0) this.#updateMembers(node, reported);
   }
 
   /** Only a greater epoch changes the members: without epochs, a node may list just those it hears. */
-  #learn(node: NodeName, { group, epoch, members }: GroupStatus): void {
+  #updateMembers(node: NodeName, { group, epoch, members }: GroupStatus): void {
     const known = this.groups.find((layout) => layout.group === group);
     let layout = known ?? { group, members };
-    const newest = this.#epochs.get(group);
-    if (epoch !== undefined && epoch > (newest ?? -1)) {
+
+    const newestEpoch = this.#epochs.get(group);
+    if (epoch !== undefined && epoch > (newestEpoch ?? -1)) {
       this.#epochs.set(group, epoch);
       layout = { ...layout, members };
     }
+
     const { spares = [] } = layout;
-    if (epoch !== undefined && !this.#heard.has(node) && !members.includes(node))
+    if (epoch !== undefined && !this.#nodesHeardFrom.has(node) && !members.includes(node))
       layout = { ...layout, spares: [...spares, node].toSorted() };
-    this.#heard.add(node);
+    this.#nodesHeardFrom.add(node);
+
     if (layout !== known)
-      this.groups = [...this.groups.filter((one) => one !== known), layout].toSorted((a, b) => a.group - b.group);
+      this.groups = [...this.groups.filter((kept) => kept !== known), layout].toSorted((a, b) => a.group - b.group);
   }
 
   /** The node's last status in the group; null if it reported none. */
@@ -52,7 +56,7 @@ export class ClusterView {
 
   /** The leader that a majority names in fresh statuses, or null. */
   leaderOf(group: number, nowMs: number): NodeName | null {
-    const layout = this.groups.find((one) => one.group === group);
+    const layout = this.groups.find((candidate) => candidate.group === group);
     const fresh = [...this.#latest].filter(([, { atMs }]) => nowMs - atMs <= staleAfterMs);
     const statuses = fresh.map(([node, { status }]) => ({ node, groups: status.groups }));
     return layout === undefined ? null : agreedLeader(statuses, layout);

@@ -33,7 +33,11 @@ const twoSteps = (address: Address, retries: boolean): Client =>
       let socket = dial();
       await ask(socket, "hello;");
       const step = (word: string) =>
-        ask(socket, word).catch((error: Error) => (retries ? ask((socket = dial()), word) : Promise.reject(error)));
+        ask(socket, word).catch((error: Error) => {
+if (!retries) throw error;
+socket = dial();
+return ask(socket, word);
+});
       return {
         async perform({ input }) {
           for (const word of ["begin", "commit"]) await step(`${word} ${JSON.stringify(input)};`);
@@ -181,7 +185,7 @@ test.each([true, false])("a relay sees whether a client keeps its connection aft
   socket.write("get");
   await until("the link is silent", () => silent.broken !== null);
   let isReused = false;
-  silent.onReuse = () => void (isReused = true);
+  silent.onReuse = () => { isReused = true; };
   silent.end(false);
   const next = carry();
   (keeps ? socket : connect(address).on("error", () => undefined)).write("get");

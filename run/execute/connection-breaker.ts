@@ -1,4 +1,9 @@
-// Decides which operations a fault of connections hits and where, and gathers what became of them. No sockets, no timers.
+// Decides which operations a fault of connections hits, and gathers what became of them. No sockets or timers are here:
+// a relay between each client and its server does the breaking (cluster/relay/).
+//
+// An operation may take several requests, such as BEGIN, UPDATE and COMMIT. The breaker learns that number, the "length"
+// of a function, from operations that pass undisturbed, and then draws the request to hit. A repeated write does visible
+// harm only if another write of its key comes between the two copies. So a break may wait briefly for such a "rival".
 import { setMaxListeners } from "node:events";
 import {
   RelayedOperation,
@@ -21,7 +26,9 @@ const allowance = { atFirst: 3, operationsForOne: 20 };
  * of one request keeps nothing in its connection.
  */
 const hitShare = { ofWrites: 0.75, ofOthers: 0.05 };
+/** For each function, the lengths of this many operations are kept. */
 const rememberedLengths = 8;
+/** A break waits at most this long for a rival. */
 const maxRivalMs = 300;
 
 /** What the faults of one run share. */
@@ -29,7 +36,7 @@ export interface BreakerMemory {
   readonly random: Random;
   /** How many requests the last undisturbed operations took, by function. */
   readonly lengths: Map<string, readonly number[]>;
-  /** A load that seems to only read has writes without an input, such as `generate`. */
+  /** Set once an operation has looked like a write. Until then, the apparent reads may be writes such as `generate`. */
   hasWrites?: true;
   /** The functions that open a connection for each request, and so keep nothing in one. */
   readonly redials: Set<string>;
@@ -38,39 +45,44 @@ export interface BreakerMemory {
 /** The counters of a node's clients that confirm the fault. */
 type Counts = Mutable<Pick<ClientCounts, "broken" | "relayed" | "bypassed" | "relayProblem">>;
 
-type Asked = Pick<Invocation, "thread" | "function" | "key" | "timeoutMs">;
+type PlannedRequest = Pick<Invocation, "thread" | "function" | "key" | "timeoutMs">;
 
-interface Subject {
+/** An operation that goes through a relay. */
+interface WatchedOperation {
   readonly thread: number;
+  /** The name of its function. */
   readonly name: string;
   readonly isRead: boolean;
   readonly relayed: RelayedOperation;
 }
 
-/** It gets the evidence of a break at the end of its operation, and again when more is known. */
+/** Gets the evidence of a break at the end of its operation, and again when more is known. */
 type RecordBreak = (evidence: Omit<BrokenConnection, "operation">) => void;
 
-/** The last request is usually the one that writes, such as a commit. */
+/**
+ * Draws how and at which request to break an operation of `length` requests. The last request is preferred, because it
+ * is usually the one that writes, such as a commit.
+ */
 function drawPoint(fault: ConnectionFault, length: number, random: Random): BreakPoint {
-  const at = (how: Breakage, last = length): BreakPoint => ({
+  const pointAt = (how: Breakage, last = length): BreakPoint => ({
     how,
     request: random.chance(0.75) ? last : random.integer(1, last),
   });
   switch (fault) {
     case "lost-answers":
-      return at("answer-lost");
+      return pointAt("answer-lost");
     case "late-requests":
-      return at("request-held");
+      return pointAt("request-held");
     case "silent-connections":
-      return at(random.pick(["request-withheld", "answer-withheld"] as const));
+      return pointAt(random.pick(["request-withheld", "answer-withheld"] as const));
     case "closed-connections":
       return length > 1 && random.chance(0.75)
-        ? at("closed-after-answer", length - 1)
-        : at(random.pick(["request-lost", "closed-while-idle"] as const));
+        ? pointAt("closed-after-answer", length - 1)
+        : pointAt(random.pick(["request-lost", "closed-while-idle"] as const));
   }
 }
 
-/** One fault at one node. */
+/** Carries out one fault of connections for the clients of one node. */
 export class Breaker {
   readonly #over = new AbortController();
   /** By thread, how much of its allowance it has used. */
@@ -90,27 +102,31 @@ export class Breaker {
   }
 
   /** Plans an operation that is about to be sent. Its client gets `relayed`, and `completed` takes its outcome. */
-  begin({ thread, function: name, key, timeoutMs }: Asked, seemsRead: boolean) {
+  begin({ thread, function: name, key, timeoutMs }: PlannedRequest, seemsRead: boolean) {
     const { random, lengths, redials, hasWrites = false } = this.memory;
     const isRead = seemsRead && hasWrites;
-    const known = lengths.get(name) ?? [];
-    const used = Math.max(0, (this.#indeterminate.get(thread) ?? 0) - 1 / allowance.operationsForOne);
-    this.#indeterminate.set(thread, used);
+    const knownLengths = lengths.get(name) ?? [];
+
+    const usedAllowance = Math.max(0, (this.#indeterminate.get(thread) ?? 0) - 1 / allowance.operationsForOne);
+    this.#indeterminate.set(thread, usedAllowance);
     const isSpared =
-      known.length === 0 ||
+      knownLengths.length === 0 ||
       this.#held.has(thread) ||
-      used + 1 > allowance.atFirst ||
+      usedAllowance + 1 > allowance.atFirst ||
       (isRead && this.fault === "late-requests");
+
     // Of two lengths, the greater one is more often that of an operation which went on to write.
-    const drawn = isSpared ? 0 : Math.max(random.pick(known), random.pick(known));
-    const length = this.fault === "closed-connections" && redials.has(name) ? 1 : drawn;
+    const drawnLength = isSpared ? 0 : Math.max(random.pick(knownLengths), random.pick(knownLengths));
+    const length = this.fault === "closed-connections" && redials.has(name) ? 1 : drawnLength;
     const isMinor = isRead || (this.fault === "closed-connections" && length === 1 && this.#hasBroken);
     const isHit = !isSpared && random.chance(isMinor ? hitShare.ofOthers : hitShare.ofWrites);
     const point = isHit ? drawPoint(this.fault, length, random) : null;
+
     // If all clients waited for a rival, there would be none.
-    const waits = point !== null && !isRead && this.#waiting === null;
-    const relayed = new RelayedOperation(point, this.#over.signal, waits ? Math.min(maxRivalMs, timeoutMs / 3) : 0);
-    if (waits) this.#waiting = { relayed, key };
+    const waitsForRival = point !== null && !isRead && this.#waiting === null;
+    const relayed = new RelayedOperation(point, this.#over.signal, waitsForRival ? Math.min(maxRivalMs, timeoutMs / 3) : 0);
+    if (waitsForRival) this.#waiting = { relayed, key };
+
     const completed = (outcome: Outcome, record: RecordBreak): void =>
       this.#completed({ thread, name, isRead, relayed }, outcome, record);
     return { relayed, completed };
@@ -121,27 +137,31 @@ export class Breaker {
     if (this.#waiting !== null && canonical(this.#waiting.key) === canonical(key)) this.#waiting.relayed.onRival();
   }
 
-  #completed({ thread, name, isRead, relayed: operation }: Subject, outcome: Outcome, record: RecordBreak): void {
+  #completed(watched: WatchedOperation, outcome: Outcome, record: RecordBreak): void {
+    const { thread, isRead, relayed: operation } = watched;
     operation.end(outcome === "ok");
     const { requests, broken, held, problem, newConnections } = operation;
-    const { counts, memory } = this;
+    const { counts } = this;
     if (this.#waiting?.relayed === operation) this.#waiting = null;
+
+    // An operation that succeeds without a request at the relay has gone around it.
     if (requests.length > 0) counts.relayed += outcome === "ok" || broken !== null ? 1 : 0;
     else if (outcome === "ok" || problem !== null) counts.bypassed += 1;
     if (requests.length === 0 && outcome !== "ok") counts.relayProblem ??= problem;
-    if (!isRead && requests.length > 0) this.#deliver(thread);
+
+    if (!isRead && requests.length > 0) this.#deliverHeldRequest(thread);
     if (broken === null) {
-      const known = [requests.length, ...(memory.lengths.get(name) ?? [])].slice(0, rememberedLengths);
-      if (outcome !== "ok" || requests.length === 0 || operation.mayGreet) return;
-      memory.lengths.set(name, known);
-      if (requests.length > 1 && operation.connections >= requests.length) memory.redials.add(name);
+      if (outcome === "ok") this.#learnLength(watched);
       return;
     }
+
     // An operation that ends well without a further request has not needed the bytes that it lost, or got them late.
     const isUnhurt = broken.how === "answer-lost" || (broken.how.endsWith("withheld") && this.#over.signal.aborted);
     if (outcome === "ok" && isUnhurt && requests.length === broken.request) return;
+
     this.#hasBroken = true;
     if (outcome === "info") this.#indeterminate.set(thread, (this.#indeterminate.get(thread) ?? 0) + 1);
+
     const isSentAgain = (request: Buffer | undefined): boolean =>
       request !== undefined && requests.slice(broken.request).some((later) => later.includes(request));
     const evidence = {
@@ -153,6 +173,7 @@ export class Breaker {
     };
     record(evidence);
     if (outcome !== "ok") operation.onReuse = () => record({ ...evidence, reused: true });
+
     if (held === null) counts.broken += 1;
     else if (this.#over.signal.aborted) held.discard();
     else {
@@ -164,6 +185,15 @@ export class Breaker {
     }
   }
 
+  /** Remembers how many requests an undisturbed operation took, unless some may have been the greeting of a connection. */
+  #learnLength({ name, relayed: { requests, connections, mayGreet } }: WatchedOperation): void {
+    if (requests.length === 0 || mayGreet) return;
+
+    const { lengths, redials } = this.memory;
+    lengths.set(name, [requests.length, ...(lengths.get(name) ?? [])].slice(0, rememberedLengths));
+    if (requests.length > 1 && connections >= requests.length) redials.add(name);
+  }
+
   /** Ends all silence. No request arrives late after this, because the final reads must find a system at rest. */
   end(): void {
     this.#over.abort();
@@ -171,9 +201,10 @@ export class Breaker {
     this.#held.clear();
   }
 
-  #deliver(thread: number): void {
-    const waiting = this.#held.get(thread);
-    waiting?.held.deliver(waiting.arrived);
+  /** Lets the thread's held request arrive, now that a later write of that thread is over. */
+  #deliverHeldRequest(thread: number): void {
+    const pending = this.#held.get(thread);
+    pending?.held.deliver(pending.arrived);
     this.#held.delete(thread);
   }
 }

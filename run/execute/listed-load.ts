@@ -1,4 +1,5 @@
-// A load from a list of operations. Shrinking can remove one without changing the others.
+// Creates the load of a run. A workload usually draws it from the seed, but a plan may also list each operation with its
+// time. `minos shrink` needs such a list, because it can then remove one operation without changing the others.
 import { keysOf, groupBy } from "../../checker/index.js";
 import type { GroupLayout, NodeName } from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
@@ -6,10 +7,10 @@ import { finalReads, getsOf, type Generator, type PlannedOperation, type Workloa
 import { servingIn, workloadOptionsOf } from "../prepare/prepare.js";
 import { withBackOff } from "./back-off.js";
 import type { PreparedTest } from "../prepare/test.js";
-import { withinRoom } from "../prepare/history-limit.js";
+import { withinHistoryLimit } from "../prepare/history-limit.js";
 
 export type ListedOperation = {
-  /** Since the load began. */
+  /** When the operation is due, counted from the start of the load. */
   readonly at_ms: number;
   readonly thread: number;
   readonly function: string;
@@ -21,23 +22,24 @@ export type ListedOperation = {
 
 /** The option of a plan's workload that holds the list. */
 export const listOption = "operations";
-/** The option that leaves out the reads at the end; true when absent. */
+/** The option that says whether a listed load ends with final reads. Default: true. */
 export const finalReadsOption = "final_reads";
 const maxOperations = 100_000;
 
 /** The operations of a run's load as a list. */
 export function listOperations(events: readonly HistoryEvent[]): readonly ListedOperation[] {
   const calls = events.filter((event) => event.type === "invoke");
-  const ofThreads = [...groupBy(calls, ({ thread }) => thread)];
-  const roaming = new Set(
-    ofThreads.flatMap(([thread, own]) => (own.some(({ node }) => node !== own[0]?.node) ? thread : [])),
-  );
-  return calls.flatMap(({ phase, intended, time, thread, function: name, key, input, node }) => {
-    if (phase === "final-read") return [];
+  const roamingThreads = new Set<number>();
+  for (const [thread, callsOfThread] of groupBy(calls, (call) => call.thread)) {
+    if (callsOfThread.some(({ node }) => node !== callsOfThread[0]?.node)) roamingThreads.add(thread);
+  }
+
+  const callsOfLoad = calls.filter(({ phase }) => phase !== "final-read");
+  return callsOfLoad.map(({ intended, time, thread, function: name, key, input, node }) => {
     // Half a nanosecond early, so that rounding up gives the original time.
     const atMs = ((intended ?? time) - 0.5) / 1e6;
-    const where = node !== null && roaming.has(thread) ? { node: node as NodeName } : {};
-    return { at_ms: Math.max(0, atMs), thread, function: name, key, input, ...where };
+    const operation = { at_ms: Math.max(0, atMs), thread, function: name, key, input };
+    return node !== null && roamingThreads.has(thread) ? { ...operation, node: node as NodeName } : operation;
   });
 }
 
@@ -46,13 +48,15 @@ export function parseOperations(value: JsonValue | undefined): readonly ListedOp
   if (value === undefined) return null;
   if (!Array.isArray(value) || value.length > maxOperations)
     throw new Error(`operations: expected a list of at most ${maxOperations}`);
-  return value.map((one: JsonValue, at) => {
-    const fields = one as { readonly [name: string]: JsonValue } | null;
+
+  return value.map((entry: JsonValue, index) => {
+    const fields = entry as { readonly [name: string]: JsonValue } | null;
     const { at_ms: atMs, thread, function: name, key = null, input = null, node = null } = fields ?? {};
     if (typeof atMs !== "number" || typeof thread !== "number" || typeof name !== "string")
-      throw new Error(`operations[${at}]: expected at_ms, thread and function`);
-    const where = typeof node === "string" ? { node: node as NodeName } : {};
-    return { at_ms: atMs, thread, function: name, key, input, ...where };
+      throw new Error(`operations[${index}]: expected at_ms, thread and function`);
+
+    const operation = { at_ms: atMs, thread, function: name, key, input };
+    return typeof node === "string" ? { ...operation, node: node as NodeName } : operation;
   });
 }
 
@@ -64,30 +68,32 @@ export function createLoad(
 ): WorkloadRun {
   const { plan, workload } = test;
   const options = workloadOptionsOf(test, groups);
-  const { [listOption]: list, [finalReadsOption]: reads, ...own } = options.own;
-  const drawn = workload.create({ ...options, own }, plan.seed);
+  const { [listOption]: list, [finalReadsOption]: hasFinalReads, ...workloadOptions } = options.own;
+  const generated = workload.create({ ...options, own: workloadOptions }, plan.seed);
   const operations = parseOperations(list);
+
   const { ratePerS, nodes } = options;
   const { clientsRoute, onlyLeaderServes } = servingIn(test);
-  // A script counts on its threads. The errors of a client that routes are not those of one node.
+  // A scripted workload counts on each of its threads. The errors of a client that routes are not those of one node.
   const backsOff = workload.requirements === undefined && !clientsRoute && (ratePerS === Infinity || onlyLeaderServes);
   if (operations === null) {
-    const load = backsOff ? withBackOff(drawn.load, { nodes, ratePerS }) : drawn.load;
-    const room = { timeLimitMs: plan.time_limit_ms, onSlowed: note };
-    return withLoad(drawn, ratePerS === Infinity ? withinRoom(load, room) : load);
+    const load = backsOff ? withBackOff(generated.load, { nodes, ratePerS }) : generated.load;
+    const limit = { timeLimitMs: plan.time_limit_ms, onSlowed: note };
+    return withLoad(generated, ratePerS === Infinity ? withinHistoryLimit(load, limit) : load);
   }
+
   const used = new Set(operations.flatMap(keysOf));
-  const touched = workload.createsKeys === true ? [...used] : drawn.keys.filter((key) => used.has(key));
-  const keys = touched.length === 0 ? drawn.keys.slice(0, 1) : touched;
+  const usedKeys = workload.createsKeys === true ? [...used] : generated.keys.filter((key) => used.has(key));
+  const keys = usedKeys.length === 0 ? generated.keys.slice(0, 1) : usedKeys;
   return {
     keys,
     load: listedLoad(operations),
     finalReads(boundMs, without) {
-      if (reads === false) return listedLoad([]);
-      if (workload.hasOwnFinalReads === true) return drawn.finalReads(boundMs, without);
+      if (hasFinalReads === false) return listedLoad([]);
+      if (workload.hasOwnFinalReads === true) return generated.finalReads(boundMs, without);
       return finalReads((workload.readsOf ?? getsOf)(keys, options), options.nodes, boundMs, without);
     },
-    setup: drawn.setup,
+    setup: generated.setup,
   };
 }
 
@@ -101,17 +107,20 @@ export const withLoad = (run: WorkloadRun, load: Generator): WorkloadRun => ({
   setup: run.setup,
 });
 
+/** A load that sends each operation as soon as it is due and its thread is free. */
 export function listedLoad(operations: readonly ListedOperation[]): Generator {
   const waiting = operations.toSorted((one, other) => one.at_ms - other.at_ms);
   return {
     next({ nowMs, freeThreads }) {
       if (waiting.length === 0) return { type: "done" };
+
       const free = new Set(freeThreads);
-      const at = waiting.findIndex(({ thread, at_ms: atMs }) => atMs <= nowMs && free.has(thread));
-      const [due] = at === -1 ? [] : waiting.splice(at, 1);
-      if (due === undefined) return { type: "wait", untilMs: waiting.find((one) => one.at_ms > nowMs)?.at_ms ?? null };
-      const { at_ms: intendedMs, ...what } = due;
-      const operation: PlannedOperation = { ...what, intendedMs, phase: "load" };
+      const dueIndex = waiting.findIndex(({ thread, at_ms: atMs }) => atMs <= nowMs && free.has(thread));
+      const [due] = dueIndex === -1 ? [] : waiting.splice(dueIndex, 1);
+      if (due === undefined) return { type: "wait", untilMs: waiting.find((operation) => operation.at_ms > nowMs)?.at_ms ?? null };
+
+      const { at_ms: intendedMs, ...request } = due;
+      const operation: PlannedOperation = { ...request, intendedMs, phase: "load" };
       return { type: "operation", operation };
     },
     update: () => undefined,

@@ -1,4 +1,11 @@
-// The loop of real and simulated runs: sends generated operations to a driver and records them.
+// The loop that turns a workload into a history, in real and simulated runs alike.
+//
+//   generator ── next operation ──► loop ── invoke ──► driver, with one client for each thread
+//             ◄───── outcome ──────  │   ◄── called, returned, done ──
+//                                    └─► recorder
+//
+// As in Jepsen, a thread has one operation open at a time, and appears in the history as a process. An indeterminate
+// operation may still take effect at any time, so its thread goes on as a new process with a new client.
 import { ClientFailed, neverCalled, type Driver, type NodeName } from "../../cluster/index.js";
 import { countWhile } from "../../common/index.js";
 import type { Recorder, ReceiveTime, BrokenConnection } from "../../history/index.js";
@@ -8,26 +15,28 @@ import { ClientFaults, deathAfterNs } from "./client-faults.js";
 export interface RunLoopOptions {
   readonly driver: Driver;
   readonly recorder: Recorder;
-  /** The servers. */
+  /** The servers that get operations. */
   readonly nodes: readonly NodeName[];
   /** Each client chooses nodes by itself. It keeps its first server, and the history names none. Default: false. */
   readonly clientsRoute?: boolean;
   /** Number of threads. Thread t is pinned to node t mod n. */
   readonly concurrency: number;
-  /** For runs with several loops: this loop's first thread, and the total number of threads. */
+  /** For a run with several loops, whose threads and processes must differ: this loop's first thread, and the total. */
   readonly among?: { readonly firstThread: number; readonly threads: number };
   readonly operationTimeoutMs: number;
 }
 
 interface Thread {
   readonly thread: number;
+  /** The node that the thread is pinned to. */
   readonly node: NodeName;
   /** The thread's current process. It changes after each `info`. */
   process: number;
-  /** Where its client is connected, if it has one: its own node unless it roams. */
+  /** The node of the thread's client. It is the pinned one, unless an operation has named another. */
   connected: NodeName;
+  /** The operation that the thread has started and not completed. */
   open: PlannedOperation | null;
-  /** The call is stamped and the return is not. */
+  /** Whether that operation's request has left, and its answer has not come. */
   isUnderWay: boolean;
 }
 
@@ -41,18 +50,21 @@ export class RunLoop {
 
   constructor(private readonly options: RunLoopOptions) {
     const { nodes, concurrency, driver, clientsRoute = false } = options;
+    // A fault of the clients of a node that serves none, or of clients that route, hits all clients.
     const serversOf = (node: NodeName) => (clientsRoute || !nodes.includes(node) ? nodes : [node]);
-    this.clients = new ClientFaults((thread) => {
+    const killClientSoon = (thread: number): void => {
       const die = (): void => {
         if (this.clients.dies(thread)) driver.retire(thread);
       };
       if (driver.soon === undefined) driver.at(driver.now() + deathAfterNs, die);
       else driver.soon(die);
-    }, serversOf);
+    };
+    this.clients = new ClientFaults(killClientSoon, serversOf);
+
     if (nodes.length === 0) throw new Error("a run loop needs at least one node");
-    const first = options.among?.firstThread ?? 0;
-    this.#threads = Array.from({ length: concurrency }, (_, place) => {
-      const thread = first + place;
+    const firstThread = options.among?.firstThread ?? 0;
+    this.#threads = Array.from({ length: concurrency }, (_, index) => {
+      const thread = firstThread + index;
       const node = nodes[thread % nodes.length];
       if (node === undefined) throw new Error("unreachable: a thread without a node");
       return { thread, node, connected: node, process: thread, open: null, isUnderWay: false };
@@ -77,6 +89,7 @@ export class RunLoop {
   drive(generator: Generator, signal: AbortSignal, keepGoing: () => boolean = () => false): Promise<void> {
     const busy = this.#threads.find((thread) => thread.open !== null);
     if (busy !== undefined) throw new Error(`thread ${busy.thread} is still busy with an earlier generator`);
+
     return new Promise((resolve, reject) => {
       const ended = (failure: Error | null): void => {
         this.#failure ??= failure;
@@ -96,14 +109,16 @@ interface Shared extends RunLoopOptions {
   readonly counts: { called: number; ok: number; fail: number; info: number };
 }
 
-/** One generator being driven. */
+/** One call of `RunLoop.drive`: feeds the operations of one generator to the threads until it is done. */
 class Drive {
+  /** The generator's times count from this one. */
   readonly #originNs: number;
-  /** Ascending. */
-  readonly #free: number[];
+  /** The threads without an open operation, in ascending order. */
+  readonly #freeThreads: number[];
   #timer: { readonly atMs: number; readonly cancel: () => void } | null = null;
-  #exhausted = false;
-  #ended = false;
+  /** Set when no further operation may start. The drive ends once all threads are free. */
+  #isExhausted = false;
+  #hasEnded = false;
   #failure: Error | null = null;
 
   constructor(
@@ -113,7 +128,7 @@ class Drive {
     private readonly keepGoing: () => boolean,
     private readonly ended: (failure: Error | null) => void,
   ) {
-    this.#free = loop.threads.map(({ thread }) => thread);
+    this.#freeThreads = loop.threads.map(({ thread }) => thread);
     this.#originNs = loop.driver.now();
     signal.addEventListener("abort", this.#onAbort, { once: true });
   }
@@ -126,27 +141,29 @@ class Drive {
 
   /** Starts everything that is due, then waits for a timer or a completion. */
   pump(): void {
-    if (this.#ended) return;
+    if (this.#hasEnded) return;
     let wakeMs: number | null = null;
-    if (this.signal.aborted || this.#failure !== null) this.#exhausted = true;
+    if (this.signal.aborted || this.#failure !== null) this.#isExhausted = true;
+
     // If no thread is free, wait for a completion. Timers for each arrival would only waste time.
-    while (!this.#exhausted && this.#free.length > 0) {
+    while (!this.#isExhausted && this.#freeThreads.length > 0) {
       const keepGoing = this.keepGoing();
       const { writesRest } = this.loop.clients;
-      const step = this.generator.next({ nowMs: this.#nowMs(), freeThreads: this.#free, keepGoing, writesRest });
+      const step = this.generator.next({ nowMs: this.#nowMs(), freeThreads: this.#freeThreads, keepGoing, writesRest });
       if (step.type === "operation") {
         this.#start(step.operation);
         continue;
       }
-      if (step.type === "done") this.#exhausted = true;
+      if (step.type === "done") this.#isExhausted = true;
       else wakeMs = step.untilMs;
       break;
     }
+
     this.#wakeAt(wakeMs);
-    if (this.#exhausted && this.#free.length === this.loop.threads.length) this.#end();
+    if (this.#isExhausted && this.#freeThreads.length === this.loop.threads.length) this.#end();
   }
 
-  /** Most answers leave the next arrival where it is, and its timer stays. */
+  /** Sets the one timer, or with null cancels it. Most answers leave the next arrival where it is, and its timer stays. */
   #wakeAt(atMs: number | null): void {
     if (this.#timer?.atMs === atMs) return;
     this.#timer?.cancel();
@@ -154,33 +171,37 @@ class Drive {
       this.#timer = null;
       this.pump();
     };
-    this.#timer =
-      atMs === null ? null : { atMs, cancel: this.loop.driver.at(this.#originNs + nanosecondsUntil(atMs), wake) };
+    if (atMs === null) this.#timer = null;
+    else this.#timer = { atMs, cancel: this.loop.driver.at(this.#originNs + nanosecondsUntil(atMs), wake) };
   }
 
   #end(): void {
-    this.#ended = true;
+    this.#hasEnded = true;
     this.signal.removeEventListener("abort", this.#onAbort);
     this.ended(this.#failure);
   }
 
+  /** Hands an operation to the driver. The call is recorded only when the client says that its request is leaving. */
   #start(operation: PlannedOperation): void {
     const thread = this.loop.threads[operation.thread - (this.loop.among?.firstThread ?? 0)];
     if (thread === undefined || thread.open !== null) {
       this.#fail(new Error(`the workload used thread ${operation.thread}, which is not free`));
       return;
     }
+
     thread.open = operation;
-    this.#free.splice(placeIn(this.#free, thread.thread), 1);
+    this.#freeThreads.splice(insertionIndex(this.#freeThreads, thread.thread), 1);
     const call = { called: false, index: 0, receiveTime: null as ReceiveTime | null };
+
     const { driver, recorder, operationTimeoutMs, clients, counts, clientsRoute = false } = this.loop;
     const node = clientsRoute ? thread.node : (operation.node ?? thread.node);
     if (node !== thread.connected) {
       driver.retire(thread.thread);
       thread.connected = node;
     }
+
     const { function: name, key, input } = operation;
-    const record = (): void => {
+    const recordCall = (): void => {
       call.called = true;
       call.index = recorder.history.length;
       counts.called += 1;
@@ -195,7 +216,8 @@ class Drive {
         phase: operation.phase,
       });
     };
-    const breaking = clients
+
+    const plannedBreak = clients
       .breakerFor(node)
       ?.begin({ ...operation, timeoutMs: operationTimeoutMs }, onlyReads(operation));
     driver.invoke(
@@ -208,13 +230,13 @@ class Drive {
         timeoutMs: operationTimeoutMs,
         phase: operation.phase,
         repeat: clients.repeatFor(node),
-        relayed: breaking?.relayed,
+        relayed: plannedBreak?.relayed,
       },
       {
         called: () => {
           if (call.called) throw new ClientFailed("a client stamped two calls for one invocation");
           try {
-            record();
+            recordCall();
           } catch (error) {
             this.#fail(error);
             throw error;
@@ -222,7 +244,7 @@ class Drive {
           thread.isUnderWay = true;
           clients.called(thread.thread, node, onlyReads(operation));
         },
-        repeated: (what) => clients.repeated(node, what),
+        repeated: (stage) => clients.repeated(node, stage),
         returned: () => {
           call.receiveTime ??= recorder.receiveTime();
           thread.isUnderWay = false;
@@ -232,7 +254,7 @@ class Drive {
             if (!call.called) {
               // Nothing was handed to the socket: the call is recorded late, with its end.
               if (reply.outcome === "ok") throw new ClientFailed(neverCalled);
-              record();
+              recordCall();
             }
             recorder.complete(
               {
@@ -247,7 +269,7 @@ class Drive {
               },
               reply.outcome === "info" ? null : call.receiveTime,
             );
-            breaking?.completed(reply.outcome, (evidence) => this.#recordBreak({ operation: call.index, ...evidence }));
+            plannedBreak?.completed(reply.outcome, (evidence) => this.#recordBreak({ operation: call.index, ...evidence }));
           } catch (error) {
             this.#fail(error);
           }
@@ -258,7 +280,7 @@ class Drive {
     );
   }
 
-  /** A late request reports from a socket's handler, where nothing may throw. */
+  /** A request that was held back reports from a socket's handler, where nothing may throw. */
   #recordBreak(evidence: BrokenConnection): void {
     try {
       this.loop.recorder.record({ type: "runner", what: "broken-connection", detail: evidence });
@@ -270,31 +292,33 @@ class Drive {
   #completed(thread: Thread, operation: PlannedOperation, reply: Parameters<Generator["update"]>[0]["reply"]): void {
     thread.open = null;
     thread.isUnderWay = false;
-    this.#free.splice(placeIn(this.#free, thread.thread), 0, thread.thread);
+    this.#freeThreads.splice(insertionIndex(this.#freeThreads, thread.thread), 0, thread.thread);
     this.loop.counts[reply.outcome] += 1;
     this.loop.clients.completed(thread.thread, reply.outcome);
+
     if (reply.outcome === "info") {
       // Never reuse the process: its last operation may take effect at any time.
       thread.process += this.loop.among?.threads ?? this.loop.concurrency;
       this.loop.driver.retire(thread.thread);
     }
+
     this.generator.update({ nowMs: this.#nowMs(), operation, reply });
     this.pump();
   }
 
   #fail(error: unknown): void {
     this.#failure ??= error instanceof Error ? error : new Error(String(error));
-    this.#exhausted = true;
+    this.#isExhausted = true;
   }
 }
 
-/** Rounds up to nanoseconds despite floating-point errors, or virtual time could stall. */
+/** Converts to nanoseconds and rounds up, despite floating-point errors. A timer that fired early would stall virtual time. */
 export function nanosecondsUntil(untilMs: number): number {
   const nanoseconds = Math.ceil(untilMs * 1e6);
   return nanoseconds / 1e6 < untilMs ? nanoseconds + 1 : nanoseconds;
 }
 
-/** The insertion index of a number in a sorted list. */
-function placeIn(ascending: readonly number[], wanted: number): number {
-  return countWhile(ascending.length, (at) => (ascending[at] ?? wanted) < wanted);
+/** The index that a number has, or would have, in a sorted list. */
+function insertionIndex(ascending: readonly number[], wanted: number): number {
+  return countWhile(ascending.length, (index) => (ascending[index] ?? wanted) < wanted);
 }

@@ -1,6 +1,7 @@
-// Whether the system has settled after its faults. A leader that returns from a pause may serve old
-// values for seconds before it is deposed, and lose what it acknowledged. So clients go on for a
-// while, and only their later requests count.
+// Tells whether the system has settled after its faults: every node has answered, and every group has accepted a write.
+//
+// A leader that returns from a pause may serve old values for seconds before it is deposed, and lose what it has
+// acknowledged. So the load goes on for a while after the last node has returned, and only later requests count.
 import { isRefusedCas, keysWritten } from "../../checker/index.js";
 import type { GroupLayout, NodeName } from "../../cluster/index.js";
 import type { CompleteEvent, HistoryEvent, InvokeEvent, JsonValue, TimeNs } from "../../history/index.js";
@@ -16,19 +17,21 @@ export interface SettlingOptions {
   readonly afterReturnMs: number;
 }
 
+/** The nodes or groups that were sent a request which counts, and those that have answered one successfully. */
 interface Heard<T> {
   readonly asked: Set<T>;
   readonly answered: Set<T>;
 }
 
 export class Settling {
+  /** The open call of each process. */
   readonly #calls = new Map<number, InvokeEvent>();
   readonly #nodes: Heard<NodeName> = { asked: new Set(), answered: new Set() };
-  /** Counts only writes. */
+  /** For a group, only writes count. */
   readonly #groups: Heard<number> = { asked: new Set(), answered: new Set() };
   #returnedNs: TimeNs | null = null;
   /** Every node and every group has answered, so further operations add nothing. */
-  #isWhole = false;
+  #hasHeardAll = false;
   /** The final heal is over. A node that ends by design may start again and again, and must not prolong the run. */
   #isQuiet = false;
 
@@ -39,16 +42,17 @@ export class Settling {
     return this.#returnedNs === null ? null : this.#returnedNs + this.options.afterReturnMs * 1e6;
   }
 
-  /** A fault ended, or a node was started, at this time. */
+  /** A fault has ended, or a node was started, at this time. All answers so far stop counting. */
   returned(timeNs: TimeNs): void {
     this.#returnedNs = timeNs;
-    this.#isWhole = false;
+    this.#hasHeardAll = false;
     for (const { asked, answered } of [this.#nodes, this.#groups]) {
       asked.clear();
       answered.clear();
     }
   }
 
+  /** Takes each event of the history. */
   see(event: HistoryEvent): void {
     if (event.type === "invoke") this.#called(event);
     else if (event.type === "ok" || event.type === "fail" || event.type === "info") this.#completed(event);
@@ -61,22 +65,26 @@ export class Settling {
     }
   }
 
-  /** Nodes that answered nothing, except `without`, and groups that accepted no write. `asked` ignores unasked ones. */
+  /**
+   * The nodes that have answered nothing, except those in `without`, and the groups that have accepted no write.
+   * With `asked`, only those are listed that have had a request.
+   */
   missing({ asked, without }: { readonly asked: boolean; readonly without: ReadonlySet<NodeName> }) {
-    const isMissing = <T>(heard: Heard<T>, one: T): boolean =>
-      !heard.answered.has(one) && (!asked || heard.asked.has(one));
+    const isMissing = <T>(heard: Heard<T>, subject: T): boolean =>
+      !heard.answered.has(subject) && (!asked || heard.asked.has(subject));
     return {
       nodes: this.options.nodes.filter((node) => !without.has(node) && isMissing(this.#nodes, node)),
       groups: this.options.groups().flatMap(({ group }) => (isMissing(this.#groups, group) ? [group] : [])),
     };
   }
 
-  #counts({ time }: InvokeEvent): boolean {
+  #isLateEnough({ time }: InvokeEvent): boolean {
     return time >= (this.countsFromNs ?? 0);
   }
 
   #called(call: InvokeEvent): void {
-    if (this.#isWhole || !this.#counts(call)) return;
+    if (this.#hasHeardAll || !this.#isLateEnough(call)) return;
+
     this.#calls.set(call.process, call);
     if (call.node !== null) this.#nodes.asked.add(call.node as NodeName);
     for (const key of keysWritten(call, this.options.reads)) this.#groups.asked.add(this.options.groupOfKey(key));
@@ -85,11 +93,13 @@ export class Settling {
   #completed({ process, type, output }: CompleteEvent): void {
     const call = this.#calls.get(process);
     this.#calls.delete(process);
-    if (call === undefined || type !== "ok" || !this.#counts(call)) return;
+    if (call === undefined || type !== "ok" || !this.#isLateEnough(call)) return;
+
     if (call.node !== null) this.#nodes.answered.add(call.node as NodeName);
     if (!isRefusedCas({ function: call.function, output }))
       for (const key of keysWritten(call, this.options.reads)) this.#groups.answered.add(this.options.groupOfKey(key));
+
     const { nodes, groups } = this.options;
-    this.#isWhole = this.#nodes.answered.size >= nodes.length && this.#groups.answered.size >= groups().length;
+    this.#hasHeardAll = this.#nodes.answered.size >= nodes.length && this.#groups.answered.size >= groups().length;
   }
 }

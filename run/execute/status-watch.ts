@@ -1,4 +1,5 @@
-// Follows the nodes' statuses during a run: tracks the leaders and compares the replicas.
+// Follows the statuses that the nodes report several times a second. From them, a run knows the groups and their leaders,
+// records each change of leader, and notices as soon as the logs of two replicas differ.
 import { Agreement } from "../../checker/index.js";
 import {
   BootInterrupted,
@@ -32,7 +33,7 @@ export class StatusWatch {
   readonly #view = new ClusterView();
   readonly #latest = new Map<NodeName, StatusSample>();
   readonly #leaders: LeaderWatch;
-  /** Null after the first divergence, and where invariants see one sooner. */
+  /** Compares the replicas. Null after the first divergence, and in a simulation, whose invariants see one sooner. */
   #agreement: Agreement | null;
 
   constructor(private readonly options: StatusWatchOptions) {
@@ -52,40 +53,43 @@ export class StatusWatch {
     return this.#view.statusOf(node, group);
   };
 
-  /** Asks the node now, if that takes no time. */
+  /** Updates the status of a simulated node, which takes no time. A real node is only sampled. */
   refresh(node: NodeName): void {
     const { inside, nowMs } = this.options.runtime;
     if (inside !== undefined) this.#view.update(node, inside.statusOf(node), nowMs());
   }
 
   /**
-   * Starts sampling, and waits until every group is known and has a leader. Returns the groups that
-   * have none in time. Throws if groups are unknown.
+   * Starts sampling, and waits until every group is known and has a leader. Returns the groups that have none in time.
+   * Throws SystemFailed, with `hint`, if some groups are still unknown by then.
    */
   async start({ plan, system }: PreparedTest, signal: AbortSignal, hint: string | null): Promise<GroupLayout[]> {
     const { runtime } = this.options;
     runtime.sample(
-      (samples) => this.#take(samples),
+      (samples) => this.#onSamples(samples),
       () => this.#isElecting(),
     );
-    const expected = Math.max(1, Math.floor((plan.nodes - sparesOf(system)) / plan.replication));
+
+    const expectedGroups = Math.max(1, Math.floor((plan.nodes - sparesOf(system)) / plan.replication));
     const limitMs = system.timing.bootTimeoutMs;
     const deadlineMs = runtime.nowMs() + limitMs;
     const needsLeader = (group: number): boolean =>
       runtime.inside?.leaderless !== undefined || this.#view.reportsLeaders(group);
     const leaderless = (): GroupLayout[] =>
       this.groups().filter(({ group }) => this.leaderOf(group) === null && needsLeader(group));
-    while ((this.groups().length < expected || leaderless().length > 0) && runtime.nowMs() <= deadlineMs) {
+
+    while ((this.groups().length < expectedGroups || leaderless().length > 0) && runtime.nowMs() <= deadlineMs) {
       if (signal.aborted) throw new BootInterrupted();
       await runtime.idle();
     }
-    const known = this.groups().length;
-    if (known < expected)
-      throw new SystemFailed(`only ${known} of ${expected} groups were known ${limitMs} ms after boot`, hint);
+
+    const knownGroups = this.groups().length;
+    if (knownGroups < expectedGroups)
+      throw new SystemFailed(`only ${knownGroups} of ${expectedGroups} groups were known ${limitMs} ms after boot`, hint);
     return leaderless();
   }
 
-  /** Faults that target a new leader must learn of it soon. */
+  /** Whether some group lacks a leader. Sampling is then faster, because a fault may be waiting for the new one. */
   #isElecting(): boolean {
     const lacksLeader = ({ group }: GroupLayout): boolean => {
       const leader = this.leaderOf(group);
@@ -94,24 +98,27 @@ export class StatusWatch {
     return this.groups().length === 0 || this.groups().some(lacksLeader);
   }
 
-  #take(samples: readonly StatusSample[]): void {
+  #onSamples(samples: readonly StatusSample[]): void {
     const { runtime, recording } = this.options;
     for (const sample of samples) {
       this.#view.update(sample.node, sample.status, runtime.nowMs());
       this.#latest.set(sample.node, sample);
-      if (recording.isOn) this.#keep(sample);
+      if (recording.isOn) this.#recordSample(sample);
     }
+
     // Real samples come one by one, and a fault may be injected before the first of the load.
     if (recording.isOn || runtime.inside === undefined) this.#leaders.update(samples[0]?.time_ns ?? 0, this.#latest);
   }
 
-  #keep(sample: StatusSample): void {
+  #recordSample(sample: StatusSample): void {
     this.samples.push(sample);
     this.options.onSample(sample);
+
     if (this.#agreement === null) return;
     for (const status of judgedStatuses([sample])) this.#agreement.addStatus(status);
     const [violation] = this.#agreement.result().violations;
     if (violation === undefined) return;
+
     this.#agreement = null;
     this.options.recording.note(`a violation was seen: ${violation.message}`);
     this.options.onDivergence();

@@ -1,6 +1,14 @@
 // Judges the reads of keys that are written only once (written-once.ts). Each read begins after its key's write was
 // acknowledged, so it must return that value, and the check needs no search.
-import { canonical, groupBy, seconds, show, systemViolation, type Result, type Violation } from "../../checker/index.js";
+import {
+  canonical,
+  groupBy,
+  seconds,
+  show,
+  systemViolation,
+  type Result,
+  type Violation,
+} from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import type { JsonValue, TimeNs } from "../../history/index.js";
 

@@ -122,7 +122,9 @@ export class WrittenOnce {
   async sweep(signal: AbortSignal, { newest, older, waitMs } = sweepAfterFault): Promise<void> {
     const { driver, runtime } = this.options;
     const firstUnswept = Math.max(0, this.#counts.swept - newest);
-    const olderKeys = createRandom(this.test.plan.seed, `sweep ${firstUnswept}`).shuffle(this.#keys.slice(0, firstUnswept));
+    const olderKeys = createRandom(this.test.plan.seed, `sweep ${firstUnswept}`).shuffle(
+      this.#keys.slice(0, firstUnswept),
+    );
     const wanted = [...this.checker.missing(), ...this.#keys.slice(firstUnswept), ...olderKeys.slice(0, older)];
 
     this.#counts.swept = this.#keys.length;

@@ -171,7 +171,10 @@ function describeReaction(suspect: Suspect): { readonly reaction: string; readon
     };
   }
   if (outcome === "fail" && !onlyReads(suspect.hit) && hasArrived(suspect)) {
-    return { reaction: `${reported}, although the server got the request`, advice: "report this error as indeterminate" };
+    return {
+      reaction: `${reported}, although the server got the request`,
+      advice: "report this error as indeterminate",
+    };
   }
   if (outcome !== "ok") {
     return {

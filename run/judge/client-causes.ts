@@ -70,7 +70,8 @@ export function withClientCauses(verdict: Verdict, history: History, isCommand =
 
     if (!isCommand) return violation;
     if (violation.key !== null && sawNoValue(history)) return withHint(violation, noValueHint);
-    const fitsRepeatedWrite = classesOfRepeatedWrites.includes(violation.class) || mayBeWrittenAgain(violation, history);
+    const fitsRepeatedWrite =
+      classesOfRepeatedWrites.includes(violation.class) || mayBeWrittenAgain(violation, history);
     return fitsRepeatedWrite ? withHint(violation, repeatedWriteHint) : violation;
   });
   return { ...verdict, violations };

@@ -27,8 +27,8 @@ export function withDocumentation(
     const weakness = weaknesses.find((candidate) => explains(candidate, violation, faults));
     if (weakness === undefined) return violation;
 
-      // A violation's `name` interprets it. A stale read that the documentation allows is no sign of a loss.
-      const { name: _, ...unnamed } = violation;
+    // A violation's `name` interprets it. A stale read that the documentation allows is no sign of a loss.
+    const { name: _, ...unnamed } = violation;
     return { ...unnamed, documented: { message: weakness.message, source: weakness.source } };
   });
   return { ...verdict, violations };

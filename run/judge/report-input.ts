@@ -76,7 +76,8 @@ export function readTrace(directory: RunDirectory): TraceDocument | null {
 
   const [header, ...events] = readJsonLines(directory.traceFile);
   const { format, version } = (header ?? {}) as Partial<TraceHeader>;
-  const isReadable = format === "minos-trace" && version === 1 && events.every((event) => v.is(traceEventSchema, event));
+  const isReadable =
+    format === "minos-trace" && version === 1 && !events.some((event) => !v.is(traceEventSchema, event));
   if (!isReadable) throw new DamagedFile(directory.traceFile, "is not a readable trace");
   return { header: header as TraceHeader, events: events as readonly TraceEvent[] };
 }

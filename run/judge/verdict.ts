@@ -77,7 +77,12 @@ export function verdictOf(
   return annotate(verdict, { test, history, faults });
 }
 
-function listTested(record: RunRecord, test: PreparedTest, history: History, faults: readonly FaultSpan[]): TestedLists {
+function listTested(
+  record: RunRecord,
+  test: PreparedTest,
+  history: History,
+  faults: readonly FaultSpan[],
+): TestedLists {
   const clientPaths = clientPathsOf(test);
   const isVirtual = test.on.isVirtual === true;
   // If a node has answered while it was down, the clients talk to something else, and the faults have tested nothing.

@@ -1,4 +1,5 @@
-// What a run requires of a system, by the consistency model that it promises.
+// Chooses the consistency model that a run requires. The workload's checker, the user and the system's description may
+// each name one, in this order of precedence. A model that the workload cannot check is refused if the user asked for it.
 import { consistencyModels, consistencyNamed, defaultIsolation, isolationLevelNamed } from "../../checker/index.js";
 import { isWeaker, judgesRegisters, whyNoLevel } from "../../checker/index.js";
 import type { Plan, System } from "../../cluster/index.js";
@@ -7,39 +8,51 @@ import { hasTransactions, type Workload } from "../../workloads/index.js";
 import { UsageError } from "../../common/index.js";
 import type { CompleteTest } from "./test.js";
 
-/** The plan's `convergence`. Throws UsageError if nothing would be left to judge. */
-export function convergenceOf({
-  system: { defaults },
-  consistency,
-  convergence,
-}: CompleteTest): Pick<Plan, "convergence"> {
-  if ((convergence ?? defaults?.convergence) !== "off") return {};
-  if ((consistency ?? defaults?.consistency) !== "eventual") return { convergence: "off" };
+/** The plan's `convergence`, which is absent if it is on. Throws UsageError if nothing would be left to judge. */
+export function convergenceOf(test: CompleteTest): Pick<Plan, "convergence"> {
+  const convergence = test.convergence ?? test.system.defaults?.convergence;
+  if (convergence !== "off") return {};
+
+  const consistency = test.consistency ?? test.system.defaults?.consistency;
+  if (consistency !== "eventual") return { convergence: "off" };
   throw new UsageError("consistency eventual promises only convergence", "use --convergence on, or another model");
 }
 
-/** The plan's model. Throws UsageError if it is unknown, or if the workload would require something else. */
-export function consistencyOf(workload: Workload, system: System, asked?: string): Pick<Plan, "consistency"> {
+/**
+ * The plan's `consistency`, which is absent if the workload's checker keeps its own rules. `requested` is the user's
+ * choice. Throws UsageError if the model is unknown, or if the workload would require something else.
+ */
+export function consistencyOf(workload: Workload, system: System, requested?: string): Pick<Plan, "consistency"> {
   const { name, checker, functions } = workload;
   const { defaults = {} } = system;
   if ("isolation" in defaults) throw new UsageError("system.defaults.isolation: unknown field", 'write "consistency"');
-  if (checker.level !== undefined && (asked ?? checker.level) !== checker.level)
+  if (checker.level !== undefined && requested !== undefined && requested !== checker.level)
     throw new UsageError(`--consistency: the checker of the workload ${name} requires ${checker.level}`);
-  const given = checker.level ?? asked ?? defaults.consistency;
-  const model = given === undefined ? "linearizable" : consistencyNamed(given);
-  if (model === null) throw new UsageError(whyNoLevel(String(given), consistencyModels));
+
+  const stated = checker.level ?? requested ?? defaults.consistency;
+  const model = stated === undefined ? "linearizable" : consistencyNamed(stated);
+  if (model === null) throw new UsageError(whyNoLevel(String(stated), consistencyModels));
+
+  // Transactions need an isolation level.
   if (hasTransactions(workload) || checker.level !== undefined) {
-    const level = asked === undefined && model === "linearizable" ? defaultIsolation : isolationLevelNamed(model);
+    const level = requested === undefined && model === "linearizable" ? defaultIsolation : isolationLevelNamed(model);
     if (level === null) throw new UsageError(`the workload ${name} has transactions: ${whyNoLevel(model)}`);
     return { consistency: level };
   }
-  const isCovered = judgesRegisters(checker) && !functions.includes("cas") && workload.ownFaults == null;
-  if (model === "linearizable" || (isWeaker(model) && isCovered)) return given ? { consistency: model } : {};
-  // What a system claims of its transactions says nothing of its other functions, and a user's checker has its own rules.
-  const isOfOthers = system.functions.includes(transactionFunction) || !functions.includes("put");
-  const isIdle = (checker.model ?? checker.functions) === undefined || (!isWeaker(model) && isOfOthers);
-  if (asked === undefined && (isIdle || model === defaultIsolation)) return {};
-  const [why, instead] = isWeaker(model) ? ["needs more", "read-write"] : ["has no transactions", "list-append"];
-  const hint = `use --workload ${instead}, or another --consistency (docs/models.md#consistency-models)`;
-  throw new UsageError(`consistency ${model}: the workload ${name} ${why}`, hint);
+
+  // Models weaker than linearizability are defined only for gets and puts of registers.
+  const allowsWeakerModels = judgesRegisters(checker) && !functions.includes("cas") && workload.ownFaults == null;
+  if (model === "linearizable" || (isWeaker(model) && allowsWeakerModels)) return stated ? { consistency: model } : {};
+
+  // The model does not fit the workload. If it is only the system's claim, it may simply not apply: a user's checker has
+  // its own rules, and what a system claims of its transactions says nothing of its other functions.
+  const hasUserChecker = (checker.model ?? checker.functions) === undefined;
+  const isAboutOtherFunctions = system.functions.includes(transactionFunction) || !functions.includes("put");
+  const isClaimIrrelevant = hasUserChecker || (!isWeaker(model) && isAboutOtherFunctions) || model === defaultIsolation;
+  if (requested === undefined && isClaimIrrelevant) return {};
+
+  const mismatch = isWeaker(model) ? "needs more" : "has no transactions";
+  const fittingWorkload = isWeaker(model) ? "read-write" : "list-append";
+  const hint = `use --workload ${fittingWorkload}, or another --consistency (docs/models.md#consistency-models)`;
+  throw new UsageError(`consistency ${model}: the workload ${name} ${mismatch}`, hint);
 }

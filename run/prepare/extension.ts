@@ -1,4 +1,5 @@
-// What a folder can add to the names that Minos knows. A user's module adds parts in the same way.
+// The types by which a system brings its own workloads, backends and hunts, without a change to the rest of Minos.
+// `maelstrom/` uses them for programs, and a user's module adds its parts in the same way.
 import type { Operation } from "../../history/index.js";
 import type { Option } from "commander";
 import type { Checker } from "../../checker/index.js";
@@ -17,16 +18,19 @@ export interface Parts {
   readonly nemesis?: (text: string) => Nemesis;
   /** The plan that a hunt draws from a seed, for a virtual one of `backends`. Throws UsageError. */
   readonly huntPlan?: (seed: number, options: HuntPlanOptions) => Plan;
-  /** The settings of a hunt, fitted to the pace of the system. `firstOkMs` runs a plan, and gives the time of its first success. */
+  /**
+   * Fits the settings of a hunt to the pace of the system, and resolves to them as `NAME=VALUE,…`. `firstOkMs` runs a
+   * plan, and gives the time of its first successful operation.
+   */
   readonly fitHunt?: (
     options: HuntPlanOptions,
     firstOkMs: (plan: Plan) => Promise<number | undefined>,
   ) => Promise<string | undefined>;
-  /** Settings, as `NAME=VALUE`, that take chance out of such a plan. The shrinker tries each. */
+  /** Settings, as `NAME=VALUE`, that remove randomness from a hunt's plan. `minos shrink` tries each of them. */
   readonly deterministicSettings?: readonly string[];
 }
 
-/** What all plans of a hunt share. Each seed draws what is missing. */
+/** What the user has fixed for all plans of a hunt. Each seed draws the rest. */
 export interface HuntPlanOptions {
   readonly timeLimitMs?: number | undefined;
   readonly ratePerS?: number | undefined;
@@ -37,7 +41,7 @@ export interface HuntPlanOptions {
   /** The value of `--nemesis`. */
   readonly nemesis?: string | undefined;
   readonly consistency?: string | undefined;
-  /** As `NAME=VALUE,NAME=VALUE`. */
+  /** The settings of the system, as `NAME=VALUE,NAME=VALUE`. */
   readonly settings?: string | undefined;
 }
 
@@ -51,12 +55,13 @@ export interface FileModel {
   readonly checker: Checker;
   /** What is wrong with the shape of an operation that may have happened, or null. */
   readonly validate: ((operation: Operation) => string | null) & { readonly functions?: readonly string[] };
-  /** It judges what the reads at the end of a run show. */
+  /** Set if the checker judges what the reads at the end of a run show. */
   readonly needsFinalReads?: true;
 }
 
-/** What the command line lends to the command of an extension. */
+/** What `cli/` lends to a command that another folder defines, such as `minos maelstrom`. */
 export interface CommandHost {
+  /** Declares an option that takes a number within `range`, whose upper end may be open. */
   readonly numberOption: (
     flags: string,
     help: string,

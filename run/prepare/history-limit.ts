@@ -1,14 +1,18 @@
-// One run holds only so many operations. A load without a rate slows down before it reaches that
-// limit. So the remaining faults still meet operations, and the run ends as planned.
+// Keeps a load within the number of operations that one history can hold. A load with `--rate max` could reach that limit
+// long before its time is over. So it may use nine tenths at any speed, and the last tenth is spread over the time limit.
+// The remaining faults then still meet operations, and the run ends as planned.
 import { maxEvents } from "../../history/index.js";
 import type { Generator } from "../../workloads/index.js";
 
-/** The operations that a load may plan. The rest is for a load that goes on after late faults, and for the final reads. */
+/**
+ * The operations that a load may plan. Each takes two events. The rest of the history is for a load that goes on after
+ * late faults, and for the final reads.
+ */
 export const maxPlannedOperations = 0.9 * (maxEvents / 2);
-/** The share of them that is spread over the time limit. */
+/** The share of the planned operations that is spread over the time limit. */
 const reserve = 0.1;
 
-interface Room {
+interface HistoryLimit {
   readonly timeLimitMs: number;
   /** Default: `maxPlannedOperations`. */
   readonly operations?: number;
@@ -17,24 +21,28 @@ interface Room {
 }
 
 /** The same load, which starts at most `operations` until the time limit. */
-export function withinRoom(load: Generator, room: Room): Generator {
-  const { timeLimitMs, operations = maxPlannedOperations } = room;
-  const atOnce = (1 - reserve) * operations;
+export function withinHistoryLimit(load: Generator, limit: HistoryLimit): Generator {
+  const { timeLimitMs, operations = maxPlannedOperations } = limit;
+  const unthrottledCount = (1 - reserve) * operations;
   const gapMs = timeLimitMs / (reserve * operations);
-  let started = 0;
+
+  let startedCount = 0;
   let isSlowed = false;
   return {
     next(context) {
-      const untilMs = (started + 1 - atOnce) * gapMs;
+      const untilMs = (startedCount + 1 - unthrottledCount) * gapMs;
       if (context.nowMs >= untilMs) {
         const step = load.next(context);
-        if (step.type === "operation") started += 1;
+        if (step.type === "operation") startedCount += 1;
         return step;
       }
-      if (!isSlowed)
-        room.onSlowed(
-          `the history is nearly full after ${started} operations, so the load goes on with ${Math.round(1000 / gapMs)} a second`,
+
+      if (!isSlowed) {
+        const ratePerS = Math.round(1000 / gapMs);
+        limit.onSlowed(
+          `the history is nearly full after ${startedCount} operations, so the load goes on with ${ratePerS} a second`,
         );
+      }
       isSlowed = true;
       return { type: "wait", untilMs };
     },

@@ -8,56 +8,83 @@ import { regexSourceOfGlob } from "../../nemesis/index.js";
 import { parseYaml, readText } from "../user-files.js";
 import type { PreparedTest } from "./test.js";
 
-const matching = (form: RegExp, message: string) => v.pipe(v.string(message), v.regex(form, message));
-const text = matching(/^.+$/, "expected one line of text");
-const notList = "expected a list, as in [a, b]";
-const fields = {
-  title: text,
-  link: matching(/^https?:\/\/\S+$/, "expected the address of its report"),
-  system: text,
-  versions: v.array(matching(/^(?:v?\d(?:\S*\w)?|unversioned)$/, "expected 3.9.4, 3.8..3.9 or unversioned"), notList),
-  // A shorter text, such as "Exception", fits too many bugs.
-  log: v.optional(matching(/^(?:\**[^*\n]){12}.*$/, "expected 12 or more characters of one line, besides each *")),
-  assertion: v.optional(text),
-  classes: v.optional(v.array(text, notList)),
-  within: v.optional(text, "10s"),
-};
-const entry = v.strictObject(fields, ({ expected }) => (expected === "never" ? "no such field" : "it is missing"));
+const textMatching = (form: RegExp, message: string) => v.pipe(v.string(message), v.regex(form, message));
+const lineOfText = textMatching(/^.+$/, "expected one line of text");
+const expectedList = "expected a list, as in [a, b]";
+const versionOrRange = /^(?:v?\d(?:\S*\w)?|unversioned)$/;
+/** One line with at least 12 characters besides its wildcards. A shorter text, such as "Exception", fits too many bugs. */
+const specificLogLine = /^(?:\**[^*\n]){12}.*$/;
 
-export type KnownBug = ReturnType<typeof bugsIn>[number] & { readonly loggedNs?: readonly number[] };
+const entrySchema = v.strictObject(
+  {
+    title: lineOfText,
+    link: textMatching(/^https?:\/\/\S+$/, "expected the address of its report"),
+    system: lineOfText,
+    versions: v.array(textMatching(versionOrRange, "expected 3.9.4, 3.8..3.9 or unversioned"), expectedList),
+    log: v.optional(textMatching(specificLogLine, "expected 12 or more characters of one line, besides each *")),
+    assertion: v.optional(lineOfText),
+    classes: v.optional(v.array(lineOfText, expectedList)),
+    within: v.optional(lineOfText, "10s"),
+  },
+  ({ expected }) => (expected === "never" ? "no such field" : "it is missing"),
+);
 
-function bugsIn(path: string, isAccepted: boolean) {
+/** An entry of a list, with what follows from its fields. ../judge/known-bugs.ts matches it with violations. */
+export interface KnownBug extends v.InferOutput<typeof entrySchema> {
+  /** The names of the system that the entry is for: as it is written, and as the path of a module beside the list. */
+  readonly names: readonly string[];
+  /** The entry's `log` as a regular expression. */
+  readonly line: RegExp | null;
+  /** The classes of violations that the bug causes. An entry with `log` has "crash" by default. */
+  readonly classes: string[];
+  /** How long after the bug's line or assertion a violation may come. */
+  readonly withinNs: number;
+  /** Whether the user has named this list, so that the bug fails no campaign or hunt. */
+  readonly isAccepted: boolean;
+  /** When any node logged the line. The judge adds this after the run. */
+  readonly loggedNs?: readonly number[];
+}
+
+function readBugs(path: string, isAccepted: boolean): KnownBug[] {
   // This schema keeps the version 3.10 from becoming the number 3.1.
   const entries = parseYaml(readText(path, `the list of known bugs ${path}`), path, "failsafe") ?? [];
   const refusal = (why: string) => new UsageError(`${path}: ${why}`, "see docs/campaigns.md#known-bugs");
   if (!Array.isArray(entries)) throw refusal("expected a list of bugs");
-  return entries.map((given, at) => {
-    const { output, issues, success } = v.safeParse(entry, given);
-    if (!success) throw refusal(`entry ${at + 1}: ${v.getDotPath(issues[0]) ?? "title"}: ${issues[0].message}`);
-    const { system, log, assertion, classes = log === undefined ? [] : ["crash"], within } = output;
-    if ((assertion ?? classes[0]) === undefined) throw refusal(`entry ${at + 1} needs log, assertion or classes`);
+
+  return entries.map((entry, index) => {
+    const label = `entry ${index + 1}`;
+    const { output, issues, success } = v.safeParse(entrySchema, entry);
+    if (!success) throw refusal(`${label}: ${v.getDotPath(issues[0]) ?? "title"}: ${issues[0].message}`);
+
+    const { system, log, assertion, within } = output;
+    const classes = output.classes ?? (log === undefined ? [] : ["crash"]);
+    if (assertion === undefined && classes.length === 0) throw refusal(`${label} needs log, assertion or classes`);
+
     const line = log === undefined ? null : new RegExp(regexSourceOfGlob(log));
-    const withinNs = parseDuration(within, `${path}: entry ${at + 1}: within`) * 1e6;
+    const withinNs = parseDuration(within, `${path}: ${label}: within`) * 1e6;
     return { ...output, names: [system, resolve(dirname(path), system)], line, classes, withinNs, isAccepted };
   });
 }
 
 /**
- * The entries for the test's system and all its versions. `accepted` names the user's files, with commas between them.
- * The list that comes with Minos always applies, but is accepted only as `shipped`. Throws UsageError.
+ * The entries that apply to the test's system in all versions that it runs. `accepted` names the user's files, with
+ * commas between them. The list that comes with Minos always applies, but is accepted only if `accepted` includes the
+ * word `shipped`. Throws UsageError.
  */
 export function knownBugsOf({ system, plan }: Pick<PreparedTest, "system" | "plan">, accepted?: string): KnownBug[] {
   const files = accepted?.split(",") ?? [];
-  const shipped = join(packageInfo().root, "system", basename(system.name), "known-bugs.yaml");
-  const own = files.flatMap((file) => (file === "shipped" ? [] : bugsIn(file, true)));
-  const tested = [system.version || "unversioned", ...(plan.upgrade_to?.split(",") ?? [])];
-  return [...own, ...(existsSync(shipped) ? bugsIn(shipped, files.includes("shipped")) : [])].filter(
-    ({ names, versions }) => names.includes(system.name) && tested.every((one) => versions.some(covers(one))),
-  );
+  const userBugs = files.filter((file) => file !== "shipped").flatMap((file) => readBugs(file, true));
+  const shippedFile = join(packageInfo().root, "system", basename(system.name), "known-bugs.yaml");
+  const shippedBugs = existsSync(shippedFile) ? readBugs(shippedFile, files.includes("shipped")) : [];
+
+  const testedVersions = [system.version || "unversioned", ...(plan.upgrade_to?.split(",") ?? [])];
+  const applies = ({ names, versions }: KnownBug): boolean =>
+    names.includes(system.name) && testedVersions.every((version) => versions.some((range) => covers(range, version)));
+  return [...userBugs, ...shippedBugs].filter(applies);
 }
 
-/** The end `3.9` of a range includes each version that begins with it. */
-const covers = (version: string) => (listed: string) => {
-  const [first = "", last = first] = listed.split("..");
+/** Whether a range such as `3.8..3.9`, or a single version, has this version. The end `3.9` includes 3.9.4. */
+function covers(range: string, version: string): boolean {
+  const [first = "", last = first] = range.split("..");
   return !isOlder(version, first) && (isOlder(version, last) || `${version}.`.startsWith(`${last}.`));
-};
+}

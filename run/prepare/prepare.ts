@@ -1,4 +1,7 @@
-// Completes the plan of a test, and finds every reason to refuse it before anything starts.
+// The first stage of a run: turns a test into a plan, and finds every reason to refuse it before anything starts.
+//
+// A test leaves most things open. Its plan has every number, the seed, the drawn faults and the requirements, so that the
+// plan alone decides the run, and can be stored and repeated.
 import { randomInt } from "node:crypto";
 import { assertChecker } from "../../checker/index.js";
 import {
@@ -41,82 +44,139 @@ import { checkTest, type PreparedTest, type CompleteTest, type Test } from "./te
 import { thresholdsOf } from "./thresholds.js";
 import { maxPlannedOperations } from "./history-limit.js";
 
-/** In the options of a plan's nemesis: the times of its faults count from the first acknowledged write. */
+/** The name of an option of a plan's nemesis. If it is true, the times of the faults count from the first acknowledged write. */
 export const afterFirstWrite = "after_first_write";
 
 /**
  * Fills in the defaults of a test, draws its faults and sets its test-strength requirements. It starts nothing.
  * Throws UsageError for a test that cannot run, and ClusterError if this machine cannot run it.
+ *
+ * @example
+ * ```ts
+ * import { local, prepare, run, store, workloads } from "minos-suite";
+ *
+ * const prepared = await prepare({ system: await store(), on: local(), workload: workloads.register, seed: 7 });
+ * console.log(prepared.plan.nemesis.faults);
+ * const { verdict } = await run(prepared);
+ * ```
  */
-export async function prepare(given: Test): Promise<PreparedTest> {
-  checkTest(given);
-  const completed = completeSystem(given.system);
-  const test = { ...given, system: completed, workload: formOf(given.workload, completed, given.load?.options) };
-  const { on, workload } = test;
-  const system = withKindsOf(test);
-  const numbers = numbersOf(test);
-  const { nodes, replication, concurrency, seed } = numbers;
+export async function prepare(test: Test): Promise<PreparedTest> {
+  checkTest(test);
+  const completeTest = withCompleteParts(test);
+  const { on, workload } = completeTest;
+  const system = withFaultKindsOfNemesis(completeTest);
+
+  const numbers = numbersOf(completeTest);
+  const { nodes, replication, seed } = numbers;
+  assertSizeFits({ ...completeTest, system }, numbers);
+  assertRateFits(completeTest, numbers);
+  on.assertMachineSuffices?.(numbers);
+  assertFunctionsSupported(workload, system);
+  for (const { name, checker } of [workload, system]) {
+    if (checker !== undefined) orRefusal(() => assertChecker(checker, `the "checker" of ${name}`), "library");
+  }
+
+  const upgrade = await upgradeOf(completeTest);
+  const partialPlan = { ...numbers, ...upgrade, workload: { name: workload.name, options: test.load?.options ?? {} } };
+  const limits = await scheduleLimits({ system, on, workload, plan: partialPlan });
+  const options = workloadOptionsOf({ system, on, plan: partialPlan }, limits.groups);
+  const problems = workload.problems(options);
+  if (problems.length > 0) throw new UsageError(problems.join("; "));
+
+  const workloadFaults = workload.ownFaults?.(options);
+  const nemesis =
+    test.nemesis ?? (test.upgradeTo === undefined ? defaultNemesis(system, nodes, workloadFaults) : faults("upgrade"));
+  const drawn = orRefusal(() => drawSchedule(nemesis, seed, limits));
+  assertHasFaults(completeTest, nemesis, drawn, () => whyNoFaults(nemesis, seed, limits));
+
+  const testWithNemesis = { ...completeTest, system, nemesis };
+  const { needsBursts, ...requirements } = requirementsOf(testWithNemesis, options, replication, drawn);
+  const workloadOptions = needsBursts ? { burst: burstSize, ...options.own } : { ...options.own };
+  const plan = planOf(testWithNemesis, { numbers, upgrade, options: workloadOptions, drawn, requirements });
+  return { system, on, workload, plan, bugs: knownBugsOf({ system, plan }, test.knownBugs) };
+}
+
+/** Operations that start in bursts of this size overlap all the time, and not only while the system stalls. */
+const burstSize = 3;
+
+/** Fills in the defaults of the system, and chooses the form of the workload that fits the system's functions. */
+function withCompleteParts(test: Test): CompleteTest {
+  const system = completeSystem(test.system);
+  return { ...test, system, workload: formOf(test.workload, system, test.load?.options) };
+}
+
+/** Throws UsageError if the system cannot have this many nodes, or if some server would get no client. */
+function assertSizeFits(test: CompleteTest, { nodes, replication, concurrency }: PlanNumbers): void {
+  const { system } = test;
   const problem = system.refuses(nodes, replication);
   if (problem !== null) throw new UsageError(problem, `nodes ${nodes}, replication ${replication}`);
-  const servers = serverCountOf(test);
-  if (servers === 0 || new Set(system.servers).size < (system.servers?.length ?? 0))
+
+  const serverCount = serverCountOf(test);
+  const hasDuplicateServers = new Set(system.servers).size < (system.servers?.length ?? 0);
+  if (serverCount === 0 || hasDuplicateServers)
     throw new UsageError(`the servers of ${system.name} must be one or more different names`);
-  if (concurrency < servers) {
+
+  if (concurrency < serverCount) {
+    const servers = serverCount === nodes ? "nodes" : "nodes that get clients";
     throw new UsageError(
-      `--concurrency: ${concurrency} is less than the ${servers} nodes${servers === nodes ? "" : " that get clients"}`,
+      `--concurrency: ${concurrency} is less than the ${serverCount} ${servers}`,
       "each node needs a thread of its own for the final reads",
     );
   }
-  if (numbers.rate_per_s === "max" && on.isVirtual === true)
+}
+
+/** Throws UsageError if the load would have more operations than a history holds. */
+function assertRateFits({ on }: CompleteTest, { rate_per_s: ratePerS, time_limit_ms: timeLimitMs }: PlanNumbers): void {
+  if (ratePerS === "max" && on.isVirtual === true)
     throw new UsageError(
       "--rate max: in virtual time, no processor sets a limit",
       "give a number, or run real nodes with --on local",
     );
-  const planned = numbers.rate_per_s === "max" ? 0 : Math.round((numbers.rate_per_s * numbers.time_limit_ms) / 1000);
-  if (planned > maxPlannedOperations)
+
+  // A load without a rate limits itself (history-limit.ts).
+  const operationCount = ratePerS === "max" ? 0 : Math.round((ratePerS * timeLimitMs) / 1000);
+  if (operationCount > maxPlannedOperations)
     throw new UsageError(
-      `--rate and --time-limit ask for ${planned} operations, and one run holds ${maxPlannedOperations}`,
+      `--rate and --time-limit ask for ${operationCount} operations, and one run holds ${maxPlannedOperations}`,
       "lower one of them, use --rate max, or make several runs with minos campaign",
     );
-  on.assertMachineSuffices?.(numbers);
-  assertFunctionsSupported(workload, system);
-  for (const { name, checker } of [workload, system])
-    if (checker !== undefined) orRefusal(() => assertChecker(checker, `the "checker" of ${name}`), "library");
-  const upgrade = await upgradeOf(test);
-  const sized = { ...numbers, ...upgrade, workload: { name: workload.name, options: test.load?.options ?? {} } };
-  const limits = await scheduleLimits({ system, on, workload, plan: sized });
-  const options = workloadOptionsOf({ system, on, plan: sized }, limits.groups);
-  const problems = workload.problems(options);
-  if (problems.length > 0) throw new UsageError(problems.join("; "));
-  const own = workload.ownFaults?.(options);
-  const nemesis =
-    test.nemesis ?? (test.upgradeTo === undefined ? defaultNemesis(system, nodes, own) : faults("upgrade"));
-  const drawn = orRefusal(() => drawSchedule(nemesis, seed, limits));
-  assertHasFaults(test, nemesis, drawn, () => whyNoFaults(nemesis, seed, limits));
-  const { needsBursts, ...requirements } = requirementsOf({ ...test, system, nemesis }, options, replication, drawn);
-  const burst = needsBursts ? { burst: 3 } : {};
-  const decided = { numbers, upgrade, options: { ...burst, ...options.own }, drawn, requirements };
-  const plan = planOf({ ...test, system, nemesis }, decided);
-  return { system, on, workload, plan, bugs: knownBugsOf({ system, plan }, test.knownBugs) };
 }
+
+/** The size, the seed and the load of a plan. */
+type PlanNumbers = Pick<
+  Plan,
+  | "nodes"
+  | "replication"
+  | "seed"
+  | "time_limit_ms"
+  | "rate_per_s"
+  | "concurrency"
+  | "keys"
+  | "operation_timeout_ms"
+  | "recovery_bound_ms"
+>;
 
 /** What is decided about a test before its plan is written. */
 interface Decided {
-  readonly numbers: ReturnType<typeof numbersOf>;
+  readonly numbers: PlanNumbers;
   readonly upgrade?: Pick<Plan, "upgrade_to">;
   /** The workload's own options. */
   readonly options: Plan["workload"]["options"];
+  /** The faults that the seed has drawn. */
   readonly drawn: Schedule;
   readonly requirements: Pick<Plan, "requirements" | "requirements_not_asked">;
 }
 
+/** Writes the plan. A field that has its default is left out, and the order of the fields is that of plan files. */
 function planOf(
   test: CompleteTest & { readonly nemesis: Nemesis },
   { numbers, upgrade, options, drawn, requirements }: Decided,
 ): Plan {
   const { system, on, workload, nemesis, labels = {} } = test;
   const onViolation = test.onViolation ?? system.defaults?.on_violation ?? "end";
-  const waits = on.isVirtual !== true && nemesis.keepsTimes !== true && drawn.faults.length > 0;
+  const waitsForFirstWrite = on.isVirtual !== true && nemesis.keepsTimes !== true && drawn.faults.length > 0;
+  const timed = waitsForFirstWrite ? { ...drawn, options: { ...drawn.options, [afterFirstWrite]: true } } : drawn;
+
   return {
     version: 2,
     name: test.name ?? workload.name,
@@ -135,10 +195,7 @@ function planOf(
     workload: { name: workload.name, options },
     ...consistencyOf(workload, system, test.consistency),
     ...convergenceOf(test),
-    nemesis: storedSchedule(
-      nemesis.name,
-      waits ? { ...drawn, options: { ...drawn.options, [afterFirstWrite]: true } } : drawn,
-    ),
+    nemesis: storedSchedule(nemesis.name, timed),
     ...requirements,
     checker: {
       time_ms: test.budget?.timeMs ?? optionTable.checker_time_ms.default,
@@ -162,8 +219,8 @@ const fieldsOfHunt = [
 ] as const satisfies readonly (keyof Plan)[];
 
 /** Completes the plan of a hunt's seed. A hunt makes hundreds in a second, so this skips the checks of `prepare`. */
-export function planOfHunt(given: HuntTest): Plan {
-  const test = { ...given, name: "hunt", on: simulation(), budget: { timeMs: 20_000, memoryMb: 512 } };
+export function planOfHunt(huntTest: HuntTest): Plan {
+  const test = { ...huntTest, name: "hunt", on: simulation(), budget: { timeMs: 20_000, memoryMb: 512 } };
   const { system, nemesis, requirements, labels, load } = test;
   const numbers = numbersOf(test);
   const drawn = nemesis.draw(numbers.seed, {
@@ -171,6 +228,7 @@ export function planOfHunt(given: HuntTest): Plan {
     nodes: nodeNames(numbers.nodes),
     timeLimitMs: numbers.time_limit_ms,
   });
+
   // The seed has drawn the settings, whatever the system was loaded with.
   const plan = {
     ...planOf(test, { numbers, options: load?.options ?? {}, drawn, requirements: { requirements } }),
@@ -180,7 +238,7 @@ export function planOfHunt(given: HuntTest): Plan {
   return Object.fromEntries(fields.map((field) => [field, plan[field]])) as unknown as Plan;
 }
 
-/** Returns a test with a stored plan as it is. Throws UsageError if a kind of its faults is not loaded. */
+/** Returns a test that already has its plan. Throws UsageError if the plan has a user's kind of fault that is not loaded. */
 export function withKindsLoaded(test: PreparedTest): PreparedTest {
   const { faults: planned } = test.plan.nemesis;
   if (planned.some(({ kind }) => !builtInKinds.has(kind)))
@@ -197,6 +255,7 @@ export async function assertFaultsSupported(test: PreparedTest): Promise<void> {
       return capability.able ? [] : `${fault.kind}: ${capability.reason}`;
     }),
   );
+
   if (reasons.length > 0)
     throw new UsageError(
       `--on ${test.on.name} cannot inject all faults of this run: ${[...new Set(reasons)].join("; ")}`,
@@ -204,7 +263,7 @@ export async function assertFaultsSupported(test: PreparedTest): Promise<void> {
     );
 }
 
-/** Throws UsageError, because the run would otherwise be valid under faults that never were. */
+/** Throws UsageError if the test asks for faults and the seed has drawn none. The run would be valid without any. */
 function assertHasFaults(
   test: CompleteTest,
   nemesis: Nemesis,
@@ -228,25 +287,26 @@ async function upgradeOf({ system, upgradeTo }: CompleteTest): Promise<Pick<Plan
   return steps.length === 0 ? {} : { upgrade_to: steps.map(({ version }) => version).join(",") };
 }
 
-/** From here on, the system has all kinds of faults that are not built in. */
-function withKindsOf({ system, nemesis }: CompleteTest): System {
+/** Adds the user's kinds of faults that the nemesis brings to those of the system, where all later code looks for them. */
+function withFaultKindsOfNemesis({ system, nemesis }: CompleteTest): System {
   const { kinds = [] } = nemesis ?? {};
   return kinds.length === 0 ? system : { ...system, faults: [...(system.faults ?? []), ...kinds] };
 }
 
+/** The nemesis of a test that names none: the workload's own faults, else the system's preset, else that of Minos. */
 function defaultNemesis(
   { defaults, electsLeaders }: System,
   nodes: number,
-  own: Parameters<typeof schedule>[0] | undefined,
+  workloadFaults: Parameters<typeof schedule>[0] | undefined,
 ): Nemesis {
   // `standard` injects no faults into a group that cannot lose a member. A pause of its only node would block all
   // clients.
   const fallback = nodes === 1 && electsLeaders === true ? "kill" : "standard";
-  const name = own?.length === 0 ? "none" : (defaults?.nemesis ?? fallback);
-  return own === undefined ? orRefusal(() => faults(...name.split(","))) : { ...schedule(own), name };
+  const name = workloadFaults?.length === 0 ? "none" : (defaults?.nemesis ?? fallback);
+  return workloadFaults === undefined ? orRefusal(() => faults(...name.split(","))) : { ...schedule(workloadFaults), name };
 }
 
-/** Turns an error into a UsageError that begins with `place` and points to a page in docs/. */
+/** Calls `read`, and turns its error into a UsageError that begins with `place` and points to this page in docs/. */
 export function orRefusal<T>(read: () => T, page = "faults", place = ""): T {
   try {
     return read();
@@ -266,14 +326,18 @@ export const serverCountOf = (test: Pick<CompleteTest, "system" | "workload" | "
 /** Who gets the operations of a test. */
 export const servingIn = ({ system, on, plan }: SizedTest): Serving => servingOf(system, nodesOn(on, plan.nodes));
 
-/** The size and the load of a test, with all defaults. */
-function numbersOf(test: CompleteTest) {
-  const [{ defaults }, { prefers }, load = {}] = [test.system, test.workload, test.load];
+/** The size and the load of a test, with all defaults. A test without a seed gets a random one. */
+function numbersOf(test: CompleteTest): PlanNumbers {
+  const { defaults } = test.system;
+  const { prefers } = test.workload;
+  const { load = {} } = test;
   const defaultOf = (
     name: "replication" | "time_limit_ms" | "keys" | "operation_timeout_ms" | "recovery_bound_ms",
   ): number => defaults?.[name] ?? optionTable[name].default;
   const nodes = nodeCountOf(test);
+  // A system that has defaults, but none for the replication, is one group.
   const replication = defaults === undefined ? defaultOf("replication") : (defaults.replication ?? nodes);
+
   return {
     nodes,
     replication: test.replication ?? (nodes === 1 ? 1 : replication),
@@ -289,14 +353,14 @@ function numbersOf(test: CompleteTest) {
 
 /** A test whose plan has its size and its load. */
 interface SizedTest extends Pick<CompleteTest, "system" | "on"> {
-  readonly plan: Pick<Plan, keyof ReturnType<typeof numbersOf> | "workload" | "consistency">;
+  readonly plan: PlanNumbers & Pick<Plan, "workload" | "consistency">;
 }
 
 interface TestToSchedule extends Pick<CompleteTest, "system" | "on">, Partial<Pick<CompleteTest, "workload">> {
   readonly plan: Pick<Plan, "nodes" | "replication" | "time_limit_ms" | "operation_timeout_ms" | "upgrade_to">;
 }
 
-/** What a schedule of faults must respect. */
+/** What a schedule of faults must respect. This creates a cluster to ask for its abilities, but does not start it. */
 export async function scheduleLimits({ system, on, workload, plan }: TestToSchedule): Promise<ScheduleLimits> {
   const { replication } = plan;
   const nodes = nodesOn(on, plan.nodes);
@@ -319,9 +383,10 @@ export async function scheduleLimits({ system, on, workload, plan }: TestToSched
 
 /** Predicts the groups, to draw a schedule before boot. Only their number and size matter. */
 export function expectedGroups(nodes: GroupLayout["members"], size: number, spareCount = 0): readonly GroupLayout[] {
+  // The last nodes are the spares, and the groups get them in turn.
   const count = Math.floor((nodes.length - spareCount) / size);
   return Array.from({ length: count }, (_, group) => {
-    const spares = nodes.slice(nodes.length - spareCount).filter((_name, at) => at % count === group);
+    const spares = nodes.slice(nodes.length - spareCount).filter((_name, index) => index % count === group);
     const members = nodes.slice(group * size, (group + 1) * size);
     return { group, members, ...(spares.length === 0 ? {} : { spares }) };
   });

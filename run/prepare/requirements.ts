@@ -1,4 +1,8 @@
-// Sets the test-strength requirements of a test from their rows in checker/strength/requirements.ts.
+// Sets the test-strength requirements of a test: the minimums and limits that a run must keep to be valid.
+//
+// Each row in checker/strength/requirements.ts gives a default for the planned test. Some requirements hold only under a
+// preset of faults, and only if the run is long and fast enough to meet them. The plan keeps the reason for each of those
+// that is waived. The user's own `requirements` replace any default.
 import { requirementNames, requirementTable, isWeaker, maxRunnerLagMs, nodeIsUnknown } from "../../checker/index.js";
 import type { RequirementName, Requirements, PlannedTest } from "../../checker/index.js";
 import { servingOf } from "../../cluster/index.js";
@@ -20,45 +24,62 @@ export const noRequirements: Requirements = {
 const minTimeMs = 20_000;
 const minRatePerS = 100;
 
-/**
- * The plan's requirements, the reasons for those that are waived, and whether the load must come in bursts to meet
- * them. Throws UsageError for a requirement that the test cannot measure.
- */
-export function requirementsOf(test: CompleteTest, asked: WorkloadOptions, replication: number, schedule: Schedule) {
-  const options = asked.ratePerS === Infinity ? { ...asked, ratePerS: minRatePerS } : asked;
+export interface PlannedRequirements {
+  readonly requirements: Requirements;
+  /** Why each requirement of presets is waived. Absent if the faults do not come from a preset. */
+  readonly requirements_not_asked?: Record<string, string>;
+  /** Whether the load must come in bursts, which make operations overlap even while the system is fast. */
+  readonly needsBursts: boolean;
+}
+
+/** Throws UsageError for a requirement that the test cannot measure. */
+export function requirementsOf(
+  test: CompleteTest,
+  loadOptions: WorkloadOptions,
+  replication: number,
+  schedule: Schedule,
+): PlannedRequirements {
+  const options = loadOptions.ratePerS === Infinity ? { ...loadOptions, ratePerS: minRatePerS } : loadOptions;
   const { workload, nemesis } = test;
   const isPreset =
     nemesis?.requirementsBeyond !== undefined && workload.ownFaults == null && workload.requirements === undefined;
-  const forAll = whyNoPresetRequirements(test, options);
-  const hasPresetRequirements = isPreset && forAll === false;
+  const whyAllWaived = whyNoPresetRequirements(test, options);
+  const hasPresetRequirements = isPreset && whyAllWaived === false;
   const planned = { ...plannedTestOf(test, options, replication, schedule), hasPresetRequirements };
   assertMeasurable(test, planned);
-  const defaults: Partial<Record<RequirementName, number>> = {};
-  const why =
-    isWeaker(test.consistency ?? test.system.defaults?.consistency) && "only linearizability has this measure";
-  const ofModel = why ? { exposing_read_share: why, exposing_reads_near_faults: why } : {};
+
   const waived: Record<string, string> = hasPresetRequirements
-    ? { ...ofModel, ...workload.requirementsBeyond, ...nemesis.requirementsBeyond }
+    ? { ...waivedByModel(test), ...workload.requirementsBeyond, ...nemesis.requirementsBeyond }
     : {};
+  const defaults: Partial<Record<RequirementName, number>> = {};
   for (const name of requirementNames) {
-    const { default: given, isOfPresets = false, waiver } = requirementTable[name];
-    const reason = isOfPresets && (forAll || waived[name] || (waiver?.(planned) ?? false));
-    const value = typeof given === "number" ? given : given(planned);
-    if (reason !== false) waived[name] = reason;
+    const { default: byDefault, isOfPresets = false, waiver } = requirementTable[name];
+    const whyWaived = isOfPresets && (whyAllWaived || waived[name] || (waiver?.(planned) ?? false));
+    const value = typeof byDefault === "number" ? byDefault : byDefault(planned);
+    if (whyWaived !== false) waived[name] = whyWaived;
     else if (value !== undefined && (isPreset || !isOfPresets)) defaults[name] = value;
   }
+
   const requirements: Requirements = { ...noRequirements, ...defaults, ...test.requirements };
-  // Bursts of three make operations overlap all the time, not only while the system stalls.
   const needsBursts = hasPresetRequirements && workload.ownOptions.some(({ name }) => name === "burst");
   return { requirements, ...(isPreset ? { requirements_not_asked: waived } : {}), needsBursts };
 }
 
+function waivedByModel({ consistency, system }: CompleteTest): Record<string, string> {
+  if (!isWeaker(consistency ?? system.defaults?.consistency)) return {};
+
+  const why = "only linearizability has this measure";
+  return { exposing_read_share: why, exposing_reads_near_faults: why };
+}
+
+/** Why the run cannot meet any requirement of presets, or false if it can. */
 function whyNoPresetRequirements({ on }: CompleteTest, { timeLimitMs, ratePerS }: WorkloadOptions): string | false {
   if (on.isVirtual === true) return "in virtual time, where a run is one of thousands";
   if (timeLimitMs < minTimeMs) return `the run is shorter than ${minTimeMs / 1000} s`;
   return ratePerS < minRatePerS && `there are fewer than ${minRatePerS} operations/s`;
 }
 
+/** The facts about a test from which the rows of the requirements compute their defaults. */
 function plannedTestOf(
   { system, on, workload, load, requirements }: CompleteTest,
   options: WorkloadOptions,
@@ -70,14 +91,17 @@ function plannedTestOf(
   const kinds = kindsWith(system.faults);
   const nodes = options.groups.flatMap(({ members, spares = [] }) => [...members, ...spares]);
   const { servers, clientsRoute, onlyLeaderServes } = servingOf(system, nodes);
+
   // If only leaders serve, they get their share of the load, and a node may complete nothing.
   const operations = (timeLimitMs / 1000) * (ratePerS / (onlyLeaderServes ? replication : 1));
+
   return {
     timeLimitMs,
     ratePerS,
     isRateGuessed:
       system.clientCommand !== undefined && (load?.ratePerS ?? requirements?.completed_operations) === undefined,
     operations,
+    // Each node must complete a twentieth of its even share.
     operationsPerNode: onlyLeaderServes ? 0 : Math.max(1, Math.floor(operations / options.nodes.length / 20)),
     scripted: workload.requirements?.(options),
     hasTransactions: hasTransactions(workload),
@@ -97,7 +121,7 @@ function plannedTestOf(
   };
 }
 
-/** A requirement must not go unmeasured. */
+/** Throws UsageError if the test has a requirement that its run could not measure. */
 function assertMeasurable({ requirements = {}, workload }: CompleteTest, planned: PlannedTest): void {
   const perNode = requirementNames.find(
     (name) => requirementTable[name].isPerNode === true && (requirements[name] ?? 0) > 0,

@@ -54,7 +54,7 @@ export interface Test {
   readonly budget?: { readonly timeMs?: number | undefined; readonly memoryMb?: number | undefined };
   /** The path of a list of known bugs, or `shipped`. They stay violations (docs/campaigns.md#known-bugs). */
   readonly knownBugs?: string | undefined;
-  /** Options that the plan keeps as they are, such as those that chose the system (docs/plans.md). */
+  /** Options that only go into the plan, as they are, such as those that chose the system (docs/plans.md). */
   readonly labels?: CopiedOptions;
 }
 
@@ -86,10 +86,12 @@ export interface PreparedTest extends Pick<CompleteTest, "system" | "on" | "work
   readonly plan: Plan;
   /** What the report says about the system. A test in code has none. */
   readonly subject?: ReportSubject;
+  /** The known bugs that apply to the system. */
   readonly bugs?: readonly KnownBug[];
 }
 
-function within(
+/** The schema of an optional number within the limits of an option. It also accepts `literal`, if that is given. */
+function numberInRangeOf(
   { type: { min, max } }: { readonly type: { readonly min: number; readonly max: number } },
   isWhole = true,
   literal?: string,
@@ -101,73 +103,76 @@ function within(
   return v.optional(v.custom(fits, `expected a ${isWhole ? "whole " : ""}number from ${min} to ${max}${orLiteral}`));
 }
 
-/** A part of a test. One method tells it from a name, a promise, or a function that was not called. */
-const part = (method: string, example: string) =>
+/** The schema of a part of a test. One method tells the part from a name, a promise, or a function that was not called. */
+const objectWithMethod = (method: string, example: string) =>
   v.custom((value) => typeof Reflect.get(Object(value), method) === "function", `expected ${example}`);
 
 /** Refuses unknown fields, because a misspelt one would silently take its default. */
-const fields = <const T extends v.ObjectEntries>(entries: T) =>
+const strictFields = <const T extends v.ObjectEntries>(entries: T) =>
   v.strictObject(entries, ({ expected }) =>
     expected === "never" || expected === "Object"
       ? `expected only the fields ${Object.keys(entries).join(", ")}`
       : "a test needs this field",
   );
 
-const testSchema = fields({
+const testSchema = strictFields({
   system: v.union(
-    [part("launch", "a system"), part("deterministic", "a system")],
+    [objectWithMethod("launch", "a system"), objectWithMethod("deterministic", "a system")],
     "expected a system, such as await store()",
   ),
-  on: part("create", "a backend, such as local()"),
-  workload: part("create", "a workload, such as workloads.register"),
-  nemesis: v.optional(part("draw", 'a nemesis, such as faults("standard")')),
+  on: objectWithMethod("create", "a backend, such as local()"),
+  workload: objectWithMethod("create", "a workload, such as workloads.register"),
+  nemesis: v.optional(objectWithMethod("draw", 'a nemesis, such as faults("standard")')),
   upgradeTo: v.optional(v.pipe(v.string(), v.regex(versionsPattern, "expected VERSION, or VERSION,VERSION"))),
-  seed: within(optionTable.seed),
+  seed: numberInRangeOf(optionTable.seed),
   name: v.optional(v.pipe(v.string(), v.regex(/^[a-z][a-z0-9-]{0,63}$/, "expected lower-case letters, digits and -"))),
-  nodes: within(optionTable.nodes),
-  replication: within(optionTable.replication),
+  nodes: numberInRangeOf(optionTable.nodes),
+  replication: numberInRangeOf(optionTable.replication),
   load: v.optional(
-    fields({
-      timeLimitMs: within(optionTable.time_limit_ms, false),
-      ratePerS: within(optionTable.rate_per_s, false, "max"),
-      concurrency: within(optionTable.concurrency),
-      keys: within(optionTable.keys),
-      operationTimeoutMs: within(optionTable.operation_timeout_ms, false),
-      recoveryBoundMs: within(optionTable.recovery_bound_ms, false),
+    strictFields({
+      timeLimitMs: numberInRangeOf(optionTable.time_limit_ms, false),
+      ratePerS: numberInRangeOf(optionTable.rate_per_s, false, "max"),
+      concurrency: numberInRangeOf(optionTable.concurrency),
+      keys: numberInRangeOf(optionTable.keys),
+      operationTimeoutMs: numberInRangeOf(optionTable.operation_timeout_ms, false),
+      recoveryBoundMs: numberInRangeOf(optionTable.recovery_bound_ms, false),
       options: v.optional(v.looseObject({})),
     }),
   ),
   thresholds: v.optional(v.pipe(v.string(), v.regex(thresholdsPattern, "expected NAME=NUMBER,NAME=NUMBER"))),
   consistency: v.optional(v.picklist(consistencyModels)),
   convergence: v.optional(optionTable.convergence.type.schema),
-  requirements: v.optional(fields(v.entriesFromList(requirementNames, v.optional(v.pipe(v.number(), v.minValue(0)))))),
+  requirements: v.optional(strictFields(v.entriesFromList(requirementNames, v.optional(v.pipe(v.number(), v.minValue(0)))))),
   onViolation: v.optional(v.picklist(["end", "continue", "freeze"])),
   budget: v.optional(
-    fields({ timeMs: within(optionTable.checker_time_ms, false), memoryMb: within(optionTable.checker_memory_mb) }),
+    strictFields({ timeMs: numberInRangeOf(optionTable.checker_time_ms, false), memoryMb: numberInRangeOf(optionTable.checker_memory_mb) }),
   ),
   knownBugs: v.optional(v.string()),
   labels: v.optional(v.looseObject({})),
 });
 
-/** Checks what the types promise, because a caller in JavaScript has none. Throws UsageError. */
+/** Checks what the types promise, because a caller in JavaScript has no types. Throws UsageError. */
 export function checkTest(test: Test): void {
   assertFields(test);
   if ("isolation" in Object(test)) throw new UsageError("test.isolation: unknown field", 'write "consistency"');
+
   const [issue] = v.safeParse(testSchema, test, { abortEarly: true }).issues ?? [];
   if (issue === undefined) return assertSpelling(test);
-  throw new UsageError(
-    `${["test", v.getDotPath(issue) ?? []].flat().join(".")}: ${issue.message}`,
-    "see docs/library.md",
-  );
+
+  const path = v.getDotPath(issue);
+  const field = path === null ? "test" : `test.${path}`;
+  throw new UsageError(`${field}: ${issue.message}`, "see docs/library.md");
 }
 
-/** Throws UsageError if a test has a plan, and also a field that the plan would overrule. */
+/** Whether the test already has its plan. Throws UsageError if it also has a field that the plan would overrule. */
 export function isPrepared(test: Test | PreparedTest): test is PreparedTest {
   if (!("plan" in Object(test))) return false;
-  const idle = Object.keys(testSchema.entries).find(
+
+  const overruled = Object.keys(testSchema.entries).find(
     (name) => name in test && !["system", "on", "workload"].includes(name),
   );
-  if (idle !== undefined) throw new UsageError(`test.${idle}: a test with a plan runs as that plan says`);
+  if (overruled !== undefined) throw new UsageError(`test.${overruled}: a test with a plan runs as that plan says`);
+
   const { plan, workload } = test as PreparedTest;
   assertSpelling(test);
   if (plan.workload.name === workload.name) return true;

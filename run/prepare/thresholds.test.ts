@@ -1,15 +1,10 @@
-// Thresholds go from the seed into the plan, and the logs say what came of them.
-import { appendFileSync, mkdirSync } from "node:fs";
-import { join } from "node:path";
+// Thresholds go from the seed into the plan.
 import { expect, test } from "vitest";
-import { logFile, nodeNames } from "../../cluster/index.js";
 import { faults, local, prepare, simulation, store, workloads } from "../../library/index.js";
 import type { CompleteTest } from "./test.js";
 import { planFileOf } from "../../plan/plan-file.js";
 import { prepareRun } from "../../plan/prepare.js";
-import { temporaryFolder } from "../../test/testing/minos.js";
 import { thresholdsOf } from "./thresholds.js";
-import { watchSnapshots } from "../execute/collectors/snapshot-counts.js";
 
 const nemesis = { ...faults("kill"), drawsThresholds: true };
 const baseTest: CompleteTest = { system: await store(), on: local(), workload: workloads.register, nemesis, seed: 1 };
@@ -34,14 +29,4 @@ test("no seed overrules a setting of the store", async () => {
 test("a threshold that no node would get is refused", () => {
   expect(() => thresholdsOf({ ...baseTest, thresholds: "snapshots=3" }, 1)).toThrow("threshold of store");
   expect(() => thresholdsOf({ ...baseTest, on: simulation(), thresholds: "piece-entries=3" }, 1)).toThrow("has none");
-});
-
-test("the snapshots of the boot do not count", async () => {
-  const directory = temporaryFolder();
-  const folder = join(directory, "nodes", "n1");
-  mkdirSync(folder, { recursive: true });
-  appendFileSync(join(folder, logFile), "took\ngot\n");
-  const count = watchSnapshots({ taken: /took/g, received: /got/ }, directory, nodeNames(2));
-  appendFileSync(join(folder, logFile), "took\ntook\nother\ngot\n");
-  expect(await count()).toEqual({ taken: 2, sent: 1 });
 });

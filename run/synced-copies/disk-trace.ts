@@ -1,5 +1,9 @@
-// Reads what strace has printed for one node, and finds when each tag was written and synced.
-// The meaning of the calls is that of fsync(2), open(2) and pwritev2(2).
+// Reads what strace has printed for one node, and finds when each tag (tags.ts) was written and synced.
+//
+//   4711 1700000000.000100 write(7</data/log>, "…mQz000001X…", 64) = 64 <0.000020>     the tag is written, but dirty
+//   4711 1700000000.000200 fdatasync(7</data/log>) = 0 <0.001500>                       it is durable 1.5 ms later
+//
+// In the real trace, all paths and strings are in hex. The calls mean what fsync(2), open(2) and pwritev2(2) say.
 import { normalize } from "node:path";
 import { getOrCreate } from "../../checker/index.js";
 import { tagLength, tagsIn } from "./tags.js";
@@ -12,10 +16,14 @@ const calls = {
   open: ["open", "openat", "openat2", "creat"],
   duplicate: ["dup", "dup2", "dup3", "fcntl"],
   rename: ["rename", "renameat", "renameat2"],
+  // These calls may write or sync bytes that the trace does not show.
   hidden: ["msync", "io_submit", "io_uring_enter"],
 };
 
-/** The options of strace whose output `DiskTrace` reads. `?` allows for calls that a processor lacks. */
+/**
+ * The options of strace whose output `DiskTrace` reads: all threads (-f), start times (-ttt), durations (-T), the paths
+ * of descriptors (-y), and long strings in hex (-xx, -s). A `?` allows for a call that a processor lacks.
+ */
 export const traceOptions = [
   ..."-f -ttt -T -y -xx -s 4194304 -e signal=none -e".split(" "),
   `trace=?${Object.values(calls).flat().join(",?")}`,
@@ -30,15 +38,27 @@ export interface Descriptor {
 interface File {
   /** The tags that were written and not yet synced. */
   readonly dirty: Set<string>;
-  /** The numbers of its descriptors with O_DSYNC or O_SYNC. */
+  /** The numbers of the file's descriptors with O_DSYNC or O_SYNC. */
   readonly syncing: Set<number>;
   /** The last bytes of the last write, which may begin a tag. */
   tail: string;
 }
 
-const bytesOf = (escaped = ""): Buffer => Buffer.from(escaped.replaceAll("\\x", ""), "hex");
-const stringsIn = (text: string): Buffer[] => text.split('"').flatMap((part, at) => (at % 2 ? [bytesOf(part)] : []));
+/** The start of a line: the thread, the time, and the call's name. A line that resumes a call has no name. */
+const lineStart = /^(\d+) +([\d.]+) (?:(\w+)\(|<\.\.\. )/;
+/** The end of the line of a call that has succeeded: its result, and its duration in seconds. */
+const successfulEnd = /^ = (\d.*) <([\d.]+)>$/;
 
+/** Decodes a string such as `\x6d\x51`. */
+const bytesOf = (escaped = ""): Buffer => Buffer.from(escaped.replaceAll("\\x", ""), "hex");
+
+/** The quoted strings among the arguments of a call. */
+function stringsIn(args: string): Buffer[] {
+  const quoted = args.split('"').filter((_, index) => index % 2 === 1);
+  return quoted.map((escaped) => bytesOf(escaped));
+}
+
+/** Parses the descriptor with which the text begins, as in `7</data/log>`. */
 function descriptorAt(text: string): Descriptor {
   const [, number, path] = /^(\d+)<([^>]*)>/.exec(text) ?? [];
   return { number: Number(number), path: bytesOf(path).toString() };
@@ -56,7 +76,7 @@ export class DiskTrace {
   /** The starts of calls that may sync bytes which no trace shows. */
   readonly hiddenMs: number[] = [];
   readonly #files = new Map<string, File>();
-  /** The call that each thread is in. */
+  /** The effect of the call that each thread has begun and not finished. */
   readonly #unfinished = new Map<string, Effect | null>();
 
   /** Only files below `dataDirectory` count. `syncing` were open with O_DSYNC or O_SYNC before the trace. */
@@ -69,27 +89,31 @@ export class DiskTrace {
 
   /** Takes the next line. strace prints a call in two lines if another thread comes between. */
   read(line: string): void {
-    const [head, thread = "", seconds, name] = /^(\d+) +([\d.]+) (?:(\w+)\(|<\.\.\. )/.exec(line) ?? [];
+    const [head, thread = "", seconds, name] = lineStart.exec(line) ?? [];
     if (head === undefined) return;
+
     const atMs = Number(seconds) * 1000;
     const effect = name === undefined ? this.#unfinished.get(thread) : this.#begin(name, line.slice(head.length), atMs);
     this.#unfinished.set(thread, line.endsWith("<unfinished ...>") ? (effect ?? null) : null);
-    const [, result, tookS] = /^ = (\d.*) <([\d.]+)>$/.exec(line.slice(line.lastIndexOf(" = "))) ?? [];
+
+    const [, result, tookS] = successfulEnd.exec(line.slice(line.lastIndexOf(" = "))) ?? [];
     if (result !== undefined) effect?.(result, name === undefined ? atMs : atMs + Number(tookS) * 1000);
   }
 
-  #begin(name: string, rest: string, atMs: number): Effect | null {
+  /** Takes the start of a call. Returns what the call does if it succeeds, or null if that does not matter. */
+  #begin(name: string, args: string, atMs: number): Effect | null {
     if (calls.hidden.includes(name)) this.hiddenMs.push(atMs);
     if (calls.syncAll.includes(name)) return this.#sync([...this.#files.values()]);
-    if (calls.open.includes(name)) return this.#open(/\bO_D?SYNC\b/.test(rest));
-    if (calls.rename.includes(name)) return () => this.#rename(stringsIn(rest).map((one) => normalize(String(one))));
-    const { number, path } = descriptorAt(rest);
+    if (calls.open.includes(name)) return this.#open(/\bO_D?SYNC\b/.test(args));
+    if (calls.rename.includes(name)) return () => this.#rename(stringsIn(args).map((bytes) => normalize(String(bytes))));
+
+    const { number, path } = descriptorAt(args);
     const file = this.#file(path);
     if (file === null) return null;
     if (calls.syncFile.includes(name)) return this.#sync([file]);
     if (calls.duplicate.includes(name)) return this.#open(file.syncing.has(number));
     if (!calls.write.includes(name)) return null;
-    return this.#write(file, Buffer.concat(stringsIn(rest)), file.syncing.has(number) || /RWF_D?SYNC/.test(rest));
+    return this.#write(file, Buffer.concat(stringsIn(args)), file.syncing.has(number) || /RWF_D?SYNC/.test(args));
   }
 
   #write(file: File, offered: Buffer, syncs: boolean): Effect {
@@ -98,7 +122,7 @@ export class DiskTrace {
       file.tail = bytes.slice(1 - tagLength);
       for (const tag of tagsIn(bytes)) {
         if (!this.writtenMs.has(tag)) this.writtenMs.set(tag, endMs);
-        if (syncs) this.#synced(file, tag, endMs);
+        if (syncs) this.#markSynced(file, tag, endMs);
         else file.dirty.add(tag);
       }
     };
@@ -107,10 +131,10 @@ export class DiskTrace {
   /** A sync covers only the writes that have ended before its start. */
   #sync(files: readonly File[]): Effect {
     const covered = files.flatMap((file) => [...file.dirty].map((tag) => ({ file, tag })));
-    return (_, endMs) => covered.forEach(({ file, tag }) => this.#synced(file, tag, endMs));
+    return (_, endMs) => covered.forEach(({ file, tag }) => this.#markSynced(file, tag, endMs));
   }
 
-  #synced(file: File, tag: string, atMs: number): void {
+  #markSynced(file: File, tag: string, atMs: number): void {
     file.dirty.delete(tag);
     if (!this.syncedMs.has(tag)) this.syncedMs.set(tag, atMs);
   }
@@ -118,13 +142,15 @@ export class DiskTrace {
   #open(syncs: boolean): Effect {
     return (result) => {
       const { number, path } = descriptorAt(result);
-      this.#file(path)?.syncing[syncs ? "add" : "delete"](number);
+      const file = this.#file(path);
+      if (syncs) file?.syncing.add(number);
+      else file?.syncing.delete(number);
     };
   }
 
   /** The trace does not show the working directory, so a relative name matches the end of a path. */
   #rename([from = "", to = ""]: readonly string[]): void {
-    const [path, file] = [...this.#files].find(([one]) => one === from || one.endsWith(`/${from}`)) ?? [];
+    const [path, file] = [...this.#files].find(([knownPath]) => knownPath === from || knownPath.endsWith(`/${from}`)) ?? [];
     if (path === undefined || file === undefined) return;
     this.#files.delete(path);
     this.#files.set(to.startsWith("/") ? to : path.slice(0, -from.length) + to, file);

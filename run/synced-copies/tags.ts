@@ -1,11 +1,14 @@
-// A workload's value, such as 7, occurs in any file by chance. So the system gets a tagged text in its
-// place, and the history gets the value back. Equal values of a key get equal texts, so cas still works.
+// Makes the values of a workload recognisable in a trace of file calls.
+//
+// A value such as 7 occurs in any file by chance. So the system gets a text of tags in its place, such as "mQz000001X"
+// three times over, and the history gets the 7 back. Equal values of a key get equal texts, so cas still works.
 import { steadyUnixMs, type ClientRequest, type Driver } from "../../cluster/index.js";
 import { canonical, fieldOf, transactionFunction, type JsonValue } from "../../history/index.js";
 
-/** These only store, compare and return values. Any other function may compute with them. */
+/** The functions that only store, compare and return values. Any other function may compute with them. */
 export const taggableFunctions = ["get", "put", "cas", transactionFunction, "enqueue", "dequeue", "is-empty"];
 
+/** A tag is "mQz", a serial number of six digits in base 36, and "X". */
 export const tagLength = 10;
 export const tagsIn = (bytes: string): readonly string[] => bytes.match(/mQz[\da-z]{6}X/g) ?? [];
 const tagOf = (serial: number): string => `mQz${serial.toString(36).padStart(6, "0")}X`;
@@ -23,27 +26,34 @@ export interface Write {
   readonly answeredMs: number;
 }
 
-type Change = (value: JsonValue, key: JsonValue) => JsonValue;
+type MapValue = (value: JsonValue, key: JsonValue) => JsonValue;
 
 const isList = (value: JsonValue): value is readonly JsonValue[] => Array.isArray(value);
 
-/** Changes the values in the input or the output of a request. */
-function changed({ function: name, key }: ClientRequest, side: "input" | "output", whole: JsonValue, change: Change) {
-  if (name === transactionFunction) return isList(whole) ? whole.map((step) => changedStep(step, change)) : whole;
-  if (!taggableFunctions.includes(name) || name === "is-empty") return whole;
-  if ((side === "input" ? ["put", "enqueue"] : ["get", "dequeue"]).includes(name)) return change(whole, key);
-  if (typeof whole !== "object" || whole === null || isList(whole)) return whole;
-  const fields = Object.entries(whole).map(([field, value]): [string, JsonValue] => [
+/** The fields of an object, such as the input or the output of a cas, that hold values. */
+const valueFields = ["expected", "new", "observed", "previous"];
+/** The functions whose whole input, or whole output, is a value. */
+const bareValueFunctions = { input: ["put", "enqueue"], output: ["get", "dequeue"] };
+
+/** Replaces each value in the input or the output of a request. */
+function mapValues({ function: name, key }: ClientRequest, side: "input" | "output", payload: JsonValue, change: MapValue) {
+  if (name === transactionFunction) return isList(payload) ? payload.map((step) => mapStep(step, change)) : payload;
+  if (!taggableFunctions.includes(name) || name === "is-empty") return payload;
+  if (bareValueFunctions[side].includes(name)) return change(payload, key);
+  if (typeof payload !== "object" || payload === null || isList(payload)) return payload;
+
+  const fields = Object.entries(payload).map(([field, value]): [string, JsonValue] => [
     field,
-    ["expected", "new", "observed", "previous"].includes(field) ? change(value, key) : value,
+    valueFields.includes(field) ? change(value, key) : value,
   ]);
   return Object.fromEntries(fields);
 }
 
-function changedStep(step: JsonValue, change: Change): JsonValue {
+/** A step of a transaction is `[action, key, value]`. A read, whose action is "r", may return a list of values. */
+function mapStep(step: JsonValue, change: MapValue): JsonValue {
   if (!isList(step) || step.length !== 3) return step;
   const [action = null, key = null, value = null] = step;
-  return [action, key, action === "r" && isList(value) ? value.map((one) => change(one, key)) : change(value, key)];
+  return [action, key, action === "r" && isList(value) ? value.map((element) => change(element, key)) : change(value, key)];
 }
 
 /** The value that an ok request has stored, if any. Of a transaction it is the last, which nothing overwrites. */
@@ -55,12 +65,15 @@ function storedBy({ function: name, input }: ClientRequest, output: JsonValue): 
 
 /** The tagged values of one run. */
 export class Tags {
+  /** The acknowledged writes so far. */
   readonly writes: Write[] = [];
   /** The first value in an answer that no client has sent, as JSON. */
   foreign: string | null = null;
+  /** The text for each pair of a key and a value. */
   readonly #texts = new Map<string, string>();
+  /** For each text: the value that it stands for, its tag, and how many requests have carried it. */
   readonly #sent = new Map<JsonValue, { readonly value: JsonValue; readonly tag: string; readonly times: number }>();
-  /** The system knows these without a write, so they stay as they are. */
+  /** The values, as JSON, that the system knows without a write. They get no tag. */
   readonly #untagged: readonly string[];
 
   constructor(initialValue: JsonValue) {
@@ -70,7 +83,7 @@ export class Tags {
   /** A driver that tags requests, restores answers, and notes each acknowledged write. */
   around(driver: Driver): Driver {
     const invoke: Driver["invoke"] = (invocation, events) => {
-      const sent = { ...invocation, input: changed(invocation, "input", invocation.input, this.#tagged) };
+      const sent = { ...invocation, input: mapValues(invocation, "input", invocation.input, this.#tagged) };
       const calledMs = steadyUnixMs();
       let answeredMs: number | undefined;
       driver.invoke(sent, {
@@ -81,7 +94,7 @@ export class Tags {
         },
         done: (reply) => {
           if (reply.outcome !== "ok") return events.done(reply);
-          this.#note(storedBy(sent, reply.output), calledMs, answeredMs ?? steadyUnixMs());
+          this.#recordWrite(storedBy(sent, reply.output), calledMs, answeredMs ?? steadyUnixMs());
           const output = this.#outputOf(sent, reply.output);
           // A correct system for numbers or short texts may change our text. That must not accuse it.
           const indeterminate = { outcome: "info", output: null, error: "a value that no client sent" } as const;
@@ -94,20 +107,21 @@ export class Tags {
 
   /** A request as the workload made it. */
   restored<Request extends ClientRequest>(request: Request): Request {
-    return { ...request, input: changed(request, "input", request.input, this.#original) };
+    return { ...request, input: mapValues(request, "input", request.input, this.#original) };
   }
 
-  #note(text: JsonValue | undefined, calledMs: number, answeredMs: number): void {
+  #recordWrite(text: JsonValue | undefined, calledMs: number, answeredMs: number): void {
     if (text === undefined) return;
     const sent = this.#sent.get(text);
     this.writes.push({ tag: sent?.times === 1 ? sent.tag : null, calledMs, answeredMs });
   }
 
-  /** Undefined if the output holds a foreign value. */
+  /** The output with its values restored, or undefined if it holds a value that no client has sent. */
   #outputOf(request: ClientRequest, output: JsonValue): JsonValue | undefined {
     const foreign: string[] = [];
-    const restored = changed(request, "output", output, (text) => {
+    const restored = mapValues(request, "output", output, (text) => {
       const json = JSON.stringify(text ?? null);
+
       if (!this.#sent.has(text) && !this.#untagged.includes(json)) foreign.push(json);
       return this.#original(text);
     });
@@ -117,8 +131,9 @@ export class Tags {
 
   readonly #original = (text: JsonValue): JsonValue => this.#sent.get(text)?.value ?? text;
 
-  readonly #tagged: Change = (value, key) => {
+  readonly #tagged: MapValue = (value, key) => {
     if (this.#untagged.includes(JSON.stringify(value))) return value;
+
     const name = canonical([key, value]);
     const text = this.#texts.get(name) ?? tagOf(this.#texts.size).repeat(tagsInText);
     this.#texts.set(name, text);

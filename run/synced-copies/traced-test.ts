@@ -1,4 +1,5 @@
-// Changes a test so that it counts synced copies: its system gets tags, and its cluster gets tracers.
+// Changes a test so that it counts synced copies. Its clients send tagged values (tags.ts), strace follows each node from
+// the end of the boot until the teardown (tracer.ts), and a checker reports the counts (finding.ts).
 import { resolve } from "node:path";
 import type { Result } from "../../checker/index.js";
 import { UsageError, messageOf } from "../../common/index.js";
@@ -12,6 +13,7 @@ import { requireStrace, trace, type EndTrace } from "./tracer.js";
 /** strace slows nodes down, and its files grow by up to megabytes a second. */
 const defaults = { timeLimitMs: 10_000, ratePerS: 30 };
 const maxLoad = { timeLimitMs: 120_000, ratePerS: 200 };
+/** The counts are dropped if the wall clock, which strace reads, has moved by more than this against the steady clock. */
 const clockToleranceMs = 0.2;
 
 /**
@@ -21,12 +23,13 @@ const clockToleranceMs = 0.2;
 export function withSyncedCopies(test: CompleteTest): CompleteTest {
   const { system, on, workload, nemesis = faults("none") } = test;
   const { timeLimitMs = defaults.timeLimitMs, ratePerS = defaults.ratePerS } = test.load ?? {};
+
   if (nemesis.name !== "none" || (test.nemesis === undefined && workload.ownFaults != null))
     throw new UsageError("--synced-copies needs a run without faults", "use --nemesis none");
-  const other = workload.functions.find((name) => !taggableFunctions.includes(name));
-  if (other !== undefined)
+  const untaggable = workload.functions.find((name) => !taggableFunctions.includes(name));
+  if (untaggable !== undefined)
     throw new UsageError(
-      `--synced-copies cannot replace the values of the function ${other}`,
+      `--synced-copies cannot replace the values of the function ${untaggable}`,
       `choose a workload that calls only ${taggableFunctions.join(", ")}`,
     );
   if (ratePerS === "max" || ratePerS > maxLoad.ratePerS || timeLimitMs > maxLoad.timeLimitMs)
@@ -34,8 +37,13 @@ export function withSyncedCopies(test: CompleteTest): CompleteTest {
       "--synced-copies: the trace of this load could fill the disk",
       `use at most --rate ${maxLoad.ratePerS} and --time-limit ${maxLoad.timeLimitMs / 1000}s`,
     );
+
+  // Each run of the test gets new tags when its cluster has booted.
   let tags = new Tags(system.initialValue);
-  const newTags = (): Tags => (tags = new Tags(system.initialValue));
+  const newTags = (): Tags => {
+tags = new Tags(system.initialValue);
+return tags;
+};
   const backend: Backend = {
     ...on,
     create: async (options) => traced(await on.create(options), options.directory, newTags),
@@ -48,6 +56,7 @@ export function withSyncedCopies(test: CompleteTest): CompleteTest {
   return { ...test, nemesis, load, on: backend, system: tagged(system, () => tags) };
 }
 
+/** The same system, whose clients send tagged values. */
 function tagged(system: System, tags: () => Tags): System {
   const wrapDriver: System["wrapDriver"] = (driver, load) => {
     const inner = tags().around(driver);
@@ -55,9 +64,12 @@ function tagged(system: System, tags: () => Tags): System {
   };
   const read = system.decisions?.bind(system);
   if (read === undefined) return { ...system, wrapDriver };
-  // The checkers compare the decided log with the history.
-  const decisions: typeof read = async (...asked) =>
-    (await read(...asked)).map((one) => (one.command ? { ...one, command: tags().restored(one.command) } : one));
+  
+// The checkers compare the decided log with the history, so its commands need their original values too.
+  const decisions: typeof read = async (...args) => {
+const page = await read(...args);
+return page.map((decision) => (decision.command ? { ...decision, command: tags().restored(decision.command) } : decision));
+};
   return { ...system, wrapDriver, decisions };
 }
 
@@ -68,6 +80,7 @@ function traced(cluster: Cluster, directory: string, newTags: () => Tags): Clust
   const ends: EndTrace[] = [];
   let begun: { readonly tags: Tags; readonly aheadMs: number } | null = null;
   let result = notCounted("the nodes were not traced");
+
   return Object.assign(cluster, {
     checker: { name: checkerName, check: () => withUnknownReason(result, begun?.tags.foreign ?? null) },
     async boot(signal) {
@@ -87,10 +100,11 @@ function traced(cluster: Cluster, directory: string, newTags: () => Tags): Clust
 
 async function findingOf(ends: readonly EndTrace[], { writes }: Tags, aheadMs: number): Promise<Result> {
   const traces = await Promise.all(ends.map((end) => end().catch(messageOf)));
-  const trouble = traces.find((one) => typeof one === "string");
+  const trouble = traces.find((result) => typeof result === "string");
   if (trouble !== undefined) return notCounted(trouble);
   if (Math.abs(wallClockAheadMs() - aheadMs) > clockToleranceMs) return notCounted("the machine's clock jumped");
-  const disks = traces.filter((one) => typeof one !== "string");
+
+  const disks = traces.filter((result) => typeof result !== "string");
   return resultOfCopies(countCopies(writes, disks, aheadMs));
 }
 
@@ -113,7 +127,8 @@ function wallClockAheadMs(): number {
     const beforeMs = steadyUnixMs();
     const wallMs = Date.now();
     const afterMs = steadyUnixMs();
-    [minMs, maxMs] = [Math.max(minMs, wallMs - afterMs), Math.min(maxMs, wallMs + 1 - beforeMs)];
+    minMs = Math.max(minMs, wallMs - afterMs);
+maxMs = Math.min(maxMs, wallMs + 1 - beforeMs);
   }
   return maxMs;
 }

@@ -7,6 +7,7 @@ import { setTimeout as elapse } from "node:timers/promises";
 import { ClusterError, findProgram, namesIn } from "../../cluster/index.js";
 import { DiskTrace, traceOptions, type Descriptor } from "./disk-trace.js";
 
+/** How long strace may take to attach, and to end. */
 const patienceMs = 10_000;
 const pollMs = 20;
 const maxAttempts = 5;
@@ -28,14 +29,16 @@ export async function trace(folder: string, pids: () => Promise<readonly number[
   // strace misses a child that is born just before it attaches to the parent.
   for (let attempt = 0; attempt < maxAttempts; attempt++) {
     const strace = await attach(file, await pids());
-    const now = await pids();
-    if (strace.runs() && now.every(strace.holds)) {
-      const disk = new DiskTrace(realpathSync(join(folder, "data")), now.flatMap(syncingDescriptorsOf));
+    const currentPids = await pids();
+    if (strace.isRunning() && currentPids.every(strace.isAttachedTo)) {
+      const disk = new DiskTrace(realpathSync(join(folder, "data")), currentPids.flatMap(syncingDescriptorsOf));
       return () => readTrace(strace, file, disk).finally(() => rmSync(file, { force: true }));
     }
+
     await strace.stop();
     complaint = strace.complaint();
   }
+
   rmSync(file, { force: true });
   throw new ClusterError(
     `strace cannot attach to all processes of a node: ${complaint}`,
@@ -43,48 +46,70 @@ export async function trace(folder: string, pids: () => Promise<readonly number[
   );
 }
 
-async function readTrace(strace: Awaited<ReturnType<typeof attach>>, file: string, disk: DiskTrace) {
+/** A strace process that writes to a file. */
+interface Strace {
+  readonly isRunning: () => boolean;
+  /** Whether it traces every living thread of this process. */
+  readonly isAttachedTo: (pid: number) => boolean;
+  /** The last line of its error output. */
+  readonly complaint: () => string;
+  /** Ends it, and returns whether the file has all calls until now. */
+  readonly stop: () => Promise<boolean>;
+}
+
+async function readTrace(strace: Strace, file: string, disk: DiskTrace): Promise<DiskTrace> {
   if (!(await strace.stop())) throw new Error(`the trace of a node is incomplete: ${strace.complaint()}`);
   for await (const line of createInterface({ input: createReadStream(file, "latin1") })) disk.read(line);
   return disk;
 }
 
-async function attach(file: string, pids: readonly number[]) {
+/** Only the end of strace's error output is kept. */
+const maxErrorOutputLength = 2_000;
+
+/** Starts strace, and waits until it has attached to these processes, has ended, or has had its time. */
+async function attach(file: string, pids: readonly number[]): Promise<Strace> {
   // The trace also shows what the node writes to sockets, such as passwords.
   writeFileSync(file, "", { mode: 0o600 });
+
   const args = ["-q", "-o", file, ...traceOptions, "-p", pids.join(",")];
   // In a group of its own it outlives Ctrl-C, as the nodes do.
   const child = spawn(requireStrace(), args, { stdio: ["ignore", "ignore", "pipe"], detached: true });
-  let said = "";
-  child.stderr.on("data", (text) => (said = `${said}${text}`.slice(-2_000)));
-  child.on("error", ({ message }) => (said = message));
+  let errorOutput = "";
+  child.stderr.on("data", (text) => {
+    errorOutput = `${errorOutput}${text}`.slice(-maxErrorOutputLength);
+  });
+  child.on("error", ({ message }) => {
+    errorOutput = message;
+  });
   const closed = new Promise((resolve) => child.on("close", resolve));
-  const runs = (): boolean => child.exitCode === null && child.signalCode === null;
+
+  const isRunning = (): boolean => child.exitCode === null && child.signalCode === null;
   const isTracedOrDead = new RegExp(`^TracerPid:\\s${child.pid}$|^State:\\s[ZX]`, "m");
-  const holds = (pid: number): boolean =>
+  const isAttachedTo = (pid: number): boolean =>
     namesIn(`/proc/${pid}/task`)
       .flatMap((thread) => unlessGone(() => [readFileSync(`/proc/${pid}/task/${thread}/status`, "utf8")]))
       .every((status) => isTracedOrDead.test(status));
+
   const giveUpMs = performance.now() + patienceMs;
-  while (runs() && !pids.every(holds) && performance.now() < giveUpMs) await elapse(pollMs);
+  while (isRunning() && !pids.every(isAttachedTo) && performance.now() < giveUpMs) await elapse(pollMs);
+
   return {
-    runs,
-    holds,
-    complaint: () => said.trim().split("\n").at(-1) || "strace gave no reason",
-    /** Returns whether the file has all calls until now. */
-    async stop(): Promise<boolean> {
-      const ran = runs();
+    isRunning,
+    isAttachedTo,
+    complaint: () => errorOutput.trim().split("\n").at(-1) || "strace gave no reason",
+    async stop() {
+      const wasRunning = isRunning();
       child.kill("SIGTERM");
       const timer = setTimeout(() => child.kill("SIGKILL"), patienceMs);
       await closed;
       clearTimeout(timer);
       // strace names its file when it cannot write to it, and goes on.
-      return ran && !said.includes(file);
+      return wasRunning && !errorOutput.includes(file);
     },
   };
 }
 
-/** O_SYNC includes the bit of O_DSYNC. */
+/** The open files of a process whose writes are synced at once. The flag O_SYNC includes the bit of O_DSYNC. */
 const syncingDescriptorsOf = (pid: number): readonly Descriptor[] =>
   namesIn(`/proc/${pid}/fd`).flatMap((name) =>
     unlessGone(() => {

@@ -1,9 +1,16 @@
-// The load of a paced schedule. It reads all keys after each fault, and says when the system has served.
+// The load of a run with paced faults, in which each fault begins as soon as the system serves again.
+//
+//   fault ─► heal ─► sweep: read every key ─► a write is acknowledged ─► served ─► next fault
+//
+// A sweep is one read of each key (sweep.ts). It must come before the load overwrites the keys, or a write that the fault
+// has lost would go unnoticed. This class mixes these reads into the workload's own operations, and says when the system
+// has served.
 import { isRefusedCas, keysWritten } from "../../../checker/index.js";
 import type { ClientRequest, NodeName, Runtime, Serving } from "../../../cluster/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { isDamage } from "../../../nemesis/index.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../../../workloads/index.js";
+import { Sweep } from "./sweep.js";
 
 export interface PacedLoadOptions {
   readonly load: Generator;
@@ -26,16 +33,18 @@ export class PacedLoad implements Generator {
   #sweep: Sweep | null = null;
   /** After a restart, the load waits for the reads, because a later put hides a lost one. */
   #isHeld = false;
+  /** A fault has asked for no operations until this time. */
   #idleUntilMs = 0;
-  /** The time of the load, which asks at least every `pollEveryMs`. */
+  /** The time at the last call of `next`, which comes at least every `pollEveryMs` while a thread is free. */
   #nowMs = 0;
   #isOver = false;
+  /** The nodes that have started since the last wait for service. Each of them must answer all reads of a sweep. */
   readonly #restarted = new Set<NodeName>();
   readonly #damaged = new Set<string>();
-  /** By thread: what ends its read of a sweep. */
+  /** For each thread that is making a read of a sweep, the function that takes its outcome. */
   readonly #reading = new Map<number, (update: GeneratorUpdate) => void>();
   /** The threads that began an operation of the load since the last fault, and what these have achieved. */
-  #since = { threads: new Set<number>(), hasWritten: false, hasRead: false };
+  #sinceFault = { threads: new Set<number>(), hasWritten: false, hasRead: false };
 
   constructor(private readonly options: PacedLoadOptions) {}
 
@@ -46,38 +55,55 @@ export class PacedLoad implements Generator {
       this.#isOver = true;
     }
     if (isDamage(event, "confirmed-on")) for (const node of event.targets) this.#damaged.add(node);
+
     if (event.type !== "node" || event.what !== "started" || this.#isOver) return;
     this.#restarted.add(event.node as NodeName);
     this.#sweep = new Sweep(this.options.reads(), this.options.serving.servers, []);
     this.#isHeld = true;
   }
 
-  /** Waits until all keys are read, also through each restarted node, and a write is acknowledged. */
+  /**
+   * Waits until all keys are read, also through each restarted node, and a write is acknowledged. Resolves to false if
+   * that takes longer than the bound, or if the signal aborts.
+   */
   async untilServed(signal: AbortSignal): Promise<boolean> {
     const { serving, runtime, boundMs, onStall } = this.options;
     const requiredNodes = serving.onlyLeaderServes ? [] : serving.answering.filter((node) => this.#restarted.has(node));
     this.#restarted.clear();
+
     const reads = this.options.reads();
-    const sweep = (this.#sweep = new Sweep(reads, serving.servers, requiredNodes));
+    const sweep = new Sweep(reads, serving.servers, requiredNodes);
+    this.#sweep = sweep;
+    // Without a sweep, a read of the load must succeed, unless the workload has no reads at all.
     const hasRead = reads.length > 0 || this.options.readFunctions?.length === 0;
-    const since = (this.#since = { threads: new Set<number>(), hasWritten: false, hasRead });
+    const since = { threads: new Set<number>(), hasWritten: false, hasRead };
+    this.#sinceFault = since;
+
+    const giveUpMs = runtime.nowMs() + boundMs;
     let servedMs = Infinity;
-    for (const giveUpMs = runtime.nowMs() + boundMs; !signal.aborted; await runtime.delay(pollEveryMs, signal)) {
+    while (!signal.aborted) {
       const pendingServers = sweep.pendingServers.filter((node) => !this.#damaged.has(node));
-      if (sweep.hasReadAll && pendingServers.length === 0 && since.hasWritten && since.hasRead) {
+      const hasServed = sweep.hasReadAll && pendingServers.length === 0 && since.hasWritten && since.hasRead;
+      if (hasServed) {
         servedMs = Math.min(servedMs, runtime.nowMs());
-        if (sweep.pendingServers.length > 0 && runtime.nowMs() < servedMs + damagedGraceMs) continue;
-        this.#sweep = null;
-        return true;
+        const waitsForDamaged = sweep.pendingServers.length > 0 && runtime.nowMs() < servedMs + damagedGraceMs;
+        if (!waitsForDamaged) {
+          this.#sweep = null;
+          return true;
+        }
+      } else if (runtime.nowMs() >= giveUpMs) {
+        onStall(sweep.hasReadAll ? pendingServers : serving.servers);
+        return false;
       }
-      if (runtime.nowMs() < giveUpMs) continue;
-      onStall(sweep.hasReadAll ? pendingServers : serving.servers);
-      break;
+      await runtime.delay(pollEveryMs, signal);
     }
     return false;
   }
 
-  /** A system without writes takes short cuts that a busy one never takes, such as reads from what it has confirmed. */
+  /**
+   * Starts no operation of the workload for this long. An idle system takes short cuts that a busy one never takes, such
+   * as reads from what it has already confirmed.
+   */
   hold(forMs: number): void {
     this.#idleUntilMs = this.#nowMs + forMs;
   }
@@ -86,20 +112,25 @@ export class PacedLoad implements Generator {
     // The faults are over and the system has settled, so the rest of the time limit would show nothing.
     if (context.keepGoing !== true) return { type: "done" };
     this.#nowMs = context.nowMs;
+
     const read = this.#nextRead(context);
     if (read !== null) return read;
+
     this.#isHeld &&= this.#sweep?.hasReadAll === false;
     const soonMs = context.nowMs + pollEveryMs;
     if (this.#isHeld || context.nowMs < this.#idleUntilMs) return { type: "wait", untilMs: soonMs };
+
     const step = this.options.load.next(context);
-    if (step.type === "operation") this.#since.threads.add(step.operation.thread);
+    if (step.type === "operation") this.#sinceFault.threads.add(step.operation.thread);
     return step.type === "wait" ? { type: "wait", untilMs: Math.min(step.untilMs ?? Infinity, soonMs) } : step;
   }
 
+  /** The next read of the sweep for which a thread is free, or null. */
   #nextRead({ nowMs, freeThreads }: GeneratorContext): GeneratorStep | null {
     const sweep = this.#sweep;
     const { servers } = this.options.serving;
     if (sweep === null) return null;
+
     for (const thread of freeThreads) {
       const node = servers[thread % servers.length];
       const read = node === undefined ? null : sweep.take(node, nowMs);
@@ -114,82 +145,14 @@ export class PacedLoad implements Generator {
     const { operation, reply } = update;
     const endRead = this.#reading.get(operation.thread);
     if (this.#reading.delete(operation.thread)) return endRead?.(update);
+
     this.options.load.update(update);
-    if (reply.outcome !== "ok" || !this.#since.threads.has(operation.thread)) return;
-    if (keysWritten(operation, this.options.readFunctions).length === 0) this.#since.hasRead = true;
-    else this.#since.hasWritten ||= !isRefusedCas({ function: operation.function, output: reply.output });
+    if (reply.outcome !== "ok" || !this.#sinceFault.threads.has(operation.thread)) return;
+    if (keysWritten(operation, this.options.readFunctions).length === 0) this.#sinceFault.hasRead = true;
+    else this.#sinceFault.hasWritten ||= !isRefusedCas({ function: operation.function, output: reply.output });
   }
 
   droppedArrivals(): number {
     return this.options.load.droppedArrivals?.() ?? 0;
-  }
-}
-
-// One read of each key, during the load. Pure: no I/O and no clock.
-
-/** A server that has refused a read gets the next one after this time. */
-const retryAfterMs = 50;
-
-interface Server {
-  readonly unasked: ClientRequest[];
-  open: number;
-  /** Until it answers, it gets one read at a time. */
-  answers: boolean;
-  restsUntilMs: number;
-}
-
-/** Any server may answer a read. The `requiredNodes` must each answer all. */
-class Sweep {
-  readonly #unanswered: Set<ClientRequest>;
-  readonly #servers: ReadonlyMap<NodeName, Server>;
-
-  constructor(
-    reads: readonly ClientRequest[],
-    servers: readonly NodeName[],
-    private readonly requiredNodes: readonly NodeName[],
-  ) {
-    this.#unanswered = new Set(reads);
-    this.#servers = new Map(
-      servers.map((node, place) => {
-        // Each begins at another key, so that they share the work.
-        const first = Math.floor((place * reads.length) / servers.length);
-        const unasked = [...reads.slice(first), ...reads.slice(0, first)];
-        return [node, { unasked, open: 0, answers: false, restsUntilMs: 0 }];
-      }),
-    );
-  }
-
-  /** Some server has answered each read. */
-  get hasReadAll(): boolean {
-    return this.#unanswered.size === 0;
-  }
-
-  /** The servers that have yet to answer. */
-  get pendingServers(): readonly NodeName[] {
-    return [...this.#servers].flatMap(([node, { unasked, open }]) =>
-      this.requiredNodes.includes(node) && unasked.length + open > 0 ? node : [],
-    );
-  }
-
-  /** The next read for this server, or null. Call `completed` for each. */
-  take(node: NodeName, nowMs: number): ClientRequest | null {
-    const server = this.#servers.get(node);
-    if (server === undefined || (!server.answers && (server.open > 0 || nowMs < server.restsUntilMs))) return null;
-    for (let read; (read = server.unasked.pop()) !== undefined;) {
-      if (!this.#unanswered.has(read) && !this.requiredNodes.includes(node)) continue;
-      server.open += 1;
-      return read;
-    }
-    return null;
-  }
-
-  completed(node: NodeName, read: ClientRequest, isAnswered: boolean, nowMs: number): void {
-    const server = this.#servers.get(node);
-    if (server === undefined) return;
-    server.open -= 1;
-    server.answers = isAnswered;
-    if (isAnswered) return void this.#unanswered.delete(read);
-    server.unasked.unshift(read);
-    server.restsUntilMs = nowMs + retryAfterMs;
   }
 }

@@ -1,4 +1,5 @@
-// Joins a paced schedule and the load of a run.
+// Connects the nemesis and the load of a run with paced faults. The nemesis gets a `Pace`, by which it waits after each
+// fault until the system has served. The load gets the reads that show this (paced-load.ts).
 import { allowsStaleReads, isCrash } from "../../../checker/index.js";
 import type { ClientRequest, Runtime } from "../../../cluster/index.js";
 import type { Recorder } from "../../../history/index.js";
@@ -12,7 +13,7 @@ import { writeOnce, type WrittenOnce, type WrittenOnceOptions } from "../written
 import type { StatusWatch } from "../status-watch.js";
 import { PacedLoad } from "./paced-load.js";
 
-interface Surroundings extends WrittenOnceOptions {
+interface PacingContext extends WrittenOnceOptions {
   readonly leaders: Leaders;
   readonly runtime: Pick<Runtime, "nowMs" | "delay">;
   readonly recorder: Pick<Recorder, "subscribe">;
@@ -21,29 +22,42 @@ interface Surroundings extends WrittenOnceOptions {
   readonly isViolated: () => boolean;
 }
 
-/** Of keys that come and go, only the newest are still written. A sweep reads this many for each one in use. */
-const generations = 4;
+/** Of keys that come and go, only the newest are still written. A sweep reads this many for each key in use. */
+const sweptGenerations = 4;
 
-/** The run with its reads after each fault, and the pace of the faults. Any other schedule leaves its load as it is. */
+interface Pacing {
+  /** The workload's run. With paced faults, its load also reads all keys after each fault. */
+  readonly run: WorkloadRun;
+  /** Absent unless the faults are paced. */
+  readonly pace?: Pace;
+  /** The clients of the keys that are written only once, if the run has such keys. */
+  readonly writtenOnce?: WrittenOnce | undefined;
+}
+
+/** Sets up the pacing, and starts the clients of the keys that are written once. Other schedules keep their load. */
 export function pacing(
   test: PreparedTest,
   run: WorkloadRun,
-  { leaders, runtime, recorder, recording, isViolated, ...clients }: Surroundings,
-): { readonly run: WorkloadRun; readonly pace?: Pace; readonly writtenOnce?: WrittenOnce | undefined } {
+  { leaders, runtime, recorder, recording, isViolated, ...clients }: PacingContext,
+): Pacing {
   const { plan, workload } = test;
   const isPaced = timingOf(plan.nemesis) === "paced";
+
   // Under a model with stale reads, only a key that is written once shows that a fault has lost a write.
   const writtenOnce =
     isPaced || allowsStaleReads(plan.consistency) ? writeOnce(test, { ...clients, runtime }) : undefined;
   if (writtenOnce !== undefined) recorder.subscribe((event) => writtenOnce.see(event));
   if (!isPaced) return { run, writtenOnce };
+
   const groups = leaders.groups();
   const options = workloadOptionsOf(test, groups);
   const readsOf = workload.readsOf ?? (workload.functions.includes("get") ? getsOf : () => []);
-  const reads = (): readonly ClientRequest[] =>
-    readsOf(workload.createsKeys === true ? run.keys.slice(-generations * plan.keys) : run.keys, options).filter(
-      (request) => workload.reads?.includes(request.function) ?? true,
-    );
+  const reads = (): readonly ClientRequest[] => {
+    const keys = workload.createsKeys === true ? run.keys.slice(-sweptGenerations * plan.keys) : run.keys;
+    // A read that changes something, as that of a queue does, must wait for the end of the run.
+    return readsOf(keys, options).filter((request) => workload.reads?.includes(request.function) ?? true);
+  };
+
   const boundMs = plan.recovery_bound_ms;
   const load = new PacedLoad({
     load: run.load,
@@ -58,6 +72,7 @@ export function pacing(
       recording.record({ type: "runner", what: "not-settled", detail });
     },
   });
+
   const endsAtViolation = plan.on_violation !== "continue";
   recorder.subscribe((event) => {
     load.see(event);
@@ -65,6 +80,7 @@ export function pacing(
     if (endsAtViolation && event.type === "node" && event.what === "exited" && isCrash(event))
       queueMicrotask(() => recording.decide(`${event.node} has ended`));
   });
+
   // The load goes on for a moment after a violation, and a further fault would blur its cause.
   const goesOn = (): boolean => !endsAtViolation || !isViolated();
   const pace: Pace = {
@@ -99,6 +115,7 @@ export async function untilLeadersAreFresh(
     const leader = leaderOf(group);
     return leader !== null && statusOf(leader, group)?.leader !== leader;
   };
+
   const giveUpMs = runtime.nowMs() + freshWithinMs;
   while (groups().some(isStale) && runtime.nowMs() < giveUpMs && !signal.aborted)
     await runtime.delay(pollEveryMs, signal);

@@ -10,46 +10,50 @@ import { scriptText } from "../../../common/index.js";
 import type { OtherRecord, RunnerDetails } from "../../../history/index.js";
 import { readThrottling, throttledSince } from "./throttling.js";
 
-/** Each wake-up of an idle process costs a tenth of a millisecond. A lag may look shorter by this interval. */
+/** The period of the timer. A shorter one would cost more wake-ups, and a lag may look shorter by up to this time. */
 const everyMs = 50;
 const ringEveryMs = 50;
 
 /** Calls `report` for each delay of at least `thresholdMs`. */
 export function startLagMonitor(thresholdMs: number, report: (lagMs: number) => void) {
-  let expected = performance.now() + everyMs;
-  let worst = 0;
+  let expectedMs = performance.now() + everyMs;
+  let worstLagMs = 0;
   const delays = createHistogram();
   const rings = createHistogram();
+
   const timer = setInterval(() => {
     const now = performance.now();
-    const lag = now - expected;
-    expected = now + everyMs;
-    delays.record(asNanoseconds(lag));
-    if (lag > worst) worst = lag;
-    if (lag >= thresholdMs) report(lag);
+    const lagMs = now - expectedMs;
+    expectedMs = now + everyMs;
+    delays.record(asNanoseconds(lagMs));
+    if (lagMs > worstLagMs) worstLagMs = lagMs;
+    if (lagMs >= thresholdMs) report(lagMs);
   }, everyMs);
-  const ringing = scriptText("run/scripts/lag-probe.cjs");
-  const ringer = new Worker(ringing, { eval: true, workerData: ringEveryMs, stdout: true, stderr: true });
-  ringer.unref();
-  ringer.on("message", (rangAt: bigint) => rings.record(Math.max(1, Number(process.hrtime.bigint() - rangAt))));
+
+  const probeScript = scriptText("run/scripts/lag-probe.cjs");
+  const probe = new Worker(probeScript, { eval: true, workerData: ringEveryMs, stdout: true, stderr: true });
+  probe.unref();
+  probe.on("message", (rangAt: bigint) => rings.record(Math.max(1, Number(process.hrtime.bigint() - rangAt))));
   // Fall back to the timer's delays, which can only overstate the lag.
-  ringer.on("error", () => rings.reset());
+  probe.on("error", () => rings.reset());
+
   return {
     /** The longest delay seen so far, in milliseconds. */
     get worstMs() {
-      return worst;
+      return worstLagMs;
     },
     /** The 99th percentile of the rings' delays, or of the timer's if the thread failed. */
     get p99Ms() {
       const histogram = rings.count > 0 ? rings : delays;
       return histogram.count === 0 ? 0 : histogram.percentile(99) / 1e6;
     },
+    /** How many rings have arrived. */
     get rings() {
       return rings.count;
     },
     stop: () => {
       clearInterval(timer);
-      void ringer.terminate();
+      void probe.terminate();
     },
   };
 }
@@ -62,11 +66,13 @@ const lagThresholdMs = 100;
 
 /** Records the lag, and how long the kernel held this process back. Call `loadOver` after the load, and `stop` last. */
 export function recordLag(record: (record: OtherRecord) => void): { loadOver(): void; stop(): void } {
-  const note = (detail: RunnerDetails["lag"]): void => record({ type: "runner", what: "lag", detail });
-  const lag = startLagMonitor(lagThresholdMs, (lagMs) => note({ lag_ms: Math.round(lagMs) }));
+  const recordLagEvent = (detail: RunnerDetails["lag"]): void => record({ type: "runner", what: "lag", detail });
+  const lag = startLagMonitor(lagThresholdMs, (lagMs) => recordLagEvent({ lag_ms: Math.round(lagMs) }));
+
   const throttledBefore = readThrottling();
   const loopBefore = performance.eventLoopUtilization();
   const busyShare = (): number => Math.round(100 * performance.eventLoopUtilization(loopBefore).utilization) / 100;
+
   return {
     loadOver: () => {
       const detail: RunnerDetails["runner-load"] = {
@@ -78,7 +84,7 @@ export function recordLag(record: (record: OtherRecord) => void): { loadOver(): 
     },
     stop: () => {
       lag.stop();
-      note({ lag_ms: Math.round(lag.worstMs), worst: true });
+      recordLagEvent({ lag_ms: Math.round(lag.worstMs), worst: true });
     },
   };
 }

@@ -1,5 +1,6 @@
-// Records when a node waits for a processor. Minos itself may be punctual meanwhile, because nodes
-// can have another priority or a quota of their own. Only Linux tells this.
+// Records when a node starves: when it waits for a processor much longer than it runs. Such a node looks unavailable
+// through no fault of its own. Minos itself may be punctual meanwhile, because nodes can have another priority or a quota
+// of their own. Only Linux tells these times.
 import { namesIn, readText, type NodeName } from "../../../cluster/index.js";
 import type { OtherRecord } from "../../../history/index.js";
 import { readThrottling } from "./throttling.js";
@@ -10,7 +11,7 @@ interface Times {
   readonly waitedMs: number;
 }
 
-/** By thread. */
+/** The times of all threads of a node, by the thread's folder in /proc. */
 export type NodeTimes = ReadonlyMap<string, Times>;
 
 const everyMs = 1_000;
@@ -20,6 +21,7 @@ const maxThreads = 256;
 /** Reads the kernel's counters (Documentation/scheduler/sched-stats.rst). Empty where there are none. */
 export function readTimes(pids: readonly number[]): NodeTimes {
   if (process.platform !== "linux") return new Map();
+
   const threads = pids.flatMap((pid) => namesIn(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`));
   const times = new Map<string, Times>();
   for (const thread of threads.slice(0, maxThreads)) {
@@ -27,6 +29,7 @@ export function readTimes(pids: readonly number[]): NodeTimes {
     if (ranNs !== undefined && waitedNs !== undefined)
       times.set(thread, { ranMs: ranNs / 1e6, waitedMs: waitedNs / 1e6 });
   }
+
   // Newer kernels do not count the time that a quota holds a thread back as its wait.
   const quota = pids[0] === undefined ? null : readThrottling(pids[0]);
   if (quota !== null) times.set(`quota of ${pids[0]}`, { ranMs: 0, waitedMs: quota.ms });
@@ -41,11 +44,13 @@ export function starvedBetween(before: NodeTimes, after: NodeTimes): Times | nul
   let ranMs = 0;
   let waitedMs = 0;
   for (const [thread, now] of after) {
-    const then = before.get(thread) ?? now;
-    ranMs += now.ranMs - then.ranMs;
-    waitedMs = Math.max(waitedMs, now.waitedMs - then.waitedMs);
+    const earlier = before.get(thread) ?? now;
+    ranMs += now.ranMs - earlier.ranMs;
+    waitedMs = Math.max(waitedMs, now.waitedMs - earlier.waitedMs);
   }
-  return waitedMs >= everyMs / 4 && waitedMs > 4 * ranMs ? { ranMs, waitedMs } : null;
+
+  const isStarved = waitedMs >= everyMs / 4 && waitedMs > 4 * ranMs;
+  return isStarved ? { ranMs, waitedMs } : null;
 }
 
 /** Looks at each node once a second, one after another. Returns a function that stops it. */
@@ -57,16 +62,20 @@ export function recordWaits(
   const latest = new Map<NodeName, NodeTimes>();
   let turn = 0;
   let isOver = false;
+
   const poll = async (node: NodeName): Promise<void> => {
     const now = readTimes(await pidsOf(node).catch(() => []));
     const starved = starvedBetween(latest.get(node) ?? now, now);
     latest.set(node, now);
     if (starved === null || isOver) return;
+
     const detail = { node, waited_ms: Math.round(starved.waitedMs), ran_ms: Math.round(starved.ranMs) };
     record({ type: "runner", what: "node-starved", detail });
   };
+
   const timer = setInterval(() => {
-    const node = nodes[turn++ % nodes.length];
+    const node = nodes[turn % nodes.length];
+    turn += 1;
     if (node !== undefined) void poll(node);
   }, everyMs / nodes.length);
   return () => {

@@ -1,4 +1,5 @@
-// The driver of real clusters: timers of the event loop, clients over sockets.
+// The driver of real clusters. A driver gives the run loop its clock, its timers and its clients. Here these are the timers
+// of the event loop, and one client for each thread that talks to its node over a socket.
 import {
   OpenInvocation,
   type Client,
@@ -11,6 +12,7 @@ import {
 import type { TimeNs } from "../../../history/index.js";
 
 export interface RealDriver extends Driver {
+  /** Cancels all timers, and closes all clients. */
   close(): void;
 }
 
@@ -29,17 +31,18 @@ export function createRealDriver(
   /** The last operation of each thread. */
   const invocations = new Map<number, OpenInvocation>();
   /** Ends of operations that wait for the next turn of the event loop. */
-  let held: (() => void)[] = [];
-  let inRow = 0;
+  let deferredEnds: (() => void)[] = [];
+  let answersInRow = 0;
 
   function clientOf(thread: number, node: NodeName): Promise<Client> {
     const existing = clients.get(thread);
     if (existing !== undefined) return existing;
-    const made = connect(node, thread, behindRelay.has(thread));
-    clients.set(thread, made);
+
+    const connecting = connect(node, thread, behindRelay.has(thread));
+    clients.set(thread, connecting);
     // If connecting fails, the next operation tries again.
-    made.catch(() => clients.get(thread) === made && clients.delete(thread));
-    return made;
+    connecting.catch(() => clients.get(thread) === connecting && clients.delete(thread));
+    return connecting;
   }
 
   function invoke(invocation: Invocation, events: InvocationEvents): void {
@@ -48,26 +51,32 @@ export function createRealDriver(
       retire(thread);
       if (!behindRelay.delete(thread)) behindRelay.add(thread);
     }
+
     const open = new OpenInvocation(events, (reply) => end(events, reply));
     invocations.set(thread, open);
     void open.start(() => clientOf(thread, node), { function: name, key, input, timeoutMs, repeat, relayed });
   }
 
+  /** Closes the thread's client, which ends its open operation. The next operation connects again. */
   function retire(thread: number): void {
     const client = clients.get(thread);
     clients.delete(thread);
-    void client?.then((made) => made.close()).catch(() => undefined);
+    void client?.then((connected) => connected.close()).catch(() => undefined);
     invocations.get(thread)?.clientClosed();
     invocations.delete(thread);
   }
 
   function end(events: InvocationEvents, reply: ClientReply): void {
-    if (++inRow <= maxAnswersInRow) return events.done(reply);
-    if (held.push(() => events.done(reply)) > 1) return;
+    answersInRow += 1;
+    if (answersInRow <= maxAnswersInRow) return events.done(reply);
+
+    deferredEnds.push(() => events.done(reply));
+    const isScheduled = deferredEnds.length > 1;
+    if (isScheduled) return;
     setImmediate(() => {
-      const due = held;
-      held = [];
-      inRow = 0;
+      const due = deferredEnds;
+      deferredEnds = [];
+      answersInRow = 0;
       for (const done of due) done();
     });
   }

@@ -1,8 +1,9 @@
-// The runtime of every cluster on the real clock: timers, clients over sockets, and the admin ports.
+// The runtime of every cluster on the real clock. A runtime is all that an execution needs of time and I/O: timers,
+// clients, and the statuses and decided logs that the nodes give on their admin ports. A simulated cluster brings its own.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { connectTo, relayedClient, sampleStatus } from "../../../cluster/index.js";
-import type { Address, Cluster, Runtime, System } from "../../../cluster/index.js";
+import type { Address, Client, Cluster, NodeName, Runtime, System } from "../../../cluster/index.js";
 import { systemClock } from "../../../history/index.js";
 import { delayWithTimer } from "../../../nemesis/index.js";
 import type { Recording } from "../recording.js";
@@ -16,10 +17,13 @@ export interface RunAddresses {
   readonly client: Readonly<Record<string, Address>>;
 }
 
-const everyMs = { normal: 250, urgent: 100 };
-/** `ClusterView` ignores a status after a second. */
-const longestEveryMs = 500;
+/** How often each node is asked for its status, unless the system says otherwise. An election makes it urgent. */
+const statusEveryMs = { normal: 250, urgent: 100 };
+/** Nodes are asked at least this often, because `ClusterView` ignores a status after a second. */
+const longestStatusEveryMs = 500;
+/** The pause between two looks while the run waits for its first leaders. */
 const idleMs = 20;
+/** The time limit of one request for a page of a decided log. */
 const pageTimeoutMs = 5000;
 
 export function realRuntime(cluster: Cluster, system: System, directory: string, recording: Recording): Runtime {
@@ -29,26 +33,32 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
   let clock = systemClock();
   let sampling = Promise.resolve();
   let lag: ReturnType<typeof recordLag> | null = null;
-  const { signal: never } = new AbortController();
-  const driver = createRealDriver(
-    async (node, thread, isRelayed) =>
-      isRelayed
-        ? (cluster.clients?.connectRelayed?.(node) ??
-          relayedClient(cluster.clientAddress(node), (relay) => system.connect(relay, never)))
-        : (messages?.clientOf(node, thread) ?? connectTo(cluster, system, node, never)),
-    () => clock(),
-  );
+  const { signal: neverAborted } = new AbortController();
+
+  /** A relayed client sends through a relay that can break its connection. */
+  async function connect(node: NodeName, thread: number, isRelayed: boolean): Promise<Client> {
+    if (!isRelayed) return messages?.clientOf(node, thread) ?? connectTo(cluster, system, node, neverAborted);
+    return (
+      cluster.clients?.connectRelayed?.(node) ??
+      relayedClient(cluster.clientAddress(node), (relay) => system.connect(relay, neverAborted))
+    );
+  }
+  const driver = createRealDriver(connect, () => clock());
+
   return {
     nowMs: () => performance.now(),
     delay: delayWithTimer,
     sample(take, isUrgent = () => false) {
       const client = Object.fromEntries(cluster.nodes.map((node) => [node, cluster.clientAddress(node)]));
       writeJson(addressesFile, { client } satisfies RunAddresses);
+
       sampling = sampleStatus({
         cluster,
         directory,
-        everyMs: () =>
-          Math.min(longestEveryMs, system.timing.statusEveryMs ?? everyMs[isUrgent() ? "urgent" : "normal"]),
+        everyMs() {
+          const wantedMs = system.timing.statusEveryMs ?? (isUrgent() ? statusEveryMs.urgent : statusEveryMs.normal);
+          return Math.min(longestStatusEveryMs, wantedMs);
+        },
         signal: stop.signal,
         nowNs: () => clock(),
         onSample: (sample) => take([sample]),
@@ -57,6 +67,7 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
     },
     idle: () => delayWithTimer(idleMs, stop.signal),
     begin() {
+      // The times of the history count from here.
       clock = systemClock();
       return driver;
     },
@@ -65,8 +76,10 @@ export function realRuntime(cluster: Cluster, system: System, directory: string,
       const { pids } = cluster.processes;
       const stopWaits =
         pids === undefined ? null : recordWaits(cluster.nodes, pids, (record) => recording.record(record));
+
       // A real run cannot be repeated, so what it has recorded is judged even after an error.
       await phases().catch((error: unknown) => recording.cutByError(error));
+
       driver.close();
       stopWaits?.();
       lag.stop();

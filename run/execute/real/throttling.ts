@@ -1,4 +1,5 @@
-// Reads CPU throttling from the cgroup, because a throttled runner looks like a slow system.
+// Reads how long the kernel has held a process back because its control group (cgroup) had used up its CPU quota.
+// A runner that is throttled in this way looks like a slow system.
 import { parseCgroups, parseThrottling, readText, type Throttling } from "../../../cluster/index.js";
 import type { RunnerDetails } from "../../../history/index.js";
 
@@ -21,20 +22,20 @@ export function throttledSince(
   return { throttled_ms: Math.round(now.ms - before.ms), throttled_periods: now.periods - before.periods };
 }
 
-/** Candidate `cpu.stat` files for the text of /proc/self/cgroup, version 1 first. */
-export function statFiles(groups: string): readonly string[] {
-  const cgroups = parseCgroups(groups);
-  const first = cgroups.get("cpu");
-  const second = cgroups.get("");
+/** The `cpu.stat` files that may belong to a process, from the text of its /proc/PID/cgroup. Version 1 comes first. */
+export function statFiles(cgroupText: string): readonly string[] {
+  const cgroups = parseCgroups(cgroupText);
+  const version1Path = cgroups.get("cpu");
+  const version2Path = cgroups.get("");
   return [
-    ...own("/sys/fs/cgroup/cpu", first),
-    ...own("/sys/fs/cgroup/cpu,cpuacct", first),
-    ...own("/sys/fs/cgroup", second),
+    ...statFilesBelow("/sys/fs/cgroup/cpu", version1Path),
+    ...statFilesBelow("/sys/fs/cgroup/cpu,cpuacct", version1Path),
+    ...statFilesBelow("/sys/fs/cgroup", version2Path),
   ];
 }
 
-/** In a container the path may be the host's. The mounted root is then the container's group. */
-function own(root: string, path: string | undefined): readonly string[] {
+/** In a container, the path may be the host's. The mounted root is then the container's group, so it is tried too. */
+function statFilesBelow(root: string, path: string | undefined): readonly string[] {
   if (path === undefined) return [];
   return path === "/" ? [`${root}/cpu.stat`] : [`${root}${path}/cpu.stat`, `${root}/cpu.stat`];
 }

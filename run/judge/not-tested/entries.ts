@@ -20,7 +20,12 @@ import {
   whyMostReplicasNotHit,
   whyNotLeader,
 } from "./fault-rules.js";
-import { lossOfUnsyncedData, whyFsyncNotTested, whyTornWriteNotTested, whyUnsyncedNamesNotTested } from "./power-cuts.js";
+import {
+  lossOfUnsyncedData,
+  whyFsyncNotTested,
+  whyTornWriteNotTested,
+  whyUnsyncedNamesNotTested,
+} from "./power-cuts.js";
 import type { LossRule, WitnessRule } from "./rule.js";
 import type { RunFacts } from "./run-facts.js";
 
@@ -244,7 +249,10 @@ export const entriesOfStatuses = {
     message: "No key could be written only once, so a later write may have hidden one that a replica skipped.",
   },
   unread: { id: "skipped-writes", message: "Some node did not answer all reads of the keys that were written once." },
-  noLargeValues: { id: "large-values", message: "Large values were not tested: nothing says that the client can store them." },
+  noLargeValues: {
+    id: "large-values",
+    message: "Large values were not tested: nothing says that the client can store them.",
+  },
 } as const satisfies Record<string, NotTested>;
 
 /** What remains untested although the run had keys that are written only once. */

@@ -50,7 +50,9 @@ function whyNodeIdle({ fault, node, facts }: Candidate): Rejection | null {
   // Nothing counts the requests that a node gets from clients that route, or from a server that is no node.
   const nodes = groups.flatMap(({ members }) => members);
   const { servers = nodes, clientsRoute = false } = system;
-  const mayGetUncountedRequests = servers.some((server) => (clientsRoute && server === node) || !nodes.includes(server));
+  const mayGetUncountedRequests = servers.some(
+    (server) => (clientsRoute && server === node) || !nodes.includes(server),
+  );
   const mayHaveUncountedLinks = usedLinks === null && nodes.length > 1;
   if (mayGetUncountedRequests || mayHaveUncountedLinks) {
     return { why: `nothing shows that ${node} took part in the work` };

@@ -113,7 +113,9 @@ function searchWitnesses(id: TestedByFault, facts: RunFacts, blindSpots: BlindSp
       if (witnessByService.has(service)) continue;
 
       const candidate = { fault, node, facts };
-      const finding = isWorkloadBlind ? { why: "the workload would not notice the damage" } : findProof(candidate, entry);
+      const finding = isWorkloadBlind
+        ? { why: "the workload would not notice the damage" }
+        : findProof(candidate, entry);
       if (!isRejection(finding)) {
         witnessByService.set(service, witnessOf(id, candidate, finding, service));
       } else if (!firstRejectionByService.has(service)) {

@@ -181,7 +181,8 @@ export class Operations {
 
   /** Whether the write is an enqueue whose message has left its queue by then, so that it can no longer be lost. */
   #isDequeued(write: Operation, untilNs: TimeNs): boolean {
-    const takesMessage = ({ function: name, output }: Operation): boolean => name === "dequeue" && output === write.input;
+    const takesMessage = ({ function: name, output }: Operation): boolean =>
+      name === "dequeue" && output === write.input;
     return write.function === "enqueue" && some(this.#successful(write.callNs, untilNs), takesMessage);
   }
 

@@ -1,339 +1,393 @@
-// Writes small records of runs by hand, and checks which entries leave the list, and when its faults have tested nothing.
-import type { FaultEvidence, FileChange } from "../../../history/index.js";
+// Writes small records of runs by hand, and checks which entries get a witness, and when a run has tested nothing.
 import { describe, expect, test } from "vitest";
 import { nodeName } from "../../../cluster/index.js";
-import type { HistoryEvent, JsonValue } from "../../../history/index.js";
+import type { FileChange, JsonValue } from "../../../history/index.js";
 import { builtInKinds } from "../../../nemesis/index.js";
 import { builtInWorkloads, defineWorkload, formOf } from "../../../workloads/index.js";
 import { entriesOfFaults, entriesWithoutFault } from "./entries.js";
-import { cut, fault, get, judged, ms, recorded, operation, put, type Change, type Step } from "./testing/records.js";
+import {
+  fault,
+  get,
+  idle,
+  judgeRecord,
+  ms,
+  operation,
+  powerCut,
+  put,
+  recorded,
+  recordedAfterMs,
+  underLoadMs,
+  type FaultFields,
+  type Setup,
+  type Step,
+} from "./testing/records.js";
 
-test("a run without faults lists everything, and is not unknown", () => {
-  const { notTested, tested, why } = judged([put, get]);
-  const all = Object.keys({ ...entriesOfFaults, ...entriesWithoutFault });
-  expect(notTested.map(({ id }) => id)).toEqual(expect.arrayContaining(all));
-  expect([tested, why]).toEqual([[], null]);
+const threeNodes = ["n1", "n2", "n3"];
+const putOtherKey = operation("put", { key: "other" });
+const getOtherKey = operation("get", { key: "other" });
+const faultAtPoint = (point: string | null) => fault("crash-point", { on: { nodes: { n1: { crash_point: point } } } });
+
+test("a run without faults lists every entry, and is not unknown", () => {
+  const allIds = Object.keys({ ...entriesOfFaults, ...entriesWithoutFault });
+
+  const { notTested, tested, whyUnknown } = judgeRecord([put, get]);
+
+  expect(notTested.map(({ id }) => id)).toEqual(expect.arrayContaining(allIds));
+  expect(tested).toEqual([]);
+  expect(whyUnknown).toBeNull();
 });
 
-function errorAtWrite(what: FileChange["what"], spec: object = { live_ms: 20 }): Step {
-  const on: FaultEvidence = {
-    nodes: {
-      n1: { crash_point: "write log", files: [{ file: "log", what, offset: 0, bytes: 9 }] },
-    },
-  };
-  const step = fault("crash-point", ["n1"], on);
-  return (time, place) =>
-    step(time, place).map((one) =>
-      one.type === "fault" ? { ...one, spec: { ...one.spec, ...spec, point: "write log" } } : one,
-    );
-}
-const withPut =
-  (step: Step): Step =>
-  (time, place) =>
-    step(time, place).toSpliced(1, 0, ...put(time + ms, place));
+describe("a fault tests only what it has shown", () => {
+  const damage = (isRefused: boolean) => fault("damage-file", { off: { nodes: { n1: { refused_damage: isRefused } } } });
+  const failedPut = operation("put", { outcome: "fail" });
 
-test.each([
-  ["short", { live_ms: 20 }, ["n1"], ["failed-writes"]],
-  ["sync-failed", { live_ms: 20 }, ["n1"], ["failed-syncs"]],
-  ["write-failed", {}, ["n1"], []],
-  ["write-failed", { live_ms: 20 }, ["n1", "n2", "n3"], []],
-] as const)("the error %s with %j on the nodes %j tests %j", (what, spec, nodes, ids) => {
-  const error = errorAtWrite(what, spec);
-  const tested = (step: Step) => judged([put, step, get], { nodes }).ids.filter((id) => id.startsWith("failed-"));
-  expect([tested(withPut(error)), tested(error)]).toEqual([ids, []]);
-});
-
-test.each([
-  [["short"], '"write log", "rename x"'],
-  [["write-failed"], '"write log", "rename x"'],
-  [["short", "write-failed"], '"rename x"'],
-] as const)("after the errors %j at one point, failed writes stay not tested for %s", (errors, points) => {
-  const steps = [put, ...errors.map((what) => withPut(errorAtWrite(what))), get];
-  const { entry } = judged(steps, { observedPoints: ["write log", "rename x", "sync x", "log x"] });
-  expect(entry("failed-writes")?.message).toContain(`This holds for ${points}.`);
-});
-
-test("a witness at one crash point leaves the entry for the points that got no fault", () => {
-  const steps = [put, fault("crash-point", ["n1"], { nodes: { n1: { crash_point: "write log" } } }), get];
-  expect(judged(steps).entry("crash-points")).toBeUndefined();
-  const { ids, entry } = judged(steps, { untriedPoints: ["rename snapshot"] });
-  expect(ids).toContain("crash-points");
-  expect(entry("crash-points")?.message).toMatch(/This holds for "rename snapshot"\.$/);
-});
-
-test.each([
-  [
-    "zeros that the node reads",
-    { unsynced: "zero" },
-    { torn_read_back_ms_ago: 159 },
-    ["missing-fsyncs", "torn-writes"],
-  ],
-  ["zeros in a file that is never read", { unsynced: "zero" }, {}, ["missing-fsyncs"]],
-  ["a tear, which may keep writes", { unsynced: "tear" }, { torn_read_back_ms_ago: 159 }, ["torn-writes"]],
-])("a cut with %s tests only what it did", (_, spec, disk, ids) => {
-  expect(judged([put, cut({ n1: 109 }, ["n1"], { spec, disk }), get]).ids).toEqual(["recovery-from-disk", ...ids]);
-});
-
-test.each([
-  [true, true, true],
-  [false, true, false],
-  [true, false, false],
-])(
-  "with new names (%s) and a write (%s) during their watch, unsynced names are tested: %s",
-  (hadNew, writes, isTested) => {
-    const named = cut({ n1: 1 }, ["n1"], { spec: { kind: "unsynced-names" }, disk: { had_new_names: hadNew } });
-    const step: Step = (time, place) =>
-      named(time, place)
-        .map((one): HistoryEvent => (one.type === "fault" ? { ...one, kind: "unsynced-names" } : one))
-        .toSpliced(1, 0, ...(writes ? put(time + ms, place) : []));
-    expect(judged([put, step, get]).ids.includes("unsynced-names")).toBe(isTested);
-  },
-);
-
-test("a witness names the fault, the node, the write and the read", () => {
-  const { tested, entry } = judged([put, cut(), get]);
-  expect(tested[1]).toEqual({
-    id: "missing-fsyncs",
-    fault: 1,
-    node: "n1",
-    write: 0,
-    read: 1,
-    message:
-      "missing fsyncs: the put at 0.100 s was acknowledged, fault 1 (power-cut) took effect on n1, and the get at 0.300 s could have shown the damage.",
+  test.each<[claim: string, step: Step, ids: readonly string[]]>([
+    ["a kill tests recovery from disk", fault("kill"), ["recovery-from-disk"]],
+    ["a pause tests paused leaders", fault("pause"), ["paused-leaders"]],
+    ["a jump of a clock tests clock skew", fault("clock-jump"), ["clock-skew"]],
+    ["a partition tests partitions", fault("partition", { targets: ["n1>n2"] }), ["partitions"]],
+    ["a new member tests membership changes", fault("member-add"), ["membership-changes"]],
+    ["a user's own fault tests no entry", fault("flood"), []],
+    ["a power cut without a record of its disk is only a kill", fault("power-cut"), ["recovery-from-disk"]],
+    ["a crash point that a call met tests crash points", faultAtPoint("write log"), ["recovery-from-disk", "crash-points"]],
+    ["a crash point that no call met is only a kill", faultAtPoint(null), ["recovery-from-disk"]],
+    ["damage that the node refused tests damaged disks", damage(true), ["recovery-from-disk", "damaged-disks"]],
+    ["damage that the node may never have read is only a kill", damage(false), ["recovery-from-disk"]],
+    ["a full disk that failed a write tests full disks", fault("disk-full", { during: failedPut }), ["full-disks"]],
+  ])("%s", (_, step, ids) => {
+    expect(judgeRecord([put, step, get])).toMatchObject({ tested: ids, whyUnknown: null });
   });
-  expect([entry("missing-fsyncs"), entry("torn-writes")?.topic]).toEqual([undefined, "torn writes"]);
-});
 
-test.each([
-  ["kill", fault("kill"), ["recovery-from-disk"]],
-  ["pause", fault("pause"), ["paused-leaders"]],
-  ["clock-jump", fault("clock-jump"), ["clock-skew"]],
-  ["partition", fault("partition", ["n1>n2"]), ["partitions"]],
-  ["member-add", fault("member-add"), ["membership-changes"]],
-  ["fault of one's own", fault("flood"), []],
-  ["power cut without evidence of its disk", fault("power-cut"), ["recovery-from-disk"]],
-  [
-    "crash point that a call met",
-    fault("crash-point", ["n1"], { nodes: { n1: { crash_point: "write log" } } }),
-    ["recovery-from-disk", "crash-points"],
-  ],
-  [
-    "crash point that no call met",
-    fault("crash-point", ["n1"], { nodes: { n1: { crash_point: null } } }),
-    ["recovery-from-disk"],
-  ],
-  [
-    "damage that the node refused",
-    fault("damage-file", ["n1"], {}, { nodes: { n1: { refused_damage: true } } }),
-    ["recovery-from-disk", "damaged-disks"],
-  ],
-  [
-    "damage that the node may never have read",
-    fault("damage-file", ["n1"], {}, { nodes: { n1: { refused_damage: false } } }),
-    ["recovery-from-disk"],
-  ],
-  [
-    "full disk that failed a write",
-    fault("disk-full", ["n1"], {}, {}, operation("put", { isOk: false })),
-    ["full-disks"],
-  ],
-])("a %s tests only what it has shown", (_, step, ids) => {
-  expect(judged([put, step, get])).toMatchObject({ ids, why: null });
-});
-
-test.each([...builtInKinds.keys(), "flood"])("a %s needs a write before it and a read after it", (kind) => {
-  expect(judged([get, fault(kind), put, get])).toMatchObject({
-    ids: [],
-    why: expect.stringMatching(/before the first ack/),
+  test("a witness at one crash point takes the entry off the list if there are no others", () => {
+    expect(judgeRecord([put, faultAtPoint("write log"), get]).listed("crash-points")).toBeUndefined();
   });
-  expect(judged([put, get, fault(kind), put])).toMatchObject({
-    ids: [],
-    why: expect.stringMatching(/no read was answered/),
+
+  test("a witness at one crash point leaves the entry for the points that got no fault", () => {
+    const steps = [put, faultAtPoint("write log"), get];
+
+    const { tested, listed } = judgeRecord(steps, { untriedPoints: ["rename snapshot"] });
+
+    expect(tested).toContain("crash-points");
+    expect(listed("crash-points")?.message).toMatch(/This holds for "rename snapshot"\.$/);
   });
-});
 
-test.each([
-  ["a power cut of an empty disk", [put, cut({ n1: null }), get], /n1 had written nothing to the disk/],
-  ["a power cut of a disk with a file from the boot", [put, cut({ n1: 200 }), get], /n1 had written nothing/],
-  ["a full disk that no write met", [put, fault("disk-full"), get], /found its disk full/],
-  [
-    "a cut of a link without traffic",
-    [put, fault("partition", ["n1>n2"]), get, recorded("used-links", { links: ["n1>n3"] })],
-    /carried nothing/,
-  ],
-  [
-    "a run whose faults never got their write",
-    [get, recorded("no-write", { waited_ms: 5000 })],
-    /no write was acknowledged in 5 s/,
-  ],
-])("%s tests nothing", (_, steps, why) => {
-  expect(judged(steps)).toMatchObject({ ids: [], why: expect.stringMatching(why) });
-});
-
-test("a lock file that each start writes again is no data", () => {
-  const { entry, why } = judged([put, fault("kill"), put, cut({ n1: 165 }), get]);
-  expect([entry("missing-fsyncs")?.message, why]).toEqual([
-    expect.stringMatching(/Fault 3 does not count: n1 had/),
-    null,
-  ]);
-});
-
-test("a fault that began before the first write and met later ones is no witness, but makes no run unknown", () => {
-  expect(judged([fault("pause", ["n1"], {}, {}, put), get])).toMatchObject({ ids: [], why: {} });
-});
-
-test("a key that is overwritten before its next read shows no loss, but any other key does", () => {
-  expect(judged([put, cut(), put, get])).toMatchObject({ ids: [], why: null });
-  const other = (name: string) => operation(name, { key: "other" });
-  expect(judged([other("put"), put, cut(), put, get, other("get")]).tested[1]).toMatchObject({ write: 0, read: 4 });
-  expect(judged([put, cut(), operation("cas"), get]).ids).toContain("missing-fsyncs");
-});
-
-test("a write after the cut hides no loss if the read still returns the value from before", () => {
-  const other = operation("put", { input: 2 });
-  const seen = (input: number) => operation("get", { input });
-  const indeterminate: Step = (time, place) =>
-    other(time, place).map((event) => (event.type === "ok" ? { ...event, type: "info" } : event));
-  expect(judged([put, cut(), indeterminate, seen(1)]).ids).toContain("missing-fsyncs");
-  expect(judged([put, cut(), indeterminate, seen(2)]).ids).toEqual([]);
-  expect(judged([put, cut(), put, seen(1)]).ids).toEqual([]);
-});
-
-test("replicas that keep running hide a missing fsync, and a node that recovers nothing", () => {
-  const nodes = ["n1", "n2", "n3"];
-  expect(judged([put, cut(), get], { nodes }).ids).toEqual([]);
-  expect(judged([put, fault("kill"), get], { nodes })).toMatchObject({ ids: [], why: null });
-  expect(judged([put, fault("kill", ["n1", "n2"]), get], { nodes }).ids).toEqual(["recovery-from-disk"]);
-  expect(judged([put, fault("kill", ["n1"], {}, {}, get), get]).ids).toEqual([]);
-  expect(judged([put, cut({ n1: 109 }, nodes), get], { nodes }).ids).toContain("missing-fsyncs");
-});
-
-test("where statuses name a leader, only its pause tests paused leaders", () => {
-  const node = nodeName("n1");
-  const nodes = ["n1", "n2"];
-  const idsUnder = (leader: string) => {
+  test.each([
+    ["a pause of the node that the statuses name as leader tests paused leaders", "n1", ["paused-leaders"]],
+    ["a pause of a follower does not test paused leaders", "n2", []],
+  ])("%s", (_, leader, ids) => {
+    const node = nodeName("n1");
     const status = { node, ready: true, groups: [{ group: 0, members: [node], leader: nodeName(leader) }] };
-    return judged([put, fault("pause"), get], { nodes, samples: [{ time_ns: 0, node, status }] }).ids;
-  };
-  expect(nodes.map(idsUnder)).toEqual([["paused-leaders"], []]);
+    const samples = [{ time_ns: 0, node, status }];
+
+    expect(judgeRecord([put, fault("pause"), get], { nodes: ["n1", "n2"], samples }).tested).toEqual(ids);
+  });
+
+  test.each<[claim: string, kill: FaultFields, nodes: readonly string[], ids: readonly string[]]>([
+    ["a kill of one of three replicas tests no recovery, because the others hide a loss", {}, threeNodes, []],
+    ["a kill of two of three replicas tests recovery", { targets: ["n1", "n2"] }, threeNodes, ["recovery-from-disk"]],
+    ["a kill tests no recovery if the key is served while the node is down", { during: get }, ["n1"], []],
+  ])("%s", (_, kill, nodes, ids) => {
+    expect(judgeRecord([put, fault("kill", kill), get], { nodes })).toMatchObject({ tested: ids, whyUnknown: null });
+  });
 });
 
-describe("a power cut tests no fsync", () => {
-  const nodes = ["n1", "n2", "n3"];
-  const all = nodes.map(nodeName);
-  const idle: Step = () => [];
-  const other = (name: string, isOk = true) => operation(name, { key: "other", isOk });
-  const refusedCas = operation("cas", { input: { status: "mismatch" } });
+describe("a run is unknown if its faults have tested nothing", () => {
+  const kinds = [...builtInKinds.keys(), "flood"];
 
-  test.each<[string, readonly Step[], Change?]>([
+  test.each(kinds)("a %s tests nothing before the first acknowledged write", (kind) => {
+    const { tested, whyUnknown } = judgeRecord([get, fault(kind), put, get]);
+
+    expect(tested).toEqual([]);
+    expect(whyUnknown).toMatch(/before the first ack/);
+  });
+
+  test.each(kinds)("a %s tests nothing if no read follows it", (kind) => {
+    const { tested, whyUnknown } = judgeRecord([put, get, fault(kind), put]);
+
+    expect(tested).toEqual([]);
+    expect(whyUnknown).toMatch(/no read was answered/);
+  });
+
+  test.each<[claim: string, steps: readonly Step[], reason: RegExp]>([
     [
-      "if the node has not read its files again, as with a text log",
-      [put, cut(undefined, undefined, { readBack: {} }), get],
+      "a power cut of an empty disk tests nothing",
+      [put, powerCut({ written: { n1: null } }), get],
+      /n1 had written nothing to the disk/,
     ],
     [
-      "if it has read only a file from its boot again",
-      [put, cut(undefined, undefined, { readBack: { n1: 200 } }), get],
+      "a power cut of a disk that has only a file from the boot tests nothing",
+      [put, powerCut({ written: { n1: 200 } }), get],
+      /n1 had written nothing/,
     ],
-    ["after a hang, which syncs the disk", [put, cut(undefined, undefined, { spec: { hang_ms: 400 } }), get]],
-    ["long after the write", [put, ...Array<Step>(60).fill(idle), cut(), get]],
-    ["if only a refused cas has met the value", [put, cut(), refusedCas, put, get]],
-    ["if a cache answers while the node is down", [put, cut(undefined, undefined, { during: get }), get]],
-    ["if a cache may have the key", [put, cut(undefined, undefined, { during: other("get") }), get]],
+    ["a full disk that no write met tests nothing", [put, fault("disk-full"), get], /found its disk full/],
     [
-      "if the replica that was to lag has missed no write",
-      [put, cut({ n1: 109 }, nodes, { spec: { behind_ms: 1 } }), get],
-      { nodes },
-    ],
-    ["if the other replicas keep their data elsewhere", [put, cut({ n1: 109, n2: null, n3: null }), get], { nodes }],
-    ["if the other replicas get no faults", [put, cut(), get], { system: { routesTo: all } }],
-    [
-      "if the other replicas start differently",
-      [put, cut(), get],
-      { nodes, system: { routesTo: all, services: { n1: "a", n2: "b", n3: "c" } } },
+      "a cut of a link without traffic tests nothing",
+      [put, fault("partition", { targets: ["n1>n2"] }), get, recorded("used-links", { links: ["n1>n3"] })],
+      /carried nothing/,
     ],
     [
-      "of a queue that was empty",
-      [operation("enqueue", { input: 1 }), operation("dequeue", { input: 1 }), cut({ n1: 209 }), operation("dequeue")],
+      "a run whose faults waited in vain for a write tests nothing",
+      [get, recorded("no-write", { waited_ms: 5000 })],
+      /no write was acknowledged in 5 s/,
+    ],
+  ])("%s", (_, steps, reason) => {
+    const { tested, whyUnknown } = judgeRecord(steps);
+
+    expect(tested).toEqual([]);
+    expect(whyUnknown).toMatch(reason);
+  });
+
+  test("a fault that began before the first write and met later ones is no witness, but makes no run unknown", () => {
+    expect(judgeRecord([fault("pause", { during: put }), get])).toMatchObject({ tested: [], whyUnknown: null });
+  });
+});
+
+describe("an error of a file call", () => {
+  /** An error at the crash point "write log" of n1. By default a put is acknowledged during it, and n1 lives on. */
+  function callError(what: FileChange["what"], { spec = { live_ms: 20 }, beforeHit = put }: FaultFields = {}): Step {
+    const on = { nodes: { n1: { crash_point: "write log", files: [{ file: "log", what, offset: 0, bytes: 9 }] } } };
+    return fault("crash-point", { on, beforeHit, spec: { ...spec, point: "write log" } });
+  }
+  const testedErrors = (error: Step, nodes: readonly string[]) =>
+    judgeRecord([put, error, get], { nodes }).tested.filter((id) => id.startsWith("failed-"));
+
+  describe.each<[claim: string, FileChange["what"], FaultFields, nodes: readonly string[], ids: readonly string[]]>([
+    ["a short write tests failed writes", "short", {}, ["n1"], ["failed-writes"]],
+    ["a failed sync tests failed syncs", "sync-failed", {}, ["n1"], ["failed-syncs"]],
+    ["a failed write tests nothing if the node is killed at once", "write-failed", { spec: {} }, ["n1"], []],
+    ["a failed write on one of three replicas tests nothing, because the others hide the loss", "write-failed", {}, threeNodes, []],
+  ])("%s", (_, what, fields, nodes, ids) => {
+    test("when a write is acknowledged during the fault", () => {
+      expect(testedErrors(callError(what, fields), nodes)).toEqual(ids);
+    });
+
+    test("and without such a write, the error tests nothing", () => {
+      expect(testedErrors(callError(what, { ...fields, beforeHit: idle }), nodes)).toEqual([]);
+    });
+  });
+
+  test.each<[claim: string, errors: readonly FileChange["what"][], untriedPoints: string]>([
+    ["a short write alone leaves its point on the list", ["short"], '"write log", "rename x"'],
+    ["a failed write alone leaves its point on the list", ["write-failed"], '"write log", "rename x"'],
+    ["a short write and a failed one take their point off the list", ["short", "write-failed"], '"rename x"'],
+  ])("%s", (_, errors, untriedPoints) => {
+    const steps = [put, ...errors.map((what) => callError(what)), get];
+
+    const { listed } = judgeRecord(steps, { observedPoints: ["write log", "rename x", "sync x", "log x"] });
+
+    expect(listed("failed-writes")?.message).toContain(`This holds for ${untriedPoints}.`);
+  });
+});
+
+describe("a power cut", () => {
+  const indeterminatePut = operation("put", { value: 2, outcome: "info" });
+  const getOf = (value: number) => operation("get", { value });
+
+  test("has a witness that names the fault, the node, the write and the read", () => {
+    const { witnesses, listed } = judgeRecord([put, powerCut(), get]);
+
+    expect(witnesses[1]).toEqual({
+      id: "missing-fsyncs",
+      fault: 1,
+      node: "n1",
+      write: 0,
+      read: 1,
+      message:
+        "missing fsyncs: the put at 0.100 s was acknowledged, fault 1 (power-cut) took effect on n1, and the get at 0.300 s could have shown the damage.",
+    });
+    expect(listed("missing-fsyncs")).toBeUndefined();
+  });
+
+  test("that has tested fsync brings the next entry, torn writes, to the terminal", () => {
+    expect(judgeRecord([put, powerCut(), get]).listed("torn-writes")?.topic).toBe("torn writes");
+  });
+
+  const tornFileIsRead = { torn_read_back_ms_ago: underLoadMs + recordedAfterMs };
+  test.each([
+    ["tests fsync and torn writes if it leaves zeros that the node reads", "zero", tornFileIsRead, ["missing-fsyncs", "torn-writes"]],
+    ["tests only fsync if it leaves zeros in a file that is never read", "zero", {}, ["missing-fsyncs"]],
+    ["tests only torn writes if it tears, because a tear may keep writes", "tear", tornFileIsRead, ["torn-writes"]],
+  ])("%s", (_, unsynced, disk, ids) => {
+    const { tested } = judgeRecord([put, powerCut({ spec: { unsynced }, disk }), get]);
+
+    expect(tested).toEqual(["recovery-from-disk", ...ids]);
+  });
+
+  test.each([
+    ["tests unsynced names if a name was made and a write acknowledged while it watched", true, put, true],
+    ["tests no unsynced names if no name was made while it watched", false, put, false],
+    ["tests no unsynced names if no write was acknowledged while it watched", true, idle, false],
+  ])("%s", (_, hadNewNames, beforeHit, isTested) => {
+    const cut = powerCut({ kind: "unsynced-names", written: { n1: 1 }, disk: { had_new_names: hadNewNames }, beforeHit });
+
+    expect(judgeRecord([put, cut, get]).tested.includes("unsynced-names")).toBe(isTested);
+  });
+
+  test.each<[claim: string, steps: readonly Step[], setup?: Setup]>([
+    ["tests fsync if a cas has found the value", [put, powerCut(), operation("cas"), get]],
+    ["tests fsync if a read returns the old value despite a later write", [put, powerCut(), indeterminatePut, getOf(1)]],
+    ["tests fsync if it hits all replicas", [put, powerCut({ targets: threeNodes }), get], { nodes: threeNodes }],
+  ])("%s", (_, steps, setup) => {
+    expect(judgeRecord(steps, setup).tested).toContain("missing-fsyncs");
+  });
+
+  test("tests fsync by a key that is not overwritten, although another one is", () => {
+    const { witnesses } = judgeRecord([putOtherKey, put, powerCut(), put, get, getOtherKey]);
+
+    expect(witnesses[1]).toMatchObject({ write: 0, read: 4 });
+  });
+
+  test("tests fsync by a key of its own shard, although another shard answers while the node is down", () => {
+    const failedGet = operation("get", { key: "other", outcome: "fail" });
+    const during: Step = (timeNs, index) => [...get(timeNs, index), ...failedGet(timeNs + 2 * ms, index + 100)];
+
+    const { witnesses } = judgeRecord([putOtherKey, put, powerCut({ during }), get, getOtherKey]);
+
+    expect(witnesses[1]).toMatchObject({ id: "missing-fsyncs", write: 0 });
+  });
+
+  test.each<[claim: string, steps: readonly Step[], setup?: Setup]>([
+    ["shows no loss if the key is overwritten before its next read", [put, powerCut(), put, get]],
+    ["shows no loss if the read returns the value of a later write", [put, powerCut(), indeterminatePut, getOf(2)]],
+    ["shows no loss if a later write has the same value", [put, powerCut(), put, getOf(1)]],
+    ["shows no loss if two of three replicas keep running", [put, powerCut(), get], { nodes: threeNodes }],
+  ])("%s", (_, steps, setup) => {
+    expect(judgeRecord(steps, setup)).toMatchObject({ tested: [], whyUnknown: null });
+  });
+
+  test("does not take a lock file, which each start writes again, for data", () => {
+    const { listed, whyUnknown } = judgeRecord([put, fault("kill"), put, powerCut({ written: { n1: 165 } }), get]);
+
+    expect(listed("missing-fsyncs")?.message).toMatch(/Fault 3 does not count: n1 had/);
+    expect(whyUnknown).toBeNull();
+  });
+
+  const routesTo = threeNodes.map(nodeName);
+  const refusedCas = operation("cas", { value: { status: "mismatch" } });
+  const sixIdleSeconds = Array<Step>(60).fill(idle);
+  const emptiedQueue = [operation("enqueue", { value: 1 }), operation("dequeue", { value: 1 })];
+  test.each<[claim: string, steps: readonly Step[], setup?: Setup]>([
+    ["tests no fsync if the node has not read its files again, as with a text log", [put, powerCut({ readBack: {} }), get]],
+    ["tests no fsync if the node has read only a file from its boot again", [put, powerCut({ readBack: { n1: 200 } }), get]],
+    ["tests no fsync after a hang, which syncs the disk", [put, powerCut({ spec: { hang_ms: 400 } }), get]],
+    ["tests no fsync long after the write", [put, ...sixIdleSeconds, powerCut(), get]],
+    ["tests no fsync if only a refused cas has met the value", [put, powerCut(), refusedCas, put, get]],
+    ["tests no fsync if a cache answers while the node is down", [put, powerCut({ during: get }), get]],
+    ["tests no fsync if a cache may have the key", [put, powerCut({ during: getOtherKey }), get]],
+    [
+      "tests no fsync if the replica that was to lag has missed no write",
+      [put, powerCut({ targets: threeNodes, spec: { behind_ms: 1 } }), get],
+      { nodes: threeNodes },
+    ],
+    [
+      "tests no fsync if the other replicas keep their data elsewhere",
+      [put, powerCut({ written: { n1: underLoadMs, n2: null, n3: null } }), get],
+      { nodes: threeNodes },
+    ],
+    ["tests no fsync if the other replicas get no faults", [put, powerCut(), get], { system: { routesTo } }],
+    [
+      "tests no fsync if the other replicas are only started differently",
+      [put, powerCut(), get],
+      { nodes: threeNodes, system: { routesTo, services: { n1: "a", n2: "b", n3: "c" } } },
+    ],
+    [
+      "tests no fsync of a queue that was empty",
+      [...emptiedQueue, powerCut({ written: { n1: underLoadMs + 100 } }), operation("dequeue")],
       { workload: builtInWorkloads.queue },
     ],
-  ])("%s", (_, steps, change) => {
-    const { entry, why } = judged(steps, change);
-    expect([entry("missing-fsyncs")?.message, why]).toEqual([
-      expect.stringMatching(/a power cut\. Fault \d+ does not count/),
-      null,
-    ]);
-  });
+  ])("%s", (_, steps, setup) => {
+    const { listed, whyUnknown } = judgeRecord(steps, setup);
 
-  test("of another shard, but of its own", () => {
-    const during: Step = (time, place) => [...get(time, place), ...other("get", false)(time + 2 * ms, place + 100)];
-    const steps = [other("put"), put, cut(undefined, undefined, { during }), get, other("get")];
-    expect(judged(steps).tested[1]).toMatchObject({ id: "missing-fsyncs", write: 0 });
+    expect(listed("missing-fsyncs")?.message).toMatch(/a power cut\. Fault \d+ does not count/);
+    expect(whyUnknown).toBeNull();
   });
 });
 
-describe("where services differ", () => {
+describe("in a system of several services", () => {
   const nodes = ["n1", "volume", "idle"];
   const services = { n1: "master", volume: "volume", idle: "idle" };
-  const differing = { nodes, system: { services, servers: [nodeName("n1")] } };
-  const links = recorded("used-links", { links: ["n1>volume"] });
+  const setup = { nodes, system: { services, servers: [nodeName("n1")] } };
+  const usedLinks = recorded("used-links", { links: ["n1>volume"] });
 
-  test("a cut of one tests no other, and neither does a cut of an unused volume", () => {
-    for (const step of [cut(), cut({ n1: 109, volume: null })])
-      expect(judged([put, step, get, links], differing).entry("missing-fsyncs")?.services).toEqual(["volume", "idle"]);
+  test.each([
+    ["a power cut of one service tests no other", powerCut()],
+    ["a power cut of an unused volume does not test its service", powerCut({ written: { n1: underLoadMs, volume: null } })],
+  ])("%s", (_, cut) => {
+    const { listed } = judgeRecord([put, cut, get, usedLinks], setup);
+
+    expect(listed("missing-fsyncs")?.services).toEqual(["volume", "idle"]);
   });
 
-  test.each(["kill", "pause"])("a %s of one that serves nothing and talks to no other node tests nothing", (kind) => {
-    expect(judged([put, fault(kind, ["idle"]), get, links], differing).why).toMatch(/idle answered no client/);
-    expect(judged([put, fault(kind, ["volume"]), get, links], differing).tested).toMatchObject([{ service: "volume" }]);
+  test.each(["kill", "pause"])("a %s of a service that serves nothing and talks to no node tests nothing", (kind) => {
+    const { whyUnknown } = judgeRecord([put, fault(kind, { targets: ["idle"] }), get, usedLinks], setup);
+
+    expect(whyUnknown).toMatch(/idle answered no client/);
+  });
+
+  test.each(["kill", "pause"])("a %s of a service that talks to another node is a witness for it", (kind) => {
+    const { witnesses } = judgeRecord([put, fault(kind, { targets: ["volume"] }), get, usedLinks], setup);
+
+    expect(witnesses).toMatchObject([{ service: "volume" }]);
   });
 
   test("a fault of a service that routing clients may have asked is no witness, but makes no run unknown", () => {
-    const routing = { nodes, system: { services, clientsRoute: true } };
-    expect(judged([put, fault("kill", ["idle"]), get, links], routing)).toMatchObject({ ids: [], why: null });
+    const steps = [put, fault("kill", { targets: ["idle"] }), get, usedLinks];
+
+    const result = judgeRecord(steps, { nodes, system: { services, clientsRoute: true } });
+
+    expect(result).toMatchObject({ tested: [], whyUnknown: null });
   });
 });
 
-describe("a workload", () => {
+describe("the workload decides whether a loss would show", () => {
   const { bank, queue, log, rwRegister, listAppend, uniqueIds } = builtInWorkloads;
-  const transaction = (...step: JsonValue[]) => operation("transaction", { key: null, input: [step] });
 
-  test("that misses a loss keeps missing fsyncs on the list", () => {
-    const { entry, why } = judged([operation("transfer"), cut(), operation("balances")], { workload: bank });
-    expect(entry("missing-fsyncs")).toMatchObject({
-      topic: "missing fsyncs",
-      message: expect.stringMatching(/would not notice/),
-    });
-    expect([entry("lost-writes")?.topic, why]).toEqual(["lost writes", null]);
+  test("a bank misses a lost write, and so keeps missing fsyncs on the list", () => {
+    const steps = [operation("transfer"), powerCut(), operation("balances")];
+
+    const { listed, whyUnknown } = judgeRecord(steps, { workload: bank });
+
+    expect(listed("missing-fsyncs")?.topic).toBe("missing fsyncs");
+    expect(listed("missing-fsyncs")?.message).toMatch(/would not notice/);
+    expect(listed("lost-writes")?.topic).toBe("lost writes");
+    expect(whyUnknown).toBeNull();
   });
 
   test.each([
-    [queue, "enqueue", "dequeue"],
-    [log, "send", "poll"],
-    [formOf(uniqueIds, { functions: ["generate"] }), "generate", "generate"],
-  ])("whose writes replace nothing shows a loss after further writes (%#)", (workload, write, read) => {
-    expect(judged([operation(write), cut(), operation(write), operation(read)], { workload }).ids).toContain(
-      "missing-fsyncs",
-    );
+    ["a queue shows a loss after further writes", queue, "enqueue", "dequeue"],
+    ["a log shows a loss after further writes", log, "send", "poll"],
+    ["unique ids show a loss after further writes", formOf(uniqueIds, { functions: ["generate"] }), "generate", "generate"],
+  ])("%s", (_, workload, write, read) => {
+    const steps = [operation(write), powerCut(), operation(write), operation(read)];
+
+    expect(judgeRecord(steps, { workload }).tested).toContain("missing-fsyncs");
   });
 
   test.each([
-    ["rw-register", "strict-serializable", true, rwRegister, "w"],
-    ["rw-register", "serializable", false, rwRegister, "w"],
-    ["list-append", "serializable", true, listAppend, "append"],
-  ])("%s at %s sees a loss: %s", (_, consistency, sees, workload, action) => {
-    const { ids } = judged([transaction(action, "k", 1), cut(), transaction("r", "k", 1)], { workload, consistency });
-    expect(ids.includes("missing-fsyncs")).toBe(sees);
+    ["rw-register sees a loss under strict serializability", rwRegister, "w", "strict-serializable", true],
+    ["rw-register misses a loss under serializability", rwRegister, "w", "serializable", false],
+    ["list-append sees a loss under serializability", listAppend, "append", "serializable", true],
+  ])("%s", (_, workload, action, consistency, seesLoss) => {
+    const transaction = (...step: JsonValue[]) => operation("transaction", { key: null, value: [step] });
+    const steps = [transaction(action, "k", 1), powerCut(), transaction("r", "k", 1)];
+
+    const { tested } = judgeRecord(steps, { workload, consistency });
+
+    expect(tested.includes("missing-fsyncs")).toBe(seesLoss);
   });
 
-  test("with a checker of its own sees a loss only if it says so", () => {
-    const checker = { name: "own", check: () => ({ valid: true }) };
-    const own = {
+  test.each([
+    ["a user's checker is taken to miss a loss", {}, []],
+    ["a user's checker sees a loss if its workload says so", { notTested: {} }, ["recovery-from-disk", "missing-fsyncs"]],
+  ])("%s", (_, declared, ids) => {
+    const workload = defineWorkload({
       name: "own",
       functions: ["get", "put"],
-      checker,
+      checker: { name: "own", check: () => ({ valid: true }) },
       begin: () => ({ next: () => ({ function: "get" }) }),
-    };
-    expect(judged([put, cut(), get], { workload: defineWorkload(own) }).ids).toEqual([]);
-    expect(judged([put, cut(), get], { workload: defineWorkload({ ...own, notTested: {} }) }).ids).toHaveLength(2);
+      ...declared,
+    });
+
+    expect(judgeRecord([put, powerCut(), get], { workload }).tested).toEqual(ids);
   });
 });

@@ -1,4 +1,5 @@
-// What follows from the table of options: their flags and parsers, and their fields in a plan.
+// What follows from the table of options in table.ts: their flags and parsers, and their fields in a plan. The types here
+// are computed from the table, so a new row needs no change in this file.
 import * as v from "valibot";
 import { UsageError } from "../../../common/index.js";
 import { optionTable, type OptionRow } from "./table.js";
@@ -10,7 +11,9 @@ type ValueOf<Name extends OptionName> = v.InferOutput<Table[Name]["type"]["schem
 /** The values that a user gives. Missing options take their defaults. */
 export type OptionValues = { [Name in OptionName]?: ValueOf<Name> };
 
+/** The names of the options whose row has this `inPlan`. */
 type NameWith<InPlan> = { [Name in OptionName]: Table[Name] extends { inPlan: InPlan } ? Name : never }[OptionName];
+/** These options as fields of a stored plan. */
 type Fields<Names extends OptionName> = { readonly [Name in Names]: v.InferOutput<Table[Name]["type"]["stored"]> };
 /** The options that a plan holds as the user gave them. */
 export type CopiedOptions = Partial<Fields<Exclude<OptionName, NameWith<string>>>>;
@@ -20,10 +23,11 @@ export type PlanOptions = Fields<NameWith<"always">> & Partial<Fields<NameWith<"
 export interface RunOption extends OptionRow {
   /** The field of a plan. */
   readonly name: OptionName;
-  /** On the command line, without dashes. A flag's value carries its own unit. */
+  /** The flag of the command line, without its leading dashes. It has no unit, because its value does, as in `30s`. */
   readonly flag: string;
 }
 
+/** The row of an option, with its name and its flag. The name `time_limit_ms` gives the flag `time-limit`. */
 export function optionNamed(name: OptionName): RunOption {
   return { name, flag: name.replace(/_(?:ms|mb|per_s)$/, "").replaceAll("_", "-"), ...optionTable[name] };
 }
@@ -33,19 +37,19 @@ export const runOptions: readonly RunOption[] = (Object.keys(optionTable) as Opt
 /** Reads and checks what a flag or a plan file gives for an option. */
 export const schemaOf = ({ type }: RunOption) => v.pipe(v.unknown(), v.transform(type.read), type.schema);
 
-/** Throws UsageError that begins with `what`. */
-export function parseOption<Name extends OptionName>(name: Name, given: unknown, what: string): ValueOf<Name> {
-  const read = v.safeParse(schemaOf(optionNamed(name)), given);
-  if (read.success) return read.output;
-  throw new UsageError(`${what}: ${read.issues[0].message}`);
+/** Reads and checks the value of an option. Throws UsageError, whose message begins with `label`. */
+export function parseOption<Name extends OptionName>(name: Name, value: unknown, label: string): ValueOf<Name> {
+  const result = v.safeParse(schemaOf(optionNamed(name)), value);
+  if (result.success) return result.output;
+  throw new UsageError(`${label}: ${result.issues[0].message}`);
 }
 
-/** Picks the given values that go into the plan unchanged. */
-export function copiedOptions(given: OptionValues): CopiedOptions {
+/** Picks the values that go into the plan unchanged: those without `inPlan` that differ from their default. */
+export function copiedOptions(values: OptionValues): CopiedOptions {
   const copied = runOptions.filter(
-    (option) => option.inPlan === undefined && (given[option.name] ?? option.default) !== option.default,
+    (option) => option.inPlan === undefined && (values[option.name] ?? option.default) !== option.default,
   );
-  return Object.fromEntries(copied.map(({ name }) => [name, given[name]]));
+  return Object.fromEntries(copied.map(({ name }) => [name, values[name]]));
 }
 
 /** The schemas of `PlanOptions` in a stored plan. */

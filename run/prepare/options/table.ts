@@ -50,56 +50,56 @@ export interface OptionRow {
 }
 
 const hourMs = 3_600_000;
-const name = /^[a-z][a-z0-9-]{0,63}$/;
-const path = /^[^\0]{1,4096}$/;
-const names = text("names", /^[\w.-]{1,63}(?:,[\w.-]{1,63}){0,63}$/, "names with commas between them");
+const namePattern = /^[a-z][a-z0-9-]{0,63}$/;
+const pathPattern = /^[^\0]{1,4096}$/;
+const nameList = text("names", /^[\w.-]{1,63}(?:,[\w.-]{1,63}){0,63}$/, "names with commas between them");
 
 /** The key is the field of a plan, and carries the unit. A stored command lists its flags in this order. */
 // prettier-ignore
 export const optionTable = {
   name: {
-    type: text("name", name, "lower-case letters, digits and -"), group: "Checks and results", inPlan: "always",
+    type: text("name", namePattern, "lower-case letters, digits and -"), group: "Checks and results", inPlan: "always",
     help: "the name of the run's folder in the results folder (default: the workload's name)",
   },
   on: {
-    type: text("backend", name, "auto, or the name of a backend"), default: "auto", group: "System", inPlan: "always",
+    type: text("backend", namePattern, "auto, or the name of a backend"), default: "auto", group: "System", inPlan: "always",
     help: "where the nodes run; auto means local, unless the system, the compose file or the program has its own backend",
   },
   system: {
-    type: text("name", path, "a registered system's name or a module's path"), default: "store",
+    type: text("name", pathPattern, "a registered system's name or a module's path"), default: "store",
     group: "System", inPlan: "always",
     help: "a name from `minos systems`, or a module; store is the included key-value store, and docs/system-module.md shows how a module describes your system; a system may change the defaults of other options",
   },
   program: {
-    type: text("command", path, 'a program\'s path, or a command such as "python3 node.py"'), group: "System",
+    type: text("command", pathPattern, 'a program\'s path, or a command such as "python3 node.py"'), group: "System",
     help: "test a program that speaks Maelstrom's protocol; it replaces --system, and has Maelstrom's workloads (docs/maelstrom.md)",
   },
   client: {
-    type: text("command", path, 'a shell command, such as "python client.py"'), group: "System",
+    type: text("command", pathPattern, 'a shell command, such as "python client.py"'), group: "System",
     help: "the command of your client, in any language; it reads and writes JSON lines (docs/clients.md)",
   },
   compose: {
-    type: text("file", path, "the path of a compose file, or several with commas between them"), group: "Compose file",
+    type: text("file", pathPattern, "the path of a compose file, or several with commas between them"), group: "Compose file",
     help: "start the system from this compose file; its override files count too, or repeat the option to name them; you also need --client (docs/compose.md)",
   },
   profile: {
-    type: names, group: "Compose file",
+    type: nameList, group: "Compose file",
     help: "also start the compose services of these profiles (default: COMPOSE_PROFILES)",
   },
   targets: {
-    type: names, group: "Compose file",
+    type: nameList, group: "Compose file",
     help: "the compose services to inject faults into (default: guessed)",
   },
   serve: {
-    type: names, group: "Compose file",
+    type: nameList, group: "Compose file",
     help: "the compose services that clients connect to (default: guessed)",
   },
   exclude: {
-    type: names, group: "Compose file",
+    type: nameList, group: "Compose file",
     help: "the compose services that get no faults; they may exit with code 0",
   },
   allow: {
-    type: names, group: "Compose file",
+    type: nameList, group: "Compose file",
     help: "let the compose file use resources of this machine that faults could damage: external-volumes, sockets-and-devices, external-networks, host-network or published-ports",
   },
   system_version: {
@@ -115,7 +115,7 @@ export const optionTable = {
   settings: {
     type: text("name=value", /^(?:(?:[\w-]+=[\w.+:/@-]+|bug=[^\0,=]{1,4096}\.json)(?:,(?!$)|$)){1,64}$/, "NAME=VALUE, or several with commas between them; a value has only letters, digits and _.+:/@-, so pass any other in the environment",
       // A refused value may be a secret, and may hold commas.
-      (given) => given.replace(/=.+(?=")/, "=…")),
+      (quoted) => quoted.replace(/=.+(?=")/, "=…")),
     group: "System", flag: "set",
     help: "a setting of the system, or a compose variable; for a program, a setting of its network; repeat the option or use commas for several",
   },
@@ -124,14 +124,14 @@ export const optionTable = {
     help: "small values for limits of the system, such as its snapshot interval, so that rarely used code runs; the preset `deep` draws the others from the seed (docs/deep.md)",
   },
   workload: {
-    type: text("name", name, "a workload's name"), default: "register", group: "Workload and faults", inPlan: "elsewhere",
+    type: text("name", namePattern, "a workload's name"), default: "register", group: "Workload and faults", inPlan: "elsewhere",
     help: "what the clients do; docs/workloads.md lists the workloads",
   },
   consistency: {
     type: {
       ...choice(consistencyModels),
       schema: v.picklist(consistencyModels, ({ input }) => whyNoLevel(String(input), consistencyModels)),
-      read: (given: unknown): unknown => (typeof given === "string" ? (consistencyNamed(given) ?? given) : given),
+      read: (input: unknown): unknown => (typeof input === "string" ? (consistencyNamed(input) ?? input) : input),
     },
     group: "Checks and results", inPlan: "sometimes",
     help: "what the system promises, such as regular; for transactions, an isolation level (docs/models.md#consistency-models; default: the system's claim, else linearizable or strict-serializable)",
@@ -200,7 +200,7 @@ export const optionTable = {
     help: "what to do at the first violation; freeze pauses all nodes, copies their data and says how to inspect them",
   },
   known_bugs: {
-    type: text("file", path, "the path of a file, or shipped"), group: "Checks and results", inPlan: "elsewhere",
+    type: text("file", pathPattern, "the path of a file, or shipped"), group: "Checks and results", inPlan: "elsewhere",
     help: "a list of known bugs, which then fail no campaign or hunt; `shipped` is the list that comes with Minos, and commas join several (docs/campaigns.md#known-bugs)",
   },
   checker_time_ms: {

@@ -2,6 +2,7 @@
 import * as v from "valibot";
 import { durationPattern, formatDuration, parseDuration, either } from "../../../common/index.js";
 
+/** `Given` is the value as a user gives it, and `Stored` is the value in a stored plan. */
 export interface OptionType<Given, Stored = Given> {
   /** Stands for the value in `--help`. */
   readonly placeholder: string;
@@ -14,7 +15,7 @@ export interface OptionType<Given, Stored = Given> {
   /** Checks the field of a stored plan. It has no upper limits, because a hunt draws values that no flag accepts. */
   readonly stored: v.GenericSchema<Stored>;
   /** Turns a flag's text, or what a file holds, into a value. It leaves mistakes to the schema. */
-  readonly read: (given: unknown) => unknown;
+  readonly read: (input: unknown) => unknown;
   /** The text of a flag that gives this value. */
   format(value: Given): string;
 }
@@ -24,22 +25,25 @@ export type NumberType<Given = number, Stored = Given> = OptionType<Given, Store
   readonly max: number;
 };
 
+/** Makes the message of a refusal, such as `"x" is not a number`. */
 const isNot =
-  (what: string) =>
+  (expectation: string) =>
   ({ input }: v.BaseIssue<unknown>): string =>
-    `${JSON.stringify(input)} is not ${what}`;
+    `${JSON.stringify(input)} is not ${expectation}`;
 
+/** The limits and the two schemas of a number. */
 function between(min: number, max: number, kind: v.GenericSchema<number>, unit = "") {
-  const outside = ({ received }: v.BaseIssue<unknown>): string =>
+  const describeIssue = ({ received }: v.BaseIssue<unknown>): string =>
     `${received}${unit} is outside ${min}${unit} … ${max}${unit}`;
-  const schema = v.pipe(kind, v.minValue(min, outside), v.maxValue(max, outside));
+  const schema = v.pipe(kind, v.minValue(min, describeIssue), v.maxValue(max, describeIssue));
   return { min, max, schema, stored: min > 0 ? v.pipe(v.number(), v.gtValue(0)) : v.number() };
 }
 
-const matching =
+/** Makes a `read` that parses a text if it matches the pattern, and passes anything else on to the schema. */
+const parsingIf =
   (pattern: RegExp, read: (text: string) => number) =>
-  (given: unknown): unknown =>
-    typeof given === "string" && pattern.test(given) ? read(given) : given;
+  (input: unknown): unknown =>
+    typeof input === "string" && pattern.test(input) ? read(input) : input;
 
 export const number = (
   min: number,
@@ -49,7 +53,7 @@ export const number = (
   ...between(min, max, kind),
   placeholder: "n",
   allowed: `${min} … ${max}`,
-  read: matching(/^\d+(\.\d+)?$/, Number),
+  read: parsingIf(/^\d+(\.\d+)?$/, Number),
   format: String,
 });
 
@@ -82,7 +86,7 @@ export const duration = (minMs: number, maxMs: number): NumberType => ({
   ...between(minMs, maxMs, v.number(isNot('a duration such as "60s", "500ms" or "2m"')), " ms"),
   placeholder: "duration",
   allowed: `${formatDuration(minMs)} … ${formatDuration(maxMs)}`,
-  read: matching(durationPattern, (text) => parseDuration(text, "")),
+  read: parsingIf(durationPattern, (text) => parseDuration(text, "")),
   format: (ms) => (ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`),
 });
 
@@ -91,26 +95,26 @@ export const choice = <const T extends string>(choices: readonly T[]): OptionTyp
   allowed: choices.join(", "),
   schema: v.picklist(choices, ({ input }) => `unknown value ${JSON.stringify(input)}; use ${either(choices)}`),
   stored: v.picklist(choices),
-  read: (given) => given,
+  read: (input) => input,
   format: String,
 });
 
 /** `on` or `off`. The flag alone means `on`. */
 export const onOrOff: OptionType<"on" | "off"> = { ...choice(["on", "off"]), bare: "on" };
 
-const asGiven = (given: string): string => given;
+const unchanged = (text: string): string => text;
 
-/** `shown` gives what a refusal may quote of a text. */
-export function text(placeholder: string, pattern: RegExp, allowed: string, shown = asGiven): OptionType<string> {
-  const wrong = ({ input }: v.BaseIssue<unknown>): string =>
-    `${shown(JSON.stringify(input))} is not valid; expected ${allowed}`;
+/** A text that matches the pattern. A refusal quotes the text, after `maskSecrets` has hidden what it must not show. */
+export function text(placeholder: string, pattern: RegExp, allowed: string, maskSecrets = unchanged): OptionType<string> {
+  const describeIssue = ({ input }: v.BaseIssue<unknown>): string =>
+    `${maskSecrets(JSON.stringify(input))} is not valid; expected ${allowed}`;
   return {
     placeholder,
     allowed,
-    schema: v.pipe(v.string(wrong), v.regex(pattern, wrong)),
+    schema: v.pipe(v.string(describeIssue), v.regex(pattern, describeIssue)),
     stored: v.string(),
     // YAML takes a version such as 3.5 for a number.
-    read: (given) => (typeof given === "number" ? String(given) : given),
+    read: (input) => (typeof input === "number" ? String(input) : input),
     format: String,
   };
 }

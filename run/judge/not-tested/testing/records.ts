@@ -1,111 +1,140 @@
-// Small records of runs, written by hand step by step.
+// Small records of runs, written by hand as a list of steps such as `[put, powerCut(), get]`.
+//
+// The first step happens at 100 ms, and each further one 100 ms later. An operation takes 1 ms. A fault is requested at
+// the time of its step, confirmed 10 ms later, healed from 30 ms on, and over at 50 ms.
+import { runnerEvent } from "../../../../checker/testing/small-run.js";
 import { nodeName } from "../../../../cluster/index.js";
 import {
   History,
+  type FaultEvent,
   type FaultEvidence,
   type HistoryEvent,
   type JsonValue,
   type PowerCutRecord,
   type RunnerDetails,
 } from "../../../../history/index.js";
+import { nodeEvent } from "../../../../history/testing/node-events.js";
 import { builtInWorkloads } from "../../../../workloads/index.js";
 import { effectiveFaults } from "../../documented.js";
 import { testedIn, type ListInput } from "../list.js";
-import { nodeEvent } from "../../../../history/testing/node-events.js";
-import { runnerEvent } from "../../../../checker/testing/small-run.js";
 
-/** A step makes its events at a time in nanoseconds. Steps follow each other at 100 ms. */
-export type Step = (time: number, place: number) => readonly HistoryEvent[];
-type Fields = Partial<{ key: JsonValue; node: string; input: JsonValue; isOk: boolean }>;
+/** Makes the events of a step. `index` is its place in the list, which also numbers its process or its fault. */
+export type Step = (timeNs: number, index: number) => readonly HistoryEvent[];
+
 export const ms = 1e6;
+export const idle: Step = () => [];
 
-export const operation =
-  (name: string, { key = "k", node = "n1", input = null, isOk = true }: Fields = {}): Step =>
-  (time, process) => [
-    { type: "invoke", time, process, thread: 0, node, function: name, key, input },
-    { type: isOk ? "ok" : "fail", time: time + ms, process, function: name, key, output: input },
+interface OperationFields {
+  readonly key?: JsonValue;
+  /** Both the input and the output. */
+  readonly value?: JsonValue;
+  readonly outcome?: "ok" | "fail" | "info";
+}
+
+export function operation(name: string, { key = "k", value = null, outcome = "ok" }: OperationFields = {}): Step {
+  return (time, process) => [
+    { type: "invoke", time, process, thread: 0, node: "n1", function: name, key, input: value },
+    { type: outcome, time: time + ms, process, function: name, key, output: value },
   ];
-export const put = operation("put", { input: 1 });
+}
+
+export const put = operation("put", { value: 1 });
 export const get = operation("get");
 
-const stopping = ["kill", "power-cut", "crash-point", "damage-file"];
-export const fault =
-  (kind: string, targets = ["n1"], on: FaultEvidence = {}, off: FaultEvidence = {}, during: Step = () => []): Step =>
-  (time, place) => {
-    const stage = (
-      name: "requested" | "confirmed-on" | "heal-requested" | "confirmed-off",
-      atMs: number,
-      evidence: FaultEvidence = {},
-    ) =>
-      ({
-        type: "fault",
-        time: time + atMs * ms,
-        fault: place,
-        stage: name,
-        kind,
-        spec: { kind },
-        targets,
-        evidence,
-      }) as const;
-    const nodes = (what: "exited" | "started", atMs: number) =>
-      (stopping.includes(kind) ? targets : []).map((node) => nodeEvent(what, node, time + atMs * ms));
+export interface FaultFields {
+  /** Default: n1. */
+  readonly targets?: readonly string[];
+  /** The fields of the fault besides its kind. */
+  readonly spec?: object;
+  /** The evidence at its confirmed start, and at its confirmed end. */
+  readonly on?: FaultEvidence;
+  readonly off?: FaultEvidence;
+  /** What happens between its request and its confirmation. */
+  readonly beforeHit?: Step;
+  /** What happens between its confirmation and its heal. */
+  readonly during?: Step;
+}
+
+const kindsThatStopNodes = ["kill", "power-cut", "unsynced-names", "crash-point", "damage-file"];
+
+export function fault(kind: string, fields: FaultFields = {}): Step {
+  const { targets = ["n1"], spec = {}, on = {}, off = {}, beforeHit = idle, during = idle } = fields;
+  const stoppedNodes = kindsThatStopNodes.includes(kind) ? targets : [];
+
+  return (timeNs, index) => {
+    const common = { type: "fault", fault: index, kind, spec: { kind, ...spec }, targets } as const;
+    const stageAt = (afterMs: number, stage: FaultEvent["stage"], evidence: FaultEvidence = {}): FaultEvent => ({
+      ...common,
+      time: timeNs + afterMs * ms,
+      stage,
+      evidence,
+    });
     return [
-      stage("requested", 0),
-      ...nodes("exited", 5),
-      stage("confirmed-on", 10, on),
-      ...during(time + 20 * ms, place),
-      stage("heal-requested", 30),
-      ...nodes("started", 40),
-      stage("confirmed-off", 50, off),
+      stageAt(0, "requested"),
+      ...beforeHit(timeNs + ms, index),
+      ...stoppedNodes.map((node) => nodeEvent("exited", node, timeNs + 5 * ms)),
+      stageAt(10, "confirmed-on", on),
+      ...during(timeNs + 20 * ms, index),
+      stageAt(30, "heal-requested"),
+      ...stoppedNodes.map((node) => nodeEvent("started", node, timeNs + 40 * ms)),
+      stageAt(50, "confirmed-off", off),
     ];
   };
-/** A node that stored the step before the cut has written less than 110 ms before its confirmation. */
-export const cut =
-  (
-    ago: Record<string, number | null> = { n1: 109 },
-    targets = Object.keys(ago),
-    {
-      readBack = ago,
-      spec = {},
-      during,
-      disk,
-    }: { readBack?: typeof ago; spec?: object; during?: Step; disk?: Partial<PowerCutRecord> } = {},
-  ): Step =>
-  (time, place) => [
-    ...fault(
-      "power-cut",
-      targets,
-      {},
-      {},
-      during,
-    )(time, place).map((event) =>
-      event.type === "fault" ? { ...event, spec: { kind: "power-cut", ...spec } } : event,
-    ),
-    ...Object.entries(ago).flatMap(([node, writtenMs]) => {
-      const later = (agoMs: number | null = null) => (agoMs === null ? null : agoMs + 50);
-      const cuts = [
-        {
-          cut_ms_ago: 50,
-          written_ms_ago: later(writtenMs),
-          read_back_ms_ago: later(readBack[node]),
-          torn_read_back_ms_ago: null,
-          had_new_names: false,
-          ...disk,
-        },
-      ];
-      return recorded("power-cuts", { node, cuts })(time + 60 * ms, place);
-    }),
-  ];
-export const recorded =
-  <What extends keyof RunnerDetails>(what: What, detail: RunnerDetails[What]): Step =>
-  (time) => [runnerEvent(time, what, detail) as HistoryEvent];
+}
 
-export type Change = Partial<Omit<ListInput, "system">> & {
-  system?: Partial<ListInput["system"]>;
-  nodes?: readonly string[];
-};
-export function judged(steps: readonly Step[], { system, nodes = ["n1"], ...more }: Change = {}) {
-  const history = History.of(steps.flatMap((step, place) => step((place + 1) * 100 * ms, place)));
+/** For each node, how many milliseconds before the confirmation of a cut it changed a file. Null means never. */
+type WriteAges = Readonly<Record<string, number | null>>;
+
+/** The age of a change just after the call of the step before the cut. An older one was not made under load. */
+export const underLoadMs = 109;
+
+interface PowerCutFields extends FaultFields {
+  readonly kind?: "power-cut" | "unsynced-names";
+  /** The nodes whose disks lose their power, which are the default targets. Default: n1, which wrote under load. */
+  readonly written?: WriteAges;
+  /** The last change of a file that each node read again. Default: `written`. */
+  readonly readBack?: WriteAges;
+  /** Replaces fields in the record of each disk. */
+  readonly disk?: Partial<PowerCutRecord>;
+}
+
+/** The record of a disk is made this long after the confirmation of its cut. */
+export const recordedAfterMs = 50;
+
+export function powerCut(fields: PowerCutFields = {}): Step {
+  const { kind = "power-cut", written = { n1: underLoadMs }, readBack = written, disk } = fields;
+  const ageInRecord = (ageMs: number | null = null) => (ageMs === null ? null : ageMs + recordedAfterMs);
+  const records = Object.keys(written).map((node) => {
+    const cut = {
+      cut_ms_ago: recordedAfterMs,
+      written_ms_ago: ageInRecord(written[node]),
+      read_back_ms_ago: ageInRecord(readBack[node]),
+      torn_read_back_ms_ago: null,
+      had_new_names: false,
+      ...disk,
+    };
+    return recorded("power-cuts", { node, cuts: [cut] });
+  });
+
+  return (timeNs, index) => [
+    ...fault(kind, { targets: Object.keys(written), ...fields })(timeNs, index),
+    ...records.flatMap((record) => record(timeNs + (10 + recordedAfterMs) * ms, index)),
+  ];
+}
+
+/** An event of the runner. */
+export function recorded<What extends keyof RunnerDetails>(what: What, detail: RunnerDetails[What]): Step {
+  return (timeNs) => [runnerEvent(timeNs, what, detail) as HistoryEvent];
+}
+
+/** How a run differs from the register workload on the one real node n1. */
+export interface Setup extends Partial<Omit<ListInput, "system">> {
+  readonly system?: Partial<ListInput["system"]>;
+  readonly nodes?: readonly string[];
+}
+
+export function judgeRecord(steps: readonly Step[], { system, nodes = ["n1"], ...overrides }: Setup = {}) {
+  const history = History.of(steps.flatMap((step, index) => step((index + 1) * 100 * ms, index)));
   const { tested, notTested, unknown } = testedIn({
     history,
     system: { groupOfKey: () => 0, ...system },
@@ -114,8 +143,16 @@ export function judged(steps: readonly Step[], { system, nodes = ["n1"], ...more
     faults: effectiveFaults(history.others),
     samples: [],
     isVirtual: false,
-    ...more,
+    ...overrides,
   });
-  const entry = (id: string) => notTested.find((one) => one.id === id);
-  return { tested, notTested, entry, ids: tested.map(({ id }) => id), why: unknown[0]?.message ?? null };
+
+  return {
+    witnesses: tested,
+    /** The ids of the entries that have a witness. */
+    tested: tested.map(({ id }) => id),
+    notTested,
+    /** The entry with this id, if it is still listed as not tested. */
+    listed: (id: string) => notTested.find((entry) => entry.id === id),
+    whyUnknown: unknown[0]?.message ?? null,
+  };
 }
