@@ -59,7 +59,10 @@ const subcommands =
  * Matches `minos ` before a subcommand, unless npx already precedes it, or it is the end of a longer word or path.
  * The "m" that ends a terminal's colour code does not count as part of a word.
  */
-const bareCommand = new RegExp(`(?<![\\w./-](?<!\\x1b\\[[\\d;]*m)|npx |--no-install )minos (?=(?:${subcommands})\\b)`, "g");
+const bareCommand = new RegExp(
+  `(?<![\\w./-](?<!\\x1b\\[[\\d;]*m)|npx |--no-install )minos (?=(?:${subcommands})\\b)`,
+  "g",
+);
 
 /** Rewrites each `minos …` command in the text so that it works here. */
 export function asTyped(text: string, commandOf: () => string = minosCommand): string {

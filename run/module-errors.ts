@@ -136,7 +136,9 @@ function replaceCalls<T extends object>(original: T, replace: (name: string, cal
       const value: unknown = Reflect.get(original, name);
       entries.set(
         name,
-        typeof value === "function" ? replace(name, (...args) => Reflect.apply(value, original, args) as unknown) : value,
+        typeof value === "function"
+          ? replace(name, (...args) => Reflect.apply(value, original, args) as unknown)
+          : value,
       );
     }
   return Object.fromEntries(entries) as T;

@@ -82,7 +82,8 @@ export class ClientFaults implements ClientControl {
 
   counts(node: NodeName): ClientCounts {
     const clientsOfServers = this.serversOf(node).map((server) => this.#clients(server));
-    const sum = (countOf: (clients: NodeClients) => number): number => clientsOfServers.reduce((total, clients) => total + countOf(clients), 0);
+    const sum = (countOf: (clients: NodeClients) => number): number =>
+      clientsOfServers.reduce((total, clients) => total + countOf(clients), 0);
 
     return {
       called: sum(({ called }) => called),

@@ -34,10 +34,10 @@ const twoSteps = (address: Address, retries: boolean): Client =>
       await ask(socket, "hello;");
       const step = (word: string) =>
         ask(socket, word).catch((error: Error) => {
-if (!retries) throw error;
-socket = dial();
-return ask(socket, word);
-});
+          if (!retries) throw error;
+          socket = dial();
+          return ask(socket, word);
+        });
       return {
         async perform({ input }) {
           for (const word of ["begin", "commit"]) await step(`${word} ${JSON.stringify(input)};`);
@@ -185,7 +185,9 @@ test.each([true, false])("a relay sees whether a client keeps its connection aft
   socket.write("get");
   await until("the link is silent", () => silent.broken !== null);
   let isReused = false;
-  silent.onReuse = () => { isReused = true; };
+  silent.onReuse = () => {
+    isReused = true;
+  };
   silent.end(false);
   const next = carry();
   (keeps ? socket : connect(address).on("error", () => undefined)).write("get");

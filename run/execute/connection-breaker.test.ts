@@ -123,7 +123,9 @@ test("no connection is closed between two requests of a client that opens one fo
 test("a client that only fails behind its relay, and never dials it, gets no further one", () => {
   const { clients } = under("lost-answers");
   pointsOf(clients, false, (one) => {
-    one.end = () => { one.problem = "it uses UDP"; };
+    one.end = () => {
+      one.problem = "it uses UDP";
+    };
     return "info";
   });
   expect(clients.counts(n1)).toMatchObject({ bypassed: 20, relayProblem: "it uses UDP" });

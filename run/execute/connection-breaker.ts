@@ -124,7 +124,11 @@ export class Breaker {
 
     // If all clients waited for a rival, there would be none.
     const waitsForRival = point !== null && !isRead && this.#waiting === null;
-    const relayed = new RelayedOperation(point, this.#over.signal, waitsForRival ? Math.min(maxRivalMs, timeoutMs / 3) : 0);
+    const relayed = new RelayedOperation(
+      point,
+      this.#over.signal,
+      waitsForRival ? Math.min(maxRivalMs, timeoutMs / 3) : 0,
+    );
     if (waitsForRival) this.#waiting = { relayed, key };
 
     const completed = (outcome: Outcome, record: RecordBreak): void =>

@@ -11,7 +11,12 @@ async function waitDuring(...answers: readonly (readonly [type: "ok" | "info", n
   let listen: (event: HistoryEvent) => void = () => undefined;
   const mayBegin = await untilFirstWrite(
     { plan: { recovery_bound_ms: 5_000, time_limit_ms: 180_000 } as Plan, workload: builtInWorkloads.register },
-    { subscribe: (listener) => { listen = listener; return () => undefined; } },
+    {
+      subscribe: (listener) => {
+        listen = listener;
+        return () => undefined;
+      },
+    },
     { record: (event) => void recorded.push(event), stop: new AbortController() },
     {
       async delay() {

@@ -117,7 +117,8 @@ export function listedLoad(operations: readonly ListedOperation[]): Generator {
       const free = new Set(freeThreads);
       const dueIndex = waiting.findIndex(({ thread, at_ms: atMs }) => atMs <= nowMs && free.has(thread));
       const [due] = dueIndex === -1 ? [] : waiting.splice(dueIndex, 1);
-      if (due === undefined) return { type: "wait", untilMs: waiting.find((operation) => operation.at_ms > nowMs)?.at_ms ?? null };
+      if (due === undefined)
+        return { type: "wait", untilMs: waiting.find((operation) => operation.at_ms > nowMs)?.at_ms ?? null };
 
       const { at_ms: intendedMs, ...request } = due;
       const operation: PlannedOperation = { ...request, intendedMs, phase: "load" };

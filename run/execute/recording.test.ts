@@ -57,7 +57,15 @@ function following(isFullNow: () => boolean, exits?: ExpectedExits) {
   const recorder = new Recorder({ clock: () => 0, sink: null, header: {} as never });
   const recording = new Recording(() => undefined);
   let listener: ((event: ClusterEvent) => void) | undefined;
-  recording.follow({ exits, onEvent: (given) => { listener = given; } }, isFullNow);
+  recording.follow(
+    {
+      exits,
+      onEvent: (given) => {
+        listener = given;
+      },
+    },
+    isFullNow,
+  );
   recording.begin(recorder);
   const emit = (event: ClusterEvent): void => (exits?.judge(event) ?? [event]).forEach((one) => listener?.(one));
   return { recorder, recording, emit };

@@ -269,7 +269,9 @@ class Drive {
               },
               reply.outcome === "info" ? null : call.receiveTime,
             );
-            plannedBreak?.completed(reply.outcome, (evidence) => this.#recordBreak({ operation: call.index, ...evidence }));
+            plannedBreak?.completed(reply.outcome, (evidence) =>
+              this.#recordBreak({ operation: call.index, ...evidence }),
+            );
           } catch (error) {
             this.#fail(error);
           }

@@ -85,7 +85,10 @@ export class StatusWatch {
 
     const knownGroups = this.groups().length;
     if (knownGroups < expectedGroups)
-      throw new SystemFailed(`only ${knownGroups} of ${expectedGroups} groups were known ${limitMs} ms after boot`, hint);
+      throw new SystemFailed(
+        `only ${knownGroups} of ${expectedGroups} groups were known ${limitMs} ms after boot`,
+        hint,
+      );
     return leaderless();
   }
 

@@ -37,7 +37,16 @@ function watched(checker: Checker, isVirtual = false) {
       vi.advanceTimersByTime(isVirtual ? 100 : 500);
     };
   };
-  return { history: recorder.history, call, seen, givenUp, stop, spend: (ms: number) => { spentMs += ms; } };
+  return {
+    history: recorder.history,
+    call,
+    seen,
+    givenUp,
+    stop,
+    spend: (ms: number) => {
+      spentMs += ms;
+    },
+  };
 }
 
 const early = (checkPrefix: Checker["check"]): Checker => ({ name: "mine", check: checkPrefix, checkPrefix });

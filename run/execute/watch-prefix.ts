@@ -53,7 +53,9 @@ const maxSlowMs = 2_000;
 /** Starts the checks. Returns a function that ends them. */
 export function watchPrefix(watch: PrefixWatch): () => void {
   const { recorder, clock, isVirtual } = watch;
-  const prefixCheckers = watch.checkers.filter((checker) => checker !== undefined).filter((checker) => checker.checkPrefix !== undefined);
+  const prefixCheckers = watch.checkers
+    .filter((checker) => checker !== undefined)
+    .filter((checker) => checker.checkPrefix !== undefined);
   if (prefixCheckers.length === 0) return () => undefined;
 
   const checker = all(...prefixCheckers);

@@ -60,7 +60,9 @@ function begin(workload: Workload = register, system: Partial<System> = {}, isVi
   async function timed(work: Promise<void> | undefined): Promise<number> {
     const beganMs = Date.now();
     const state = { isDone: false };
-    void work?.then(() => { state.isDone = true; });
+    void work?.then(() => {
+      state.isDone = true;
+    });
     while (!state.isDone) await vi.advanceTimersByTimeAsync(10);
     return Date.now() - beganMs;
   }
@@ -102,7 +104,10 @@ test.each([
   await run.load(16);
   run.outputOf = lacking("n3", "once2");
   await run.sweep();
-  if (how === "for a while") setTimeout(() => { run.outputOf = lacking("n3"); }, 500);
+  if (how === "for a while")
+    setTimeout(() => {
+      run.outputOf = lacking("n3");
+    }, 500);
   await run.end();
   expect(run.found().map((one) => one.class)).toEqual(classes);
   expect(run.live.length > 0).toBe(workload === register);

@@ -2,7 +2,6 @@
 // that follow from the history. verdict.ts makes the verdict itself.
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
-import * as v from "valibot";
 import { CertificateMismatch, findingsOf, type Verdict } from "../../checker/index.js";
 import { ClusterError } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";

@@ -9,14 +9,18 @@ test("a load that would fill the history slows down, says so once, and lasts unt
     update: () => undefined,
   };
   const notes: string[] = [];
-  const load = withinHistoryLimit(endless, { timeLimitMs: 1_000, operations: 100, onSlowed: (note) => notes.push(note) });
+  const load = withinHistoryLimit(endless, {
+    timeLimitMs: 1_000,
+    operations: 100,
+    onSlowed: (note) => notes.push(note),
+  });
   const startsMs: number[] = [];
-  for (let nowMs = 0; ; ) {
-const step = load.next({ nowMs, freeThreads: [0] });
-if (step.type === "done") break;
+  for (let nowMs = 0; ;) {
+    const step = load.next({ nowMs, freeThreads: [0] });
+    if (step.type === "done") break;
     if (step.type === "wait") nowMs = step.untilMs ?? Infinity;
     else startsMs.push(nowMs);
-}
+  }
   expect(startsMs).toHaveLength(100);
   expect(startsMs.slice(89)).toEqual([0, 100, 200, 300, 400, 500, 600, 700, 800, 900, 1_000]);
   expect(notes).toEqual(["the history is nearly full after 90 operations, so the load goes on with 10 a second"]);

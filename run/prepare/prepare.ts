@@ -303,7 +303,9 @@ function defaultNemesis(
   // clients.
   const fallback = nodes === 1 && electsLeaders === true ? "kill" : "standard";
   const name = workloadFaults?.length === 0 ? "none" : (defaults?.nemesis ?? fallback);
-  return workloadFaults === undefined ? orRefusal(() => faults(...name.split(","))) : { ...schedule(workloadFaults), name };
+  return workloadFaults === undefined
+    ? orRefusal(() => faults(...name.split(",")))
+    : { ...schedule(workloadFaults), name };
 }
 
 /** Calls `read`, and turns its error into a UsageError that begins with `place` and points to this page in docs/. */

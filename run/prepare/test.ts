@@ -142,10 +142,15 @@ const testSchema = strictFields({
   thresholds: v.optional(v.pipe(v.string(), v.regex(thresholdsPattern, "expected NAME=NUMBER,NAME=NUMBER"))),
   consistency: v.optional(v.picklist(consistencyModels)),
   convergence: v.optional(optionTable.convergence.type.schema),
-  requirements: v.optional(strictFields(v.entriesFromList(requirementNames, v.optional(v.pipe(v.number(), v.minValue(0)))))),
+  requirements: v.optional(
+    strictFields(v.entriesFromList(requirementNames, v.optional(v.pipe(v.number(), v.minValue(0))))),
+  ),
   onViolation: v.optional(v.picklist(["end", "continue", "freeze"])),
   budget: v.optional(
-    strictFields({ timeMs: numberInRangeOf(optionTable.checker_time_ms, false), memoryMb: numberInRangeOf(optionTable.checker_memory_mb) }),
+    strictFields({
+      timeMs: numberInRangeOf(optionTable.checker_time_ms, false),
+      memoryMb: numberInRangeOf(optionTable.checker_memory_mb),
+    }),
   ),
   knownBugs: v.optional(v.string()),
   labels: v.optional(v.looseObject({})),

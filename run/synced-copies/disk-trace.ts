@@ -105,7 +105,8 @@ export class DiskTrace {
     if (calls.hidden.includes(name)) this.hiddenMs.push(atMs);
     if (calls.syncAll.includes(name)) return this.#sync([...this.#files.values()]);
     if (calls.open.includes(name)) return this.#open(/\bO_D?SYNC\b/.test(args));
-    if (calls.rename.includes(name)) return () => this.#rename(stringsIn(args).map((bytes) => normalize(String(bytes))));
+    if (calls.rename.includes(name))
+      return () => this.#rename(stringsIn(args).map((bytes) => normalize(String(bytes))));
 
     const { number, path } = descriptorAt(args);
     const file = this.#file(path);
@@ -150,7 +151,8 @@ export class DiskTrace {
 
   /** The trace does not show the working directory, so a relative name matches the end of a path. */
   #rename([from = "", to = ""]: readonly string[]): void {
-    const [path, file] = [...this.#files].find(([knownPath]) => knownPath === from || knownPath.endsWith(`/${from}`)) ?? [];
+    const [path, file] =
+      [...this.#files].find(([knownPath]) => knownPath === from || knownPath.endsWith(`/${from}`)) ?? [];
     if (path === undefined || file === undefined) return;
     this.#files.delete(path);
     this.#files.set(to.startsWith("/") ? to : path.slice(0, -from.length) + to, file);

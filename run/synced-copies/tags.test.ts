@@ -12,7 +12,13 @@ function send(tags: Tags, name: string, input: JsonValue, output: JsonValue = nu
     events.done({ outcome: "ok", output, error: null, attempts: 1, systemIndex: null });
   };
   const driver = tags.around({ invoke, now: () => 0, at: () => nothing, retire: nothing });
-  const events = { called: nothing, returned: nothing, done: (reply: ClientReply) => { seen.reply = reply; } };
+  const events = {
+    called: nothing,
+    returned: nothing,
+    done: (reply: ClientReply) => {
+      seen.reply = reply;
+    },
+  };
   for (const node of nodeNames(1))
     driver.invoke({ function: name, key: "k", input, thread: 0, node, timeoutMs: 1 }, events);
   return seen;

@@ -36,7 +36,12 @@ const valueFields = ["expected", "new", "observed", "previous"];
 const bareValueFunctions = { input: ["put", "enqueue"], output: ["get", "dequeue"] };
 
 /** Replaces each value in the input or the output of a request. */
-function mapValues({ function: name, key }: ClientRequest, side: "input" | "output", payload: JsonValue, change: MapValue) {
+function mapValues(
+  { function: name, key }: ClientRequest,
+  side: "input" | "output",
+  payload: JsonValue,
+  change: MapValue,
+) {
   if (name === transactionFunction) return isList(payload) ? payload.map((step) => mapStep(step, change)) : payload;
   if (!taggableFunctions.includes(name) || name === "is-empty") return payload;
   if (bareValueFunctions[side].includes(name)) return change(payload, key);
@@ -53,7 +58,11 @@ function mapValues({ function: name, key }: ClientRequest, side: "input" | "outp
 function mapStep(step: JsonValue, change: MapValue): JsonValue {
   if (!isList(step) || step.length !== 3) return step;
   const [action = null, key = null, value = null] = step;
-  return [action, key, action === "r" && isList(value) ? value.map((element) => change(element, key)) : change(value, key)];
+  return [
+    action,
+    key,
+    action === "r" && isList(value) ? value.map((element) => change(element, key)) : change(value, key),
+  ];
 }
 
 /** The value that an ok request has stored, if any. Of a transaction it is the last, which nothing overwrites. */

@@ -41,9 +41,9 @@ export function withSyncedCopies(test: CompleteTest): CompleteTest {
   // Each run of the test gets new tags when its cluster has booted.
   let tags = new Tags(system.initialValue);
   const newTags = (): Tags => {
-tags = new Tags(system.initialValue);
-return tags;
-};
+    tags = new Tags(system.initialValue);
+    return tags;
+  };
   const backend: Backend = {
     ...on,
     create: async (options) => traced(await on.create(options), options.directory, newTags),
@@ -64,12 +64,14 @@ function tagged(system: System, tags: () => Tags): System {
   };
   const read = system.decisions?.bind(system);
   if (read === undefined) return { ...system, wrapDriver };
-  
-// The checkers compare the decided log with the history, so its commands need their original values too.
+
+  // The checkers compare the decided log with the history, so its commands need their original values too.
   const decisions: typeof read = async (...args) => {
-const page = await read(...args);
-return page.map((decision) => (decision.command ? { ...decision, command: tags().restored(decision.command) } : decision));
-};
+    const page = await read(...args);
+    return page.map((decision) =>
+      decision.command ? { ...decision, command: tags().restored(decision.command) } : decision,
+    );
+  };
   return { ...system, wrapDriver, decisions };
 }
 
@@ -128,7 +130,7 @@ function wallClockAheadMs(): number {
     const wallMs = Date.now();
     const afterMs = steadyUnixMs();
     minMs = Math.max(minMs, wallMs - afterMs);
-maxMs = Math.min(maxMs, wallMs + 1 - beforeMs);
+    maxMs = Math.min(maxMs, wallMs + 1 - beforeMs);
   }
   return maxMs;
 }

@@ -18,7 +18,12 @@ async function compare(digest?: (node: string, atS: number) => unknown, more: ob
     plan: { recovery_bound_ms: 20_000 },
     system: { digest: digest && (async ({ node }: DigestSite) => digest(node, nowMs / 1000)) },
     cluster: { clientAddress: () => null, adminAddress: () => null },
-    runtime: { nowMs: () => nowMs, delay: async () => { nowMs += 1_000; } },
+    runtime: {
+      nowMs: () => nowMs,
+      delay: async () => {
+        nowMs += 1_000;
+      },
+    },
     recording: { stop: new AbortController(), record: ({ detail }: { detail: unknown }) => notes.push(detail) },
     history: History.of([]),
     groups: [{ group: 0, members: nodes }],

@@ -12,7 +12,12 @@ async function waitedMs(renamedMs: number): Promise<number> {
     leaderOf: () => (nowMs < renamedMs ? old : next),
     statusOf: (node) => ({ ...layout, leader: node === old ? null : leaders.leaderOf(0) }),
   };
-  const runtime = { nowMs: () => nowMs, delay: async (ms: number) => { nowMs += ms; } };
+  const runtime = {
+    nowMs: () => nowMs,
+    delay: async (ms: number) => {
+      nowMs += ms;
+    },
+  };
   await untilLeadersAreFresh(leaders, runtime, new AbortController().signal);
   return nowMs;
 }

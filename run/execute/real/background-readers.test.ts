@@ -69,7 +69,9 @@ async function played(silent: readonly [fromMs: number, toMs: number], endMs: nu
   const running = runBackgroundReaders(
     { plan: plan as unknown as Plan, driver, recorder, nodes, run: { keys: ["a", "b"] } },
     over.signal,
-  ).then(() => { run.ended = true; });
+  ).then(() => {
+    run.ended = true;
+  });
   while (!run.ended) {
     agenda.sort((one, other) => one.at - other.at);
     const next = agenda.shift();

@@ -12,7 +12,9 @@ import { Freeze } from "./freeze.js";
 
 const [n1, n2, n3] = nodeNames(3) as [NodeName, NodeName, NodeName];
 let directory = "";
-beforeEach(() => { directory = mkdtempSync(join(tmpdir(), "minos-freeze-")); });
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "minos-freeze-"));
+});
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 interface Made {
@@ -150,7 +152,9 @@ test("a freeze blocks changes and stops timers and the clock; Ctrl-C ends it", a
   await expect(guarded.processes.kill(n1)).rejects.toThrow("everything is frozen");
   await expect(guarded.processes.observe(n1)).resolves.toMatchObject({ state: "paused" });
   let over = false;
-  const timer = freeze.delay(1, new AbortController().signal).then(() => { over = true; });
+  const timer = freeze.delay(1, new AbortController().signal).then(() => {
+    over = true;
+  });
   const before = freeze.nowMs();
   await eventually(() => existsSync(join(directory, "frozen", "frozen.json")));
   await vi.advanceTimersByTimeAsync(60_000);

@@ -9,7 +9,8 @@ test("searches that find no loss do not pass a long history again and again", ()
   ]);
   const history = History.of(events.flat());
   const operations = new Operations(history, { functions: ["get", "put"] });
-  const search = () => operations.findReadThatShowsLoss({ writtenSinceNs: 0, faultBeganNs: 0, healNs: 0, canBeLost: () => true });
+  const search = () =>
+    operations.findReadThatShowsLoss({ writtenSinceNs: 0, faultBeganNs: 0, healNs: 0, canBeLost: () => true });
   for (let pass = 0; pass < 6; pass++) expect(search()).toBeUndefined();
   const at = history.at.bind(history);
   let made = 0;

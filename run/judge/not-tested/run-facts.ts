@@ -85,9 +85,9 @@ export class RunFacts {
   readySinceNs(fault: FaultSpan, node: string): TimeNs {
     const { history, faults } = this.input;
     const confirmedNs = fault.confirmedOn ?? 0;
-    const start = history.others.filter((event) => event.type === "node").findLast(
-      (event) => event.what === "started" && event.node === node && event.time <= confirmedNs,
-    );
+    const start = history.others
+      .filter((event) => event.type === "node")
+      .findLast((event) => event.what === "started" && event.node === node && event.time <= confirmedNs);
     if (start === undefined) return 0;
 
     const requestedNs = fault.requested ?? 0;

@@ -38,7 +38,8 @@ test("a run without faults lists every entry, and is not unknown", () => {
 });
 
 describe("a fault tests only what it has shown", () => {
-  const damage = (isRefused: boolean) => fault("damage-file", { off: { nodes: { n1: { refused_damage: isRefused } } } });
+  const damage = (isRefused: boolean) =>
+    fault("damage-file", { off: { nodes: { n1: { refused_damage: isRefused } } } });
   const failedPut = operation("put", { outcome: "fail" });
 
   test.each<[claim: string, step: Step, ids: readonly string[]]>([
@@ -49,7 +50,11 @@ describe("a fault tests only what it has shown", () => {
     ["a new member tests membership changes", fault("member-add"), ["membership-changes"]],
     ["a user's own fault tests no entry", fault("flood"), []],
     ["a power cut without a record of its disk is only a kill", fault("power-cut"), ["recovery-from-disk"]],
-    ["a crash point that a call met tests crash points", faultAtPoint("write log"), ["recovery-from-disk", "crash-points"]],
+    [
+      "a crash point that a call met tests crash points",
+      faultAtPoint("write log"),
+      ["recovery-from-disk", "crash-points"],
+    ],
     ["a crash point that no call met is only a kill", faultAtPoint(null), ["recovery-from-disk"]],
     ["damage that the node refused tests damaged disks", damage(true), ["recovery-from-disk", "damaged-disks"]],
     ["damage that the node may never have read is only a kill", damage(false), ["recovery-from-disk"]],
@@ -155,7 +160,13 @@ describe("an error of a file call", () => {
     ["a short write tests failed writes", "short", {}, ["n1"], ["failed-writes"]],
     ["a failed sync tests failed syncs", "sync-failed", {}, ["n1"], ["failed-syncs"]],
     ["a failed write tests nothing if the node is killed at once", "write-failed", { spec: {} }, ["n1"], []],
-    ["a failed write on one of three replicas tests nothing, because the others hide the loss", "write-failed", {}, threeNodes, []],
+    [
+      "a failed write on one of three replicas tests nothing, because the others hide the loss",
+      "write-failed",
+      {},
+      threeNodes,
+      [],
+    ],
   ])("%s", (_, what, fields, nodes, ids) => {
     test("when a write is acknowledged during the fault", () => {
       expect(testedErrors(callError(what, fields), nodes)).toEqual(ids);
@@ -204,7 +215,12 @@ describe("a power cut", () => {
 
   const tornFileIsRead = { torn_read_back_ms_ago: underLoadMs + recordedAfterMs };
   test.each([
-    ["tests fsync and torn writes if it leaves zeros that the node reads", "zero", tornFileIsRead, ["missing-fsyncs", "torn-writes"]],
+    [
+      "tests fsync and torn writes if it leaves zeros that the node reads",
+      "zero",
+      tornFileIsRead,
+      ["missing-fsyncs", "torn-writes"],
+    ],
     ["tests only fsync if it leaves zeros in a file that is never read", "zero", {}, ["missing-fsyncs"]],
     ["tests only torn writes if it tears, because a tear may keep writes", "tear", tornFileIsRead, ["torn-writes"]],
   ])("%s", (_, unsynced, disk, ids) => {
@@ -218,14 +234,22 @@ describe("a power cut", () => {
     ["tests no unsynced names if no name was made while it watched", false, put, false],
     ["tests no unsynced names if no write was acknowledged while it watched", true, idle, false],
   ])("%s", (_, hadNewNames, beforeHit, isTested) => {
-    const cut = powerCut({ kind: "unsynced-names", written: { n1: 1 }, disk: { had_new_names: hadNewNames }, beforeHit });
+    const cut = powerCut({
+      kind: "unsynced-names",
+      written: { n1: 1 },
+      disk: { had_new_names: hadNewNames },
+      beforeHit,
+    });
 
     expect(judgeRecord([put, cut, get]).tested.includes("unsynced-names")).toBe(isTested);
   });
 
   test.each<[claim: string, steps: readonly Step[], setup?: Setup]>([
     ["tests fsync if a cas has found the value", [put, powerCut(), operation("cas"), get]],
-    ["tests fsync if a read returns the old value despite a later write", [put, powerCut(), indeterminatePut, getOf(1)]],
+    [
+      "tests fsync if a read returns the old value despite a later write",
+      [put, powerCut(), indeterminatePut, getOf(1)],
+    ],
     ["tests fsync if it hits all replicas", [put, powerCut({ targets: threeNodes }), get], { nodes: threeNodes }],
   ])("%s", (_, steps, setup) => {
     expect(judgeRecord(steps, setup).tested).toContain("missing-fsyncs");
@@ -267,8 +291,14 @@ describe("a power cut", () => {
   const sixIdleSeconds = Array<Step>(60).fill(idle);
   const emptiedQueue = [operation("enqueue", { value: 1 }), operation("dequeue", { value: 1 })];
   test.each<[claim: string, steps: readonly Step[], setup?: Setup]>([
-    ["tests no fsync if the node has not read its files again, as with a text log", [put, powerCut({ readBack: {} }), get]],
-    ["tests no fsync if the node has read only a file from its boot again", [put, powerCut({ readBack: { n1: 200 } }), get]],
+    [
+      "tests no fsync if the node has not read its files again, as with a text log",
+      [put, powerCut({ readBack: {} }), get],
+    ],
+    [
+      "tests no fsync if the node has read only a file from its boot again",
+      [put, powerCut({ readBack: { n1: 200 } }), get],
+    ],
     ["tests no fsync after a hang, which syncs the disk", [put, powerCut({ spec: { hang_ms: 400 } }), get]],
     ["tests no fsync long after the write", [put, ...sixIdleSeconds, powerCut(), get]],
     ["tests no fsync if only a refused cas has met the value", [put, powerCut(), refusedCas, put, get]],
@@ -311,7 +341,10 @@ describe("in a system of several services", () => {
 
   test.each([
     ["a power cut of one service tests no other", powerCut()],
-    ["a power cut of an unused volume does not test its service", powerCut({ written: { n1: underLoadMs, volume: null } })],
+    [
+      "a power cut of an unused volume does not test its service",
+      powerCut({ written: { n1: underLoadMs, volume: null } }),
+    ],
   ])("%s", (_, cut) => {
     const { listed } = judgeRecord([put, cut, get, usedLinks], setup);
 
@@ -356,7 +389,12 @@ describe("the workload decides whether a loss would show", () => {
   test.each([
     ["a queue shows a loss after further writes", queue, "enqueue", "dequeue"],
     ["a log shows a loss after further writes", log, "send", "poll"],
-    ["unique ids show a loss after further writes", formOf(uniqueIds, { functions: ["generate"] }), "generate", "generate"],
+    [
+      "unique ids show a loss after further writes",
+      formOf(uniqueIds, { functions: ["generate"] }),
+      "generate",
+      "generate",
+    ],
   ])("%s", (_, workload, write, read) => {
     const steps = [operation(write), powerCut(), operation(write), operation(read)];
 
@@ -378,7 +416,11 @@ describe("the workload decides whether a loss would show", () => {
 
   test.each([
     ["a user's checker is taken to miss a loss", {}, []],
-    ["a user's checker sees a loss if its workload says so", { notTested: {} }, ["recovery-from-disk", "missing-fsyncs"]],
+    [
+      "a user's checker sees a loss if its workload says so",
+      { notTested: {} },
+      ["recovery-from-disk", "missing-fsyncs"],
+    ],
   ])("%s", (_, declared, ids) => {
     const workload = defineWorkload({
       name: "own",

@@ -105,7 +105,12 @@ export const onOrOff: OptionType<"on" | "off"> = { ...choice(["on", "off"]), bar
 const unchanged = (text: string): string => text;
 
 /** A text that matches the pattern. A refusal quotes the text, after `maskSecrets` has hidden what it must not show. */
-export function text(placeholder: string, pattern: RegExp, allowed: string, maskSecrets = unchanged): OptionType<string> {
+export function text(
+  placeholder: string,
+  pattern: RegExp,
+  allowed: string,
+  maskSecrets = unchanged,
+): OptionType<string> {
   const describeIssue = ({ input }: v.BaseIssue<unknown>): string =>
     `${maskSecrets(JSON.stringify(input))} is not valid; expected ${allowed}`;
   return {
