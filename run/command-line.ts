@@ -1,5 +1,5 @@
-// The commands that Minos prints, such as `minos replay …`, must work when a user copies them. But `minos` need not be on
-// the PATH: it may be installed in a project, or run from a checkout. This file finds out how Minos is called here,
+// The commands that Minos prints, such as `minos replay …`, must work when a user copies them. But `minos` need not be
+// on the PATH: it may be installed in a project, or run from a checkout. This file finds out how Minos is called here,
 // rewrites such commands accordingly, and quotes their arguments for the user's shell.
 import { existsSync, realpathSync } from "node:fs";
 import { delimiter, join, relative } from "node:path";
@@ -28,7 +28,9 @@ export function isInstalledFor(directory: string): boolean {
 /** npx and npm put such folders on the PATH only while their command runs. */
 const npmBinFolder = /node_modules[/\\]\.bin[/\\]?$/;
 
-/** The command that starts this Minos: `throughNpx`, `minos`, or `node path/to/main.js`. `MINOS_COMMAND` overrides it. */
+/**
+ * The command that starts this Minos: `throughNpx`, `minos`, or `node path/to/main.js`. `MINOS_COMMAND` overrides it.
+ */
 export function minosCommand({ directory, environment }: Surroundings = currentSurroundings()): string {
   const override = environment["MINOS_COMMAND"];
   if (override !== undefined && override !== "") return override;

@@ -1,5 +1,5 @@
-// The file `environment.json` of a run: the versions of Minos and of the system, the machine, and where the value of each
-// option came from. The plan says what was run, and this file says under which conditions.
+// The file `environment.json` of a run: the versions of Minos and of the system, the machine, and where the value of
+// each option came from. The plan says what was run, and this file says under which conditions.
 import { arch, cpus, platform, release, totalmem } from "node:os";
 import { packageInfo } from "../common/index.js";
 import { type BootReport } from "../cluster/index.js";

@@ -69,7 +69,9 @@ export function failureOf(error: unknown): Failure {
   return place === null ? failure("crash", message) : failure("system", `${basename(place)} threw: ${message}`);
 }
 
-/** A node cannot log that its disk is full. So if the run's disk is full, this adds that to the error of a failed boot. */
+/**
+ * A node cannot log that its disk is full. So if the run's disk is full, this adds that to the error of a failed boot.
+ */
 export function explainBootFailure(directory: string, error: unknown): unknown {
   if (!(error instanceof ClusterError) || !lacksRoom(directory)) return error;
   const hint = "make room, or name another place with --results";

@@ -1,6 +1,6 @@
-// Handles Ctrl-C in a user's script that calls `run`. Each node has its own process group, so the terminal's signal does
-// not reach it, and it would outlive the script. So the first signal only interrupts the runs, which heal their faults
-// and stop their nodes. The process exits when the last of them has ended, or at once at a second signal.
+// Handles Ctrl-C in a user's script that calls `run`. Each node has its own process group, so the terminal's signal
+// does not reach it, and it would outlive the script. So the first signal only interrupts the runs, which heal their
+// faults and stop their nodes. The process exits when the last of them has ended, or at once at a second signal.
 import { setMaxListeners } from "node:events";
 import { constants } from "node:os";
 

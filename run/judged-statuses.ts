@@ -1,5 +1,5 @@
-// Both stages give the nodes' statuses to the check that replicas agree: the execution while they come, and the judge at
-// the end.
+// Both stages give the nodes' statuses to the check that replicas agree: the execution while they come, and the judge
+// at the end.
 import type { JudgeInput } from "../checker/index.js";
 import type { StatusSample } from "../cluster/index.js";
 

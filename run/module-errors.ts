@@ -1,9 +1,9 @@
 // Tells the errors of a user's module from the errors of Minos.
 //
-// A module that describes a system or a workload runs inside Minos' process. If it throws in a timer or leaves a promise
-// rejected, Node.js only reports an uncaught error, and that would look like a crash of Minos. So each call into a module
-// is wrapped to run in an async context that names the module, and the module's promises and timers inherit that context.
-// An uncaught error with such a context ends the run without a verdict, and names the module.
+// A module that describes a system or a workload runs inside Minos' process. If it throws in a timer or leaves a
+// promise rejected, Node.js only reports an uncaught error, and that would look like a crash of Minos. So each call
+// into a module is wrapped to run in an async context that names the module, and the module's promises and timers
+// inherit that context. An uncaught error with such a context ends the run without a verdict, and names the module.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { basename, dirname, relative } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -109,7 +109,9 @@ const inContextOf =
   (...args) =>
     actAs(module, () => call(...args));
 
-/** Wraps a call to run in the module's context and to report its errors at once, because the caller may swallow them. */
+/**
+ * Wraps a call to run in the module's context and to report its errors at once, because the caller may swallow them.
+ */
 const reportingErrors =
   (module: string, call: Call): Call =>
   (...args) => {
@@ -126,7 +128,9 @@ const reportingErrors =
     }
   };
 
-/** Copies an object with its inherited methods, and replaces each function. The functions keep the original as `this`. */
+/**
+ * Copies an object with its inherited methods, and replaces each function. The functions keep the original as `this`.
+ */
 function replaceCalls<T extends object>(original: T, replace: (name: string, call: Call) => Call): T {
   const entries = new Map<string, unknown>();
   let level: object | null = original;

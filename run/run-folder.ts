@@ -72,7 +72,8 @@ export class RunFolder {
     let isScheduled = false;
     recorder.subscribe(() => {
       if (isScheduled || packed.backlog < packBatchSize) return;
-      // The event may be a call whose request is about to leave, so the packing waits for the next turn of the event loop.
+      // The event may be a call whose request is about to leave, so the packing waits for the next turn of the event
+      // loop.
       isScheduled = true;
       setImmediate(() => {
         isScheduled = false;

@@ -2,7 +2,8 @@
 //
 // If only the leader serves, the followers refuse at once, and their threads would use up most of the load. So after a
 // few failures in a row, the threads of a node rest. They send one operation now and then, as a probe, and the first
-// success ends the rest. This goes by answers and not by statuses, so a deposed leader keeps its load while it accepts it.
+// success ends the rest. This goes by answers and not by statuses, so a deposed leader keeps its load while it accepts
+// it.
 import type { NodeName } from "../../cluster/index.js";
 import type { Generator } from "../../workloads/index.js";
 
@@ -26,7 +27,10 @@ interface NodeState {
 const toleratedMisses = 3;
 /** Served operations between two probes of a node. The minimum `node_share` requires one operation in twenty. */
 const servedPerProbe = 10;
-/** Rests double with each miss, and may grow to at least this. A high rate says nothing about how fast the system serves. */
+/**
+ * Rests double with each miss, and may grow to at least this. A high rate says nothing about how fast the system
+ * serves.
+ */
 const longRestMs = 20;
 /**
  * After a success, the system counts as serving for this long at most. This is half of the shortest recovery bound,

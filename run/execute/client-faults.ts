@@ -1,6 +1,6 @@
-// Faults that hit the clients and not the nodes. A client can die in the middle of an operation, repeat its requests, or
-// have its connection broken. The nemesis turns such a "trouble" on and off for the clients of some nodes. The run loop
-// asks this class what to do with each operation, and reports what came of it. The counts then confirm the fault.
+// Faults that hit the clients and not the nodes. A client can die in the middle of an operation, repeat its requests,
+// or have its connection broken. The nemesis turns such a "trouble" on and off for the clients of some nodes. The run
+// loop asks this class what to do with each operation, and reports what came of it. The counts then confirm the fault.
 // Nothing here uses sockets or timers.
 import { type ClientReply, type ClientRequest, type NodeName, type RequestRepeat } from "../../cluster/index.js";
 import { createRandom } from "../../common/index.js";

@@ -87,7 +87,9 @@ test("a held request waits for a write of its own thread, not for a read, and ne
   expect(seen).toEqual(["delivered", "discarded"]);
 });
 
-/** Plans many operations of one function, each of which the relay plays as given, and returns where they were to be hit. */
+/**
+ * Plans many operations of one function, each of which the relay plays as given, and returns where they were to be hit.
+ */
 function pointsOf(clients: ClientFaults, seemsRead: boolean, relay: (one: RelayedOperation) => Outcome) {
   return Array.from({ length: 40 }, () => {
     const breaking = clients.breakerFor(n1)?.begin({ thread: 0, function: "f", key: "k", timeoutMs: 900 }, seemsRead);

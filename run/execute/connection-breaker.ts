@@ -1,9 +1,10 @@
 // Decides which operations a fault of connections hits, and gathers what became of them. No sockets or timers are here:
 // a relay between each client and its server does the breaking (cluster/relay/).
 //
-// An operation may take several requests, such as BEGIN, UPDATE and COMMIT. The breaker learns that number, the "length"
-// of a function, from operations that pass undisturbed, and then draws the request to hit. A repeated write does visible
-// harm only if another write of its key comes between the two copies. So a break may wait briefly for such a "rival".
+// An operation may take several requests, such as BEGIN, UPDATE and COMMIT. The breaker learns that number, the
+// "length" of a function, from operations that pass undisturbed, and then draws the request to hit. A repeated write
+// does visible harm only if another write of its key comes between the two copies. So a break may wait briefly for such
+// a "rival".
 import { setMaxListeners } from "node:events";
 import {
   RelayedOperation,
@@ -189,7 +190,9 @@ export class Breaker {
     }
   }
 
-  /** Remembers how many requests an undisturbed operation took, unless some may have been the greeting of a connection. */
+  /**
+   * Remembers how many requests an undisturbed operation took, unless some may have been the greeting of a connection.
+   */
   #learnLength({ name, relayed: { requests, connections, mayGreet } }: WatchedOperation): void {
     if (requests.length === 0 || mayGreet) return;
 

@@ -221,7 +221,8 @@ export class Execution {
       if (messages !== undefined)
         recording.record({ type: "runner", what: "message-counts", detail: messages.counts() });
 
-      // The judge appends the last event together with its findings. So the file of a run that is killed earlier has no end.
+      // The judge appends the last event together with its findings. So the file of a run that is killed earlier has no
+      // end.
       recording.closeFile(recorder);
       recording.record({ type: "phase", phase: "end" });
     } finally {
@@ -322,7 +323,9 @@ export class Execution {
     });
   }
 
-  /** Reports the progress several times a second of real time, also in a simulation. Returns a function that stops it. */
+  /**
+   * Reports the progress several times a second of real time, also in a simulation. Returns a function that stops it.
+   */
   #reportProgress(recorder: Recorder, driver: Driver, loop: RunLoop, nemesis: Executor): () => void {
     const { plan, observer } = this.input;
     let confirmed = 0;

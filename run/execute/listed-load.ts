@@ -1,5 +1,5 @@
-// Creates the load of a run. A workload usually draws it from the seed, but a plan may also list each operation with its
-// time. `minos shrink` needs such a list, because it can then remove one operation without changing the others.
+// Creates the load of a run. A workload usually draws it from the seed, but a plan may also list each operation with
+// its time. `minos shrink` needs such a list, because it can then remove one operation without changing the others.
 import { keysOf, groupBy } from "../../checker/index.js";
 import type { GroupLayout, NodeName } from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";

@@ -50,7 +50,9 @@ const skippedHeal: HealReport = { healed: true, problems: [], linksHealed: true,
 /** A slow load may not reach every node and group. After this time, unasked ones are ignored. */
 const unaskedMs = 1_000;
 
-/** By default, the load goes on this long after a node returns. Redis loses writes 8 s after a deposed primary is back. */
+/**
+ * By default, the load goes on this long after a node returns. Redis loses writes 8 s after a deposed primary is back.
+ */
 const defaultAfterReturnMs = 10_000;
 
 export interface PhasesResult {
@@ -99,7 +101,9 @@ export async function performPhases(options: PhasesOptions): Promise<PhasesResul
   return { groups: servingGroups, caughtUp };
 }
 
-/** Makes the final reads. Returns the nodes with damaged files that left a read unanswered, which counts as a refusal. */
+/**
+ * Makes the final reads. Returns the nodes with damaged files that left a read unanswered, which counts as a refusal.
+ */
 async function readFinally(options: PhasesOptions, refused: Quiet["refused"], corrupt: Quiet["corrupt"]) {
   const { recorder, recording, loop, run, plan, interrupted } = options;
   const damagedNodeByProcess = new Map<number, NodeName | undefined>();
@@ -242,7 +246,9 @@ interface CatchUpOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Gives lagging replicas time to get what their group has decided by now, before they are judged. False on time-out. */
+/**
+ * Gives lagging replicas time to get what their group has decided by now, before they are judged. False on time-out.
+ */
 export async function waitForCatchUp(options: CatchUpOptions): Promise<boolean> {
   const { groups, statusOf, boundMs, nowMs, pause, signal } = options;
   // Skip nodes that report no index, but wait for nodes that do not answer.

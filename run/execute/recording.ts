@@ -1,5 +1,6 @@
 // The part of a run that all others report to. `Recording` writes their events into the history, and keeps the reason
-// why the run ends early. A failure of the machine, such as a full disk, ends the run in order and is no crash of Minos.
+// why the run ends early. A failure of the machine, such as a full disk, ends the run in order and is no crash of
+// Minos.
 //
 // A run can end early in three ways:
 //   cutLoad  ends the load, and leaves the faults on

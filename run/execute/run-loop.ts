@@ -163,7 +163,9 @@ class Drive {
     if (this.#isExhausted && this.#freeThreads.length === this.loop.threads.length) this.#end();
   }
 
-  /** Sets the one timer, or with null cancels it. Most answers leave the next arrival where it is, and its timer stays. */
+  /**
+   * Sets the one timer, or with null cancels it. Most answers leave the next arrival where it is, and its timer stays.
+   */
   #wakeAt(atMs: number | null): void {
     if (this.#timer?.atMs === atMs) return;
     this.#timer?.cancel();
@@ -314,7 +316,10 @@ class Drive {
   }
 }
 
-/** Converts to nanoseconds and rounds up, despite floating-point errors. A timer that fired early would stall virtual time. */
+/**
+ * Converts to nanoseconds and rounds up, despite floating-point errors. A timer that fired early would stall virtual
+ * time.
+ */
 export function nanosecondsUntil(untilMs: number): number {
   const nanoseconds = Math.ceil(untilMs * 1e6);
   return nanoseconds / 1e6 < untilMs ? nanoseconds + 1 : nanoseconds;

@@ -1,5 +1,5 @@
-// Follows the statuses that the nodes report several times a second. From them, a run knows the groups and their leaders,
-// records each change of leader, and notices as soon as the logs of two replicas differ.
+// Follows the statuses that the nodes report several times a second. From them, a run knows the groups and their
+// leaders, records each change of leader, and notices as soon as the logs of two replicas differ.
 import { Agreement } from "../../checker/index.js";
 import {
   BootInterrupted,

@@ -1,8 +1,9 @@
 // Judges the history while it grows, so that a run can end at its first violation.
 //
 // The checks run in the runner's own thread, so the clients wait during each of them. On the real clock, a check is
-// therefore followed by a pause of many times its length, and the checks stop altogether if they become slow. On a virtual
-// clock they cost no time, and come at growing intervals. Either way, the finished run is judged once more in full.
+// therefore followed by a pause of many times its length, and the checks stop altogether if they become slow. On a
+// virtual clock they cost no time, and come at growing intervals. Either way, the finished run is judged once more in
+// full.
 import {
   all,
   faultSpans,
@@ -38,7 +39,9 @@ const realBudget = { timeMs: 150 };
 const virtualBudget = { timeMs: Infinity, memoryMb: Infinity };
 /** Each check judges some old operations again, so rare checks cost far less. */
 const minRealPauseNs = { normal: 500e6, urgent: 50e6 };
-/** After this many unchecked answers, the minimal pause no longer holds, because a long check would delay the clients. */
+/**
+ * After this many unchecked answers, the minimal pause no longer holds, because a long check would delay the clients.
+ */
 const maxUnchecked = 2_000;
 /** A longer pause would only leave more for the next check. */
 const maxRealPauseNs = 1e9;
@@ -96,8 +99,8 @@ export function watchPrefix(watch: PrefixWatch): () => void {
     if (!isVirtual) {
       cancel = clock.at(Math.max(dueNs, clock.now()), () => end(judge()));
     } else if (clock.now() >= dueNs) {
-      // A virtual timer is an event of the simulation, and would change the history of a correct system. So the check is
-      // made at once, and only a finding gets a timer.
+      // A virtual timer is an event of the simulation, and would change the history of a correct system. So the check
+      // is made at once, and only a finding gets a timer.
       const found = judge();
       if (found !== null) cancel = clock.at(clock.now(), () => end(found));
     }

@@ -49,7 +49,9 @@ export class WrittenOnceChecker {
     private readonly initialValue: JsonValue,
   ) {}
 
-  /** Takes an answered read, and returns whether it was right. A system that stores texts may return a number as one. */
+  /**
+   * Takes an answered read, and returns whether it was right. A system that stores texts may return a number as one.
+   */
   take(read: Read): boolean {
     const { key, value } = read.written;
     const isRight = read.output === value || read.output === String(value);
@@ -85,7 +87,9 @@ export class WrittenOnceChecker {
     return { valid: violations.length === 0, violations, figures, ...timing };
   }
 
-  /** The class of the violation, or null if the miss is allowed. A system that has not settled may still find a value. */
+  /**
+   * The class of the violation, or null if the miss is allowed. A system that has not settled may still find a value.
+   */
   #classOf({ output, lastNs }: Miss, isUnsettled: boolean): string | null {
     if (output !== null && canonical(output) !== canonical(this.initialValue)) return "value from nowhere";
     if (!isUnsettled && lastNs !== null && lastNs >= this.lostFromNs) return "lost write";

@@ -1,9 +1,9 @@
 // Keys that are written only once, to find a replica that has skipped a write.
 //
 // A load overwrites its keys within moments, and so repairs such a replica before anyone reads it. So a run with paced
-// faults, or under a model that allows stale reads, also puts keys named once1, once2, … that nothing overwrites. A sweep
-// reads some of them through each server: after each paced fault, and at the end. Two more clients of each server do all
-// this outside of the history, so that neither a workload's checker nor the test strength depends on these keys.
+// faults, or under a model that allows stale reads, also puts keys named once1, once2, … that nothing overwrites. A
+// sweep reads some of them through each server: after each paced fault, and at the end. Two more clients of each server
+// do all this outside of the history, so that neither a workload's checker nor the test strength depends on these keys.
 // written-once-checker.ts judges the reads.
 import { setMaxListeners } from "node:events";
 import { allowsStaleReads, judgesRegisters, type Violation } from "../../checker/index.js";

@@ -188,7 +188,9 @@ function describeReaction(suspect: Suspect): { readonly reaction: string; readon
   };
 }
 
-/** The `message` has two sentences: what Minos did to which operation, and what the client did. `advice` is a clause. */
+/**
+ * The `message` has two sentences: what Minos did to which operation, and what the client did. `advice` is a clause.
+ */
 export function describeSuspect(suspect: Suspect): { readonly message: string; readonly advice: string } {
   const { function: name, process, node, callNs } = suspect.hit;
   const throughNode = node === null ? "" : ` through ${node}`;

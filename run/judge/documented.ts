@@ -5,7 +5,9 @@ import type { DocumentedWeakness } from "../../cluster/index.js";
 import type { HistoryEvent } from "../../history/index.js";
 import { builtInKinds, faultOf } from "../../nemesis/index.js";
 
-/** The confirmed faults, once for each kind that they count as. A power cut after a flush, for example, is only a kill. */
+/**
+ * The confirmed faults, once for each kind that they count as. A power cut after a flush, for example, is only a kill.
+ */
 export function effectiveFaults(events: readonly HistoryEvent[]): readonly FaultSpan[] {
   const faultEvents = events.filter((event) => event.type === "fault");
   const specs = new Map(faultEvents.map((event) => [event.fault, faultOf(event)]));

@@ -112,7 +112,8 @@ function writeReportOfRun(input: RunInput, folder: RunFolder, { history, samples
   const subject = input.subject ?? { title: systemOfPlan(plan, system.clientCommand) };
   const report = reportInputOf({ directory, plan, environment, verdict, samples, rerun });
 
-  // The diagram of a trace needs the events themselves. Any other report can take those that were packed during the load.
+  // The diagram of a trace needs the events themselves. Any other report can take those that were packed during the
+  // load.
   const packed = report.trace === undefined ? folder.packed : null;
   writeReport(directory.reportFile, { ...report, subject, events: packed ?? history.events });
 }

@@ -73,7 +73,8 @@ function violationsExplainedBy(
     return signsNs.some((signNs) => timeNs - withinNs <= signNs && signNs <= timeNs + readLagNs);
   });
 
-  // A line that also came during the boot, or long before any harm, belongs to a healthy system too, and proves nothing.
+  // A line that also came during the boot, or long before any harm, belongs to a healthy system too, and proves
+  // nothing.
   const firstCausedNs = timesOf(caused).reduce((minNs, timeNs) => Math.min(minNs, timeNs), Infinity);
   const isLineHarmless = loggedNs.some((timeNs) => timeNs < Math.max(0, firstCausedNs - withinNs));
   if (isLineHarmless) return failedAssertions;
@@ -106,7 +107,9 @@ function areAllDown(crashesNs: readonly number[], { timeNs }: Violation, events:
 /** Whether each node that crashed at this time had just logged the bug's line, or failed its assertion. */
 function explainsCrash({ line, assertion }: KnownBug, timeNs: number, events: readonly HistoryEvent[]): boolean {
   const nodeEvents = events.filter((event) => event.type === "node");
-  /** Identifies the process that an event is about: by its start, or by the node's name if it has run since the boot. */
+  /**
+   * Identifies the process that an event is about: by its start, or by the node's name if it has run since the boot.
+   */
   const processOf = ({ node, time }: NodeEvent): NodeEvent | string =>
     nodeEvents.findLast((event) => event.what === "started" && event.node === node && event.time <= time) ?? node;
 

@@ -75,7 +75,10 @@ export function sizesOf({ counts }: Verdict, { faults, skippedFaults, endedNs }:
   return { operations, completed, faults, skipped_faults: skippedFaults, simulated_ms: endedNs / 1e6 };
 }
 
-/** How often earlier runs have reached each state. A missing or damaged file has none, which costs only some repeated faults. */
+/**
+ * How often earlier runs have reached each state. A missing or damaged file has none, which costs only some repeated
+ * faults.
+ */
 export function readMemory(file: string): Map<string, number> {
   const stored = orDamage(() => readStored(file, v.record(v.string(), v.number())) as Record<string, number>);
   return new Map(stored instanceof DamagedFile ? [] : Object.entries(stored));

@@ -115,7 +115,9 @@ function notTestedByWrittenOnce({ writtenOnce }: RunRecord, { plan, workload }: 
   return timingOf(plan.nemesis) === "paced" && !keepsDamage ? [entriesOfStatuses.noWrittenOnce] : [];
 }
 
-/** Makes a run unknown whose faults have tested nothing. A run that ended early had no chance, and has another reason. */
+/**
+ * Makes a run unknown whose faults have tested nothing. A run that ended early had no chance, and has another reason.
+ */
 function nothingTestedChecker(record: RunRecord, { unknown }: TestedLists): Checker | undefined {
   const hasEndedEarly = record.cutShort !== null || record.endedByViolation;
   if (unknown.length === 0 || hasEndedEarly) return undefined;

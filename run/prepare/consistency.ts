@@ -1,5 +1,6 @@
 // Chooses the consistency model that a run requires. The workload's checker, the user and the system's description may
-// each name one, in this order of precedence. A model that the workload cannot check is refused if the user asked for it.
+// each name one, in this order of precedence. A model that the workload cannot check is refused if the user asked for
+// it.
 import { consistencyModels, consistencyNamed, defaultIsolation, isolationLevelNamed } from "../../checker/index.js";
 import { isWeaker, judgesRegisters, whyNoLevel } from "../../checker/index.js";
 import type { Plan, System } from "../../cluster/index.js";
@@ -44,8 +45,8 @@ export function consistencyOf(workload: Workload, system: System, requested?: st
   const allowsWeakerModels = judgesRegisters(checker) && !functions.includes("cas") && workload.ownFaults == null;
   if (model === "linearizable" || (isWeaker(model) && allowsWeakerModels)) return stated ? { consistency: model } : {};
 
-  // The model does not fit the workload. If it is only the system's claim, it may simply not apply: a user's checker has
-  // its own rules, and what a system claims of its transactions says nothing of its other functions.
+  // The model does not fit the workload. If it is only the system's claim, it may simply not apply: a user's checker
+  // has its own rules, and what a system claims of its transactions says nothing of its other functions.
   const hasUserChecker = (checker.model ?? checker.functions) === undefined;
   const isAboutOtherFunctions = system.functions.includes(transactionFunction) || !functions.includes("put");
   const isClaimIrrelevant = hasUserChecker || (!isWeaker(model) && isAboutOtherFunctions) || model === defaultIsolation;

@@ -1,6 +1,6 @@
-// Keeps a load within the number of operations that one history can hold. A load with `--rate max` could reach that limit
-// long before its time is over. So it may use nine tenths at any speed, and the last tenth is spread over the time limit.
-// The remaining faults then still meet operations, and the run ends as planned.
+// Keeps a load within the number of operations that one history can hold. A load with `--rate max` could reach that
+// limit long before its time is over. So it may use nine tenths at any speed, and the last tenth is spread over the
+// time limit. The remaining faults then still meet operations, and the run ends as planned.
 import { maxEvents } from "../../history/index.js";
 import type { Generator } from "../../workloads/index.js";
 

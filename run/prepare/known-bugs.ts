@@ -12,7 +12,9 @@ const textMatching = (form: RegExp, message: string) => v.pipe(v.string(message)
 const lineOfText = textMatching(/^.+$/, "expected one line of text");
 const expectedList = "expected a list, as in [a, b]";
 const versionOrRange = /^(?:v?\d(?:\S*\w)?|unversioned)$/;
-/** One line with at least 12 characters besides its wildcards. A shorter text, such as "Exception", fits too many bugs. */
+/**
+ * One line with at least 12 characters besides its wildcards. A shorter text, such as "Exception", fits too many bugs.
+ */
 const specificLogLine = /^(?:\**[^*\n]){12}.*$/;
 
 const entrySchema = v.strictObject(

@@ -1,7 +1,7 @@
 // The first stage of a run: turns a test into a plan, and finds every reason to refuse it before anything starts.
 //
-// A test leaves most things open. Its plan has every number, the seed, the drawn faults and the requirements, so that the
-// plan alone decides the run, and can be stored and repeated.
+// A test leaves most things open. Its plan has every number, the seed, the drawn faults and the requirements, so that
+// the plan alone decides the run, and can be stored and repeated.
 import { randomInt } from "node:crypto";
 import { assertChecker } from "../../checker/index.js";
 import {
@@ -44,7 +44,10 @@ import { checkTest, type PreparedTest, type CompleteTest, type Test } from "./te
 import { thresholdsOf } from "./thresholds.js";
 import { maxPlannedOperations } from "./history-limit.js";
 
-/** The name of an option of a plan's nemesis. If it is true, the times of the faults count from the first acknowledged write. */
+/**
+ * The name of an option of a plan's nemesis. If it is true, the times of the faults count from the first acknowledged
+ * write.
+ */
 export const afterFirstWrite = "after_first_write";
 
 /**
@@ -238,7 +241,10 @@ export function planOfHunt(huntTest: HuntTest): Plan {
   return Object.fromEntries(fields.map((field) => [field, plan[field]])) as unknown as Plan;
 }
 
-/** Returns a test that already has its plan. Throws UsageError if the plan has a user's kind of fault that is not loaded. */
+/**
+ * Returns a test that already has its plan. Throws UsageError if the plan has a user's kind of fault that is not
+ * loaded.
+ */
 export function withKindsLoaded(test: PreparedTest): PreparedTest {
   const { faults: planned } = test.plan.nemesis;
   if (planned.some(({ kind }) => !builtInKinds.has(kind)))
@@ -287,7 +293,9 @@ async function upgradeOf({ system, upgradeTo }: CompleteTest): Promise<Pick<Plan
   return steps.length === 0 ? {} : { upgrade_to: steps.map(({ version }) => version).join(",") };
 }
 
-/** Adds the user's kinds of faults that the nemesis brings to those of the system, where all later code looks for them. */
+/**
+ * Adds the user's kinds of faults that the nemesis brings to those of the system, where all later code looks for them.
+ */
 function withFaultKindsOfNemesis({ system, nemesis }: CompleteTest): System {
   const { kinds = [] } = nemesis ?? {};
   return kinds.length === 0 ? system : { ...system, faults: [...(system.faults ?? []), ...kinds] };

@@ -1,8 +1,8 @@
 // Sets the test-strength requirements of a test: the minimums and limits that a run must keep to be valid.
 //
-// Each row in checker/strength/requirements.ts gives a default for the planned test. Some requirements hold only under a
-// preset of faults, and only if the run is long and fast enough to meet them. The plan keeps the reason for each of those
-// that is waived. The user's own `requirements` replace any default.
+// Each row in checker/strength/requirements.ts gives a default for the planned test. Some requirements hold only under
+// a preset of faults, and only if the run is long and fast enough to meet them. The plan keeps the reason for each of
+// those that is waived. The user's own `requirements` replace any default.
 import { requirementNames, requirementTable, isWeaker, maxRunnerLagMs, nodeIsUnknown } from "../../checker/index.js";
 import type { RequirementName, Requirements, PlannedTest } from "../../checker/index.js";
 import { servingOf } from "../../cluster/index.js";

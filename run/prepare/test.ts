@@ -18,7 +18,9 @@ import type { KnownBug } from "./known-bugs.js";
 import type { CopiedOptions } from "./options/options.js";
 import { optionTable } from "./options/table.js";
 
-/** What `run` takes. A missing field takes what the workload prefers, else the system's `defaults`, else that of Minos. */
+/**
+ * What `run` takes. A missing field takes what the workload prefers, else the system's `defaults`, else that of Minos.
+ */
 export interface Test {
   /** The system under test (docs/system-module.md). */
   readonly system: SystemDescription;
@@ -28,7 +30,10 @@ export interface Test {
   readonly workload: Workload;
   /** Draws the faults. Default: the workload's own schedule, the system's preset, or `standard`. */
   readonly nemesis?: Nemesis | undefined;
-  /** The versions, or images, that replace the nodes in turn, as `A,B` (docs/upgrades.md). The default nemesis is then `upgrade`. */
+  /**
+   * The versions, or images, that replace the nodes in turn, as `A,B` (docs/upgrades.md). The default nemesis is then
+   * `upgrade`.
+   */
   readonly upgradeTo?: string | undefined;
   /** Decides the load and the faults. Default: a random one, which the plan keeps. */
   readonly seed?: number | undefined;
@@ -103,7 +108,9 @@ function numberInRangeOf(
   return v.optional(v.custom(fits, `expected a ${isWhole ? "whole " : ""}number from ${min} to ${max}${orLiteral}`));
 }
 
-/** The schema of a part of a test. One method tells the part from a name, a promise, or a function that was not called. */
+/**
+ * The schema of a part of a test. One method tells the part from a name, a promise, or a function that was not called.
+ */
 const objectWithMethod = (method: string, example: string) =>
   v.custom((value) => typeof Reflect.get(Object(value), method) === "function", `expected ${example}`);
 

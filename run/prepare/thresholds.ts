@@ -7,8 +7,8 @@ import { hasWatchers } from "../../workloads/index.js";
 import type { CompleteTest } from "./test.js";
 
 /**
- * The plan's `thresholds`, as `NAME=NUMBER,…`: the values that the test states, and drawn ones if its nemesis wants them.
- * Throws UsageError for a stated one that no node would get.
+ * The plan's `thresholds`, as `NAME=NUMBER,…`: the values that the test states, and drawn ones if its nemesis wants
+ * them. Throws UsageError for a stated one that no node would get.
  */
 export function thresholdsOf(
   test: Pick<CompleteTest, "system" | "on" | "nemesis" | "thresholds"> & Partial<Pick<CompleteTest, "workload">>,

@@ -9,8 +9,8 @@ import type { RunRecord } from "../run-record.js";
 export interface SimulateInput
   extends PreparedTest, Pick<ExecutionInput, "live">, Pick<WorldClusterOptions, "invariants" | "trace"> {
   /**
-   * The code of the nodes, for a world: Minos' own simulation of network, disks and clocks. Default: that of the system.
-   * A system without such code must bring a virtual backend of its own, as Maelstrom programs do.
+   * The code of the nodes, for a world: Minos' own simulation of network, disks and clocks. Default: that of the
+   * system. A system without such code must bring a virtual backend of its own, as Maelstrom programs do.
    */
   readonly deterministic?: DeterministicSystem | undefined;
 }

@@ -1,5 +1,6 @@
 // Counts the synced copies of each write: the nodes that had synced its value to disk when its client got the answer.
-// The result is a checker's finding, such as "At their answer, 290 of 290 traced writes were synced on at least 2 disks."
+// The result is a checker's finding, such as "At their answer, 290 of 290 traced writes were synced on at least 2
+// disks."
 import { groupBy, type Result, type Verdict } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import type { DiskTrace } from "./disk-trace.js";
@@ -21,7 +22,9 @@ export type SyncedCopies = {
 export const syncedCopiesOf = ({ checkers }: Verdict): SyncedCopies | null =>
   (checkers.find(({ checker }) => checker === checkerName)?.details ?? null) as SyncedCopies | null;
 
-/** Counts the copies of all writes. `aheadMs` is how far the clock of the traces is ahead of the clock of the writes. */
+/**
+ * Counts the copies of all writes. `aheadMs` is how far the clock of the traces is ahead of the clock of the writes.
+ */
 export function countCopies(writes: readonly Write[], disks: readonly DiskTrace[], aheadMs: number): SyncedCopies {
   const unique = writes.flatMap(({ tag, calledMs, answeredMs }) =>
     tag === null ? [] : [copiesOf(tag, calledMs + aheadMs, answeredMs + aheadMs, disks)],

@@ -1,5 +1,5 @@
-// Changes a test so that it counts synced copies. Its clients send tagged values (tags.ts), strace follows each node from
-// the end of the boot until the teardown (tracer.ts), and a checker reports the counts (finding.ts).
+// Changes a test so that it counts synced copies. Its clients send tagged values (tags.ts), strace follows each node
+// from the end of the boot until the teardown (tracer.ts), and a checker reports the counts (finding.ts).
 import { resolve } from "node:path";
 import type { Result } from "../../checker/index.js";
 import { UsageError, messageOf } from "../../common/index.js";
@@ -13,7 +13,9 @@ import { requireStrace, trace, type EndTrace } from "./tracer.js";
 /** strace slows nodes down, and its files grow by up to megabytes a second. */
 const defaults = { timeLimitMs: 10_000, ratePerS: 30 };
 const maxLoad = { timeLimitMs: 120_000, ratePerS: 200 };
-/** The counts are dropped if the wall clock, which strace reads, has moved by more than this against the steady clock. */
+/**
+ * The counts are dropped if the wall clock, which strace reads, has moved by more than this against the steady clock.
+ */
 const clockToleranceMs = 0.2;
 
 /**

@@ -1,6 +1,6 @@
 // Fetches what each node's log has decided, for the check that replicas agree. A decision is one committed entry of a
-// replicated log. A node that takes snapshots forgets the start of its log, so the logs are read piece by piece while the
-// run goes on, and their rest after the final reads.
+// replicated log. A node that takes snapshots forgets the start of its log, so the logs are read piece by piece while
+// the run goes on, and their rest after the final reads.
 import { getOrCreate, type NodeDecisions } from "../../../checker/index.js";
 import type { GroupLayout, NodeName, Runtime, StatusSample, Decision } from "../../../cluster/index.js";
 import type { Collector, CollectorContext } from "./collector.js";

@@ -1,9 +1,9 @@
 // Compares the replicas after the final reads, by the digest that each node gives of its data. This finds a replica
 // that has diverged where no client happened to read it.
 //
-// Only a difference that stays is a violation, because an indeterminate write may still land, and few systems read their
-// data and their position in the log together. So the comparison is repeated until the replicas agree, or one difference
-// has lasted: 5 s if the digests state the same position, and the recovery bound if they state none.
+// Only a difference that stays is a violation, because an indeterminate write may still land, and few systems read
+// their data and their position in the log together. So the comparison is repeated until the replicas agree, or one
+// difference has lasted: 5 s if the digests state the same position, and the recovery bound if they state none.
 import {
   canonical,
   endsUnsettled,

@@ -2,9 +2,9 @@
 //
 //   fault ─► heal ─► sweep: read every key ─► a write is acknowledged ─► served ─► next fault
 //
-// A sweep is one read of each key (sweep.ts). It must come before the load overwrites the keys, or a write that the fault
-// has lost would go unnoticed. This class mixes these reads into the workload's own operations, and says when the system
-// has served.
+// A sweep is one read of each key (sweep.ts). It must come before the load overwrites the keys, or a write that the
+// fault has lost would go unnoticed. This class mixes these reads into the workload's own operations, and says when the
+// system has served.
 import { isRefusedCas, keysWritten } from "../../../checker/index.js";
 import type { ClientRequest, NodeName, Runtime, Serving } from "../../../cluster/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
@@ -21,7 +21,10 @@ export interface PacedLoadOptions {
   readonly serving: Serving;
   readonly runtime: Pick<Runtime, "nowMs" | "delay">;
   readonly boundMs: number;
-  /** The system has not served within the bound. These servers have yet to answer; if there are none, a write is missing. */
+  /**
+   * The system has not served within the bound. These servers have yet to answer; if there are none, a write is
+   * missing.
+   */
   readonly onStall: (pendingServers: readonly NodeName[]) => void;
 }
 
@@ -101,8 +104,8 @@ export class PacedLoad implements Generator {
   }
 
   /**
-   * Starts no operation of the workload for this long. An idle system takes short cuts that a busy one never takes, such
-   * as reads from what it has already confirmed.
+   * Starts no operation of the workload for this long. An idle system takes short cuts that a busy one never takes,
+   * such as reads from what it has already confirmed.
    */
   hold(forMs: number): void {
     this.#idleUntilMs = this.#nowMs + forMs;

@@ -26,7 +26,10 @@ const steadyShare = 0.25;
 const steadyPerNode = (plan: Plan, clientsRoute: boolean): number =>
   timingOf(plan.nemesis) === "paced" && !clientsRoute ? 2 : 0;
 
-/** The number of readers of a test. Scripted, wrapped and simulated runs have none, because more threads would alter them. */
+/**
+ * The number of readers of a test. Scripted, wrapped and simulated runs have none, because more threads would alter
+ * them.
+ */
 export function backgroundReaderCount(test: PreparedTest): number {
   const { system, on, workload } = test;
   if (!(workload.reads ?? ["get"]).some((name) => workload.functions.includes(name))) return 0;
@@ -36,7 +39,9 @@ export function backgroundReaderCount(test: PreparedTest): number {
   return servers.length * (1 + steadyPerNode(test.plan, clientsRoute));
 }
 
-/** The endless reads of the patient readers. An answer slower than `slowAnswerMs` means that its node has just returned. */
+/**
+ * The endless reads of the patient readers. An answer slower than `slowAnswerMs` means that its node has just returned.
+ */
 function patientReads(reads: () => readonly ClientRequest[], slowAnswerMs: number): Generator {
   const due = new Map<number, { readonly atMs: number; readonly quickUntilMs: number }>();
   let turn = 0;

@@ -1,8 +1,9 @@
 // Freezes a real cluster at a violation, so that a person can look at the nodes in the state that caused it.
 //
-// All nodes are paused, their data and their last statuses are copied to `frozen/` in the run's folder, and Minos waits.
-// Meanwhile the nemesis must not heal a fault or run into a time-out. So it gets a clock that stands still during the
-// freeze, and a cluster that refuses all changes. Afterwards the nodes resume, and the run ends as after any violation.
+// All nodes are paused, their data and their last statuses are copied to `frozen/` in the run's folder, and Minos
+// waits. Meanwhile the nemesis must not heal a fault or run into a time-out. So it gets a clock that stands still
+// during the freeze, and a cluster that refuses all changes. Afterwards the nodes resume, and the run ends as after any
+// violation.
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { messageOf } from "../../../common/index.js";

@@ -1,6 +1,6 @@
 // Records when a node starves: when it waits for a processor much longer than it runs. Such a node looks unavailable
-// through no fault of its own. Minos itself may be punctual meanwhile, because nodes can have another priority or a quota
-// of their own. Only Linux tells these times.
+// through no fault of its own. Minos itself may be punctual meanwhile, because nodes can have another priority or a
+// quota of their own. Only Linux tells these times.
 import { namesIn, readText, type NodeName } from "../../../cluster/index.js";
 import type { OtherRecord } from "../../../history/index.js";
 import { readThrottling } from "./throttling.js";

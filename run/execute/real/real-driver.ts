@@ -1,5 +1,5 @@
-// The driver of real clusters. A driver gives the run loop its clock, its timers and its clients. Here these are the timers
-// of the event loop, and one client for each thread that talks to its node over a socket.
+// The driver of real clusters. A driver gives the run loop its clock, its timers and its clients. Here these are the
+// timers of the event loop, and one client for each thread that talks to its node over a socket.
 import {
   OpenInvocation,
   type Client,

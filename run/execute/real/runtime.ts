@@ -1,5 +1,6 @@
 // The runtime of every cluster on the real clock. A runtime is all that an execution needs of time and I/O: timers,
-// clients, and the statuses and decided logs that the nodes give on their admin ports. A simulated cluster brings its own.
+// clients, and the statuses and decided logs that the nodes give on their admin ports. A simulated cluster brings its
+// own.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { connectTo, relayedClient, sampleStatus } from "../../../cluster/index.js";

@@ -42,7 +42,9 @@ export function findProof(candidate: Candidate, entry?: FaultEntry): Proof | Rej
   return entry?.loss === undefined ? { write, read } : findLoss(candidate, entry.loss);
 }
 
-/** A fault before the first write is no witness. But if its node kept running, it may have met the writes that followed. */
+/**
+ * A fault before the first write is no witness. But if its node kept running, it may have met the writes that followed.
+ */
 function rejectEarlyFault({ fault, node, facts }: Candidate): Rejection {
   const why = "it came before the first acknowledged write";
   const { healNs } = facts.timesOf(fault);

@@ -1,5 +1,5 @@
-// What follows from the table of options in table.ts: their flags and parsers, and their fields in a plan. The types here
-// are computed from the table, so a new row needs no change in this file.
+// What follows from the table of options in table.ts: their flags and parsers, and their fields in a plan. The types
+// here are computed from the table, so a new row needs no change in this file.
 import * as v from "valibot";
 import { UsageError } from "../../../common/index.js";
 import { optionTable, type OptionRow } from "./table.js";
