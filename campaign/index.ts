@@ -1,6 +1,6 @@
 // Everything that consists of many runs: campaigns, hunts, shrinking, bisect and regressions. README.md has the terms.
 export { batch } from "./batch/batch.js";
-export { assertTerminates, needsGuard, withGuard, type TryRun } from "./batch/guard.js";
+export { assertTerminates, needsWatchdog, withWatchdog, type TryRun } from "./batch/guard.js";
 export { measureVariations, retryCase } from "./repro/variations.js";
 export { classesOf, labelOf, withLogTail, type Labelled, type RunSummary } from "./batch/run-summary.js";
 export { addRegression, type AddInput } from "./repro/regressions/add-regression.js";

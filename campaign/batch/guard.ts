@@ -18,7 +18,7 @@ export type TryRun = (plan: Plan) => Promise<RunSummary>;
  * forever or takes too much memory. The thread starts at the first run, and ends when `use` has settled. The summary
  * of each simulated run has the hash of its history, in `history_sha256`.
  */
-export async function withGuard<T>(use: (tryRun: TryRun) => Promise<T>): Promise<T> {
+export async function withWatchdog<T>(use: (tryRun: TryRun) => Promise<T>): Promise<T> {
   const threads = new Threads(new AbortController().signal, Infinity);
   try {
     return await use(async (plan) => {
@@ -32,7 +32,7 @@ export async function withGuard<T>(use: (tryRun: TryRun) => Promise<T>): Promise
 }
 
 /** Whether the plan simulates a user's Maelstrom program, whose endless loop would block the thread that runs it. */
-export const needsGuard = (plan: Plan): boolean => sourceOf(plan).watchdog !== undefined && isSimulated(plan);
+export const needsWatchdog = (plan: Plan): boolean => sourceOf(plan).watchdog !== undefined && isSimulated(plan);
 
 /** Returns the summary, unless an error kept its run from a verdict. Then it throws that error. */
 export function assertHasVerdict(run: RunSummary): RunSummary {
@@ -47,7 +47,7 @@ export function assertHasVerdict(run: RunSummary): RunSummary {
  * thread. Under a debugger nothing is checked: the user can interrupt the program, and may want to see its loop.
  */
 export async function assertTerminates(plan: Plan): Promise<void> {
-  if (!needsGuard(plan) || isDebugged()) return;
-  const run = await withGuard((tryRun) => tryRun(plan));
+  if (!needsWatchdog(plan) || isDebugged()) return;
+  const run = await withWatchdog((tryRun) => tryRun(plan));
   if (run.error?.code === "hung") assertHasVerdict(run);
 }

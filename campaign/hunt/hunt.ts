@@ -4,7 +4,7 @@ import { SystemFailed, type System } from "../../cluster/index.js";
 import { deterministicOf, inRealTime, loadBuild, sourceOf, type Build } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
 import { knownBugsOf, type Plan, type SystemWithParts } from "../../run/index.js";
-import { assertHasVerdict, needsGuard, type TryRun } from "../batch/guard.js";
+import { assertHasVerdict, needsWatchdog, type TryRun } from "../batch/guard.js";
 import type { HuntWork } from "../record/header.js";
 import type { Runner } from "../record/session.js";
 import { huntPlan, defaultLoad, type HuntBase } from "./hunt-plan.js";
@@ -61,7 +61,7 @@ async function baseOf(load: HuntWork["load"], system: System): Promise<HuntBase>
  * run in virtual time, or gives two different histories. Does nothing for any other system.
  */
 export async function assertRepeatable(plan: Plan, tryRun: TryRun): Promise<void> {
-  if (!needsGuard(plan)) return;
+  if (!needsWatchdog(plan)) return;
   const hash = async () => assertHasVerdict(await tryRun(plan)).history_sha256;
   if ((await hash()) !== (await hash())) throw notRepeatable(plan);
 }

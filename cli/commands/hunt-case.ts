@@ -7,7 +7,7 @@
 import { basename, join, resolve } from "node:path";
 import {
   measureVariations,
-  needsGuard,
+  needsWatchdog,
   notRepeatable,
   replayOf,
   rerunOfReplay,
@@ -43,7 +43,7 @@ export async function keepCase(found: Found, terminal: Terminal) {
   const { plan, system, load, limitMs, resultsFolder } = found;
   const { isEditedInPlace } = sourceOf(plan);
   const original = await simulateAndJudge(plan, system);
-  if (needsGuard(plan) && original.verdict.valid !== false) {
+  if (needsWatchdog(plan) && original.verdict.valid !== false) {
     const { message, hint } = notRepeatable(plan);
     terminal.err(`no replay file, because ${message}; ${hint}`);
     return null;

@@ -18,7 +18,7 @@ import {
   labelOf,
   parseShard,
   recordWorkerError,
-  withGuard,
+  withWatchdog,
   argsOfLoad,
   type HuntWork,
   type Summary,
@@ -139,7 +139,7 @@ export function registerHunt(command: Command, session: Session): void {
     )
     .addOption(resultsOption())
     .action(async (flags: HuntFlags) => {
-      session.exitCode = await withGuard((tryRun) => performHunt(flags, tryRun, session.terminal)).catch(
+      session.exitCode = await withWatchdog((tryRun) => performHunt(flags, tryRun, session.terminal)).catch(
         (error: unknown) => {
           throw recordWorkerError(flags, { kind: "hunt", name: "" }, error);
         },

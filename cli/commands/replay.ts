@@ -19,7 +19,7 @@ import {
   seedsFrom,
   unpackPlan,
   violatedRuns,
-  withGuard,
+  withWatchdog,
   withSource,
   type ReplayFile,
   type StoredRepro,
@@ -247,7 +247,7 @@ async function judgeChanged(
   if (verdict.valid === false) return failing(first, "still fails this case");
 
   terminal.err("the recorded timing shows no violation; trying variations of it");
-  const retried = await withGuard((tryRun) => retryCase({ ...file, plan }, tryRun));
+  const retried = await withWatchdog((tryRun) => retryCase({ ...file, plan }, tryRun));
   if (retried.kind === "violated") {
     const description = retried.isWithoutFaults
       ? "fails a run without faults"

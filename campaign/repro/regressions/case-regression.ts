@@ -3,7 +3,7 @@
 // detects it. To make up for that, the case also runs with other timings (`../variations.ts`). A case can be added
 // before or after the fix.
 import { buildOf, loadBuild, simulateAndJudge, sourceOf } from "../../../plan/index.js";
-import { withGuard } from "../../batch/guard.js";
+import { withWatchdog } from "../../batch/guard.js";
 import { notRepeatable } from "../../hunt/hunt.js";
 import { withSource, type ReplayFile } from "../replay-file.js";
 import { retryCase } from "../variations.js";
@@ -14,7 +14,7 @@ import { reasonOf, type Outcome } from "./check.js";
 export async function performCase(replay: ReplayFile): Promise<Outcome> {
   const system = await loadBuild(buildOf(replay.plan), replay.plan.on);
   const plan = { ...replay.plan, build: system.buildHash };
-  const retried = await withGuard((tryRun) => retryCase({ ...replay, plan }, tryRun));
+  const retried = await withWatchdog((tryRun) => retryCase({ ...replay, plan }, tryRun));
   if (retried.kind !== "violated") return retried;
 
   // The worker thread has returned only a summary, but the replay file and the report need the whole history. So the

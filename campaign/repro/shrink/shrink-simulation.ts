@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { simulateAndJudge, sourceOf, type JudgedSimulation } from "../../../plan/index.js";
 import type { Plan, SystemWithParts } from "../../../run/index.js";
-import { needsGuard, withGuard, type TryRun } from "../../batch/guard.js";
+import { needsWatchdog, withWatchdog, type TryRun } from "../../batch/guard.js";
 import { oneByOne, repeat, reproductionIn, type Result } from "../repeat.js";
 import type { Repro } from "../repro.js";
 import { signatureOf, type Signature } from "../signature.js";
@@ -46,7 +46,7 @@ const maxTries = 5_000;
 
 /** Shrinks a plan. Returns null if the plan does not fail. */
 export const shrinkSimulation = (options: ShrinkOptions): Promise<Shrunk | null> =>
-  withGuard((tryRun) => shrinkWith({ tryRun, ...options }));
+  withWatchdog((tryRun) => shrinkWith({ tryRun, ...options }));
 
 async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }): Promise<Shrunk | null> {
   const { system, tryRun, limitMs, onProgress, nowMs = () => performance.now() } = options;
@@ -86,7 +86,7 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
     tried += 1;
     const startMs = nowMs();
     try {
-      if (needsGuard(plan) && !(await failsInThread(plan))) return {};
+      if (needsWatchdog(plan) && !(await failsInThread(plan))) return {};
       const judged = await simulateAndJudge(plan, system);
       return { ...judged.verdict, judged };
     } catch {
